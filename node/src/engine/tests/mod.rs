@@ -3,15 +3,18 @@
 
 mod answers;
 mod entries;
+mod halting;
 mod inbox;
 mod panicking;
 mod standing_still;
 
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, channel};
 
 use api::Metrics;
-use consensus::{Committee, Duty, ReplicaStatus, Role};
+use consensus::store::Operator;
+use consensus::{Committee, Duty, ReplicaStatus, Role, Timing};
 use genesis::Genesis;
 use ledger::{BatchSource, Ledger, Pool};
 use ledger_types::topology::Cluster;
@@ -22,8 +25,10 @@ use super::event::EngineEvent;
 use super::executor::{ExecutionThread, Task};
 use super::fault::Fault;
 use super::handle::{EngineHandle, Shown, below_quorum};
-use crate::batches::{Admission, Collector};
+use crate::batches::{Admission, Broadcast, Collector};
 use crate::clock::Clock;
+use crate::engine::{Engine, Parts};
+use crate::network::Links;
 use crate::testing;
 
 /// A node without its driver. `events` receives what the driver would.
@@ -106,6 +111,31 @@ impl Bench {
             fault: Arc::new(Fault::none()),
         }
     }
+}
+
+/// Starts the engine of the first validator, without links.
+fn start(directory: &Path, network: &Genesis) -> anyhow::Result<Engine> {
+    let ledger = testing::ledger(&directory.join("data"), network);
+    let pool = Arc::new(Pool::new());
+    let clock = Clock::start();
+    let admission = Arc::new(Admission::new(pool.clone(), ledger.reader(), clock));
+    let links = Links::none();
+    Engine::start(Parts {
+        ledger,
+        pool: pool.clone(),
+        lineage: network.lineage.clone(),
+        topology: network.topology.clone(),
+        own: testing::validator(1),
+        vote_key: testing::key(1),
+        timing: Timing::LAN,
+        clock,
+        links: links.clone(),
+        broadcast: Arc::new(Broadcast::new(links, pool)),
+        admission,
+        vote_generation: directory.join("vote-generation"),
+        operator: Operator::Silent,
+        pipeline: Metrics::default().pipeline(),
+    })
 }
 
 #[test]

@@ -1,0 +1,47 @@
+//! Two final blocks in one view.
+
+use std::time::Duration;
+
+use consensus::{Ed25519Signer, Ed25519Verifier, Input, Message, Signer as _};
+use ledger_types::BlockId;
+use ledger_types::certificate::{Candidate, Certificate, CertificateVote, Certified, Statement};
+
+use super::start;
+use crate::testing;
+
+#[tokio::test]
+async fn a_node_that_sees_a_fork_stops_keeps_the_proof_and_does_not_start_again() {
+    let directory = tempfile::tempdir().unwrap();
+    let network = testing::network(4);
+    let engine = start(directory.path(), &network).unwrap();
+    let handle = engine.handle();
+    let finalization = |block| {
+        let candidate = Candidate { view: 1, height: 1, block };
+        let votes = (2..=4).map(|number| {
+            let signer = Ed25519Signer::new(testing::key(number)).unwrap();
+            let signature = signer.sign(&handle.committee.statement_bytes(&Statement::Finalize(candidate)));
+            (testing::validator(number.into()), CertificateVote { from_view: 1, signature })
+        });
+        Certificate::new(0, Certified::Finalization(candidate), votes).unwrap()
+    };
+    for block in [[1; 64], [2; 64]] {
+        let message = Message::Certificate(finalization(BlockId(block)));
+        let message = message.verify(&handle.committee, &Ed25519Verifier).unwrap();
+        let input = Input::Message { from: testing::validator(2), message };
+        handle.inputs.send(input.into()).unwrap_or_else(|_| unreachable!("the thread runs"));
+    }
+    let stopped = async {
+        while handle.fault().is_none() {
+            tokio::task::yield_now().await;
+        }
+    };
+    tokio::time::timeout(Duration::from_secs(60), stopped).await.expect("a fault");
+    assert_eq!(handle.fault().unwrap(), "consensus halted: two blocks are final in one view");
+    engine.stop();
+
+    let proof = std::fs::read_to_string(directory.path().join("halted.json")).unwrap();
+    let proof: serde_json::Value = serde_json::from_str(&proof).unwrap();
+    assert_eq!(proof["certificates"].as_array().map(Vec::len), Some(2), "{proof}");
+    let refusal = start(directory.path(), &network).err().expect("the next start is refused").to_string();
+    assert!(refusal.contains("two blocks are final in one view"), "{refusal}");
+}
