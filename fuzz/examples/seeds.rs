@@ -1,4 +1,4 @@
-//! Writes the valid inputs of each body to `corpus/`, the starting point of cargo-fuzz.
+//! Writes valid inputs for each fuzz target to `corpus/`, as the seed corpus for cargo-fuzz.
 
 use std::path::Path;
 

@@ -222,8 +222,8 @@ impl Pool {
         (inner.batches.len(), inner.bytes)
     }
 
-    /// Checks the dependencies of batches that could not go into a block for lack of one. Those that still lack one
-    /// wait for it.
+    /// Rechecks batches that were left out of a block because of a missing dependency, and parks those whose
+    /// dependency is still missing.
     pub fn defer(&self, ids: &[BatchId], reader: &Reader) -> Result<(), StoreError> {
         let mut inner = self.inner.lock();
         for id in ids {
@@ -255,8 +255,8 @@ impl Pool {
         ids.iter().for_each(|id| inner.remove(id));
     }
 
-    /// Makes batches that have waited for [`limits::DEPENDENCY_WAIT_MS`] candidates again, so that the next block
-    /// rejects them. Returns whether there were any.
+    /// Requeues batches that have waited [`limits::DEPENDENCY_WAIT_MS`] for a dependency, so that the next
+    /// block rejects them. Returns whether there were any.
     pub fn expire(&self, now_ms: u64) -> bool {
         let mut inner = self.inner.lock();
         let expired: Vec<BatchId> = inner
@@ -336,8 +336,8 @@ impl Inner {
         }
     }
 
-    /// Makes the batches that wait for this one candidates again. The next block finds out whether they lack
-    /// another dependency.
+    /// Requeues the batches that wait for `dependency`. Their other dependencies are checked when the next
+    /// block is built.
     fn wake(&mut self, dependency: &Batch) {
         for transaction in &dependency.transactions {
             let Some(arrivals) = self.waiting_for.get(&transaction.id.to_string()) else { continue };

@@ -21,7 +21,7 @@ enum Verdict {
     Accept,
     /// Something is still missing.
     Wait,
-    /// Its time is too far ahead. Acceptable from this time on, on the monotonic clock.
+    /// Its timestamp is too far ahead. It becomes acceptable at the given monotonic time.
     WaitUntil(u64),
     /// Its time is too far in the past.
     Outdated,
@@ -93,16 +93,16 @@ impl Replica {
         if is_ready { Verdict::Accept } else { Verdict::Wait }
     }
 
-    /// Whether a block is dated further back than any delay explains. Batches that expire by block time would become
-    /// valid again in such a block.
+    /// Whether a block has a timestamp too old to be explained by network delay. Batches that expire by block
+    /// time would become valid again in such a block.
     fn is_outdated(&self, header: &BlockHeader) -> bool {
         let way_ms = WAY_MS.saturating_add(self.timers.longest_view_ms());
         let oldest_ms = self.now.wall_ms.saturating_sub(self.timing.drift_ms).saturating_sub(way_ms);
         header.time_ms < oldest_ms
     }
 
-    /// Whether the blocks only look outdated because this node's clock is ahead: at least one of the leaders that
-    /// proposed them is honest.
+    /// Whether this node's clock must be ahead: so many leaders proposed seemingly outdated blocks that at
+    /// least one of them is honest.
     fn is_own_clock_ahead(&self) -> bool {
         self.committee.quorum().has_honest(self.outdated.iter().copied())
     }

@@ -1,6 +1,6 @@
 //! Takes batches from clients: verifies their signatures once, on all cores, adds them to the pool, and sends
-//! them to the peers. Batches that wait at a stage move on together, so a small batch costs only its share of
-//! a large job.
+//! them to the peers. Batches queued at a stage are processed together, which amortizes the overhead of small
+//! ones.
 
 use std::collections::VecDeque;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
@@ -27,7 +27,7 @@ const PIECE_BYTES: usize = 16 << 10;
 /// because the peers should receive a batch soon after it enters the pool.
 const GROUP_BYTES: usize = 64 << 10;
 /// Bytes of batches that are accepted from clients and not yet admitted. Further submissions wait. Each batch
-/// counts `BATCH_BYTES` more than its encoding, since its parts take memory, too.
+/// is charged its encoded size plus `BATCH_BYTES` of memory overhead.
 pub(super) const TAKEN_BYTES: usize = 32 << 20;
 const BATCH_BYTES: usize = 1 << 10;
 
@@ -279,7 +279,7 @@ impl ClientAdmission {
             }
         }
         if !admitted.is_empty() {
-            // The peers first: they should have the batches that a block of this node names.
+            // Broadcast first, so that peers have the batches before this node proposes them.
             self.broadcast.send(&admitted);
             (self.engine.pool_changed)();
         }

@@ -1,5 +1,5 @@
-//! Shrinks a scenario that violates an invariant: tries to do without each part of its plan, and keeps the scenario
-//! small as long as it still violates the same invariant.
+//! Shrinks a scenario that violates an invariant: removes each part of its plan in turn, and keeps the
+//! removal if the same invariant is still violated.
 
 use std::fmt;
 use std::ops::Range;
@@ -42,7 +42,7 @@ const SIMPLER: [fn(&mut Scenario); 5] = [
     |it| it.load = Load { reach_permille: 1_000, is_gossiped: true, ..it.load },
 ];
 
-/// A scenario from which nothing more can be left out, or not within the limit of runs.
+/// The smallest failing scenario found within the run limit.
 #[derive(Clone, Debug)]
 pub struct Shrunk {
     /// The seed of the scenario that was shrunk.
@@ -68,7 +68,7 @@ pub fn shrink(scenario: &Scenario) -> Option<Shrunk> {
 
 impl Shrunk {
     fn try_all(&mut self) {
-        // What is planned for later cannot matter.
+        // Events scheduled after the violation cannot have caused it.
         let end_ms = self.violation.at_ms + 1;
         self.try_without(|scenario| scenario.heal_by(end_ms));
         LISTS.into_iter().for_each(|list| self.shorten(list));
@@ -91,7 +91,7 @@ impl Shrunk {
         }
     }
 
-    /// Lowers a number to zero, or by ever smaller steps down to a sixteenth.
+    /// Lowers a number: tries zero first, then halves the step until it is at most 1/16 of the value.
     fn lower(&mut self, (get, set): Number) {
         let mut step = get(&self.scenario);
         while step > get(&self.scenario) / 16 {

@@ -17,8 +17,9 @@ use super::entries;
 
 /// The most proposals that can be open at the same time.
 pub const OPEN_PROPOSALS: usize = 32;
-/// The most bytes that open proposals and their votes may take when a proposal is added. Later votes may exceed it.
-/// Even with 100 votes on each of 32 proposals, the stored value stays below two thirds of the limit for a state value.
+/// The size limit for open proposals and their votes, checked only when a proposal is added. Later votes may
+/// exceed it. Even with 100 votes on each of 32 proposals, the stored value stays below two thirds of the
+/// limit for a state value.
 pub const OPEN_PROPOSALS_BYTES: usize = 256 * 1024;
 
 /// The result of a vote.
