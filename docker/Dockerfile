@@ -1,4 +1,5 @@
-# The image of a node: one static binary and the empty folder that its volume begins as. No shell, no other program.
+# The image of a node: one static binary and an empty folder that initializes its volume. No shell, no other
+# program.
 #
 # The context holds `root/`, with the binary in its place, and the empty folder `volume/`: `docker/build` makes it.
 FROM scratch

@@ -11,5 +11,5 @@ RUN host=$(rustc -vV | sed -n 's/^host: //p') \
 
 FROM scratch
 COPY --from=build /dgt /dgt
-# Nobody runs it: `docker create` wants a command.
+# Never run, but `docker create` requires a command.
 CMD ["/dgt"]

@@ -120,10 +120,10 @@ tests:
   - name: Disks, maps and clocks
     interval: 1m
     input_series:
-      # A gigabyte an hour from 40: full in less than two days.
+      # 40 GB free, shrinking by 1 GB an hour: full in less than two days.
       - series: dgt_disk_free_bytes{instance="a"}
         values: "42949672960-17895697x300"
-      # As fast, and watched for an hour only.
+      # The same rate, but with only one hour of samples.
       - series: dgt_disk_free_bytes{instance="new"}
         values: "_x240 42949672960-17895697x60"
       - series: dgt_store_bytes{instance="a", file="block-01.lmdb"}

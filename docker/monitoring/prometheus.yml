@@ -1,4 +1,4 @@
-# Prometheus for nodes of dgt. Which nodes: targets/*.json, read again whenever they change.
+# Scrapes the dgt nodes listed in targets/*.json. Prometheus reloads those files when they change.
 global:
   scrape_interval: 5s
   evaluation_interval: 5s

@@ -9,7 +9,7 @@ curl -sSf "$url/blocks?limit=2"
 # All state of the settings family (namespace 000000), as addresses and base64 values.
 curl -sSf "$url/state?address=000000"
 
-# What the node says of itself.
+# The node's status.
 curl -sSf "$url/status"
 
 # An error has a code, a title and a message. This address is too short.

@@ -15,7 +15,7 @@ echo "a copy of this machine"
 exec env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/root DEBIAN_FRONTEND=noninteractive \
   chroot "$folder/root" sh -eu -c '
   node=/var/lib/dgt/c1-1
-  # Starts the node, runs a client command and stops the node in order.
+  # Starts the node, runs a client command and stops the node gracefully.
   during() {
     runuser -u dgt -- dgt start --home "$node" >/start.log 2>&1 &
     tries=0
