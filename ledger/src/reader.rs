@@ -148,7 +148,7 @@ impl Reader {
         self.committed_place(known, &schema::transaction_place(id), id)
     }
 
-    /// Completes a lookup among the recent places with a search in the file, if the place may be there.
+    /// The position of a committed id. Falls back to the block store if the in-memory index cannot tell.
     fn committed_place<P: ChainPosition>(
         &self,
         known: IdLookup<P>,

@@ -141,5 +141,5 @@ async fn streams_end_when_the_node_stops() {
     drop(node.stop.take());
     assert_eq!(stream.next().await, None);
     let served = tokio::time::timeout(Duration::from_secs(4), node.served.take().unwrap());
-    served.await.expect("a stop without the grace period").unwrap().unwrap();
+    served.await.expect("the server should stop before the grace period ends").unwrap().unwrap();
 }

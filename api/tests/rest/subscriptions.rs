@@ -176,7 +176,7 @@ async fn subscriptions_are_closed_with_1001_when_the_node_stops() {
     drop(subscriber);
     timeout(Duration::from_secs(4), node.served.take().unwrap())
         .await
-        .expect("a stop without the grace period")
+        .expect("the server should stop before the grace period ends")
         .unwrap()
         .unwrap();
 }

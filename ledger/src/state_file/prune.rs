@@ -1,6 +1,7 @@
 //! Prunes old versions of the state when the network keeps only a limited number of them. Each version is pruned in the
 //! transaction of the block that makes it too old. What is pruned, and when, follows from the chain alone, so the state
-//! stores of all nodes stay equal. Only after a rollback they may differ for a while in the number of old versions.
+//! stores of all nodes stay equal. The exception is a rollback, after which nodes may temporarily keep
+//! different numbers of old versions.
 
 use std::num::NonZeroU64;
 

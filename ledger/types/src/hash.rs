@@ -75,8 +75,8 @@ pub fn sha512(parts: &[&[u8]]) -> [u8; 64] {
     ring(&SHA512, parts)
 }
 
-/// Hashes with `ring`, which takes about half of `sha2`'s time on processors without hash instructions. Few have
-/// any for SHA-512.
+/// Hashes with `ring`, which takes about half of `sha2`'s time on processors without hash instructions. Few
+/// processors have SHA-512 instructions.
 fn ring<const N: usize>(algorithm: &'static Algorithm, parts: &[&[u8]]) -> [u8; N] {
     let mut context = Context::new(algorithm);
     parts.iter().for_each(|part| context.update(part));

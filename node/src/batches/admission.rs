@@ -1,4 +1,4 @@
-//! The way into the pool. Nothing else adds batches to it.
+//! Admission to the pool. Nothing else adds batches to it.
 
 use std::sync::Arc;
 

@@ -86,7 +86,7 @@ impl Arriving {
         }
     }
 
-    /// Begins to verify those of these batches that no other thread verifies.
+    /// Begins to verify the given batches, skipping any that another thread is verifying.
     pub(super) fn begin_all(self: &Arc<Self>, ids: &[BatchId]) -> Vec<Begun> {
         let arrivals: Vec<Arrival> = {
             let held = self.held.lock();

@@ -1,4 +1,4 @@
-//! What the way of a batch needs from the engine.
+//! Callbacks from batch admission into the engine.
 
 use std::sync::Arc;
 
@@ -9,6 +9,6 @@ pub(crate) struct EngineHooks {
     pub(crate) pool_changed: Arc<dyn Fn() + Send + Sync>,
     /// Why the node refuses clients' batches now.
     pub(crate) not_ready: Arc<dyn Fn() -> Option<String> + Send + Sync>,
-    /// Stops the process in order, because it must not continue.
+    /// Shuts the process down gracefully after a fatal error.
     pub(crate) fail: Arc<dyn Fn(String) + Send + Sync>,
 }

@@ -5,7 +5,7 @@
 //! thread for clients and one for peers. A batch that a proposal names may skip the queue: [`Collector`]
 //! looks for it at every stage.
 //!
-//! Nothing here knows the engine, which gets its calls through [`EngineHooks`].
+//! This module does not import the engine, and calls it only through [`EngineHooks`].
 
 mod admission;
 mod arriving;

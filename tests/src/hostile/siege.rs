@@ -114,8 +114,8 @@ pub fn phase() -> Duration {
 }
 
 impl Siege {
-    /// Uses the running nodes of a network as the honest ones. First measures them without an attack, while `company`
-    /// runs.
+    /// Uses the running nodes of a network as the honest ones. First measures a baseline without an attack,
+    /// with the future `company` running in the background.
     pub fn of(network: Testnet, company: impl Future<Output = ()> + Send + 'static) -> Self {
         let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build();
         let runtime = runtime.expect("a runtime");
@@ -221,7 +221,7 @@ impl Siege {
     }
 }
 
-/// The largest resources that each process held at any measurement.
+/// The peak resource usage of each process.
 fn watch(pids: &BTreeMap<usize, i32>, is_over: &AtomicBool) -> BTreeMap<usize, Held> {
     let mut most: BTreeMap<usize, Held> = BTreeMap::new();
     while !is_over.load(Relaxed) {

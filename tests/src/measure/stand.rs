@@ -138,8 +138,8 @@ impl Stand {
         Options::parse_from(["load"].into_iter().chain(urls).chain(words.split_whitespace()))
     }
 
-    /// Runs a load on the network. `words` are arguments of `load`; the environment determines the duration. For a
-    /// closed window, `per_second` transactions are signed in advance for each second.
+    /// Runs a load on the network. `words` are arguments of `load`; the environment determines the duration.
+    /// For a closed-loop run (no `--rate`), `per_second` transactions are signed in advance for each second.
     ///
     /// # Panics
     /// If a batch is rejected or stays undecided, or if a node fails.
@@ -181,8 +181,8 @@ impl Stand {
     }
 }
 
-/// The number of transactions to sign for a closed window: those committed during the run and those in flight at its
-/// end, within the memory limit.
+/// The number of transactions to sign for a closed-loop run: those committed during the run and those in
+/// flight at its end, within the memory limit.
 fn supply(options: &Options, per_second: f64) -> u64 {
     let in_flight = f64::from(options.window.unwrap_or(1)) * f64::from(options.batch_size);
     let needed = per_second * f64::from(options.warm_up + options.seconds) + in_flight;

@@ -32,7 +32,7 @@ impl Files {
             .collect::<Result<Vec<_>, _>>()?;
         let lineage = network_of(&opened, expected)?;
         let [block, merkle, receipts, consensus] =
-            opened.try_into().ok().expect("invariant: one opened file a kind");
+            opened.try_into().ok().expect("invariant: one open file per store");
         let (consensus, _) = ConsensusFile::new(consensus, lineage.current())?;
         let head = RwLock::new(Head::of(&block)?);
         let (recent, top) = Default::default();

@@ -1,15 +1,16 @@
 //! Verifies the files of a stopped node. Every record of all four stores is compared with what the blocks produce, and
 //! the first invalid record is reported with its file.
 //!
-//! The blocks prove themselves: a header hashes to its id, names its parent, and commits to the entries, the receipts
-//! and the state after it. Finalizations by the committee tie the block ids to the network. The receipts contain each
-//! block's state changes and therefore every stored value. The state tree is checked version by version against the
-//! roots in the headers. Executing all blocks again ([`VerifyOptions::registry`]) also shows that the current
-//! transaction families still give the same results. Before all this, the pages of the files and the seals of all
-//! records are checked without LMDB, which a damaged page could crash ([`crate::store::pages`]).
+//! The blocks are self-authenticating: a header hashes to its id, names its parent, and commits to the
+//! entries, the receipts and the state after it. Finalizations by the committee tie the block ids to the
+//! network. The receipts contain each block's state changes and therefore every stored value. The state tree
+//! is checked version by version against the roots in the headers. Executing all blocks again
+//! ([`VerifyOptions::registry`]) also shows that the current transaction families still give the same
+//! results. Before all this, the pages of the files and the seals of all records are checked without LMDB,
+//! which a damaged page could crash ([`crate::store::pages`]).
 //!
-//! A crash may leave records that the next start has to write. This is no damage: the receipt store and the state store
-//! may end below the blocks, and finalizations may be ahead of them.
+//! A crash may leave records that the next start has to write. This is not corruption: the receipt store and
+//! the state store may end below the blocks, and finalizations may be ahead of them.
 
 mod audit;
 mod blocks;

@@ -1,7 +1,7 @@
 //! Writes the Docker Compose files of a network in containers.
 //!
-//! They depend only on the plan of ports, so they can be read, compared and kept. The container `create` creates the
-//! keys in the nodes' volumes. docker-compose 1.29 and Compose v2 can both read the files.
+//! They depend only on the port plan, so they are reproducible and can be checked in. The `create` container
+//! generates the keys in the nodes' volumes. docker-compose 1.29 and Compose v2 can both read the files.
 
 use std::fmt::Write as _;
 use std::io::Write;
