@@ -37,7 +37,7 @@ pub(crate) async fn hold(State(shared): State<Arc<ApiContext>>, request: Request
 /// A body, with a value that is dropped once the body has been sent.
 pub(crate) struct GuardedBody<T> {
     body: Body,
-    /// The most bytes in one frame.
+    /// The maximum number of bytes in one frame.
     part_bytes: usize,
     /// The unsent rest of the body's last frame.
     rest: Bytes,

@@ -7,7 +7,8 @@ use crate::committed::header_at;
 use crate::error::{ApiResult, ErrorKind};
 use crate::shared::ApiContext;
 
-/// The most headers in the evidence for a block. A committee that finalizes at all does so within a few blocks.
+/// The maximum number of headers in the evidence for a block. A committee that finalizes at all does so
+/// within a few blocks.
 const HEADERS: u64 = 256;
 
 pub(crate) struct FinalityProof {

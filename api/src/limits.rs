@@ -22,7 +22,7 @@ pub struct ApiLimits {
     pub ids: usize,
     /// Items on a page if the client sets no limit.
     pub page_default: usize,
-    /// The most items on a page.
+    /// The maximum number of items on a page.
     pub page_max: usize,
     /// Bytes of content after which a page ends early. The first item is always included.
     pub page_bytes: usize,

@@ -29,7 +29,7 @@ pub(crate) struct PageRequest {
     pub(crate) start: Option<String>,
     /// As the client sent it. It may be above the node's limit.
     pub(crate) limit: Option<u64>,
-    /// The most items on the page.
+    /// The maximum number of items on the page.
     pub(crate) items: usize,
     /// Bytes of content after which the page ends.
     pub(crate) bytes: usize,

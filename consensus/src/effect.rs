@@ -56,8 +56,8 @@ pub enum Effect {
         /// The indices of the entries, ascending. They may lie beyond the end of the block.
         indices: Vec<u32>,
     },
-    /// Answer a peer's request with a RUN message from the block file: the committed blocks from a height up to one
-    /// that has its own finalization, with as many bodies as fit.
+    /// Answer a peer's request with a RUN message from the block store: the committed blocks from a height up
+    /// to one that has its own finalization, with as many bodies as fit.
     SendRun {
         to: ValidatorId,
         /// The first height. It may lie beyond the head.

@@ -2,8 +2,8 @@
 
 use ledger_types::codec::{CodecError, Decoder, Encoder};
 
-/// Identifies one run of a node, from start to stop. It is written to the vote store, then to `vote-generation`,
-/// which no backup contains, before the node sends anything.
+/// Identifies one run of a node, from start to stop. Before the node sends anything, it writes this to the
+/// vote store and then to `vote-generation`, a file that backups exclude.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Incarnation {
     /// Grows with each start.

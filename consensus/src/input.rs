@@ -69,7 +69,7 @@ pub enum Input {
     },
     /// All records up to and including those of this `Persist` survive a crash. Must arrive in order.
     Persisted(PersistId),
-    /// The block file is synced up to this height, so the bodies recorded up to there can be deleted.
+    /// The block store is synced up to this height, so the bodies recorded up to there can be deleted.
     BlockDurable { height: u64 },
     /// Time has passed. Send it when `next_deadline` is reached.
     Tick,

@@ -11,7 +11,7 @@ pub trait VoteStore {
     /// Reads all live records (see [`crate::record::ARCHIVE_TAG`]) and the keys of damaged ones.
     ///
     /// # Errors
-    /// When the store cannot be read at all. A damaged record is no error.
+    /// When the store cannot be read at all. A damaged record is not an error.
     fn load(&self) -> Result<LoadedRecords, Self::Error>;
 
     /// Writes changes in one transaction. They are durable when this returns; until then none of them is.

@@ -65,7 +65,7 @@ fn two_restored_nodes_cannot_replace_decided_blocks() {
         assert_eq!(
             world.heights()[..2],
             [3, 3],
-            "seed {seed}: blocks reported to clients are not decided again"
+            "seed {seed}: blocks reported to clients must not be replaced"
         );
         assert_eq!(duties(&world)[..2], [Some(Duty::Forgot); 2]);
         let status = world.statuses()[3].expect("up");

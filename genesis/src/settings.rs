@@ -22,7 +22,7 @@ pub struct NetworkSettings {
     /// How many authorized keys must agree.
     #[serde(default = "one")]
     pub approval_threshold: u32,
-    /// The most bytes of entries in a block. Larger batches are never included.
+    /// The maximum number of bytes of entries in a block. Larger batches are never included.
     #[serde(default = "block_max_bytes")]
     pub block_max_bytes: u64,
     /// The initial estimate of the network delay. The default suits a single site.
@@ -37,7 +37,7 @@ pub struct NetworkSettings {
     /// How many versions of state stay readable. All by default.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub keep_versions: Option<u64>,
-    /// The most batches in a block. By default only `block_max_bytes` limits them.
+    /// The maximum number of batches in a block. By default only `block_max_bytes` limits them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub max_batches_per_block: Option<u64>,
     /// The rules by which blocks are executed from block 1 on: 2, or absent for the protocol 1 of older networks.

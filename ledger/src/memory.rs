@@ -5,7 +5,7 @@ use std::path::Path;
 
 /// What a node needs besides its files: the top of the state tree, the newest ids and waiting batches.
 const PROCESS_BYTES: u64 = 768 << 20;
-/// How many times larger the block file is than its index, whose pages change with every block.
+/// How many times larger the block store is than its index, whose pages change with every block.
 const BLOCKS_PER_INDEX: u64 = 3;
 
 /// The machine's memory, or the smallest limit of the process's control groups if that is lower. `None` if the
@@ -14,7 +14,7 @@ pub fn limit_bytes() -> Option<u64> {
     limit_in(Path::new("/"))
 }
 
-/// The memory with which the processor, not the disk, limits a node that has a block file of this size.
+/// The memory that a node with a block store of this size needs to be CPU-bound rather than I/O-bound.
 pub fn wanted_bytes(block_file_bytes: u64) -> u64 {
     PROCESS_BYTES + block_file_bytes / BLOCKS_PER_INDEX
 }

@@ -1,4 +1,4 @@
-//! The file with a node's name and public keys, which whoever writes the network file needs.
+//! The file with a node's name and public keys, from which the network file is assembled.
 
 use std::path::{Path, PathBuf};
 

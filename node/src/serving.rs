@@ -47,7 +47,7 @@ pub(crate) struct Servers {
     pub(crate) admin: (TcpListener, axum::Router),
 }
 
-/// The signals that stop a node in order.
+/// The signals that stop a node gracefully.
 pub(crate) struct StopSignals {
     terminate: Signal,
     interrupt: Signal,

@@ -127,7 +127,7 @@ fn descriptor(text: &str) -> Option<(String, String)> {
 }
 
 /// Checks a batch that was alone in its block. Its votes and the finalization must be durable in the vote store before
-/// the block file is written, and before any client gets the answer COMMITTED.
+/// the block store is written, and before any client gets the answer COMMITTED.
 ///
 /// # Errors
 /// Names the effect that came too early, or the call that is missing.

@@ -80,7 +80,7 @@ impl Replica {
 
     pub(super) fn on_assembled(&mut self, id: BlockId, body: Bytes) -> Result<(), Ignored> {
         let block = self.blocks.get_mut(&id).ok_or(Ignored::Stale)?;
-        // Without a proposal, the body came in a run, and the block file will contain it.
+        // Without a proposal, the body came in a run, and the block store will contain it.
         let Origin::Proposed(propose) = &block.origin else { return Err(Ignored::Unasked) };
         match &mut block.check {
             Check::Waiting(_) => return Err(Ignored::Unasked),
@@ -219,7 +219,7 @@ impl Replica {
         let view = self.view;
         let block = self.blocks.get_mut(&id).ok_or(Ignored::Stale)?;
         let is_stored = block.check.is_stored();
-        // A final block needs no record here: the block file will contain it.
+        // A final block needs no record here: the block store will contain it.
         let is_here = is_stored || block.is_final;
         if !block.check.is_running() || (valid && !is_here) {
             return Err(Ignored::Unasked);

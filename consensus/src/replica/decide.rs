@@ -117,7 +117,7 @@ impl Replica {
         self.effects.push(Effect::Abandon { block });
     }
 
-    /// Drops the bodies that are durable in the block file, and the finalizations that are no longer needed.
+    /// Drops the bodies that are durable in the block store, and the finalizations that are no longer needed.
     pub(super) fn on_durable(&mut self, height: u64) -> Result<(), Ignored> {
         let height = height.min(self.blocks.head().header.height);
         for block in self.blocks.take_decided(height) {

@@ -111,8 +111,8 @@ impl Guard {
         }
     }
 
-    /// Called when the records are older than the block file. The block file is written after them, so vote history
-    /// is lost. Returns whether that is new.
+    /// Called when the records are older than the block store. The block store is written after them, so vote
+    /// history is lost. Returns whether that is new.
     pub(super) fn restore_older_records(&mut self) -> bool {
         let is_news = matches!(self.phase, Phase::Asking) || self.phase == Phase::Voting;
         let is_answered_for = self.start.standing == Standing::Trusted;

@@ -55,7 +55,7 @@ impl Replica {
         }
         if tip_view > recorded_floor {
             // The transaction that drops votes must also write the floor, even when the floor comes from a newer
-            // block file.
+            // block store.
             let epoch = replica.committee.epoch();
             replica.journal.put(Record::Floor { epoch, view: replica.safety.floor() });
             if replica.guard.restore_older_records() {
@@ -138,8 +138,8 @@ impl Replica {
         }
     }
 
-    /// Drops records below the floor. Transactions are atomic, so there are only any if the block file is newer than
-    /// the records.
+    /// Drops records below the floor. Transactions are atomic, so there are only any if the block store is
+    /// newer than the records.
     fn forget_below_floor(&mut self) {
         let (floor, epoch) = (self.safety.floor(), self.committee.epoch());
         self.views.drop_to_floor(floor, epoch, &mut self.journal);

@@ -42,7 +42,8 @@ pub struct Replica {
     pub(super) journal: Journal,
     pub(super) views: Views,
     pub(super) blocks: BlockTree,
-    /// Finalizations by height: the highest one, and those of blocks that may not be durable in the block file yet.
+    /// Finalizations by height: the highest one, and those of blocks that may not be durable in the block
+    /// store yet.
     pub(super) finalizations: BTreeMap<u64, Certificate>,
     /// Finalizations by height from before a rollback. They only prove the blocks of a run.
     pub(super) former: BTreeMap<u64, Certificate>,

@@ -33,7 +33,7 @@ pub type Store = BTreeMap<Vec<u8>, Vec<u8>>;
 /// The wall clock at monotonic time zero.
 const WALL_START_MS: u64 = 1_700_000_000_000;
 
-/// A committed block in a node's block file.
+/// A committed block in a node's block store.
 #[derive(Clone, Debug)]
 pub struct Committed {
     pub id: BlockId,
@@ -55,7 +55,7 @@ pub struct Node {
     pub machine: u8,
     /// How far the node's clock is ahead.
     pub clock_ahead_ms: u64,
-    /// The block file.
+    /// The block store.
     pub chain: Vec<Committed>,
     /// Changes that are written but not synced.
     pub unsynced: VecDeque<(PersistId, Vec<Change>)>,
@@ -80,8 +80,8 @@ pub struct World {
     pub loses_one_in: u64,
     /// Whether nodes check their vote stores at the start. If not, every store is trusted.
     pub is_guarded: bool,
-    /// Whether the block file is synced at every commit. If not, it is synced only up to the lowest head of all
-    /// nodes.
+    /// Whether the block store is synced at every commit. If not, it is synced only up to the lowest head of
+    /// all nodes.
     pub is_durable_at_once: bool,
     random: u64,
     genesis: Committed,

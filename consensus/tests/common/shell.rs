@@ -1,4 +1,4 @@
-//! The shell of each node: its pool, executor, block file and links.
+//! The shell of each node: its pool, executor, block store and links.
 
 use bytes::Bytes;
 use consensus::message::{BlockRange, Entries, RUN_BODIES, RUN_HEADERS};
@@ -209,7 +209,7 @@ impl World {
         }
     }
 
-    /// Reports the block files as synced up to the lowest head of all nodes, so that no node needs a run.
+    /// Reports the block stores as synced up to the lowest head of all nodes, so that no node needs a run.
     pub(super) fn age(&mut self) {
         let height = self.heights().into_iter().min().unwrap_or(0);
         if height.is_multiple_of(4) {

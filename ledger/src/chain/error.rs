@@ -18,7 +18,7 @@ pub enum LedgerError {
     /// Some of the four files exist, but not all.
     #[error("{missing} is missing, but {present} exists: {advice}")]
     Missing { missing: &'static str, present: &'static str, advice: &'static str },
-    /// A file has blocks that the block file does not have.
+    /// A file has blocks that the block store does not have.
     #[error(
         "{file} is at height {height}, ahead of the block file at {blocks}: was an older block-01.lmdb restored? \
          `dgt start --rebuild` rebuilds state and receipts from the blocks that are here"
@@ -32,7 +32,7 @@ pub enum LedgerError {
         rollback.block
     )]
     NotRolledBack {
-        /// The first rollback that the block file lacks.
+        /// The first rollback that the block store lacks.
         rollback: Box<Rollback>,
     },
     /// These files were rolled back, but the network file lacks the rollback.

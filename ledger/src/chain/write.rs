@@ -10,9 +10,9 @@ use crate::place::Head;
 use crate::state_file;
 use crate::store::{File, StoreError, Writer, schema};
 
-/// The most blocks written in one transaction of each file. A power loss can undo one transaction of a file.
-/// Recovery then executes these blocks again and needs their parents' states, and at least 64 states are always
-/// kept.
+/// The maximum number of blocks written in one transaction of each file. A power loss can undo one
+/// transaction of a file. Recovery then executes these blocks again and needs their parents' states, and at
+/// least 64 states are always kept.
 const BLOCKS_PER_WRITE: usize = 32;
 /// Blocks join a write until it has this many transactions. Larger writes would save little per transaction, but
 /// need much free disk space at once.

@@ -32,11 +32,11 @@ pub(super) struct Ahead {
     pub(super) pause: Arc<Pause>,
 }
 
-/// Skips planning for some lists of batches, mostly one per block, after plans with a single group: for one list
-/// after the first such plan, and for twice as many after each further one. If all batches conflict, for example
-/// over an account that all of them use, those of the next block probably will, too.
+/// Exponential backoff for planning. After a plan with a single group, the next batch list (usually one
+/// block) is executed without a plan; each further such plan doubles the number of lists. If all batches
+/// conflict, for example over an account that all of them use, those of the next block probably will, too.
 pub(super) struct Pause {
-    /// The most lists that are skipped in a row.
+    /// The maximum backoff, in batch lists.
     most: u32,
     lists: Mutex<Lists>,
 }

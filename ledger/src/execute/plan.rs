@@ -13,7 +13,7 @@ use std::collections::HashMap;
 
 use ledger_types::{AddressPrefix, Batch, Hash, TransactionId};
 
-/// The most declarations per transaction, on average, for which planning pays.
+/// The maximum number of declarations per transaction, on average, for which planning pays.
 const DECLARED_PER_TRANSACTION: usize = 16;
 
 /// The indices of batches in their list, ascending. Batches of different groups do not conflict.

@@ -12,7 +12,8 @@ use std::hash::{BuildHasher as _, Hash};
 const BITS: usize = 12;
 /// The blocks of the first part, half a megabyte. Each further part has four times as many.
 const FIRST_BLOCKS: usize = 1 << 14;
-/// The most blocks of a part, 128 MiB. Once such a part is full, further ids only raise the rate of wrong answers.
+/// The maximum number of blocks of a part, 128 MiB. Once such a part is full, further ids only raise the
+/// false positive rate.
 const MOST_BLOCKS: usize = 1 << 22;
 /// The odd constants of the Parquet format, one for each word of a block.
 const SALT: [u32; 8] =

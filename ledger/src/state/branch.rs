@@ -201,8 +201,8 @@ impl Branch {
             self.hashes[range] = if held == 0 {
                 EMPTY_ROOT
             } else if held.is_power_of_two() && self.leaves & held != 0 {
-                // A single leaf represents every range that contains only it. A single branch represents only its own
-                // place.
+                // A range with just one leaf takes that leaf's hash. A lone branch is not collapsed in this
+                // way.
                 self.hashes[16 + held.trailing_zeros() as usize]
             } else {
                 hashing::inner(&self.hashes[2 * range], &self.hashes[2 * range + 1])

@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use parking_lot::{Condvar, Mutex};
 
-/// The most reads at once. LMDB's table has room for 126 readers, so no read fails because the table is full.
+/// The maximum number of reads at once. LMDB's table has room for 126 readers, so no read fails because the
+/// table is full.
 const READS_AT_ONCE: usize = 100;
 /// How long a resize holds back new reads. After that they go ahead, because the read that blocks the resize may belong
 /// to a thread that waits for one of them.

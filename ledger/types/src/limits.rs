@@ -13,13 +13,13 @@ pub const NONCE_BYTES: usize = 256;
 pub const FAMILY_NAME_BYTES: usize = 128;
 pub const FAMILY_VERSION_BYTES: usize = 32;
 pub const STATE_VALUE_BYTES: usize = 1024 * 1024;
-/// The most bytes a block's entries can have, so no batch can be larger.
+/// The maximum number of bytes a block's entries can have, so no batch can be larger.
 pub const BLOCK_BYTES: usize = 8 * 1024 * 1024;
-/// The most bytes of all batches in the pool together.
+/// The maximum number of bytes of all batches in the pool together.
 pub const POOL_BYTES: usize = 64 * 1024 * 1024;
-/// The most batches in the pool.
+/// The maximum number of batches in the pool.
 pub const POOL_BATCHES: usize = 20_000;
-/// The most batches in the pool that wait for a dependency.
+/// The maximum number of batches in the pool that wait for a dependency.
 pub const POOL_WAITING_BATCHES: usize = 10_000;
 /// How long a batch waits for a missing dependency before it is rejected.
 pub const DEPENDENCY_WAIT_MS: u64 = 1_200_000;

@@ -18,7 +18,7 @@ pub const PROPOSALS: &str = "sawtooth.settings.vote.proposals";
 pub const MAX_BATCHES_PER_BLOCK: &str = "sawtooth.publisher.max_batches_per_block";
 /// The permitted families, as JSON. Without this setting all are permitted.
 pub const TRANSACTION_FAMILIES: &str = "sawtooth.validator.transaction_families";
-/// The most bytes that a block's entries may have.
+/// The maximum number of bytes that a block's entries may have.
 pub const BLOCK_MAX_BYTES: &str = "dgt.consensus.block_max_bytes";
 /// The initial estimate of the network delay.
 pub const DELTA0_MS: &str = "dgt.consensus.delta0_ms";

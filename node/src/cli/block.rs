@@ -99,7 +99,8 @@ impl Block {
     }
 }
 
-/// The most digits of a block number. A longer text is a shortened id, even if it has only digits.
+/// The maximum number of digits of a block number. A longer text is a shortened id, even if it has only
+/// digits.
 const NUMBER_DIGITS: usize = 15;
 
 /// The block number, unless the text is an id.

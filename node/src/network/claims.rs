@@ -1,4 +1,4 @@
-//! Lets only one process use each key. Every process draws a number at its start. While one process is
+//! Lets only one process use each key. Every process picks a random id at startup. While one process is
 //! linked, others with the same key are refused. SPEC 3.10 describes what is left to the guard.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -10,7 +10,7 @@ use tokio::time::Instant;
 
 use super::frames::SILENCE;
 
-/// The number that a process draws at its start.
+/// A random id that a process picks at startup.
 pub(super) type ProcessId = [u8; 16];
 
 /// The process that is accepted for each peer.

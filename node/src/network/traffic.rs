@@ -25,8 +25,8 @@ pub(super) struct RateLimiter {
 }
 
 impl RateLimiter {
-    /// On the consensus stream, a peer that sends only invalid messages can use up a fifth of a core. A run
-    /// of blocks or a frame of batches is worth many other frames, so its bytes are what counts.
+    /// The consensus limit caps the cost of a peer's invalid messages at a fifth of a core. Frames of blocks
+    /// and batches are much larger, so on those streams the byte limit matters most.
     pub(super) fn new(way: StreamKind) -> Self {
         let (units, bytes) = match way {
             StreamKind::Consensus => (4_000.0, 16e6),

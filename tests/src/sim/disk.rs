@@ -1,4 +1,4 @@
-//! The files of a node: its vote store, `keys/vote-generation` and its block file.
+//! The files of a node: its vote store, `keys/vote-generation` and its block store.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use ledger_types::{BlockHeader, BlockId};
 use super::mixing;
 use crate::random::Random;
 
-/// A committed block as stored in the block file.
+/// A committed block as stored in the block store.
 #[derive(Clone, Debug)]
 pub(super) struct Committed {
     pub(super) id: BlockId,
@@ -118,7 +118,7 @@ pub(super) struct Disk {
     pub(super) file: Option<Incarnation>,
     /// Distinguishes the vote store from its copies.
     pub(super) store_id: u64,
-    /// The block file, beginning with genesis.
+    /// The block store, beginning with genesis.
     pub(super) chain: Vec<Arc<Committed>>,
     /// The number of blocks that survive a power loss.
     synced: usize,
@@ -134,13 +134,13 @@ impl Disk {
         self.chain.last().expect("genesis at least")
     }
 
-    /// Makes the block file durable and returns its height.
+    /// Makes the block store durable and returns its height.
     pub(super) fn sync_chain(&mut self) -> u64 {
         self.synced = self.chain.len();
         self.head().header.height
     }
 
-    /// The number of blocks in the block file that are not synced yet.
+    /// The number of blocks in the block store that are not synced yet.
     pub(super) fn unsynced(&self) -> u64 {
         (self.chain.len() - self.synced) as u64
     }

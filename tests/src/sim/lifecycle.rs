@@ -50,9 +50,9 @@ impl Shell {
             }
             Trouble::BitFlips => {
                 self.stop(common, None, mishap.down_ms);
-                // The real block file is synced at every commit, so a damaged body is never the only copy of a
-                // committed block. The simulated block file lags to exercise recovery, but must not lag behind a
-                // damaged body.
+                // The real block store is synced at every commit, so a damaged body is never the only copy of
+                // a committed block. The simulated block store lags to exercise recovery, but must not lag
+                // behind a damaged body.
                 self.disk.sync_chain();
                 self.lose_power(common);
                 self.is_restored = true;

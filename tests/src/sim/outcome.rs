@@ -10,7 +10,8 @@ pub struct Violation {
 }
 
 impl Violation {
-    /// What is violated: the text without names and numbers, which differ from run to run.
+    /// Identifies the violated invariant: the message without names and numbers, which differ from run to
+    /// run.
     pub fn kind(&self) -> String {
         let words =
             self.text.split_whitespace().filter(|word| !word.contains(|it: char| it.is_ascii_digit()));

@@ -29,7 +29,7 @@ pub(super) struct Pool {
 }
 
 impl Pool {
-    /// Restores the pool from the block file, as a restart does.
+    /// Restores the pool from the block store, as a restart does.
     pub(super) fn new(chain: &[Arc<Committed>]) -> Self {
         let batches = chain.iter().flat_map(|block| execution::batches(&block.body).unwrap_or_default());
         let committed: BTreeSet<u64> = batches.collect();

@@ -15,7 +15,7 @@ pub(super) enum Event {
     Execute { node: usize, life: u64 },
     /// A node's vote store completes a sync.
     Synced { node: usize, life: u64 },
-    /// A node's block file is due for a sync.
+    /// A node's block store is due for a sync.
     SyncChain { node: usize, life: u64 },
     /// A replica's deadline has passed.
     Tick { node: usize, life: u64 },

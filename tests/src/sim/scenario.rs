@@ -63,7 +63,7 @@ pub struct Mishap {
 pub enum Trouble {
     /// The process is killed, which loses unsynced writes to the vote store.
     Killed,
-    /// The machine loses power, which also loses the unsynced end of the block file.
+    /// The machine loses power, which also loses the unsynced end of the block store.
     PowerLost,
     /// The next write finds the disk full. The process stops, and starts again when there is room.
     NoRoom,
@@ -100,7 +100,7 @@ pub struct Slowness {
     pub slow_sync_ms: u64,
     /// The longest execution of a block.
     pub execution_ms: u64,
-    /// The longest time from a commit to the sync of the block file.
+    /// The longest time from a commit to the sync of the block store.
     pub chain_sync_ms: u64,
 }
 

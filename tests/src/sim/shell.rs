@@ -249,7 +249,7 @@ impl Shell {
         }
     }
 
-    /// Syncs the block file.
+    /// Syncs the block store.
     pub(super) fn on_chain_due(&mut self, common: &mut Common) {
         self.is_chain_due = false;
         let height = self.disk.sync_chain();

@@ -115,7 +115,7 @@ impl Nobody {
         nobody
     }
 
-    /// Changes the owner of a folder and its content to nobody.
+    /// Changes the owner of a folder and its content to the user `nobody`.
     fn own(&self, path: &Path) {
         if !rustix::process::geteuid().is_root() {
             return;
@@ -131,7 +131,8 @@ impl Nobody {
             true => format!("setpriv --reuid={0} --regid={0} --clear-groups", Self::ID),
             false => String::new(),
         };
-        // The first argument is the program in the build folder, which nobody cannot read: run the copy instead.
+        // The first argument is the program in the build folder, which the user `nobody` cannot read: run the
+        // copy instead.
         let script = format!("shift; exec {become_nobody} \"$0\" \"$@\"");
         let words = ["sh".into(), "-c".into(), OsString::from(script), self.program.clone().into_os_string()];
         Start::under(home, &words)

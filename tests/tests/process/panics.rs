@@ -1,5 +1,5 @@
-//! A panic in any thread stops the whole process in order: a node without that thread would look healthy and commit
-//! nothing.
+//! A panic in any thread stops the whole process gracefully: a node without that thread would look healthy
+//! and commit nothing.
 
 use std::time::{Duration, Instant};
 

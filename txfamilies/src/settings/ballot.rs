@@ -15,7 +15,7 @@ use prost::Message as _;
 use super::electorate::Electorate;
 use super::entries;
 
-/// The most proposals that can be open at the same time.
+/// The maximum number of proposals that can be open at the same time.
 pub const OPEN_PROPOSALS: usize = 32;
 /// The size limit for open proposals and their votes, checked only when a proposal is added. Later votes may
 /// exceed it. Even with 100 votes on each of 32 proposals, the stored value stays below two thirds of the

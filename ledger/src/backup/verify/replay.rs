@@ -20,8 +20,8 @@ use crate::store::{File, Snapshot, StoreError, schema};
 
 /// The number of blocks between two calls of `progress`.
 const BLOCKS_AT_ONCE: u64 = 256;
-/// The most blocks above the state store that are executed on top of each other in memory. A crash leaves some tens at
-/// most.
+/// The maximum number of blocks above the state store that are executed on top of each other in memory. A
+/// crash leaves some tens at most.
 const MOST_LAYERS: usize = 1_000;
 
 /// Executes the blocks again and returns the height reached. This is the head, unless the state store ends too far

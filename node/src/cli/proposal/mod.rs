@@ -104,8 +104,8 @@ impl Proposal {
 }
 
 impl Voting {
-    /// Refuses execution rules that this version does not support: nodes of this version stop, and no vote can undo
-    /// that.
+    /// Refuses a `dgt.protocol` that this build does not support. If it were adopted, nodes running this
+    /// build would stop, and no vote could undo that.
     fn check(&self, key: &str, value: &str) -> Result<()> {
         let newest = Protocol::NEWEST;
         match value.parse::<u64>() {

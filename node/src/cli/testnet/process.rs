@@ -40,7 +40,7 @@ pub(in crate::cli) fn is_free(lock: &Path) -> bool {
     }
 }
 
-/// Sends a signal. It is no error if the process has already ended.
+/// Sends a signal. It is not an error if the process has already ended.
 pub(super) fn send(pid: Pid, signal: Signal) -> Result<()> {
     match kill_process(pid, signal) {
         Ok(()) | Err(Errno::SRCH) => Ok(()),

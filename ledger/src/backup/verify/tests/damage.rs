@@ -34,7 +34,7 @@ fn every_missing_or_changed_record_is_detected() {
     let mut step = 0usize;
     for kind in FileKind::ALL {
         for (key, value) in sample.records(kind) {
-            // Missing votes or finalizations of the vote store are no damage.
+            // Missing votes or finalizations in the vote store do not count as damage.
             if kind != FileKind::Consensus || key == schema::META {
                 sample.write(kind, &key, None);
                 assert_named(&sample, kind, &key, "a deleted record");
