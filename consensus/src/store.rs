@@ -73,7 +73,8 @@ pub fn begin<S: VoteStore>(
     // Must come after the removals: the damaged record may be the incarnation itself.
     changes.push(Change::Put(Record::Incarnation(Incarnation { counter, ..start.current })));
     match start.standing {
-        // Later writes may replace the damaged records and hide the damage. This record keeps the node guarded.
+        // Later writes may replace the damaged records and hide the damage. This record keeps the rollback
+        // guard active across restarts.
         Standing::Observer | Standing::Old => {
             changes.push(Change::Put(Record::Guard { epoch: 0, bound: None }));
         }

@@ -89,8 +89,8 @@ fn records_of_decided_blocks_are_dropped_once_the_block_file_has_them() {
     );
 }
 
-/// Runs to 12 blocks and kills the node at its `crash`-th sync, either before the write or after the write but before
-/// its report.
+/// Runs to 12 blocks and kills the node at its `crash`-th sync, either before the write, or between the write
+/// and its acknowledgement.
 fn crash_at(crash: u64, is_written: bool) -> bool {
     let mut world = World::new(SHAPE, crash + 1);
     for batch in 0..24 {

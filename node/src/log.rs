@@ -24,7 +24,7 @@ use crate::config::{LogFormat, LogSettings};
 use crate::thread;
 use lines::LogQueue;
 
-/// The longest accepted filter, bytes.
+/// The longest accepted filter, in bytes.
 const LEVEL_BYTES: usize = 1024;
 /// How long a start waits for its greeting to be read.
 const GREETING: Duration = Duration::from_secs(1);

@@ -7,7 +7,7 @@ use std::path::Path;
 use anyhow::Context as _;
 use zeroize::Zeroizing;
 
-/// Far more than any file that people write, bytes.
+/// The size limit in bytes, far above that of any handwritten file.
 const LARGEST: u64 = 64 << 20;
 
 /// Reads a text file of at most 64 MiB. Errors name the file.

@@ -100,7 +100,7 @@ fn a_restore_replaces_files_only_on_request_and_only_all_of_them() {
     let output = backup(&home, &[&"restore", &set, &"--home", &home.path()]).failed(1);
     assert!(output.contains(BLOCK) && output.contains("--replace"), "{output}");
     assert_eq!(home.digests(), newer);
-    // Named by the data folder, and without re-executing the blocks.
+    // Restore with the data folder as the target, without re-executing the blocks.
     backup(&home, &[&"restore", &set, &home.data(), &"--replace", &"--no-verify"]).ok();
     assert_eq!(home.digests(), old);
     assert_eq!(names(&home.data()), sorted_files());

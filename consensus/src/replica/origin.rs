@@ -1,5 +1,4 @@
-//! After a rollback: a node that does not have the origin yet, the block from which its network continues (SPEC
-//! 3.15).
+//! Catching up to the origin, the block from which the network continues after a rollback (SPEC 3.15).
 
 use ledger_types::certificate::{Candidate, Certificate};
 use ledger_types::{BlockHeader, ValidatorId};

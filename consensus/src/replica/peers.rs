@@ -184,7 +184,7 @@ impl Replica {
         false
     }
 
-    /// Logs once when a quorum is reachable but no quorum votes.
+    /// Logs once when a quorum is reachable but too few of those validators are able to vote.
     fn warn_of_doubtful(&mut self) {
         let is_stuck = self.is_quorum_heard() && !self.is_quorum_voting();
         let was_stuck = std::mem::replace(&mut self.peers.was_stuck, is_stuck);

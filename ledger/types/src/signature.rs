@@ -75,8 +75,8 @@ pub struct SignedMessage<'a> {
     pub signature: Signature,
 }
 
-/// How many ed25519 signatures are compared together. It bounds the work that one invalid signature can waste; more
-/// would save little.
+/// How many ed25519 signatures are verified as one group. This bounds the work that one invalid signature can
+/// waste, and larger groups would be barely faster.
 const TOGETHER: usize = 32;
 
 /// Verifies signatures, each by the rule of its scheme. ed25519 signatures cost less together than one by one. The

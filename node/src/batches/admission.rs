@@ -9,7 +9,7 @@ use ledger_types::{Batch, BatchId, Verified};
 use super::arriving::Arriving;
 use crate::clock::Clock;
 
-/// How long after its rejection a batch may still arrive from other nodes, milliseconds.
+/// How long after its rejection a batch may still arrive from other nodes, in milliseconds.
 pub(super) const LATE_MS: u64 = 10_000;
 
 pub(crate) struct Admission {

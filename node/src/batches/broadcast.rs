@@ -14,7 +14,7 @@ use crate::network::{Links, StreamKind};
 /// Bytes of batches in one frame. A larger batch gets a frame of its own.
 const FRAME_BYTES: usize = 1 << 20;
 
-/// How long a batch is pending before it is resent, and the interval between resends, milliseconds.
+/// How long a batch is pending before it is resent, and the interval between resends, in milliseconds.
 const REPEAT_MS: u64 = 2_000;
 /// Limit on the batches that are resent together. A single one is enough to tell a peer that a block is
 /// wanted.

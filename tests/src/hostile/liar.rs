@@ -1,5 +1,5 @@
 //! A faulty validator. It has the validator's keys, keeps links to all other nodes, and runs the simulator's
-//! characters.
+//! Byzantine strategies (implementations of `Character`).
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -29,11 +29,11 @@ use crate::testnet::Testnet;
 pub const HOME: Ipv4Addr = Ipv4Addr::LOCALHOST;
 /// How often a character acts on its own initiative.
 const TICK: Duration = Duration::from_millis(20);
-/// How often it sends a sign of life.
+/// How often it sends a keep-alive.
 const LIFE: Duration = Duration::from_secs(1);
 /// The pause between two attempts to connect to a node.
 const RETRY: Duration = Duration::from_millis(50);
-/// The number of messages that may wait for the character or for a node.
+/// The capacity of the inbound message queue and of each outbound one.
 const WAITING: usize = 4_096;
 /// The largest size of a store in the ledger that creates block 0.
 const MAP_BYTES: usize = 1 << 28;

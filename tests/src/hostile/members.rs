@@ -54,7 +54,7 @@ const SECOND: u32 = 3;
 /// The attacks of a faulty validator. Each is repeated continuously.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Member {
-    /// Sends only signs of life. This is the harmless control case.
+    /// Sends only keep-alives. This is the harmless control case.
     OnlyLives,
     /// Opens streams and negotiates no protocol, an unknown one, or the same one again.
     OpensStreams,

@@ -49,7 +49,7 @@ impl Recorder {
         self.trace = numbers.into_iter().fold(mixing::mix(self.trace, now_ms), mixing::mix);
     }
 
-    /// Adds a line to the story. The line is built only if the run keeps a story.
+    /// Adds a line to the run's trace (`story`). Calls `line` only if the trace is recorded.
     pub(super) fn tell(&mut self, line: impl FnOnce() -> String) {
         if let Some(story) = &mut self.story {
             story.push(format!("{} {}", stamp(self.now_ms), line()));
