@@ -22,7 +22,7 @@ pub(crate) fn spare(topology: &Topology) -> String {
     topology.clusters().iter().enumerate().map(of_cluster).collect::<Vec<_>>().join(", ")
 }
 
-/// Whether a quorum is left for each cluster when one of its nodes is down.
+/// For each cluster, whether the network still has a quorum when one of its nodes is down.
 fn quorums_without_one(topology: &Topology) -> impl Iterator<Item = bool> {
     let quorum = Quorum::new(topology.shape());
     let shape = topology.shape();
@@ -51,7 +51,7 @@ pub(crate) fn advice(topology: &Topology) -> Option<String> {
     })
 }
 
-/// Names the clusters that lack votes, if the validators that are there are no quorum:
+/// Names the clusters that lack votes, if the available validators do not form a quorum:
 /// `b: 1 of 2 heard, 2 must vote`. If no single cluster lacks votes, gives the totals.
 pub(crate) fn lacking(topology: &Topology, is_there: impl Fn(ValidatorId) -> bool) -> Option<String> {
     let quorum = Quorum::new(topology.shape());

@@ -67,7 +67,7 @@ impl NewNode {
     /// Writes the keys that the folder lacks.
     ///
     /// # Errors
-    /// Also if one of them has appeared in the meantime.
+    /// If a write fails, or if one of the files has been created in the meantime.
     pub(crate) fn write(&self, home: &Home) -> Result<()> {
         for (name, key) in [("vote", &self.vote), ("net", &self.net), ("admin", &self.admin)] {
             if self.is_missing(name) {

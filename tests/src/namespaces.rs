@@ -59,7 +59,8 @@ pub fn obstacle() -> Option<String> {
 }
 
 impl Namespaces {
-    /// Creates a namespace for every node of a stopped network, and settings with the addresses there.
+    /// Creates a namespace for every node of a stopped network, and configures the nodes with their addresses
+    /// in those namespaces.
     pub fn house(network: &mut Testnet) -> Self {
         let namespaces = Self { pid: std::process::id(), nodes: network.len() };
         namespaces.wire();

@@ -18,11 +18,11 @@ use crate::safety::Unsigned;
 pub(super) enum Building {
     /// Nothing yet, or nothing since the pool changed.
     Idle,
-    /// A block, from the shell.
+    /// It asked the shell to build a block.
     Asked { parent: Candidate, time_ms: u64, allow_empty: bool },
     /// The shell found nothing to propose.
     Nothing,
-    /// Nullifications that the proposal needs, from the peers.
+    /// It asked the peers for nullifications that the proposal needs.
     Uncovered {
         /// The highest view that is not covered.
         view: u64,

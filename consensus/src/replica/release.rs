@@ -1,4 +1,5 @@
-//! Releases messages and commits once their records are durable. Own messages are then handled like those of peers.
+//! Releases messages and commits once their records are durable. This node's messages are then handled like
+//! those of peers.
 
 use ledger_types::certificate::Certificate;
 use ledger_types::{BlockHeader, BlockId};
@@ -11,7 +12,8 @@ use crate::message::{Message, VerifiedMessage};
 pub(super) enum Held {
     /// A message from this node.
     Message(Box<Message>),
-    /// A decided block. Waits for its finalization to be durable, or without one for the raised floor.
+    /// A decided block. Held until its finalization is durable or, if it has none, until the raised floor is
+    /// durable.
     Commit { block: BlockId, header: Box<BlockHeader>, certificate: Option<Box<Certificate>> },
 }
 

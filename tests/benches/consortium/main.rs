@@ -26,7 +26,7 @@ const HOT_SHARE: u32 = 5;
 const IN_FLIGHT: [(u32, u32); 2] = [(100, 6_400), (1, 1_024)];
 /// The rate of single transactions. Each is decided long before the next one is sent.
 const LONE: u32 = 5;
-/// More transactions per second than a single client can commit one after the other.
+/// An upper bound on the transactions per second of a client that waits for each commit.
 const ONE_BY_ONE: f64 = 400.0;
 /// The number of state versions that a pruned network keeps.
 const KEPT: u64 = 100;

@@ -31,8 +31,8 @@ pub(super) fn sent(message: &Message) -> &'static str {
     }
 }
 
-/// Adds a line about a message to the trace. Heartbeats are left out, because they would outnumber everything
-/// else.
+/// Adds a line about a message to the event log. Heartbeats are left out, because they would outnumber
+/// everything else.
 pub(super) fn tell_sent(recorder: &mut Recorder, from: ValidatorId, to: Recipients, message: &Message) {
     if matches!(message, Message::Heartbeat(_)) {
         return;

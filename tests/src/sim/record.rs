@@ -49,7 +49,7 @@ impl Recorder {
         self.trace = numbers.into_iter().fold(mixing::mix(self.trace, now_ms), mixing::mix);
     }
 
-    /// Adds a line to the run's trace (`story`). Calls `line` only if the trace is recorded.
+    /// Adds a line to the run's event log (`story`). Calls `line` only if the log is enabled.
     pub(super) fn tell(&mut self, line: impl FnOnce() -> String) {
         if let Some(story) = &mut self.story {
             story.push(format!("{} {}", stamp(self.now_ms), line()));

@@ -43,7 +43,7 @@ pub(super) struct Meta {
 pub(super) struct FileState {
     pub(super) meta: Meta,
     pub(super) page: u64,
-    /// Whether the previous transaction left a file without records, as far as the other meta page still shows that.
+    /// Whether the other meta page belongs to the previous transaction and shows an empty database.
     pub(super) follows_empty: bool,
 }
 

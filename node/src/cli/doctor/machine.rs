@@ -123,7 +123,7 @@ fn file_system(data: &Path) -> Option<Finding> {
     })
 }
 
-/// Reports a wrong clock if something that has happened is in its future.
+/// Reports a wrong clock if `time_ms`, the time of a past event, is ahead of the local clock.
 pub(super) fn is_past(time_ms: u64, what: &str) -> Option<Finding> {
     let now_ms = wall_ms();
     (time_ms > now_ms + CLOCK_MS).then(|| {
