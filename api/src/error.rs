@@ -17,6 +17,7 @@
 //! | 111 | 403 | web pages of this origin may not open a WebSocket |
 //! | 112 | 400 | the log filter is invalid (admin port) |
 //! | 113 | 404 | the state of the block is no longer kept |
+//! | 114 | 500 | the receipts of a block are too large for a run |
 
 use std::any::Any;
 
@@ -129,6 +130,8 @@ error_table! {
         "The log filter is invalid: "
     StateNotKept 113 NOT_FOUND "State Not Kept"
         "This network keeps only the state of its newest blocks. The height of the oldest available state is: "
+    RunTooLarge 114 INTERNAL_SERVER_ERROR "Run Too Large"
+        "The receipts of this block exceed 256 MiB, the limit of a run."
 }
 
 /// An error response.
@@ -314,6 +317,7 @@ The message of code 15 is only the reason. An unknown route returns 404 with the
             (111, 403),
             (112, 400),
             (113, 404),
+            (114, 500),
         ];
         let rows: Vec<_> = ErrorKind::ALL.iter().map(|kind| kind.row()).collect();
         assert!(rows.iter().map(|row| (row.0, row.1.as_u16())).eq(expected));

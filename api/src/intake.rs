@@ -28,6 +28,12 @@ pub enum IntakeError {
     /// A signature is invalid, or the batch breaks a rule. The reason is for the client.
     #[error("batch {batch}: {reason}")]
     Invalid { batch: BatchId, reason: String },
+    /// The node to which the batches were forwarded found them invalid, for this reason.
+    #[error("{0}")]
+    InvalidList(String),
+    /// The node never accepts batches, so clients should not retry.
+    #[error("read-only: {0}")]
+    ReadOnly(String),
     #[error("the pool is full")]
     QueueFull,
     /// The node is starting or stopping, has a fault, or hears too few validators. The reason is for the client.

@@ -35,6 +35,7 @@ mod query;
 pub mod render;
 mod router;
 mod routes;
+mod runs;
 mod shapes;
 mod shared;
 mod socket;
@@ -47,9 +48,10 @@ pub use intake::{BatchIntake, IntakeError, Submission};
 pub use limits::{ApiLimits, Cors};
 pub use metrics::{CommitContents, Metrics, Pipeline, Stage, ViewEnd};
 pub use node::{
-    CatchingUp, FinalitySource, Link, LinkTraffic, NodeDescription, NodeRole, NodeStatus, Offender,
-    PeerReport, StatusSource, VotingState,
+    CatchingUp, FinalitySource, FollowedSource, Following, Link, LinkTraffic, NodeDescription, NodeRole,
+    NodeStatus, Offender, PeerReport, StatusSource, VotingState,
 };
 pub use router::router;
+pub use runs::{PreparedRun, RunError, RunSource, run_headers};
 pub use shared::ApiState;
 pub use tls::{Tls, TlsError};

@@ -75,6 +75,8 @@ pub struct NodeStatus {
     pub is_quorum_heard: bool,
     /// Validators with a proven equivocation.
     pub offenders: Vec<Offender>,
+    /// `None` unless the node is a replica.
+    pub following: Option<Following>,
 }
 
 impl NodeStatus {
@@ -95,6 +97,22 @@ pub struct CatchingUp {
     pub blocks_per_second: u64,
     /// The remaining time at this rate, if it is known.
     pub remaining_seconds: Option<u64>,
+}
+
+/// The state of a replica.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Following {
+    /// The greatest age that a final block can have if the replica lacks it.
+    pub behind_ms: u64,
+    pub sources: Vec<FollowedSource>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct FollowedSource {
+    /// A URL or a folder.
+    pub source: String,
+    /// Why the last request to it failed, if it did.
+    pub trouble: Option<String>,
 }
 
 /// The link to another validator.
@@ -141,7 +159,7 @@ pub enum VotingState {
     Forgot,
     /// The node may have voted in the current view and lost that vote, so it does not vote in this view.
     Silent,
-    /// The node does not have the block yet that its network rolled back to, and is catching up.
+    /// The node is a replica, or is catching up to the block that its network rolled back to.
     Follows,
     /// The node's vote store is damaged. It signs nothing until the operator acts.
     Observes,

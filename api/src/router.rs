@@ -11,8 +11,8 @@ use tower_http::compression::CompressionLayer;
 
 use crate::limits::ApiLimits;
 use crate::routes::{
-    batches, blocks, certificates, dag, docs, events, health, metrics, network, proofs, receipts, state,
-    status, statuses, subscriptions, transactions,
+    batches, blocks, certificates, dag, docs, events, health, metrics, network, proofs, receipts, runs,
+    state, status, statuses, subscriptions, transactions,
 };
 use crate::shared::{ApiContext, ApiState};
 use crate::{after, answers, error};
@@ -68,6 +68,7 @@ fn own_routes() -> Router<Arc<ApiContext>> {
         .route("/votes", get(certificates::by_height))
         .route("/transactions/{id}/proof", get(proofs::of_transaction))
         .route("/receipts/{id}/proof", get(proofs::of_receipt))
+        .route("/runs/{height}", get(runs::fetch))
         .route("/events", get(events::stream))
         .route("/healthz", get(health::alive))
         .route("/readyz", get(health::ready))

@@ -13,6 +13,7 @@ use crate::intake::BatchIntake;
 use crate::limits::ApiLimits;
 use crate::metrics::Metrics;
 use crate::node::{FinalitySource, NodeDescription, StatusSource};
+use crate::runs::RunSource;
 
 /// How many bytes one permit of a memory semaphore stands for.
 const PERMIT_BYTES: usize = 1024;
@@ -26,6 +27,7 @@ pub struct ApiState {
     /// that the commit decided. Requests that wait for a status check it again only then.
     pub head: watch::Receiver<u64>,
     pub finality: Arc<dyn FinalitySource>,
+    pub runs: Arc<dyn RunSource>,
     pub status: Arc<dyn StatusSource>,
     /// Shared by all routers of the node.
     pub metrics: Arc<Metrics>,

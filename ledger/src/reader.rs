@@ -200,6 +200,18 @@ impl Reader {
         }
     }
 
+    /// Calls `visit` with each encoded receipt of a block, in order. A block above the head has none.
+    pub fn for_each_receipt<E: From<ReadError>>(
+        &self,
+        height: u64,
+        mut visit: impl FnMut(&[u8]) -> Result<(), E>,
+    ) -> Result<(), E> {
+        if !self.is_committed(height) {
+            return Ok(());
+        }
+        self.0.receipts.read()?.for_each(&schema::receipts_of(height), |_, receipt| visit(receipt))
+    }
+
     fn encoded_receipt(&self, place: TransactionPlace) -> Result<Option<Bytes>, ReadError> {
         self.0.receipts.read()?.get_copy(&schema::receipt(place))
     }

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use anyhow::{Context as _, Result};
 use ledger::Ledger;
 
-use crate::engine::EngineHandle;
+use crate::fault::Fault;
 use crate::thread::Joined;
 
 /// A thread of low priority. Damage that it finds stops the node, which might otherwise serve wrong data.
@@ -17,10 +17,10 @@ pub(crate) struct FileCheck {
 
 impl FileCheck {
     /// Checks the files that are larger than `check_bytes`.
-    pub(crate) fn start(ledger: Arc<Ledger>, check_bytes: u64, engine: EngineHandle) -> Result<Self> {
+    pub(crate) fn start(ledger: Arc<Ledger>, check_bytes: u64, fault: Arc<Fault>) -> Result<Self> {
         let stopped = Arc::new(AtomicBool::new(false));
         let seen = stopped.clone();
-        let fault = engine.clone();
+        let damage = fault.clone();
         let check = move || {
             // On Linux, this lowers only the current thread. If it fails, the check takes more time from the
             // other threads.
@@ -29,11 +29,11 @@ impl FileCheck {
             // Pages first, because LMDB would follow a damaged one anywhere.
             let done = ledger.check_large_files(check_bytes, &go_on).and_then(|()| ledger.load_ids(&go_on));
             match done {
-                Err(error) if go_on() => engine.fail(error.to_string()),
+                Err(error) if go_on() => damage.set_fatal(error.to_string()),
                 _ => {}
             }
         };
-        let thread = Joined::spawn("check", move |reason| fault.fail(reason), check)
+        let thread = Joined::spawn("check", move |reason| fault.set_fatal(reason), check)
             .context("starting the thread that checks files")?;
         Ok(Self { stopped, thread })
     }

@@ -25,17 +25,35 @@ const OTHER_FILE: &str = "ask a member whose node runs for the file, and check i
 
 pub(crate) struct Identity {
     pub(crate) genesis: Genesis,
-    /// This node's place in the network.
-    pub(crate) own: ValidatorId,
-    pub(crate) vote_key: PrivateKey,
-    /// How to reach the other validators. `None` in a network of one.
-    pub(crate) links: Option<network::Config>,
+    /// `None` for a replica.
+    pub(crate) seat: Option<Seat>,
     /// The keys of the network of one that this start creates.
     new_node: Option<NewNode>,
     /// The network file that this start writes.
     new_file: Option<NetworkFile>,
     /// Whether the folder holds an unused ledger of another network.
     is_ledger_stale: bool,
+}
+
+/// What makes a node a validator.
+pub(crate) struct Seat {
+    /// This node's place in the network.
+    pub(crate) own: ValidatorId,
+    pub(crate) vote_key: PrivateKey,
+    /// How to reach the other validators. `None` in a network of one.
+    pub(crate) links: Option<network::Config>,
+}
+
+impl Seat {
+    fn read(home: &Home, settings: &Settings, genesis: &Genesis) -> Result<Self, Refusal> {
+        let (vote_key, net_key) = (read_needed(home, "vote")?, read_needed(home, "net")?);
+        let own = place(&genesis.topology, home, [&vote_key, &net_key])?;
+        let links = network_config(settings, genesis, own, net_key).map_err(|error| {
+            let fix = "correct etc/dgt.toml, or put the right net key into keys (docs/network.md, Addresses)";
+            Refusal::new(Subject::Network, reason(&error), fix)
+        })?;
+        Ok(Self { own, vote_key, links })
+    }
 }
 
 /// What a start creates.
@@ -66,18 +84,14 @@ impl Identity {
     /// Names what is missing or does not match.
     pub(crate) fn read(home: &Home, settings: &Settings, given: Option<&Path>) -> Result<Self, Refusal> {
         let Some(told) = told(home, given)? else { return Self::alone(home, settings) };
-        let (vote_key, net_key) = (read_needed(home, "vote")?, read_needed(home, "net")?);
-        let own = place(&told.genesis.topology, home, [&vote_key, &net_key])?;
-        let links = network_config(settings, &told.genesis, own, net_key).map_err(|error| {
-            let fix = "correct etc/dgt.toml, or put the right net key into keys (docs/network.md, Addresses)";
-            Refusal::new(Subject::Network, reason(&error), fix)
-        })?;
+        let seat =
+            settings.follow.is_empty().then(|| Seat::read(home, settings, &told.genesis)).transpose()?;
         let Told { file, genesis, is_new, is_ledger_stale } = told;
         if is_new {
             home.check_settling()?;
         }
         let new_file = is_new.then_some(file);
-        Ok(Self { genesis, own, vote_key, links, new_node: None, new_file, is_ledger_stale })
+        Ok(Self { genesis, seat, new_node: None, new_file, is_ledger_stale })
     }
 
     /// A network of one, unless something indicates that the folder belongs to another network.
@@ -88,6 +102,11 @@ impl Identity {
             let what = format!("{file} is missing, but there is a ledger in {}", home.data().display());
             let fix = "put it back; in a network of several members, run `dgt start --network FILE` with \
                         the file that all members share";
+            return Err(Refusal::new(Subject::Network, what, fix));
+        }
+        if !settings.follow.is_empty() {
+            let what = format!("a replica verifies blocks with the network file, but {file} does not exist");
+            let fix = "get the file from a member whom you trust, and pass it with --network FILE";
             return Err(Refusal::new(Subject::Network, what, fix));
         }
         if !settings.peers.is_empty() {
@@ -109,10 +128,10 @@ impl Identity {
             )
         })?;
         let own = ValidatorId { cluster: 0, node: 0 };
-        let vote_key = keys.vote.clone();
+        let seat = Some(Seat { own, vote_key: keys.vote.clone(), links: None });
         let new_node = Some(keys);
         let new_file = Some(network);
-        Ok(Self { genesis, own, vote_key, links: None, new_node, new_file, is_ledger_stale: false })
+        Ok(Self { genesis, seat, new_node, new_file, is_ledger_stale: false })
     }
 
     pub(crate) fn beginning(&self) -> Beginning {

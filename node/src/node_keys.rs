@@ -89,7 +89,10 @@ pub(crate) fn read(home: &Home, name: &str) -> Result<Option<PrivateKey>, Refusa
 /// Reads the vote or net key of a node that is in a network.
 pub(crate) fn read_needed(home: &Home, name: &str) -> Result<PrivateKey, Refusal> {
     let fix = || {
-        format!("{PUT_BACK}. For a new node, create keys with `dgt init`, and a network file that names them")
+        format!(
+            "{PUT_BACK}. For a new node, create keys with `dgt init`, and a network file that names them. \
+             A replica needs no keys, but --follow SOURCE"
+        )
     };
     read(home, name)?.ok_or_else(|| lacking(home, name, fix()))
 }

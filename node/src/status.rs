@@ -13,9 +13,11 @@ use ledger_types::Topology;
 use ledger_types::certificate::Certificate;
 
 use crate::clock::Clock;
-use crate::engine::{self, CatchUpRate, EngineHandle};
+use crate::engine::EngineHandle;
 use crate::log::LogLevel;
 use crate::network::{LinkState, Links};
+use crate::progress::CatchUpRate;
+use crate::votes;
 
 pub(crate) struct EngineStatus {
     pub(crate) engine: EngineHandle,
@@ -35,8 +37,7 @@ impl EngineStatus {
         links: Links,
         clock: Clock,
     ) -> Self {
-        let votes = consensus::Quorum::new(topology.shape()).flat_quorum();
-        Self { engine, pool, ledger, quorum: u32::try_from(votes).unwrap_or(u32::MAX), links, clock }
+        Self { engine, pool, ledger, quorum: quorum(topology), links, clock }
     }
 }
 
@@ -90,6 +91,7 @@ impl StatusSource for EngineStatus {
                 consensus::Duty::Follows => VotingState::Follows,
                 consensus::Duty::Observes => VotingState::Observes,
             },
+            following: None,
             heard: status.heard,
             is_quorum_heard: status.is_quorum_heard,
             offenders: self.engine.evidence().iter().map(offender).collect(),
@@ -116,17 +118,30 @@ impl StatusSource for EngineStatus {
     }
 
     fn files(&self) -> Vec<FileUse> {
-        let consensus = FileUse::of(self.ledger.consensus().file());
-        self.ledger.reader().files().into_iter().chain([consensus]).collect()
+        files(&self.ledger)
     }
 
     fn disk_free_bytes(&self) -> Option<u64> {
-        let file = self.ledger.consensus().file();
-        file.path().parent().and_then(|folder| ledger::store::free_bytes(folder).ok())
+        disk_free_bytes(&self.ledger)
     }
 }
 
-fn catching_up(progress: CatchUpRate) -> CatchingUp {
+/// How many votes a decision needs.
+pub(crate) fn quorum(topology: &Topology) -> u32 {
+    u32::try_from(consensus::Quorum::new(topology.shape()).flat_quorum()).unwrap_or(u32::MAX)
+}
+
+pub(crate) fn files(ledger: &Ledger) -> Vec<FileUse> {
+    let consensus = FileUse::of(ledger.consensus().file());
+    ledger.reader().files().into_iter().chain([consensus]).collect()
+}
+
+pub(crate) fn disk_free_bytes(ledger: &Ledger) -> Option<u64> {
+    let file = ledger.consensus().file();
+    file.path().parent().and_then(|folder| ledger::store::free_bytes(folder).ok())
+}
+
+pub(crate) fn catching_up(progress: CatchUpRate) -> CatchingUp {
     // The cast saturates, and fractions do not matter here.
     let whole = |value: f64| value.round() as u64;
     CatchingUp {
@@ -140,7 +155,7 @@ pub(crate) struct Certificates(pub(crate) Arc<Ledger>);
 
 impl FinalitySource for Certificates {
     fn finalization(&self, height: u64) -> Result<Option<Certificate>, ReadError> {
-        engine::finalization(self.0.consensus(), height)
+        votes::finalization(self.0.consensus(), height)
     }
 }
 

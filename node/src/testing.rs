@@ -4,13 +4,14 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use consensus::Committee;
+use consensus::{Change, Committee, Ed25519Signer, Record, Signer as _};
 use genesis::{Genesis, NetworkFile, NetworkSettings};
 use ledger::Ledger;
 use ledger::execute::{BlockTemplate, Executed, PendingBatch};
+use ledger_types::certificate::{Candidate, Certificate, CertificateVote, Certified, Statement};
 use ledger_types::signature::Curve;
 use ledger_types::topology::{Cluster, NetKey, Validator};
-use ledger_types::{Batch, PrivateKey, PublicKey, ValidatorId, Verified, VoteKey};
+use ledger_types::{Batch, BlockHeader, PrivateKey, PublicKey, ValidatorId, Verified, VoteKey};
 use prost::Message as _;
 use txfamilies::bgt::{Payload, Verb};
 
@@ -122,4 +123,24 @@ pub(crate) fn commit_at(
     let (executed, _) = ledger.build(&head.id, &template, &[pending], usize::MAX).unwrap();
     ledger.commit(std::slice::from_ref(&executed)).unwrap();
     executed
+}
+
+/// The finalization of a block by the only validator.
+fn finalization(committee: &Committee, header: &BlockHeader) -> Certificate {
+    let candidate = Candidate { view: header.view, height: header.height, block: header.id() };
+    let signer = Ed25519Signer::new(key(1)).unwrap();
+    let signature = signer.sign(&committee.statement_bytes(&Statement::Finalize(candidate)));
+    let vote = (validator(1), CertificateVote { from_view: header.view, signature });
+    Certificate::new(0, Certified::Finalization(candidate), [vote]).unwrap()
+}
+
+/// Stores finalizations of the blocks at these ascending heights, each also for the blocks below it.
+pub(crate) fn finalize(ledger: &Ledger, committee: &Committee, heights: &[u64]) {
+    let records = (1..).map_while(|height| {
+        let by = heights.iter().find(|by| **by >= height)?;
+        let certificate = finalization(committee, &ledger.reader().header(*by).unwrap().unwrap());
+        let record = Change::Put(Record::FinalizedAt { height, certificate });
+        Some((record.key(), record.value()))
+    });
+    ledger.consensus().write(&records.collect::<Vec<_>>()).unwrap();
 }

@@ -8,34 +8,32 @@ use std::time::Duration;
 
 use anyhow::Result;
 use api::{ApiState, Metrics, NodeDescription, Tls};
-use consensus::Timing;
 use consensus::store::Operator;
 use genesis::Genesis;
 use ledger::store::FileLock;
-use ledger::{GenesisBlock, Ledger, OpenOptions, Pool};
+use ledger::{GenesisBlock, Ledger, OpenOptions};
+use ledger_types::ValidatorId;
 use ledger_types::family::FamilyRegistry as _;
-use ledger_types::{PrivateKey, ValidatorId, setting};
 use tokio::net::TcpListener;
 use tokio::runtime::Runtime;
-use tokio_util::sync::CancellationToken;
+use tokio::sync::watch;
 
-use crate::batches::{Admission, Broadcast, ClientAdmission, ClientIntake, PeerIntake, Verifiers};
-use crate::clock::Clock;
 use crate::config::Settings;
-use crate::engine::{Engine, Parts};
 use crate::file_check::FileCheck;
 use crate::file_system::FileSystemKind;
+use crate::follower::Follower;
 use crate::home::Home;
-use crate::identity::{Beginning, Identity};
-use crate::inbox::PeerInbox;
+use crate::identity::{Beginning, Identity, Seat};
 use crate::log::{self, LogLevel};
-use crate::network::{self, Links};
 pub(crate) use crate::network_file::{read_network, write_whole};
 use crate::peers::endpoint;
+use crate::role::{RoleServices, RunningRole};
+use crate::runs::{ChainSource, RunServer};
 pub(crate) use crate::serving::tls_of;
 use crate::serving::{Servers, StopSignals, listen};
-use crate::status::{Certificates, EngineStatus};
+use crate::status::Certificates;
 use crate::thread;
+use crate::validator::RunningValidator;
 
 /// How long an orderly stop after a fault may take.
 const STOPPING: Duration = Duration::from_secs(20);
@@ -57,11 +55,9 @@ pub(crate) struct NodeSettings {
 pub(crate) struct Node {
     home: Home,
     genesis: Genesis,
-    own: ValidatorId,
-    vote_key: PrivateKey,
-    timing: Timing,
+    /// `None` for a replica.
+    seat: Option<Seat>,
     settings: Settings,
-    links: Option<network::Config>,
     ledger: Ledger,
     listener: std::net::TcpListener,
     tls: Option<Tls>,
@@ -76,7 +72,9 @@ pub(crate) struct Node {
 pub(crate) struct Started<'a> {
     pub(crate) home: &'a Home,
     pub(crate) genesis: &'a Genesis,
-    pub(crate) own: ValidatorId,
+    /// `None` for a replica.
+    pub(crate) own: Option<ValidatorId>,
+    pub(crate) sources: &'a [ChainSource],
     pub(crate) api: SocketAddr,
     pub(crate) scheme: &'static str,
     pub(crate) height: u64,
@@ -106,19 +104,15 @@ impl Node {
         let (listener, admin) = (listen(settings.own.api)?, listen(settings.own.admin)?);
         identity.settle(&home)?;
         let beginning = identity.beginning();
-        let Identity { genesis, own, vote_key, links, .. } = identity;
+        let Identity { genesis, seat, .. } = identity;
         let map_bytes = settings.own.map_gib << 30;
         let check_bytes = settings.own.check_bytes();
         let ledger = open_ledger(&home.data(), &genesis, map_bytes, settings.rebuild, check_bytes)?;
-        let timing = timing_of(&ledger)?;
         Ok(Self {
             home,
             genesis,
-            own,
-            vote_key,
-            timing,
+            seat,
             settings: settings.own.clone(),
-            links,
             ledger,
             listener,
             admin,
@@ -135,82 +129,54 @@ impl Node {
         let serving = || node.serve(service, log_level, started);
         let served = catch_unwind(AssertUnwindSafe(serving)).unwrap_or_else(|panic| {
             let reason = format!("the main thread panicked: {}", thread::message(&*panic));
-            node.engine.handle().fail(reason);
+            node.role.fault().set_fatal(reason);
             Ok(())
         });
         let stopped = node.stop();
         served.and(stopped)
     }
 
-    /// Starts the engine and the links.
+    /// Starts the threads of a validator or a replica.
     fn start(self) -> Result<(RunningNode, Service)> {
         let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
         let entered = runtime.enter();
         let ledger = Arc::new(self.ledger);
-        let links = self.links.map(network::open).transpose()?;
-        let (links, network) = links.map_or((Links::none(), None), |(links, network)| (links, Some(network)));
         let listener = TcpListener::from_std(self.listener)?;
         let admin = TcpListener::from_std(self.admin)?;
-        let pool = Arc::new(Pool::new());
-        let clock = Clock::start();
-        let broadcast = Arc::new(Broadcast::new(links.clone(), pool.clone()));
-        let admission = Arc::new(Admission::new(pool.clone(), ledger.reader(), clock));
         let topology = &self.genesis.topology;
         let metrics = Arc::new(Metrics::new(topology.validators().map(|(id, _)| id)));
-        let engine = Engine::start(Parts {
-            ledger: ledger.clone(),
-            pool: pool.clone(),
-            lineage: self.genesis.lineage.clone(),
-            topology: topology.clone(),
-            own: self.own,
-            vote_key: self.vote_key,
-            timing: self.timing,
-            clock,
-            links: links.clone(),
-            broadcast: broadcast.clone(),
-            admission: admission.clone(),
-            vote_generation: self.home.vote_generation_file(),
-            operator: self.operator,
-            pipeline: metrics.pipeline(),
-        })?;
-        let handle = engine.handle();
-        let hooks = handle.hooks();
-        let on_panic = {
-            let handle = handle.clone();
-            move |reason| handle.fail(reason)
-        };
-        let verifiers = Arc::new(Verifiers::start(on_panic.clone())?);
-        let network = match network {
-            None => None,
-            Some(network) => {
-                let peers = topology.validators().map(|(id, _)| id);
-                let (verifiers, admission) = (verifiers.clone(), admission.clone());
-                let batches = PeerIntake::start(peers, verifiers, admission, hooks.clone())?;
-                Some(network.start(PeerInbox::new(handle.clone(), batches), on_panic))
+        let pipeline = metrics.pipeline();
+        let own = self.seat.as_ref().map(|seat| seat.own);
+        let (role, RoleServices { intake, head, status }) = match self.seat {
+            Some(seat) => {
+                RunningValidator::start(&ledger, &self.genesis, seat, &self.home, self.operator, pipeline)?
             }
+            None => Follower::start(&ledger, &self.genesis, &self.settings.follow, pipeline)?,
         };
-        let to = ClientAdmission { admission, engine: hooks, broadcast, pipeline: metrics.pipeline() };
+        let fault = role.fault().clone();
+        let on_panic = move |reason| fault.set_fatal(reason);
         let state = ApiState {
             reader: ledger.reader(),
-            intake: Arc::new(ClientIntake::start(verifiers, to)?),
-            head: engine.head(),
+            intake,
+            head,
             finality: Arc::new(Certificates(ledger.clone())),
-            status: Arc::new(EngineStatus::new(handle.clone(), pool, ledger.clone(), topology, links, clock)),
+            runs: Arc::new(RunServer::start(ledger.clone(), self.genesis.lineage.origin(), on_panic)?),
+            status,
             metrics,
             description: Arc::new(NodeDescription {
                 endpoint: endpoint(&self.settings, listener.local_addr()?),
-                name: self.own.to_string(),
+                name: own.map_or_else(|| "replica".to_owned(), |own| own.to_string()),
                 network_id: self.genesis.lineage.current(),
                 topology: topology.clone(),
                 families: txfamilies::registry().describe_all(),
             }),
         };
         drop(entered);
-        let node = RunningNode { runtime, network, check: None, engine, ledger, key_lock: self.key_lock };
+        let node = RunningNode { runtime, check: None, role, ledger, key_lock: self.key_lock };
         let service = Service {
             home: self.home,
             genesis: self.genesis,
-            own: self.own,
+            own,
             beginning: self.beginning,
             settings: self.settings,
             listener,
@@ -226,7 +192,7 @@ impl Node {
 struct Service {
     home: Home,
     genesis: Genesis,
-    own: ValidatorId,
+    own: Option<ValidatorId>,
     beginning: Beginning,
     settings: Settings,
     listener: TcpListener,
@@ -235,13 +201,11 @@ struct Service {
     state: ApiState,
 }
 
-/// A node whose engine and links run. Only [`Self::stop`] ends them in the right order.
+/// A node whose threads run. Only [`Self::stop`] ends them in the right order.
 struct RunningNode {
     runtime: Runtime,
-    /// Ends the links. `None` in a network of one.
-    network: Option<CancellationToken>,
     check: Option<FileCheck>,
-    engine: Engine,
+    role: Box<dyn RunningRole>,
     ledger: Arc<Ledger>,
     key_lock: FileLock,
 }
@@ -255,28 +219,28 @@ impl RunningNode {
         started: impl FnOnce(&Started<'_>),
     ) -> Result<()> {
         // The links are already up, because a block whose stored record is damaged has to come from a peer.
-        self.runtime.block_on(self.engine.recovered())?;
-        let handle = self.engine.handle();
+        self.runtime.block_on(self.recovered(service.state.head.clone()))?;
         let check_bytes = service.settings.check_bytes();
-        self.check = Some(FileCheck::start(self.ledger.clone(), check_bytes, handle.clone())?);
+        self.check = Some(FileCheck::start(self.ledger.clone(), check_bytes, self.role.fault().clone())?);
         // Installed before the node is reported as up: from then on, a signal must lead to a clean stop.
         let signals = {
             let _runtime = self.runtime.enter();
             StopSignals::install()?
         };
         tracing::info!(address = %service.admin.local_addr()?, "admin port");
-        let status = handle.status();
+        let status = service.state.status.status();
         started(&Started {
             home: &service.home,
             genesis: &service.genesis,
             own: service.own,
+            sources: &service.settings.follow,
             api: service.listener.local_addr()?,
             scheme: if service.tls.is_some() { "https" } else { "http" },
             height: self.ledger.head().height,
             beginning: service.beginning,
             heard: status.heard,
             is_quorum_heard: status.is_quorum_heard,
-            refusal: handle.refusal(),
+            refusal: service.state.status.fault(),
         });
         let limits = &service.settings.limits;
         let servers = Servers {
@@ -284,7 +248,15 @@ impl RunningNode {
             api: (service.listener, api::router(service.state, limits.clone())),
             tls: service.tls,
         };
-        self.runtime.block_on(servers.run(limits, self.engine.fatal(), signals))
+        self.runtime.block_on(servers.run(limits, self.role.fault().fatal(), signals))
+    }
+
+    /// Waits until everything that was final before the restart is committed, or for a fault.
+    async fn recovered(&self, mut head: watch::Receiver<u64>) -> Result<()> {
+        tokio::select! {
+            _ = head.wait_for(|height| *height >= self.role.recovered_height()) => Ok(()),
+            reason = self.role.fault().any() => Err(anyhow::anyhow!(reason)),
+        }
     }
 
     /// Ends the links and all requests, stops voting, syncs and closes the files, and removes the lock files.
@@ -292,20 +264,18 @@ impl RunningNode {
     /// # Errors
     /// The fault that stopped the node, if any.
     fn stop(self) -> Result<()> {
-        let Self { runtime, network, check, engine, ledger, key_lock } = self;
-        if engine.handle().fault().is_some() {
+        let Self { runtime, check, role, ledger, key_lock } = self;
+        if role.fault().get().is_some() {
             end_soon();
         }
-        if let Some(network) = network {
-            network.cancel();
-        }
+        role.disconnect();
         // Requests that still read the ledger must end before it is closed.
         drop(runtime);
         if let Some(check) = check {
             check.stop();
         }
-        let fault = engine.handle().fault();
-        engine.stop();
+        let fault = role.fault().get();
+        role.stop();
         drop(ledger);
         // Last: from now on, another process may vote with this key.
         drop(key_lock);
@@ -349,19 +319,4 @@ pub(crate) fn open_ledger(
         registry: Arc::new(txfamilies::registry()),
     })?;
     Ok(ledger)
-}
-
-/// The network's delay estimates. They are settings in the ledger's state, so all nodes use the same ones.
-fn timing_of(ledger: &Ledger) -> Result<Timing> {
-    let reader = ledger.reader();
-    let height = reader.head().height;
-    let read = |key, default: u64| -> Result<u64> {
-        let value = reader.state(&setting::address(key), height)?;
-        let text = value.and_then(|value| setting::value_of(key, &value));
-        Ok(text.and_then(|text| text.trim().parse().ok()).unwrap_or(default))
-    };
-    let delta_ms = read(setting::DELTA0_MS, Timing::LAN.delta_ms)?;
-    // The two settings are changed one at a time, so the first estimate may exceed the maximum for a while.
-    let delta_max_ms = read(setting::DELTA_MAX_MS, Timing::LAN.delta_max_ms)?.max(delta_ms);
-    Ok(Timing { delta_ms, delta_max_ms, ..Timing::LAN })
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use ledger_types::ValidatorId;
+use ledger_types::{Block, ValidatorId};
 use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
@@ -65,6 +65,17 @@ pub struct CommitContents {
     pub transactions: u64,
     /// Rejected batches.
     pub rejected: u64,
+}
+
+impl CommitContents {
+    pub fn of(block: &Block) -> Self {
+        Self {
+            blocks: 1,
+            batches: block.batches().count() as u64,
+            transactions: block.batches().map(|batch| batch.transactions.len() as u64).sum(),
+            rejected: block.rejections().count() as u64,
+        }
+    }
 }
 
 /// Records what the engine measures. Each call takes a few instructions under the lock of a single metric.

@@ -35,19 +35,23 @@ const GAUGES: &[Read<u64>] = &[
     ("view", "Current view of consensus", |it| it.status.view),
     ("ready", "Whether the node accepts batches", |it| it.is_ready.into()),
     ("fault", "Whether a fault keeps the node from taking part", |it| it.has_fault.into()),
-    ("votes", "Whether the node may vote", |it| {
-        matches!(it.status.duty, VotingState::Votes | VotingState::Silent).into()
-    }),
     ("pool_batches", "Batches in the pool", |it| it.status.pool_batches as u64),
     ("links", "Links to the other validators, up or down", |it| it.status.links.len() as u64),
     ("links_up", "Links to the other validators that are up", |it| it.status.peers().count() as u64),
     ("validators", "Validators of the network", |it| it.validators as u64),
     ("quorum", "Votes needed for a decision", |it| it.status.quorum.into()),
+    ("offenders", "Validators with a proven equivocation", |it| it.status.offenders.len() as u64),
+];
+
+/// A replica omits these, since their values would raise alerts.
+const VALIDATOR_GAUGES: &[Read<u64>] = &[
+    ("votes", "Whether the node may vote", |it| {
+        matches!(it.status.duty, VotingState::Votes | VotingState::Silent).into()
+    }),
     ("validators_heard", "Validators heard recently, including this one", |it| it.status.heard as u64),
     ("quorum_heard", "Whether the validators heard recently form a quorum", |it| {
         it.status.is_quorum_heard.into()
     }),
-    ("offenders", "Validators with a proven equivocation", |it| it.status.offenders.len() as u64),
 ];
 
 /// Sizes in bytes, unless the system does not report them.
@@ -93,7 +97,17 @@ pub(super) fn read(head: u64, description: &NodeDescription, source: &dyn Status
         disk_free_bytes: source.disk_free_bytes(),
     };
     let mut registry = Registry::with_prefix(PREFIX);
-    for (name, help, read) in GAUGES {
+    if let Some(following) = &node.status.following {
+        let about = "Greatest age of a final block that this replica may lack";
+        registry.register_with_unit(
+            "behind",
+            about,
+            Unit::Seconds,
+            ConstGauge::new(seconds(following.behind_ms)),
+        );
+    }
+    let of_role = if node.status.following.is_none() { VALIDATOR_GAUGES } else { &[] };
+    for (name, help, read) in GAUGES.iter().chain(of_role) {
         registry.register(*name, *help, gauge(read(&node)));
     }
     for (name, help, read) in SIZES {

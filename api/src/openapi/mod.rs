@@ -44,6 +44,9 @@ fn describe(operation: &Operation) -> Value {
         _ => json!({"description": operation.answer.description, "content": content}),
     };
     responses.insert(operation.answer.status.to_string(), answer);
+    if operation.parameters.iter().any(|parameter| matches!(parameter, Parameter::WaitForBlock)) {
+        responses.insert("204".to_owned(), json!({"description": "The node does not have the block yet."}));
+    }
     let parameters: Vec<Value> = operation.parameters.iter().map(Parameter::describe).collect();
     let mut described = json!({
         "operationId": operation.id,

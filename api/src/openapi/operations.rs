@@ -36,6 +36,7 @@ pub(super) struct SuccessResponse {
 pub(super) enum Parameter {
     PathId,
     PathAddress,
+    PathHeight,
     Head,
     Start,
     Limit,
@@ -43,6 +44,7 @@ pub(super) enum Parameter {
     Ids,
     IdsRequired,
     Wait,
+    WaitForBlock,
     Prefix,
     Prefixes,
     Proof,
@@ -52,8 +54,8 @@ pub(super) enum Parameter {
 }
 
 use Parameter::{
-    After, Head, Height, Ids, IdsRequired, LastEventId, Limit, PathAddress, PathId, Prefix, Prefixes, Proof,
-    Reverse, Start, Wait,
+    After, Head, Height, Ids, IdsRequired, LastEventId, Limit, PathAddress, PathHeight, PathId, Prefix,
+    Prefixes, Proof, Reverse, Start, Wait, WaitForBlock,
 };
 
 impl Parameter {
@@ -65,6 +67,13 @@ impl Parameter {
             PathAddress => {
                 let schema = text("^[0-9a-f]{70}$");
                 ("path", "address", true, schema, "The address: 70 lower-case hex characters.")
+            }
+            PathHeight => {
+                ("path", "height", true, text("^[0-9]+$"), "The height of the first block, from 1 on.")
+            }
+            WaitForBlock => {
+                let schema = json!({"type": "integer", "minimum": 0});
+                ("query", "wait", false, schema, "How many seconds to wait for the block. The default is 0.")
             }
             Head => ("query", "head", false, id, "Respond as of this block. The default is the newest one."),
             Start => (
@@ -211,7 +220,7 @@ pub(super) const OPERATIONS: &[Operation] = &[
             description: "The batches are admitted. The link leads to their statuses.",
         },
         errors: &[SubmittedBatchesInvalid, BatchQueueFull, NoBatchesSubmitted, BadProtobufSubmitted,
-            SubmissionWrongContentType, ValidatorNotReady, TooManyBatches, BODY[0], BODY[1], BODY[2]],
+            SubmissionWrongContentType, ValidatorNotReady, NodeNotReady, TooManyBatches, BODY[0], BODY[1], BODY[2]],
     },
     get("/batches/{id}", "getBatch", "A committed batch", &[PathId, After], json("BatchAnswer", "The batch."),
         &[InvalidResourceId, BatchNotFound]),
@@ -257,6 +266,9 @@ pub(super) const OPERATIONS: &[Operation] = &[
     },
     get("/receipts/{id}/proof", "getReceiptProof", "A proof that a transaction has this receipt", &[PathId],
         json("InclusionAnswer", "The proof."), &[InvalidResourceId, ReceiptNotFound, CertificateNotFound]),
+    get("/runs/{height}", "getRun", "Final blocks with their receipts and proof, for replicas", &[PathHeight, WaitForBlock],
+        text("application/octet-stream", "A run of 1 to 64 blocks, encoded as in ledger/FORMAT.md."),
+        &[HeightInvalid, Busy, RunTooLarge]),
     get("/state", "getState", "State values by address prefix, in the order of addresses",
         &[Head, Prefix, Start, Limit, Reverse("default"), After], json("StateList", "A page of values."),
         &[CountInvalid, PagingInvalid, SortInvalid, InvalidResourceId, InvalidStateAddress, BlockNotFound, StateNotKept,

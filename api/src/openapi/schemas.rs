@@ -160,12 +160,16 @@ fn node() -> Vec<(&'static str, Value)> {
         }))),
         ("Node", object(json!({
             "endpoint": text(),
-            "node": object(json!({
+            "node": with_optional(json!({
                 "catching_up": json!({"oneOf": [{"type": "null"}, object(json!({
                     "blocks_per_second": {"type": "integer"}, "remaining_seconds": nullable("integer"),
                 }))]}),
                 "duty": {"type": "string", "enum": ["votes", "asks", "forgot", "silent", "follows", "observes"]},
                 "fault": nullable("string"), "final_height": number(), "head": id(), "heard": {"type": "integer"}, "height": number(),
+                "following": object(json!({
+                    "behind_ms": {"type": "integer"},
+                    "sources": array(object(json!({"source": text(), "trouble": nullable("string")}))),
+                })),
                 "is_quorum_heard": {"type": "boolean"}, "lag": number(), "leader": text(),
                 "links": array(object(json!({
                     "clock_offset_ms": nullable("integer"), "endpoint": text(), "is_up": {"type": "boolean"},
@@ -176,7 +180,7 @@ fn node() -> Vec<(&'static str, Value)> {
                 "pool_batches": {"type": "integer"}, "quorum": {"type": "integer"},
                 "role": {"type": "string", "enum": ["leader", "validator", "observer"]},
                 "time_ms": number(), "validators": {"type": "integer"}, "version": text(), "view": number(),
-            })),
+            }), &["following"]),
             "peers": array(object(json!({"endpoint": text()}))),
         }))),
         ("Validator", object(json!({

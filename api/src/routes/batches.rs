@@ -106,6 +106,8 @@ fn refusal(error: IntakeError, ids: &[BatchId]) -> ApiError {
             let at = ids.iter().position(|id| *id == batch).unwrap_or_default();
             ApiError::invalid_batches(&format!("{}{reason}", place(at, ids.len())))
         }
+        IntakeError::InvalidList(reason) => ApiError::invalid_batches(&reason),
+        IntakeError::ReadOnly(reason) => ApiError::not_ready(&reason),
         IntakeError::QueueFull => ErrorKind::BatchQueueFull.into(),
         IntakeError::NotReady(reason) => {
             tracing::info!(reason, "batches refused");

@@ -11,6 +11,7 @@ pub(crate) mod metrics;
 pub(crate) mod network;
 pub(crate) mod proofs;
 pub(crate) mod receipts;
+pub(crate) mod runs;
 pub(crate) mod state;
 pub(crate) mod status;
 pub(crate) mod statuses;

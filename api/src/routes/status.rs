@@ -10,7 +10,9 @@ use serde::Serialize;
 use crate::call::Call;
 use crate::envelope::Envelope;
 use crate::error::ApiResult;
-use crate::node::{CatchingUp, Link, NodeDescription, NodeRole, NodeStatus, Offender, VotingState};
+use crate::node::{
+    CatchingUp, Following, Link, NodeDescription, NodeRole, NodeStatus, Offender, VotingState,
+};
 use crate::shared::ApiContext;
 
 /// `GET /peers`.
@@ -51,6 +53,8 @@ struct NodeShape<'a> {
     /// The fault that keeps the node from taking part, if there is one.
     fault: Option<String>,
     final_height: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    following: Option<&'a Following>,
     head: BlockId,
     heard: usize,
     height: String,
@@ -82,6 +86,7 @@ impl<'a> NodeShape<'a> {
             duty: status.duty,
             fault,
             final_height: status.final_height.max(head.height).to_string(),
+            following: status.following.as_ref(),
             head: head.id,
             heard: status.heard,
             height: head.height.to_string(),

@@ -136,6 +136,7 @@ impl Default for Engine {
             duty: VotingState::Votes,
             heard: 1,
             catching_up: None,
+            following: None,
             is_quorum_heard: true,
             offenders: Vec::new(),
         };
@@ -178,6 +179,13 @@ impl StatusSource for Engine {
 
     fn disk_free_bytes(&self) -> Option<u64> {
         *self.disk_free_bytes.lock()
+    }
+}
+
+/// The API does not look into a run, so any bytes will do.
+impl api::RunSource for Engine {
+    fn run(&self, from_height: u64) -> api::PreparedRun<'_> {
+        Box::pin(async move { Ok(Some(format!("from {from_height}").into())) })
     }
 }
 
@@ -227,6 +235,7 @@ impl Node {
             head: watched,
             metrics: Arc::new(Metrics::new(topology.validators().map(|(id, _)| id))),
             finality: engine.clone(),
+            runs: engine.clone(),
             status: engine.clone(),
             description: Arc::new(NodeDescription {
                 endpoint: "tcp://127.0.0.1:8101".into(),

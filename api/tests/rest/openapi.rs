@@ -47,7 +47,8 @@ async fn every_get_response_matches_its_schema() {
         } else {
             String::new()
         };
-        let url = path.replace("{id}", &id).replace("{address}", &address(1)) + &query;
+        let url =
+            path.replace("{id}", &id).replace("{height}", "1").replace("{address}", &address(1)) + &query;
         for url in [url.clone(), format!("{url}?proof=true")] {
             if path == "/events"
                 || path == "/subscriptions"
@@ -60,7 +61,12 @@ async fn every_get_response_matches_its_schema() {
             let (media, described) =
                 content.unwrap_or_else(|| panic!("{url}: {answer:?}")).iter().next().unwrap();
             assert_eq!(answer.status, 200, "{url}");
-            assert!(answer.head.contains(&format!("content-type: {media};")), "{url}: {}", answer.head);
+            let charset = if media == "application/octet-stream" { "" } else { ";" };
+            assert!(
+                answer.head.contains(&format!("content-type: {media}{charset}")),
+                "{url}: {}",
+                answer.head
+            );
             if media == "application/json" {
                 check(&document, &described["schema"], &answer.json(), &url);
             }

@@ -201,6 +201,11 @@ pub(crate) fn receipt(place: TransactionPlace) -> StoreKey {
     StoreKey::new(&[&[RECEIPT], &place.encode()])
 }
 
+/// The prefix of the keys of a block's receipts.
+pub(crate) fn receipts_of(height: u64) -> StoreKey {
+    StoreKey::new(&[&[RECEIPT], &height.to_be_bytes()])
+}
+
 pub(crate) fn is_rejection(file: &str, key: &[u8]) -> bool {
     file == FileKind::Receipts.file_name() && key.first() == Some(&REJECTION)
 }

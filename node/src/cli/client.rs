@@ -1,6 +1,6 @@
 //! A small REST client for commands that talk to a node.
 
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, anyhow, bail};
@@ -8,6 +8,8 @@ use clap::Args;
 use serde_json::Value;
 use ureq::http::{Response, StatusCode, Uri};
 use ureq::{Agent, Body};
+
+use crate::http;
 
 /// Timeout of a request, in addition to the time that the node is asked to wait.
 const PATIENCE: Duration = Duration::from_secs(30);
@@ -58,7 +60,8 @@ impl Connection {
     /// Gets a document to check that the node answers: within `patience`, and never through a proxy.
     pub(super) fn probe(&self, path: &str, patience: Duration) -> Result<Value> {
         let url = self.url(path);
-        Answer::read(agent(patience, Proxy::Never).get(&url).call(), url)?.document(self)
+        let agent: Agent = http::config(&url).timeout_global(Some(patience)).proxy(None).build().into();
+        Answer::read(agent.get(&url).call(), url)?.document(self)
     }
 
     /// Gets the statuses of batches. The node waits up to `wait` while one is pending.
@@ -85,7 +88,7 @@ impl Connection {
     }
 
     fn agent(&self, patience: Duration) -> Agent {
-        agent(patience, if is_own_machine(&self.url("")) { Proxy::Never } else { Proxy::OfEnvironment })
+        http::config(&self.url("")).timeout_global(Some(patience)).build().into()
     }
 
     /// Users may omit the scheme or add a slash at the end.
@@ -110,29 +113,6 @@ impl Connection {
     }
 }
 
-/// Whether requests use the proxy in `HTTP_PROXY` and similar variables.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Proxy {
-    Never,
-    OfEnvironment,
-}
-
-fn agent(patience: Duration, proxy: Proxy) -> Agent {
-    let config = Agent::config_builder().http_status_as_error(false).timeout_global(Some(patience));
-    match proxy {
-        Proxy::Never => config.proxy(None).build().into(),
-        Proxy::OfEnvironment => config.build().into(),
-    }
-}
-
-/// Whether a URL names this machine. Through a proxy, it would name the proxy's machine.
-fn is_own_machine(url: &str) -> bool {
-    let url: Option<Uri> = url.parse().ok();
-    let Some(host) = url.as_ref().and_then(Uri::host) else { return false };
-    let is_own = |address: IpAddr| address.is_loopback() || address.is_unspecified();
-    host.eq_ignore_ascii_case("localhost") || host.trim_matches(['[', ']']).parse().is_ok_and(is_own)
-}
-
 /// An HTTP answer, successful or not.
 struct Answer {
     url: String,
@@ -144,7 +124,7 @@ struct Answer {
 impl Answer {
     fn read(response: Result<Response<Body>, ureq::Error>, url: String) -> Result<Self> {
         let mut response = response.with_context(|| match url.starts_with("https:") {
-            true => format!("{url}: dgt does not support https; use a proxy or curl"),
+            true => format!("no answer from {url} (is the node running, and its certificate trusted?)"),
             false => format!("no answer from {url} (is the node running?)"),
         })?;
         let status = response.status();
@@ -184,7 +164,7 @@ fn explain(code: Option<u64>, title: &str, message: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::{explain, is_own_machine, reached};
+    use super::{explain, reached};
 
     #[test]
     fn a_node_that_listens_everywhere_is_reached_over_loopback() {
@@ -192,24 +172,6 @@ mod tests {
         assert_eq!(reached("0.0.0.0:8108").as_deref(), Ok("127.0.0.1:8108"));
         assert_eq!(reached("[::]:1").as_deref(), Ok("[::1]:1"));
         assert_eq!(reached("192.0.2.1:8109").as_deref(), Ok("192.0.2.1:8109"));
-    }
-
-    #[test]
-    fn requests_to_this_machine_use_no_proxy() {
-        for own in [
-            "http://127.0.0.1:8108",
-            "http://127.9.9.9",
-            "http://[::1]:1",
-            "http://LocalHost:1",
-            "http://0.0.0.0:1",
-        ] {
-            assert!(is_own_machine(own), "{own}");
-        }
-        for other in
-            ["http://192.0.2.1:8108", "http://localhost.example", "http://127.0.0.1.example", "no url"]
-        {
-            assert!(!is_own_machine(other), "{other}");
-        }
     }
 
     #[test]

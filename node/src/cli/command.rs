@@ -7,9 +7,9 @@ use clap::{CommandFactory as _, Parser, Subcommand};
 use super::output::Stdout;
 use super::proof::{VerifyCertificate, VerifyProof};
 use super::{
-    backup, batch, bgt, block, completions, config, digest, doctor, dumps, export, genesis, init, keygen,
-    mdb, peer, proposal, receipt, rollback, settings, start, state, status, testnet, topology, transaction,
-    verify,
+    archive, backup, batch, bgt, block, completions, config, digest, doctor, dumps, export, genesis, init,
+    keygen, mdb, peer, proposal, receipt, rollback, settings, start, state, status, testnet, topology,
+    transaction, verify,
 };
 use crate::log;
 use crate::reason::reason;
@@ -70,6 +70,8 @@ enum Command {
     /// Create, verify and restore backup sets of a stopped node's four files.
     #[command(subcommand)]
     Backup(backup::Backup),
+    /// Copy verified blocks into files, from which a replica can follow the chain without a connection.
+    Archive(archive::Archive),
     /// Export a ledger as JSON lines or CSV, from a stopped node's files or a running node.
     Export(export::Export),
     /// Run mdb_dump, mdb_load, mdb_stat or mdb_copy with the options of the stock LMDB tools. A link to this
@@ -142,6 +144,7 @@ fn execute(command: Command, out: &mut dyn Write) -> Result<()> {
         Command::Dump(dump) => dump.run(out),
         Command::Load(load) => load.run(out),
         Command::Backup(backup) => backup.run(out),
+        Command::Archive(archive) => archive.run(out),
         Command::Export(export) => export.run(out),
         Command::Mdb(mdb) => mdb.run(out),
         Command::Verify(verify) => verify.run(out),

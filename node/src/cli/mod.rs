@@ -4,6 +4,7 @@
 //! the reader of stdout closes it early, as `head` does, a command ends without an error.
 #![allow(clippy::print_stderr, reason = "commands print warnings and hints to stderr")]
 
+mod archive;
 mod backup;
 mod batch;
 mod bgt;

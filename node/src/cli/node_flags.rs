@@ -24,6 +24,10 @@ pub(super) struct NodeFlags {
     /// Address of the admin port [setting: admin.address].
     #[arg(long, value_name = "ADDRESS")]
     admin: Option<SocketAddr>,
+    /// Be a replica without a vote that copies the chain from these URLs or folders, separated by commas [setting:
+    /// network.follow].
+    #[arg(long, value_name = "SOURCE", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    follow: Vec<String>,
     /// Size limit of each LMDB file in GiB; by default, only the disk limits them [setting: store.map_gib].
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..=4096))]
     map_gib: Option<u16>,
@@ -55,6 +59,7 @@ impl NodeFlags {
         let named = [
             flag("--api", "api.address", self.api.map(|api| api.to_string())),
             flag("--admin", "admin.address", self.admin.map(|admin| admin.to_string())),
+            flag("--follow", "network.follow", (!self.follow.is_empty()).then(|| self.follow.join(","))),
             flag("--map-gib", "store.map_gib", self.map_gib.map(|gib| gib.to_string())),
             flag("--log-format", "log.format", self.log_format.map(|format| format.to_string())),
             flag("--log-level", "log.level", self.log_level.clone()),

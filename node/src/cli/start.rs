@@ -3,7 +3,7 @@
 use std::io::Write;
 use std::path::PathBuf;
 
-use anyhow::Result;
+use anyhow::{Result, ensure};
 use clap::Args;
 use consensus::Quorum;
 use consensus::store::Operator;
@@ -42,6 +42,10 @@ impl Start {
             (_, true) => Operator::Trusts,
             _ => Operator::Silent,
         };
+        ensure!(
+            own.follow.is_empty() || operator == Operator::Silent,
+            "a replica has no votes to restore or trust; to make it a validator, remove --follow or network.follow"
+        );
         let network = self.network;
         let rebuild = self.rebuild;
         let settings = NodeSettings { home: self.node.home, network, rebuild, operator, own };
@@ -61,11 +65,15 @@ fn greet(out: &mut dyn Write, started: &Started<'_>) -> std::io::Result<()> {
         Beginning::Network => " (a new network of one)",
         Beginning::NetworkAndKeys => " (new keys and a new network of one)",
     };
-    let name = names::both(&genesis.topology, *own);
-    writeln!(out, "dgt {} node {name}{new}", env!("CARGO_PKG_VERSION"))?;
+    let name = own
+        .map_or_else(|| "replica".to_owned(), |own| format!("node {}", names::both(&genesis.topology, own)));
+    writeln!(out, "dgt {} {name}{new}", env!("CARGO_PKG_VERSION"))?;
     writeln!(out, "  network  {}", genesis.lineage.current())?;
     writeln!(out, "  height   {height}")?;
-    writeln!(out, "  keys     {}", home.keys().display())?;
+    match own {
+        Some(_) => writeln!(out, "  keys     {}", home.keys().display())?,
+        None => started.sources.iter().try_for_each(|source| writeln!(out, "  follows  {source}"))?,
+    }
     writeln!(out, "  data     {}", home.data().display())?;
     writeln!(out, "  API      {scheme}://{api}")?;
     writeln!(out)?;
@@ -84,7 +92,7 @@ fn suggest(out: &mut dyn Write, started: &Started<'_>) -> std::io::Result<()> {
     let Started { genesis, api, scheme, height, heard, is_quorum_heard, refusal, .. } = started;
     let program = std::env::args().next().unwrap_or_else(|| "dgt".to_owned());
     let api = reached(*api);
-    // The commands of dgt do not support TLS.
+    // A certificate rarely names the local address, and only curl can be told to accept it anyway.
     let is_plain = *scheme == "http";
     let url = match api.port() {
         8108 => String::new(),
@@ -94,7 +102,8 @@ fn suggest(out: &mut dyn Write, started: &Started<'_>) -> std::io::Result<()> {
     if let Some(refusal) = refusal {
         return writeln!(out, "This node accepts no batches: {refusal}");
     }
-    if !is_quorum_heard {
+    let is_validator = started.own.is_some();
+    if is_validator && !is_quorum_heard {
         let quorum = Quorum::new(genesis.topology.shape()).flat_quorum();
         let (more, plural) = match quorum.saturating_sub(*heard).max(1) {
             1 => (1, ""),
@@ -112,7 +121,7 @@ fn suggest(out: &mut dyn Write, started: &Started<'_>) -> std::io::Result<()> {
     writeln!(out, "Try in another terminal:")?;
     if !is_plain {
         writeln!(out, "  curl {scheme}://{api}/status")?;
-    } else if (count, *height) == (1, 0) {
+    } else if is_validator && (count, *height) == (1, 0) {
         writeln!(out, "  {program} bgt set alice 100{url}")?;
         writeln!(out, "  {program} bgt show alice{url}")?;
     } else {

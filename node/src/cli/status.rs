@@ -56,19 +56,35 @@ fn print_status(out: &mut dyn Write, status: &Value) -> Result<()> {
         ("head", text("/head")?.to_owned()),
         ("view", format!("{}, led by {}", text("/view")?, text("/leader")?)),
         ("role", format!("{}, {}", text("/role")?, text("/duty")?)),
-        ("quorum", format!("{quorum}: {heard} of {all} heard, {must_vote} must vote")),
-        ("pool", format!("{} batches", count("pool_batches"))),
-        ("offenders", offenders(node)?),
     ];
+    let of_role = match node.get("following") {
+        Some(following) => following_lines(following)?,
+        None => vec![
+            ("quorum", format!("{quorum}: {heard} of {all} heard, {must_vote} must vote")),
+            ("pool", format!("{} batches", count("pool_batches"))),
+            ("offenders", offenders(node)?),
+        ],
+    };
     let fault = node["fault"].as_str().map(|fault| ("fault", fault.to_owned()));
-    for (name, line) in lines.into_iter().chain(fault) {
+    for (name, line) in lines.into_iter().chain(of_role).chain(fault) {
         writeln!(out, "{name:<9}  {}", printable(&line))?;
     }
-    if all > 1 {
+    if all > 1 && node.get("following").is_none() {
         writeln!(out)?;
         print_links(out, status)?;
     }
     Ok(())
+}
+
+/// How far a replica is behind, and a line for each of its sources.
+fn following_lines(following: &Value) -> Result<Vec<(&'static str, String)>> {
+    let seconds = following["behind_ms"].as_u64().unwrap_or_default().div_ceil(1000);
+    let mut lines = vec![("behind", format!("at most {seconds} s"))];
+    for source in following["sources"].as_array().into_iter().flatten() {
+        let trouble = source["trouble"].as_str().map(|trouble| format!(": {trouble}")).unwrap_or_default();
+        lines.push(("follows", format!("{}{trouble}", text_at(source, "/source")?)));
+    }
+    Ok(lines)
 }
 
 /// Rate and remaining time while the node is catching up.

@@ -9,6 +9,7 @@ use super::peers::{format_peers, parse_endpoint, parse_peers};
 use super::settings::LogFormat;
 use crate::log;
 use crate::network::Transport;
+use crate::runs::ChainSource;
 
 /// A reference to the value of a setting, by its type.
 pub(crate) enum Field<'a> {
@@ -17,6 +18,7 @@ pub(crate) enum Field<'a> {
     Endpoint(&'a mut Option<String>),
     Transport(&'a mut Transport),
     Peers(&'a mut Vec<(String, String)>),
+    Sources(&'a mut Vec<ChainSource>),
     Number(&'a mut usize),
     Millis(&'a mut Duration),
     Cors(&'a mut Cors),
@@ -39,6 +41,7 @@ impl Field<'_> {
             Self::Endpoint(endpoint) => endpoint.as_deref().unwrap_or_default().to_owned(),
             Self::Transport(transport) => transport.to_string(),
             Self::Peers(peers) => format_peers(peers),
+            Self::Sources(sources) => sources.iter().map(ToString::to_string).collect::<Vec<_>>().join(","),
             Self::Number(number) => number.to_string(),
             Self::Millis(time) => time.as_millis().to_string(),
             Self::Cors(Cors::Off) => "off".to_owned(),
@@ -62,6 +65,9 @@ impl Field<'_> {
             }
             Self::Transport(transport) => *transport = text.parse()?,
             Self::Peers(peers) => *peers = parse_peers(text)?,
+            Self::Sources(sources) => {
+                *sources = text.split_terminator(',').map(str::parse).collect::<Result<_, _>>()?;
+            }
             Self::Number(number) => {
                 let value = parse_number(text, range)?;
                 *number = usize::try_from(value).map_err(|_| "too large for this machine")?;

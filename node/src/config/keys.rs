@@ -224,6 +224,11 @@ pub(crate) const KEYS: &[SettingKey] = &[
          address.",
         |it| Field::Endpoint(&mut it.advertise),
     ),
+    SettingKey::text(
+        "network.follow",
+        "Makes this node a replica of these sources: URLs of nodes or folders, separated by commas.",
+        |it| Field::Sources(&mut it.follow),
+    ),
     SettingKey::text("log.format", "The format of log lines: text or json.", |it| {
         Field::Format(&mut it.log.format)
     }),

@@ -6,6 +6,7 @@ use std::str::FromStr;
 use api::ApiLimits;
 
 use crate::network::Transport;
+use crate::runs::ChainSource;
 
 /// The API's port on the first node of the first cluster.
 const API_PORT: u16 = 8108;
@@ -29,6 +30,8 @@ pub(crate) struct Settings {
     pub(crate) peers: Vec<(String, String)>,
     /// The `HOST:PORT` shown to others instead of `network`.
     pub(crate) advertise: Option<String>,
+    /// The sources of a replica. Empty for a validator.
+    pub(crate) follow: Vec<ChainSource>,
     /// The largest size of each LMDB file, GiB. 0 for no limit but the size of the disk.
     pub(crate) map_gib: usize,
     /// Files up to this size, MiB, are checked before the node serves, larger ones while it runs.
@@ -64,6 +67,7 @@ impl Default for Settings {
             transport: Transport::Tcp,
             peers: Vec::new(),
             advertise: None,
+            follow: Vec::new(),
             map_gib: 0,
             check_mib: 256,
             log: LogSettings { format: LogFormat::Text, level: "info".to_owned() },

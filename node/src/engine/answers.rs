@@ -5,17 +5,16 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, channel};
 
-use bytes::Bytes;
-use consensus::message::{BlockRange, Entries, RUN_BODIES, RUN_HEADERS};
+use consensus::message::Entries;
 use consensus::{Message, Recipients};
 use ledger::store::StoreError;
 use ledger::{Ledger, Pool};
 use ledger_types::limits::BLOCK_BYTES;
-use ledger_types::{Batch, Block, BlockHeader, BlockId, Entry, Rollback, ValidatorId, Verified, batch_list};
+use ledger_types::{Batch, Block, BlockId, Entry, Rollback, ValidatorId, Verified, batch_list};
 use parking_lot::Mutex;
 
-use super::vote_store::finalization;
 use crate::network::Links;
+use crate::runs::range;
 
 /// Limit on the waiting requests of one peer. A peer repeats a request that was dropped.
 const WAITING_PER_PEER: usize = 8;
@@ -93,7 +92,7 @@ impl Answerer {
         Ok(match question {
             Question::Entries { block, indices } => self.entries(block, &indices)?.map(Message::Entries),
             Question::Run { from_height } => {
-                self.run_from(from_height)?.map(|run| Message::Run(Box::new(run)))
+                range::read(&self.ledger, self.origin, from_height)?.map(|run| Message::Run(Box::new(run)))
             }
         })
     }
@@ -132,43 +131,6 @@ impl Answerer {
             Entry::Rejection(rejection) => self.pool.get(&rejection.batch).map(Found::Pooled),
         }
     }
-
-    /// Committed blocks from a height on. The last one must be proven final, by its own finalization or by a
-    /// rollback to it. The run ends at the last such block whose body fits into the message, or else at the
-    /// first one after that.
-    fn run_from(&self, from_height: u64) -> Result<Option<BlockRange>, StoreError> {
-        let reader = self.ledger.reader();
-        let mut headers = Vec::new();
-        let mut bodies = Bodies::default();
-        let mut end = None;
-        let is_agreed = |header: &BlockHeader| {
-            self.origin == Some(Rollback { height: header.height, block: header.id() })
-        };
-        // Block 0 needs no proof: all nodes compute it from the network file.
-        for height in (from_height.max(1)..=reader.head().height).take(RUN_HEADERS) {
-            if !bodies.is_full {
-                let Some((_, body)) = reader.block_record(height)? else { break };
-                bodies.push(body);
-            }
-            if bodies.is_full && end.is_some() {
-                break;
-            }
-            let Some(header) = reader.header(height)? else { break };
-            let certificate = finalization(self.ledger.consensus(), height)?;
-            let own = certificate.filter(|certificate| {
-                let candidate = certificate.certified().candidate();
-                candidate.is_some_and(|candidate| candidate.block == header.id())
-            });
-            // The members agreed on the block of a rollback, and its certificate may be gone.
-            let proof = own.map(Some).or_else(|| is_agreed(&header).then_some(None));
-            headers.push(header);
-            end = proof.map(|proof| (headers.len(), proof)).or(end);
-        }
-        let Some((count, certificate)) = end else { return Ok(None) };
-        headers.truncate(count);
-        bodies.list.truncate(count);
-        Ok(Some(BlockRange { headers, bodies: bodies.list, certificate }))
-    }
 }
 
 enum Found<'a> {
@@ -181,24 +143,6 @@ impl Found<'_> {
         match self {
             Self::InBlock(batch) => batch,
             Self::Pooled(batch) => batch,
-        }
-    }
-}
-
-/// The bodies of a run: at least one, whatever its size.
-#[derive(Default)]
-pub(super) struct Bodies {
-    pub(super) list: Vec<Bytes>,
-    bytes: usize,
-    pub(super) is_full: bool,
-}
-
-impl Bodies {
-    pub(super) fn push(&mut self, body: Bytes) {
-        self.bytes += body.len();
-        self.is_full = self.list.len() == RUN_BODIES || (self.bytes > BLOCK_BYTES && !self.list.is_empty());
-        if !self.is_full {
-            self.list.push(body);
         }
     }
 }

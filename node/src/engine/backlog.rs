@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use parking_lot::{Condvar, Mutex};
 
-use super::fault::Fault;
+use crate::fault::Fault;
 
 /// Final blocks that may wait for the disk before execution waits, too.
 const BLOCKS: usize = 128;

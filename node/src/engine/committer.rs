@@ -14,11 +14,11 @@ use tokio::sync::watch;
 
 use super::backlog::Backlog;
 use super::event::EngineEvent;
-use super::fault::Fault;
 use super::handle::{Going, Shown};
-use super::progress::Watch;
 use crate::batches::Broadcast;
 use crate::clock::Clock;
+use crate::fault::Fault;
+use crate::progress::Watch;
 
 /// Blocks after which the files are synced. Until then, the vote store keeps the bodies.
 const BLOCKS_PER_SYNC: u64 = 32;
@@ -104,13 +104,7 @@ impl Committer {
     fn count(&self, block: &Block) {
         let waited_ms = self.pool.waited_ms(block, self.clock.now().monotonic_ms);
         waited_ms.into_iter().for_each(|ms| self.pipeline.decision(Duration::from_millis(ms)));
-        let batches = || block.batches();
-        self.pipeline.committed(CommitContents {
-            blocks: 1,
-            batches: batches().count() as u64,
-            transactions: batches().map(|batch| batch.transactions.len() as u64).sum(),
-            rejected: block.rejections().count() as u64,
-        });
+        self.pipeline.committed(CommitContents::of(block));
     }
 
     fn expire(&self) {

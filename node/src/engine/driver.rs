@@ -18,15 +18,15 @@ use super::backlog::Backlog;
 use super::committer::Decided;
 use super::event::EngineEvent;
 use super::executor::Task;
-use super::fault::Fault;
 use super::halt::HaltFile;
 use super::handle::Shown;
 use super::meter::BlockTimer;
-use super::vote_store::LedgerVotes;
 use crate::clock::Clock;
+use crate::fault::Fault;
 use crate::network::Links;
 use crate::quota::Permit;
 use crate::reason::reason;
+use crate::votes::LedgerVotes;
 
 /// Limit on the inputs of one turn, so that a flood of them cannot delay the sync that answers wait for.
 const INPUTS_PER_TURN: usize = 256;

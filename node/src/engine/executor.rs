@@ -13,10 +13,10 @@ use ledger_types::{Block, BlockHeader, BlockId, ValidatorId};
 
 use super::backlog::Backlog;
 use super::event::EngineEvent;
-use super::fault::Fault;
 use super::refs;
 use crate::batches::Collector;
 use crate::clock::Clock;
+use crate::fault::Fault;
 
 /// Limit on the transactions of a block: keeps its execution well within a view.
 const TRANSACTIONS_PER_BLOCK: usize = 2_000;

@@ -9,10 +9,10 @@ use ledger_types::ValidatorId;
 use parking_lot::Mutex;
 
 use super::event::EngineEvent;
-use super::fault::Fault;
-use super::progress::CatchUpRate;
 use crate::batches::EngineHooks;
 use crate::clusters;
+use crate::fault::Fault;
+use crate::progress::CatchUpRate;
 use crate::quota::Permit;
 
 /// The replica's state after its last turn, for other threads to read.
@@ -109,6 +109,7 @@ impl EngineHandle {
     }
 
     /// Why the node had to stop taking part, if it had to.
+    #[cfg(test)]
     pub(crate) fn fault(&self) -> Option<String> {
         self.fault.get()
     }

@@ -12,11 +12,9 @@ mod committer;
 mod driver;
 mod event;
 mod executor;
-mod fault;
 mod halt;
 mod handle;
 mod meter;
-mod progress;
 mod recovery;
 mod refs;
 #[cfg(test)]
@@ -41,16 +39,14 @@ use tokio::sync::watch;
 
 use crate::batches::{Admission, Broadcast, Collector};
 use crate::clock::Clock;
+use crate::fault::Fault;
 use crate::home::Home;
 use crate::network::Links;
 use crate::thread;
+use crate::votes::LedgerVotes;
 use event::EngineEvent;
-use fault::Fault;
 pub(crate) use handle::EngineHandle;
 use handle::{Going, Shown};
-pub(crate) use progress::CatchUpRate;
-use vote_store::LedgerVotes;
-pub(crate) use vote_store::finalization;
 
 pub(crate) struct Parts {
     pub(crate) ledger: Arc<Ledger>,
@@ -186,21 +182,12 @@ impl Engine {
         &self.handle
     }
 
-    /// Waits until everything that was final before the restart is committed.
-    ///
-    /// # Errors
-    /// If a fault occurs first.
-    pub(crate) async fn recovered(&self) -> Result<()> {
-        let mut head = self.head.clone();
-        tokio::select! {
-            _ = head.wait_for(|height| *height >= self.recovered_height) => Ok(()),
-            reason = self.handle.fault.any() => Err(anyhow::anyhow!(reason)),
-        }
+    pub(crate) fn recovered_height(&self) -> u64 {
+        self.recovered_height
     }
 
-    /// Waits for a fault after which the process must stop, because the state of its disk is unknown.
-    pub(crate) async fn fatal(&self) -> String {
-        self.handle.fault.fatal().await
+    pub(crate) fn fault(&self) -> &Arc<Fault> {
+        &self.handle.fault
     }
 
     /// The height of the newest readable block.

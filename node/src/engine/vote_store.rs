@@ -1,36 +1,18 @@
-//! Implements the core's vote store on the consensus file, and starts the core from it.
+//! Starts the core from the vote store, and explains why it may not vote at once.
 
 use std::path::Path;
-use std::sync::Arc;
 
 use anyhow::{Context as _, Result};
 use consensus::guard::{Host, Incarnation, Standing, Start};
-use consensus::record::ARCHIVE_TAG;
 use consensus::store::{LoadedRecords, Operator, VoteStore, begin};
-use consensus::{Change, Committee, Record, RecordKey};
+use consensus::{Change, Committee, Record};
 use data_encoding::HEXLOWER;
-use ledger::Ledger;
 use ledger::store::{ConsensusFile, StoreError};
-use ledger_types::certificate::Certificate;
 use ledger_types::{NetworkId, Topology};
 
 use crate::clusters;
 use crate::keys::write_line;
-
-pub(super) struct LedgerVotes(pub(super) Arc<Ledger>);
-
-impl VoteStore for LedgerVotes {
-    type Error = StoreError;
-
-    fn load(&self) -> Result<LoadedRecords, StoreError> {
-        load(self.0.consensus())
-    }
-
-    fn write(&mut self, changes: &[Change]) -> Result<(), StoreError> {
-        let changes: Vec<_> = changes.iter().map(|change| (change.key(), change.value())).collect();
-        self.0.consensus().write(&changes)
-    }
-}
+use crate::votes::{LedgerVotes, load};
 
 /// The vote store of a stopped node, as its next start will find it. Writes nothing.
 struct Untouched<'a>(&'a ConsensusFile);
@@ -45,19 +27,6 @@ impl VoteStore for Untouched<'_> {
     fn write(&mut self, _: &[Change]) -> Result<(), StoreError> {
         Ok(())
     }
-}
-
-fn load(file: &ConsensusFile) -> Result<LoadedRecords, StoreError> {
-    let stored = file.records_below(ARCHIVE_TAG)?;
-    let mut loaded = LoadedRecords { records: Vec::new(), damaged: stored.damaged };
-    for (key, value) in stored.sound {
-        match Record::decode(&key, value) {
-            Ok(record) => loaded.records.push(record),
-            // The checksum is right, but this program never writes such a record.
-            Err(_) => loaded.damaged.push(key),
-        }
-    }
-    Ok(loaded)
 }
 
 /// Begins a run of this node. Its incarnation is durable in the vote store and in `file`, beside the keys,
@@ -86,7 +55,9 @@ pub(super) fn foresee(
 ) -> Result<Option<String>> {
     let host = host(votes, (file, network_id), has_peers(topology))?;
     let (start, loaded) = begin(&mut Untouched(votes), &host, Operator::Silent).context("the vote store")?;
-    Ok(doubt(&start, &loaded, topology))
+    // The folder of a replica is guarded although it has never run as a validator.
+    let is_replica = start.previous.is_none() && loaded.damaged.is_empty() && host.file.is_none();
+    Ok(doubt(&start, &loaded, topology).filter(|_| !is_replica))
 }
 
 fn host(votes: &ConsensusFile, (file, network_id): (&Path, NetworkId), has_peers: bool) -> Result<Host> {
@@ -139,19 +110,6 @@ pub(super) fn doubt(start: &Start, loaded: &LoadedRecords, topology: &Topology) 
             })
         }
         Standing::Current | Standing::Unproven | Standing::Old => None,
-    }
-}
-
-/// The finalization of the block at a height, or of its nearest descendant that has one here.
-pub(crate) fn finalization(file: &ConsensusFile, height: u64) -> Result<Option<Certificate>, StoreError> {
-    let key = RecordKey::FinalizedAt { height }.encode();
-    let Some(value) = file.get(&key)? else { return Ok(None) };
-    let damaged = |reason: &dyn std::fmt::Display| {
-        StoreError::damaged(file.file().name(), format!("finalization of height {height}"), reason)
-    };
-    match Record::decode(&key, value).map_err(|error| damaged(&error))? {
-        Record::FinalizedAt { certificate, .. } => Ok(Some(certificate)),
-        _ => Err(damaged(&"it is a record of another kind")),
     }
 }
 

@@ -81,7 +81,9 @@ impl Doctor {
         // The same check as at the next start.
         let identity = Identity::read(&home, &settings, self.network.as_deref());
         let (own, mut network) = match identity {
-            Ok(identity) if identity.beginning() == Beginning::Nothing => (Some(identity.own), Vec::new()),
+            Ok(identity) if identity.beginning() == Beginning::Nothing => {
+                (identity.seat.map(|seat| seat.own), Vec::new())
+            }
             Ok(_) => (None, Vec::new()),
             Err(refusal) if refusal.subject == Subject::Keys => {
                 // `folder::keys` may already have found the same problem.
@@ -132,8 +134,7 @@ impl Doctor {
 /// Checks a running node by its own status.
 fn examine_running(report: &mut Report, settings: &Settings, genesis: &Genesis, process: Pid) {
     if settings.tls_certificate.is_some() {
-        let subject =
-            format!("process {}, not checked further: dgt does not support https", process.as_raw_nonzero());
+        let subject = format!("process {}, not checked further: it uses https", process.as_raw_nonzero());
         return report.add("node", subject, Vec::new());
     }
     let url = running::url(settings);

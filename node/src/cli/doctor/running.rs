@@ -42,14 +42,16 @@ pub(super) fn own(url: &str, genesis: &Genesis) -> Vec<Finding> {
         findings.push(Finding::warning(what, "restart the node to run this version"));
     }
     let duty = text(&node, "duty");
+    let following = node.get("following");
+    findings.extend(following.map(sources).unwrap_or_default());
     if let Some(fault) = node["fault"].as_str() {
         let fix = "see docs/operating.md, Messages";
         findings.push(Finding::error(format!("the node does not take part in its network: {fault}"), fix));
-    } else if !["votes", "silent", "asks"].contains(&duty.as_str()) {
+    } else if following.is_none() && !["votes", "silent", "asks"].contains(&duty.as_str()) {
         let what = format!("the node does not vote: its duty is {duty}");
         findings.push(Finding::error(what, "see docs/recovery.md, Restored nodes"));
     }
-    if node["is_quorum_heard"] == Value::Bool(false) {
+    if following.is_none() && node["is_quorum_heard"] == Value::Bool(false) {
         let is_up = |id: ValidatorId| {
             let links = node["links"].as_array().map(Vec::as_slice).unwrap_or_default();
             let link = links.iter().find(|link| link["validator"] == id.to_string());
@@ -78,6 +80,18 @@ pub(super) fn own(url: &str, genesis: &Genesis) -> Vec<Finding> {
     }
     findings.extend(links(&node));
     findings
+}
+
+/// Checks the sources of a replica. One that works is enough.
+fn sources(following: &Value) -> Vec<Finding> {
+    let sources = following["sources"].as_array().map(Vec::as_slice).unwrap_or_default();
+    let any_works = sources.iter().any(|source| source["trouble"].is_null());
+    let finding = |source: &Value| {
+        let what = format!("cannot follow {}: {}", text(source, "source"), source["trouble"].as_str()?);
+        let fix = "see docs/replicas.md, Messages";
+        Some(if any_works { Finding::warning(what, fix) } else { Finding::error(what, fix) })
+    };
+    sources.iter().filter_map(finding).collect()
 }
 
 /// Checks the links of a node and the clocks of its peers.

@@ -4,16 +4,15 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use consensus::message::{BlockRange, RUN_BODIES};
-use consensus::record::Change;
-use consensus::{Committee, Ed25519Signer, Ed25519Verifier, Message, Record, Signer as _};
-use ledger_types::certificate::{Candidate, Certificate, CertificateVote, Certified, Statement};
+use consensus::{Committee, Ed25519Verifier, Message};
 use ledger_types::limits::BLOCK_BYTES;
-use ledger_types::{Batch, Block, BlockHeader, Verified};
+use ledger_types::{Batch, Block, Verified};
 
-use super::super::answers::{Answerer, Bodies, Question};
+use super::super::answers::{Answerer, Question};
 use super::Bench;
 use crate::network::Links;
-use crate::testing::{batch, commit, committee, key, large_batch, validator};
+use crate::runs::range::Bodies;
+use crate::testing::{batch, commit, committee, finalize, large_batch, validator};
 
 fn run_from(bench: &Bench, from_height: u64) -> Option<BlockRange> {
     let (_, answerer) = Answerer::new(bench.ledger.clone(), bench.pool.clone(), Links::none(), None);
@@ -24,31 +23,12 @@ fn run_from(bench: &Bench, from_height: u64) -> Option<BlockRange> {
     }
 }
 
-/// The finalization of a block by the only validator.
-fn finalize(committee: &Committee, header: &BlockHeader) -> Certificate {
-    let candidate = Candidate { view: header.view, height: header.height, block: header.id() };
-    let signer = Ed25519Signer::new(key(1)).unwrap();
-    let signature = signer.sign(&committee.statement_bytes(&Statement::Finalize(candidate)));
-    let vote = (validator(1), CertificateVote { from_view: header.view, signature });
-    Certificate::new(0, Certified::Finalization(candidate), [vote]).unwrap()
-}
-
 /// A chain of a single validator, in which the blocks at these heights have their own finalizations.
 fn chain(batches: impl IntoIterator<Item = Verified<Batch>>, finalized: &[u64]) -> (Bench, Arc<Committee>) {
     let bench = Bench::new(1);
     let committee = committee(&bench.ledger, &bench.network);
-    let headers: Vec<BlockHeader> = batches
-        .into_iter()
-        .map(|batch| commit(&bench.ledger, &bench.network, batch).header().clone())
-        .collect();
-    let mut records = Vec::new();
-    for header in &headers {
-        let Some(by) = finalized.iter().find(|height| **height >= header.height) else { continue };
-        let certificate = finalize(&committee, headers.iter().find(|it| it.height == *by).unwrap());
-        let record = Change::Put(Record::FinalizedAt { height: header.height, certificate });
-        records.push((record.key(), record.value()));
-    }
-    bench.ledger.consensus().write(&records).unwrap();
+    batches.into_iter().for_each(|batch| _ = commit(&bench.ledger, &bench.network, batch));
+    finalize(&bench.ledger, &committee, finalized);
     (bench, committee)
 }
 

@@ -23,11 +23,11 @@ use parking_lot::Mutex;
 
 use super::event::EngineEvent;
 use super::executor::{ExecutionThread, Task};
-use super::fault::Fault;
 use super::handle::{EngineHandle, Shown, below_quorum};
 use crate::batches::{Admission, Broadcast, Collector};
 use crate::clock::Clock;
 use crate::engine::{Engine, Parts};
+use crate::fault::Fault;
 use crate::network::Links;
 use crate::testing;
 

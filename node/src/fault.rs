@@ -1,4 +1,4 @@
-//! Records the fault that stopped the engine.
+//! Records the fault that stopped a node from adding blocks.
 
 use tokio::sync::watch;
 
@@ -29,7 +29,7 @@ impl Fault {
     }
 
     fn record(&self, reason: Reason) {
-        tracing::error!(reason = reason.text, "this node stops voting");
+        tracing::error!(reason = reason.text, "this node stops taking part");
         self.0.send_if_modified(|first| {
             let is_first = first.is_none();
             first.get_or_insert(reason);

@@ -16,14 +16,14 @@ pub(crate) struct CatchUpRate {
 }
 
 #[derive(Debug, Default)]
-pub(super) struct Watch {
+pub(crate) struct Watch {
     began: Option<(Instant, u64)>,
     told: Option<Instant>,
 }
 
 impl Watch {
     /// Takes the height after a commit. `None` if the node keeps up.
-    pub(super) fn note(&mut self, height: u64, goal: u64, now: Instant) -> Option<CatchUpRate> {
+    pub(crate) fn note(&mut self, height: u64, goal: u64, now: Instant) -> Option<CatchUpRate> {
         let lag = goal.saturating_sub(height);
         if self.began.is_none() && lag < LAG {
             return None;

@@ -1,0 +1,67 @@
+//! `/runs/{height}`: final blocks with their receipts, for replicas and archives.
+
+use std::sync::Arc;
+
+use axum::Extension;
+use axum::extract::State;
+use axum::http::StatusCode;
+use axum::response::{AppendHeaders, IntoResponse as _};
+use tokio::time::{Instant, timeout_at};
+
+use crate::call::Call;
+use crate::closing::Closing;
+use crate::error::{ApiError, ApiResult, ErrorKind};
+use crate::runs::{RunError, run_headers};
+use crate::shared::{ApiContext, ApiState};
+
+/// `GET /runs/{height}?wait=`.
+pub(crate) async fn fetch(
+    State(shared): State<Arc<ApiContext>>,
+    Extension(mut closing): Extension<Closing>,
+    call: Call,
+) -> ApiResult {
+    let api = &shared.api;
+    let height: u64 =
+        call.last_segment().parse().map_err(|_| ApiError::invalid_height(call.last_segment()))?;
+    let deadline = Instant::now() + call.query.wait(&shared.limits).unwrap_or_default();
+    let mut head = api.head.clone();
+    loop {
+        // This comes before the lookup, so that a head published during the lookup wakes the request.
+        head.mark_unchanged();
+        if height <= api.reader.head().height
+            && let Some(run) = api.runs.run(height).await.map_err(refusal)?
+        {
+            return Ok((headers(api), run).into_response());
+        }
+        let has_new_head = tokio::select! {
+            changed = timeout_at(deadline, head.changed()) => matches!(changed, Ok(Ok(()))),
+            () = closing.begun() => false,
+        };
+        if !has_new_head {
+            return Ok((StatusCode::NO_CONTENT, headers(api)).into_response());
+        }
+    }
+}
+
+fn headers(api: &ApiState) -> AppendHeaders<Vec<(&'static str, String)>> {
+    // The status is read before the head. Otherwise a commit in between would make the head seem current.
+    let status = api.status.status();
+    let head = api.reader.head();
+    let is_current = status.is_quorum_heard && status.lag(head.height) == 0 && api.status.fault().is_none();
+    let behind_ms = status.following.map(|following| following.behind_ms).or(is_current.then_some(0));
+    let mut headers = vec![
+        ("cache-control", "no-store".to_owned()),
+        (run_headers::HEIGHT, head.height.to_string()),
+        (run_headers::HEAD, head.id.to_string()),
+    ];
+    headers.extend(behind_ms.map(|ms| (run_headers::BEHIND_MS, ms.to_string())));
+    AppendHeaders(headers)
+}
+
+fn refusal(error: RunError) -> ApiError {
+    match error {
+        RunError::Busy => ErrorKind::Busy.into(),
+        RunError::TooLarge => ErrorKind::RunTooLarge.into(),
+        RunError::Read(error) => error.into(),
+    }
+}

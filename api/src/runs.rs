@@ -1,0 +1,36 @@
+//! The interface through which the API gets runs of final blocks. The node implements it, because a run contains
+//! a message of the consensus protocol.
+
+use std::future::Future;
+use std::pin::Pin;
+
+use bytes::Bytes;
+use ledger::reader::ReadError;
+use thiserror::Error;
+
+/// The response headers of `GET /runs/{height}`. Unlike the run, they are unproven claims.
+pub mod run_headers {
+    /// The height of the node's newest block.
+    pub const HEIGHT: &str = "dgt-height";
+    /// The id of that block.
+    pub const HEAD: &str = "dgt-head";
+    /// How long ago the network had no newer block. Absent if the node does not know.
+    pub const BEHIND_MS: &str = "dgt-behind-ms";
+}
+
+pub type PreparedRun<'a> = Pin<Box<dyn Future<Output = Result<Option<Bytes>, RunError>> + Send + 'a>>;
+
+pub trait RunSource: Send + Sync + 'static {
+    /// The encoded run that begins at a height, or `None` if this node cannot prove that block final yet.
+    fn run(&self, from_height: u64) -> PreparedRun<'_>;
+}
+
+#[derive(Debug, Error)]
+pub enum RunError {
+    #[error("too many runs are requested")]
+    Busy,
+    #[error("the receipts of a block exceed the limit of a run")]
+    TooLarge,
+    #[error(transparent)]
+    Read(#[from] ReadError),
+}

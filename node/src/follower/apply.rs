@@ -1,0 +1,88 @@
+//! The thread `follow`: executes verified runs and commits them.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::mpsc::{Receiver, RecvTimeoutError};
+use std::time::{Duration, Instant};
+
+use api::{CommitContents, Pipeline};
+use ledger::{Ledger, LedgerError};
+use tokio::sync::watch;
+
+use super::certificates::CertificateWriter;
+use super::pending::ForwardedBatches;
+use super::status::FollowerStatus;
+use crate::fault::Fault;
+use crate::runs::{Fetched, VerifiedRun};
+
+/// How often an idle thread checks whether it must stop.
+const TICK: Duration = Duration::from_millis(100);
+/// How often state and receipts are synced. After a power loss, a start computes the rest from the blocks.
+const SYNC_EVERY: Duration = Duration::from_secs(1);
+
+pub(super) struct Applier {
+    pub(super) ledger: Arc<Ledger>,
+    pub(super) certificates: CertificateWriter,
+    pub(super) pending: Arc<ForwardedBatches>,
+    pub(super) status: Arc<FollowerStatus>,
+    pub(super) head: watch::Sender<u64>,
+    pub(super) pipeline: Arc<Pipeline>,
+    pub(super) fault: Arc<Fault>,
+    pub(super) stopped: Arc<AtomicBool>,
+}
+
+impl Applier {
+    pub(super) fn run(mut self, fetched: &Receiver<Fetched>) {
+        match self.follow(fetched) {
+            Ok(()) => {}
+            Err(error) if error.is_out_of_space() => self.fault.set(format!("commit: {error}")),
+            Err(LedgerError::Check(difference)) => self.fault.set_fatal(format!(
+                "a final block does not produce the state in its header ({difference}): either this replica's \
+                 files are damaged, which `dgt start --rebuild` repairs, or it needs another version of dgt"
+            )),
+            Err(error) => self.fault.set_fatal(format!("commit: {error}")),
+        }
+    }
+
+    fn follow(&mut self, fetched: &Receiver<Fetched>) -> Result<(), LedgerError> {
+        let mut synced_height = 0;
+        let mut synced_at = Instant::now();
+        while !self.stopped.load(Ordering::Relaxed) && self.fault.get().is_none() {
+            match fetched.recv_timeout(TICK) {
+                Ok(fetched) => {
+                    let received = Instant::now();
+                    if let Some(run) = fetched.result.as_ref().ok().and_then(|delivery| delivery.run.as_ref())
+                    {
+                        self.apply(run)?;
+                    }
+                    self.status.record(&fetched, received);
+                }
+                Err(RecvTimeoutError::Timeout) => {}
+                Err(RecvTimeoutError::Disconnected) => break,
+            }
+            if self.ledger.head().height > synced_height && synced_at.elapsed() >= SYNC_EVERY {
+                synced_height = self.ledger.sync()?;
+                synced_at = Instant::now();
+            }
+        }
+        self.ledger.sync()?;
+        Ok(())
+    }
+
+    /// If a block cannot be executed, those before it are still committed.
+    fn apply(&mut self, run: &VerifiedRun) -> Result<(), LedgerError> {
+        let mut executed = Vec::new();
+        let replayed =
+            run.blocks().iter().try_for_each(|block| self.ledger.replay(block).map(|it| executed.push(it)));
+        // Certificates first, so that no crash leaves a block without its proof.
+        self.certificates.write(run)?;
+        self.ledger.commit(&executed)?;
+        for block in executed.iter().map(|executed| executed.block()) {
+            self.pending.remove_decided(block);
+            self.pipeline.committed(CommitContents::of(block));
+        }
+        self.head.send_replace(self.ledger.head().height);
+        replayed?;
+        Ok(self.ledger.check_rules()?)
+    }
+}

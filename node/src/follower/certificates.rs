@@ -1,0 +1,71 @@
+//! Keeps a replica's vote store as a validator that never voted would: so the replica can prove its blocks to
+//! others, and can become a validator.
+
+use std::sync::Arc;
+
+use consensus::store::VoteStore as _;
+use consensus::{Change, Record, RecordKey};
+use ledger::Ledger;
+use ledger::store::StoreError;
+use ledger_types::Rollback;
+
+use crate::runs::VerifiedRun;
+use crate::votes::{LedgerVotes, finalization};
+
+pub(super) struct CertificateWriter {
+    votes: LedgerVotes,
+    /// The block that the network last rolled back to.
+    origin: Option<Rollback>,
+    floor: u64,
+    /// The record of the finalization at the floor.
+    highest: Option<RecordKey>,
+}
+
+impl CertificateWriter {
+    pub(super) fn open(ledger: Arc<Ledger>, origin: Option<Rollback>) -> Result<Self, StoreError> {
+        let mut votes = LedgerVotes(ledger);
+        let records = votes.load()?.records;
+        if !records.iter().any(|record| matches!(record, Record::Incarnation(_))) {
+            // Whoever starts this folder with a validator's keys has none of that validator's votes. This makes
+            // the node ask its peers for them, even if the operator forgets `--restored`.
+            votes.write(&[Change::Put(Record::Guard { epoch: 0, bound: None })])?;
+        }
+        let floor = records.iter().find_map(|record| match record {
+            Record::Floor { view, .. } => Some(*view),
+            _ => None,
+        });
+        let is_at_floor =
+            |record: &&Record| matches!(record, Record::Certificate(it) if Some(it.view()) == floor);
+        let highest = records.iter().find(is_at_floor).map(Record::key);
+        Ok(Self { votes, origin, floor: floor.unwrap_or(0), highest })
+    }
+
+    /// Durably stores the proof of a run that continues the ledger, and raises the floor.
+    pub(super) fn write(&mut self, run: &VerifiedRun) -> Result<(), StoreError> {
+        let ledger = &self.votes.0;
+        let proof = run.certificate().and_then(|it| Some((it, it.certified().candidate()?)));
+        let mut changes = Vec::new();
+        if let Some((certificate, finalized)) = proof {
+            for height in ledger.head().height + 1..=finalized.height {
+                // An earlier run may have reached beyond its bodies. Its certificate must stay, because the runs
+                // that this node serves can end only at a block that has its own.
+                if finalization(ledger.consensus(), height)?.is_none() {
+                    changes
+                        .push(Change::Put(Record::FinalizedAt { height, certificate: certificate.clone() }));
+                }
+            }
+        }
+        // Votes from before a rollback are void: they prove old blocks, but consensus must not continue from them.
+        let current =
+            proof.filter(|(_, finalized)| self.origin.is_none_or(|origin| finalized.height > origin.height));
+        let view = current.map_or(run.last().view, |(_, finalized)| finalized.view);
+        if view > self.floor {
+            let highest = current.map(|(certificate, _)| Record::Certificate(certificate.clone()));
+            changes.extend(self.highest.map(Change::Delete));
+            self.highest = highest.as_ref().map(Record::key);
+            self.floor = view;
+            changes.extend(highest.into_iter().chain([Record::Floor { epoch: 0, view }]).map(Change::Put));
+        }
+        self.votes.write(&changes)
+    }
+}

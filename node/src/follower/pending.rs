@@ -1,0 +1,55 @@
+//! The batches that a source has accepted and that no block here has decided yet.
+
+use std::collections::HashMap;
+use std::time::{Duration, Instant};
+
+use ledger::Reader;
+use ledger::store::StoreError;
+use ledger_types::limits::POOL_BATCHES;
+use ledger_types::{BatchId, Block};
+use parking_lot::Mutex;
+
+/// How long a batch counts as pending. The source may have lost it, and UNKNOWN tells its client to post it again.
+const LIFETIME: Duration = Duration::from_secs(60);
+
+pub(super) struct ForwardedBatches {
+    reader: Reader,
+    accepted_at: Mutex<HashMap<BatchId, Instant>>,
+}
+
+impl ForwardedBatches {
+    pub(super) fn new(reader: Reader) -> Self {
+        Self { reader, accepted_at: Mutex::default() }
+    }
+
+    /// Begins a submission: returns the height to pass to [`Self::add`], or `None` if too many batches are pending.
+    pub(super) fn begin(&self) -> Option<u64> {
+        let mut accepted_at = self.accepted_at.lock();
+        if accepted_at.len() >= POOL_BATCHES {
+            accepted_at.retain(|_, at| at.elapsed() < LIFETIME);
+        }
+        (accepted_at.len() < POOL_BATCHES).then(|| self.reader.head().height)
+    }
+
+    /// Adds a batch unless it is decided already: its block can arrive before the source's answer. A rejection up
+    /// to `since_height` belongs to an earlier submission.
+    pub(super) fn add(&self, id: BatchId, since_height: u64) -> Result<(), StoreError> {
+        // Locked first, so that a block committed after the lookups finds the batch here.
+        let mut accepted_at = self.accepted_at.lock();
+        if self.reader.batch_place(&id)?.is_none() && self.reader.rejection_height(&id)? <= Some(since_height)
+        {
+            accepted_at.insert(id, Instant::now());
+        }
+        Ok(())
+    }
+
+    pub(super) fn contains(&self, id: &BatchId) -> bool {
+        self.accepted_at.lock().get(id).is_some_and(|at| at.elapsed() < LIFETIME)
+    }
+
+    /// The block must be readable, so that no client sees UNKNOWN in between.
+    pub(super) fn remove_decided(&self, block: &Block) {
+        let mut accepted_at = self.accepted_at.lock();
+        block.entries.iter().for_each(|entry| _ = accepted_at.remove(&entry.batch_id()));
+    }
+}

@@ -1,0 +1,178 @@
+//! How far a replica is behind, and the state of its sources.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context as _, Result};
+use api::{FollowedSource, Following, LinkTraffic, NodeRole, NodeStatus, StatusSource, VotingState};
+use genesis::Genesis;
+use ledger::Ledger;
+use ledger::reader::FileUse;
+use ledger_types::BlockHeader;
+use parking_lot::Mutex;
+
+use crate::clock::wall_ms;
+use crate::fault::Fault;
+use crate::progress::{CatchUpRate, Watch};
+use crate::runs::{ChainSource, Fetched};
+use crate::status;
+
+/// A replica that is further behind is not ready.
+const READY_WITHIN: Duration = Duration::from_secs(30);
+
+pub(super) struct FollowerStatus {
+    ledger: Arc<Ledger>,
+    quorum: u32,
+    fault: Arc<Fault>,
+    state: Mutex<FollowerState>,
+}
+
+struct FollowerState {
+    head: BlockHeader,
+    sources: Vec<SourceState>,
+    /// The last moment at which, according to a source, the network had no block that this replica lacks.
+    current_at: Option<Instant>,
+    watch: Watch,
+    rate: Option<CatchUpRate>,
+}
+
+struct SourceState {
+    name: String,
+    /// The result of the last request: the height that the source claims, or why it failed.
+    last: Option<Result<u64, String>>,
+}
+
+impl FollowerStatus {
+    pub(super) fn new(
+        ledger: Arc<Ledger>,
+        genesis: &Genesis,
+        sources: &[ChainSource],
+        fault: Arc<Fault>,
+    ) -> Result<Self> {
+        let head = ledger.reader().header(ledger.head().height)?.context("the head has no header")?;
+        let sources =
+            sources.iter().map(|source| SourceState { name: source.to_string(), last: None }).collect();
+        let state = FollowerState { head, sources, current_at: None, watch: Watch::default(), rate: None };
+        Ok(Self { ledger, quorum: status::quorum(&genesis.topology), fault, state: Mutex::new(state) })
+    }
+
+    /// Takes the result of a request once its blocks are committed.
+    pub(super) fn record(&self, Fetched { source, result }: &Fetched, received: Instant) {
+        let state = &mut *self.state.lock();
+        if let Ok(delivery) = result {
+            if let Some(run) = &delivery.run {
+                state.head = run.last().clone();
+            }
+            if delivery.height.is_some_and(|height| height <= state.head.height) {
+                let current_at = delivery.behind.and_then(|behind| received.checked_sub(behind));
+                state.current_at = state.current_at.max(current_at);
+            }
+        }
+        state.sources[*source]
+            .update(result.as_ref().map(|it| it.height.unwrap_or(0)).map_err(String::clone));
+        state.rate = state.watch.note(state.head.height, state.goal(), Instant::now());
+    }
+
+    /// Whether the last request to a source showed that it has this chain.
+    pub(super) fn is_working(&self, source: usize) -> bool {
+        matches!(self.state.lock().sources[source].last, Some(Ok(_)))
+    }
+}
+
+impl SourceState {
+    /// Logs changes only, since a failing source is asked several times a second.
+    fn update(&mut self, result: Result<u64, String>) {
+        match (&self.last, &result) {
+            (None | Some(Err(_)), Ok(height)) => tracing::info!(source = self.name, height, "following"),
+            (_, Err(reason)) if self.trouble() != Some(reason) => {
+                tracing::warn!(source = self.name, reason, "cannot follow this source");
+            }
+            _ => {}
+        }
+        self.last = Some(result);
+    }
+
+    fn trouble(&self) -> Option<&String> {
+        self.last.as_ref()?.as_ref().err()
+    }
+}
+
+impl FollowerState {
+    /// The highest block that a working source claims to have. It is only displayed.
+    fn goal(&self) -> u64 {
+        let claims = self.sources.iter().filter_map(|source| source.last.as_ref()?.as_ref().ok().copied());
+        claims.fold(self.head.height, u64::max)
+    }
+
+    /// The greatest age that a missing block can have. An idle network makes no blocks, so the age of the head
+    /// alone would overstate it.
+    fn behind(&self) -> Duration {
+        let head_age = Duration::from_millis(wall_ms().saturating_sub(self.head.time_ms));
+        self.current_at.map_or(head_age, |at| at.elapsed().min(head_age))
+    }
+
+    fn not_ready(&self) -> Option<String> {
+        if self.sources.iter().all(|source| source.last.is_none()) {
+            return Some("this replica has just started and is asking its sources".to_owned());
+        }
+        let behind = Some(self.behind()).filter(|behind| *behind > READY_WITHIN)?;
+        let lag = self.goal() - self.head.height;
+        let troubles = self.sources.iter().filter_map(|it| Some(format!("{}: {}", it.name, it.trouble()?)));
+        let causes: Vec<String> =
+            (lag > 0).then(|| format!("{lag} blocks are left to copy")).into_iter().chain(troubles).collect();
+        let cause = match causes.is_empty() {
+            true => "its sources are behind too, or do not hear a quorum".to_owned(),
+            false => causes.join("; "),
+        };
+        let (limit, behind) = (READY_WITHIN.as_secs(), behind.as_secs());
+        Some(format!("this replica is more than {limit} s behind ({behind} s): {cause}"))
+    }
+}
+
+impl StatusSource for FollowerStatus {
+    fn status(&self) -> NodeStatus {
+        let state = self.state.lock();
+        let source =
+            |it: &SourceState| FollowedSource { source: it.name.clone(), trouble: it.trouble().cloned() };
+        let behind_ms = u64::try_from(state.behind().as_millis()).unwrap_or(u64::MAX);
+        NodeStatus {
+            following: Some(Following { behind_ms, sources: state.sources.iter().map(source).collect() }),
+            role: NodeRole::Observer,
+            duty: VotingState::Follows,
+            time_ms: wall_ms(),
+            view: state.head.view,
+            leader: state.head.proposer,
+            final_height: state.goal(),
+            catching_up: state.rate.map(status::catching_up),
+            quorum: self.quorum,
+            // A replica has neither links nor a pool.
+            links: Vec::new(),
+            heard: 0,
+            is_quorum_heard: false,
+            offenders: Vec::new(),
+            pool_batches: 0,
+            pool_bytes: 0,
+            pool_oldest_ms: None,
+        }
+    }
+
+    fn fault(&self) -> Option<String> {
+        self.fault.get()
+    }
+
+    fn not_ready(&self) -> Option<String> {
+        self.fault.get().or_else(|| self.state.lock().not_ready())
+    }
+
+    fn traffic(&self) -> LinkTraffic {
+        LinkTraffic::default()
+    }
+
+    fn files(&self) -> Vec<FileUse> {
+        status::files(&self.ledger)
+    }
+
+    fn disk_free_bytes(&self) -> Option<u64> {
+        status::disk_free_bytes(&self.ledger)
+    }
+}

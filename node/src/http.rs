@@ -1,0 +1,59 @@
+//! The HTTP client's rules for proxies and TLS, shared by the command line and by followers.
+
+use std::net::IpAddr;
+use std::sync::{Arc, LazyLock};
+
+use ureq::Agent;
+use ureq::config::ConfigBuilder;
+use ureq::http::Uri;
+use ureq::tls::{Certificate, RootCerts, TlsConfig};
+use ureq::typestate::AgentScope;
+
+/// The authorities that the system trusts, or those in `SSL_CERT_FILE` and `SSL_CERT_DIR`.
+static ROOTS: LazyLock<RootCerts> = LazyLock::new(|| {
+    let found = rustls_native_certs::load_native_certs();
+    found.errors.iter().for_each(|error| tracing::warn!(%error, "cannot read trusted certificates"));
+    found.certs.iter().map(|der| Certificate::from_der(der).to_owned()).into()
+});
+
+/// The configuration for requests to `url`. A response with any status counts as success.
+pub(crate) fn config(url: &str) -> ConfigBuilder<AgentScope> {
+    // Reading the certificates takes longer than most commands.
+    let is_https = url.parse::<Uri>().is_ok_and(|url| url.scheme_str() == Some("https"));
+    let roots = if is_https { ROOTS.clone() } else { RootCerts::new_with_certs(&[]) };
+    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let tls = TlsConfig::builder().unversioned_rustls_crypto_provider(provider).root_certs(roots).build();
+    let config = Agent::config_builder().http_status_as_error(false).tls_config(tls);
+    if is_own_machine(url) { config.proxy(None) } else { config }
+}
+
+/// Whether a URL names this machine. Through a proxy, it would name the proxy's machine.
+fn is_own_machine(url: &str) -> bool {
+    let url: Option<Uri> = url.parse().ok();
+    let Some(host) = url.as_ref().and_then(Uri::host) else { return false };
+    let is_own = |address: IpAddr| address.is_loopback() || address.is_unspecified();
+    host.eq_ignore_ascii_case("localhost") || host.trim_matches(['[', ']']).parse().is_ok_and(is_own)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::is_own_machine;
+
+    #[test]
+    fn requests_to_this_machine_use_no_proxy() {
+        for own in [
+            "http://127.0.0.1:8108",
+            "http://127.9.9.9",
+            "http://[::1]:1",
+            "http://LocalHost:1",
+            "http://0.0.0.0:1",
+        ] {
+            assert!(is_own_machine(own), "{own}");
+        }
+        for other in
+            ["http://192.0.2.1:8108", "http://localhost.example", "http://127.0.0.1.example", "no url"]
+        {
+            assert!(!is_own_machine(other), "{other}");
+        }
+    }
+}

@@ -1,0 +1,109 @@
+//! Writes runs into a folder. A file appears only when it is complete and durable, and may then be moved away.
+
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+use anyhow::{Context as _, Result};
+use ledger::durable::TempFile;
+use ledger::store::FileLock;
+use ledger_types::{BlockId, Lineage, NetworkId};
+use serde::{Deserialize, Serialize};
+
+use super::file::RunFileName;
+use super::verify::{Cursor, VerifiedRun};
+use crate::network_file::write_whole;
+use crate::text_file::read_text_file;
+
+/// The size from which a file takes no more runs.
+const FILE_BYTES: usize = 64 << 20;
+const NEXT: &str = "next";
+
+/// The file `next`: the block with which the archive continues.
+#[derive(Deserialize, Serialize)]
+struct NextBlock {
+    height: u64,
+    parent: BlockId,
+    /// Shows which rollbacks the archive has taken into account.
+    network: NetworkId,
+}
+
+struct UnfinishedFile {
+    file: TempFile,
+    path: PathBuf,
+    bytes: usize,
+    created: Instant,
+}
+
+pub(crate) struct Archive {
+    folder: PathBuf,
+    lineage: Lineage,
+    /// The last block appended.
+    cursor: Cursor,
+    unfinished: Option<UnfinishedFile>,
+    _lock: FileLock,
+}
+
+impl Archive {
+    /// Creates the folder, or continues where the last finished file ended.
+    pub(crate) fn open(folder: &Path, lineage: Lineage, block_0: BlockId) -> Result<Self> {
+        std::fs::create_dir_all(folder).with_context(|| format!("creating {}", folder.display()))?;
+        let lock = FileLock::take(&folder.join("archive.lock"))?;
+        let next = folder.join(NEXT);
+        let cursor = match next.exists() {
+            true => resume(&read_text_file(&next)?, &lineage).with_context(|| next.display().to_string())?,
+            false => Cursor { height: 0, block: block_0 },
+        };
+        Ok(Self { folder: folder.to_owned(), lineage, cursor, unfinished: None, _lock: lock })
+    }
+
+    pub(crate) fn cursor(&self) -> Cursor {
+        self.cursor
+    }
+
+    /// Appends a run that continues the cursor. After an error the archive must be dropped.
+    pub(crate) fn append(&mut self, run: &VerifiedRun) -> Result<()> {
+        let mut unfinished = self.unfinished.take().map_or_else(|| self.create_file(), Ok)?;
+        let written = run.encoded().write(&mut unfinished.file);
+        written.with_context(|| format!("writing {}", unfinished.path.display()))?;
+        unfinished.bytes += run.encoded().len();
+        self.unfinished = Some(unfinished);
+        self.cursor = run.end();
+        Ok(())
+    }
+
+    fn create_file(&self) -> Result<UnfinishedFile> {
+        let name =
+            RunFileName { rollbacks: self.lineage.rollbacks().len(), first_height: self.cursor.height + 1 };
+        let path = self.folder.join(name.to_string());
+        let file = TempFile::create(&path, 0o666).with_context(|| format!("creating {}", path.display()))?;
+        Ok(UnfinishedFile { file, path, bytes: 0, created: Instant::now() })
+    }
+
+    /// Finishes the current file if it is full or has reached this age, and returns its path.
+    pub(crate) fn finish_file(&mut self, age: Duration) -> Result<Option<PathBuf>> {
+        let due = self.unfinished.take_if(|it| it.bytes >= FILE_BYTES || it.created.elapsed() >= age);
+        let Some(UnfinishedFile { file, path, .. }) = due else { return Ok(None) };
+        // The file first: after a crash in between, its blocks are written again instead of skipped.
+        file.publish().with_context(|| format!("writing {}", path.display()))?;
+        let Cursor { height, block } = self.cursor;
+        let next = NextBlock { height: height + 1, parent: block, network: self.lineage.current() };
+        write_whole(&self.folder.join(NEXT), &toml::to_string(&next)?)?;
+        Ok(Some(path))
+    }
+}
+
+/// The cursor in the file `next`, taken back by the rollbacks since it was written.
+fn resume(text: &str, lineage: &Lineage) -> Result<Cursor> {
+    let NextBlock { height, parent, network } = toml::from_str(text)?;
+    let known = (0..=lineage.rollbacks().len()).find(|count| lineage.up_to(*count).current() == network);
+    let known = known.with_context(|| {
+        format!("the archive belongs to network {network}, but the network file to {}", lineage.current())
+    })?;
+    let mut cursor = Cursor { height: height.saturating_sub(1), block: parent };
+    for (rollback, _) in &lineage.rollbacks()[known..] {
+        if rollback.height <= cursor.height {
+            cursor = Cursor { height: rollback.height, block: rollback.block };
+        }
+    }
+    Ok(cursor)
+}

@@ -1,0 +1,111 @@
+//! A file of runs: its name, and the blocks that it claims to have.
+
+use std::fmt;
+use std::fs::File;
+use std::io::{BufReader, Seek as _, SeekFrom};
+use std::path::PathBuf;
+
+use anyhow::{Result, ensure};
+
+use super::format::{EncodedRun, RunPrefix, truncated};
+use crate::reason::reason;
+
+/// `000000000001.run`, or `000000000121-2.run` after the network's second rollback.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct RunFileName {
+    /// How many rollbacks preceded the file.
+    pub(super) rollbacks: usize,
+    pub(super) first_height: u64,
+}
+
+impl RunFileName {
+    /// Ignores letter case, which some removable disks change.
+    pub(super) fn parse(name: &str) -> Option<Self> {
+        let (stem, _) =
+            name.rsplit_once('.').filter(|(_, extension)| extension.eq_ignore_ascii_case("run"))?;
+        let (height, rollbacks) = stem.split_once('-').unwrap_or((stem, "0"));
+        Some(Self { rollbacks: rollbacks.parse().ok()?, first_height: height.parse().ok()? })
+    }
+}
+
+impl fmt::Display for RunFileName {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.rollbacks {
+            0 => write!(f, "{:012}.run", self.first_height),
+            rollbacks => write!(f, "{:012}-{rollbacks}.run", self.first_height),
+        }
+    }
+}
+
+pub(super) struct RunFile {
+    pub(super) name: RunFileName,
+    /// The first height that cannot be read from this file.
+    pub(super) readable_end: u64,
+    /// The first height that the file does not claim to have. It differs from `readable_end` only after damage.
+    pub(super) claimed_end: u64,
+    /// What is wrong at `readable_end`.
+    pub(super) damage: Option<String>,
+    path: PathBuf,
+    /// Where the search for the next block begins.
+    offset: u64,
+}
+
+impl RunFile {
+    /// Finds the blocks of a file. It skips their bodies, so damage there shows only when they are verified.
+    pub(super) fn scan(path: PathBuf, name: RunFileName) -> Self {
+        let first = name.first_height;
+        let claimed_end = first.saturating_add(1);
+        let mut file = Self { name, readable_end: first, claimed_end, damage: None, path, offset: 0 };
+        file.damage = file.find_end().err().map(|error| reason(&error));
+        file
+    }
+
+    fn find_end(&mut self) -> Result<()> {
+        // Before the file is opened, which would block on a named pipe.
+        let metadata = self.path.metadata()?;
+        ensure!(metadata.is_file(), "not a file");
+        let mut input = BufReader::new(File::open(&self.path)?);
+        loop {
+            let prefix = RunPrefix::read(&mut input)?;
+            let (next, found) = (self.readable_end, prefix.heights.start());
+            ensure!(prefix.heights.contains(&next), "expected block {next}, found block {found}");
+            self.claimed_end = prefix.heights.end().saturating_add(1);
+            let offset = prefix.skip_rest(&mut input)?;
+            ensure!(offset <= metadata.len(), truncated());
+            self.readable_end = self.claimed_end;
+            if offset == metadata.len() {
+                return Ok(());
+            }
+        }
+    }
+
+    pub(super) fn has(&self, height: u64) -> bool {
+        (self.name.first_height..self.readable_end).contains(&height)
+    }
+
+    /// Reads the run with this block. The height must not decrease from one call to the next.
+    pub(super) fn read(&mut self, height: u64) -> Result<EncodedRun> {
+        let mut input = BufReader::new(File::open(&self.path)?);
+        input.seek(SeekFrom::Start(self.offset))?;
+        loop {
+            let prefix = RunPrefix::read(&mut input)?;
+            if prefix.heights.contains(&height) {
+                input.seek(SeekFrom::Start(self.offset))?;
+                return Ok(EncodedRun::read(&mut input)?);
+            }
+            self.offset = prefix.skip_rest(&mut input)?;
+        }
+    }
+
+    /// Ignores the blocks from a height on, and any damage among them.
+    pub(super) fn cut_at(&mut self, end: u64) {
+        self.damage.take_if(|_| self.readable_end >= end);
+        self.readable_end = self.readable_end.min(end);
+        self.claimed_end = self.claimed_end.min(end);
+    }
+
+    pub(super) fn mark_damaged(&mut self, height: u64, reason: String) {
+        self.readable_end = height;
+        self.damage = Some(reason);
+    }
+}

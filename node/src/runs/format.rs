@@ -1,0 +1,98 @@
+//! The encoding of a run, on the wire and in files (ledger/FORMAT.md, "Runs").
+
+use std::io::{self, BufReader, ErrorKind, Read, Seek, Write};
+use std::ops::RangeInclusive;
+
+use bytes::Bytes;
+use consensus::message::MESSAGE_BYTES;
+use ledger_types::BlockHeader;
+
+/// The limit on the receipts of a run. Only a run of a single block can come near it.
+pub(super) const RECEIPTS_BYTES: usize = 256 << 20;
+/// More than any encoded block header has.
+const HEADER_BYTES: usize = 1024;
+
+/// A run that is neither decoded nor verified.
+#[derive(Clone, Debug)]
+pub(super) struct EncodedRun {
+    /// A RUN message (SPEC 3.4).
+    pub(super) message: Bytes,
+    /// For each body in the message, a count and that many receipts.
+    pub(super) receipts: Bytes,
+}
+
+impl EncodedRun {
+    pub(super) fn read(input: &mut impl Read) -> io::Result<Self> {
+        Ok(Self { message: read_frame(input, MESSAGE_BYTES)?, receipts: read_frame(input, RECEIPTS_BYTES)? })
+    }
+
+    pub(super) fn write(&self, output: &mut impl Write) -> io::Result<()> {
+        [&self.message, &self.receipts].into_iter().try_for_each(|frame| {
+            let len = u32::try_from(frame.len()).map_err(io::Error::other)?;
+            output.write_all(&len.to_be_bytes())?;
+            output.write_all(frame)
+        })
+    }
+
+    pub(super) fn len(&self) -> usize {
+        2 * size_of::<u32>() + self.message.len() + self.receipts.len()
+    }
+}
+
+/// The unverified beginning of a run in a file: enough to find a block without reading any bodies.
+pub(super) struct RunPrefix {
+    /// The blocks whose bodies the run claims to have.
+    pub(super) heights: RangeInclusive<u64>,
+    unread_message_bytes: u64,
+}
+
+impl RunPrefix {
+    pub(super) fn read(input: &mut impl Read) -> io::Result<Self> {
+        let len = read_len(input, MESSAGE_BYTES)?;
+        let message = &mut input.take(len);
+        let [_version, _tag] = read_array(message)?;
+        let headers = u16::from_be_bytes(read_array(message)?);
+        let first = BlockHeader::decode(read_frame(message, HEADER_BYTES)?).map_err(io::Error::other)?.height;
+        (1..headers).try_for_each(|_| read_frame(message, HEADER_BYTES).map(drop))?;
+        let bodies = u16::from_be_bytes(read_array(message)?);
+        let last = first.saturating_add(bodies.into()).saturating_sub(1);
+        Ok(Self { heights: first..=last, unread_message_bytes: message.limit() })
+    }
+
+    /// Moves to the end of the run, which may be beyond the end of the file, and returns that offset.
+    pub(super) fn skip_rest(&self, input: &mut BufReader<impl Read + Seek>) -> io::Result<u64> {
+        input.seek_relative(self.unread_message_bytes.cast_signed())?;
+        let receipts = read_len(input, RECEIPTS_BYTES)?;
+        input.seek_relative(receipts.cast_signed())?;
+        input.stream_position()
+    }
+}
+
+pub(super) fn truncated() -> io::Error {
+    io::Error::new(ErrorKind::UnexpectedEof, "truncated in the middle of a run")
+}
+
+/// Memory grows with the bytes that arrive, not with the length that they claim.
+fn read_frame(input: &mut impl Read, limit: usize) -> io::Result<Bytes> {
+    let len = read_len(input, limit)?;
+    let mut frame = Vec::new();
+    input.take(len).read_to_end(&mut frame)?;
+    if frame.len() as u64 == len { Ok(frame.into()) } else { Err(truncated()) }
+}
+
+fn read_len(input: &mut impl Read, limit: usize) -> io::Result<u64> {
+    match u64::from(u32::from_be_bytes(read_array(input)?)) {
+        len if len <= limit as u64 => Ok(len),
+        len => {
+            Err(io::Error::other(format!("not a run: a length of {len} bytes exceeds the limit of {limit}")))
+        }
+    }
+}
+
+fn read_array<const N: usize>(input: &mut impl Read) -> io::Result<[u8; N]> {
+    let mut bytes = [0; N];
+    match input.read_exact(&mut bytes) {
+        Err(error) if error.kind() == ErrorKind::UnexpectedEof => Err(truncated()),
+        read => read.map(|()| bytes),
+    }
+}

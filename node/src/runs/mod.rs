@@ -1,0 +1,25 @@
+//! Runs: consecutive final blocks with their receipts (docs/replicas.md). A run proves itself, so it may come from
+//! any node, proxy or file.
+//!
+//! A [`RunServer`] reads runs from the ledger. A [`RunReader`] fetches them from its sources, and returns only
+//! those that are verified and continue its chain.
+
+mod archive;
+mod file;
+mod folder;
+mod format;
+pub(crate) mod range;
+mod reader;
+mod remote;
+mod server;
+mod source;
+#[cfg(test)]
+mod tests;
+mod verify;
+
+pub(crate) use archive::Archive;
+pub(crate) use reader::{Fetched, RunReader};
+pub(crate) use remote::{RemoteNode, error_message};
+pub(crate) use server::RunServer;
+pub(crate) use source::ChainSource;
+pub(crate) use verify::{Cursor, RunVerifier, VerifiedRun};

@@ -1,0 +1,68 @@
+//! Selects the blocks of a run, for lagging validators and for followers alike.
+
+use bytes::Bytes;
+use consensus::message::{BlockRange, RUN_BODIES, RUN_HEADERS};
+use ledger::Ledger;
+use ledger::store::StoreError;
+use ledger_types::limits::BLOCK_BYTES;
+use ledger_types::{BlockHeader, Rollback};
+
+use crate::votes::finalization;
+
+/// Committed blocks from a height on. The last one must be proven final, by its own finalization or by a
+/// rollback to it. The run ends at the last such block whose body fits into the message, or else at the
+/// first one after that. `origin` is the block that the network last rolled back to.
+pub(crate) fn read(
+    ledger: &Ledger,
+    origin: Option<Rollback>,
+    from_height: u64,
+) -> Result<Option<BlockRange>, StoreError> {
+    let reader = ledger.reader();
+    let mut headers = Vec::new();
+    let mut bodies = Bodies::default();
+    let mut end = None;
+    let is_agreed =
+        |header: &BlockHeader| origin == Some(Rollback { height: header.height, block: header.id() });
+    // Block 0 needs no proof: all nodes compute it from the network file.
+    for height in (from_height.max(1)..=reader.head().height).take(RUN_HEADERS) {
+        if !bodies.is_full {
+            let Some((_, body)) = reader.block_record(height)? else { break };
+            bodies.push(body);
+        }
+        if bodies.is_full && end.is_some() {
+            break;
+        }
+        let Some(header) = reader.header(height)? else { break };
+        let certificate = finalization(ledger.consensus(), height)?;
+        let own = certificate.filter(|certificate| {
+            let candidate = certificate.certified().candidate();
+            candidate.is_some_and(|candidate| candidate.block == header.id())
+        });
+        // The members agreed on the block of a rollback, and its certificate may be gone.
+        let proof = own.map(Some).or_else(|| is_agreed(&header).then_some(None));
+        headers.push(header);
+        end = proof.map(|proof| (headers.len(), proof)).or(end);
+    }
+    let Some((count, certificate)) = end else { return Ok(None) };
+    headers.truncate(count);
+    bodies.list.truncate(count);
+    Ok(Some(BlockRange { headers, bodies: bodies.list, certificate }))
+}
+
+/// The bodies of a run: at least one, whatever its size.
+#[derive(Default)]
+pub(crate) struct Bodies {
+    pub(crate) list: Vec<Bytes>,
+    bytes: usize,
+    pub(crate) is_full: bool,
+}
+
+impl Bodies {
+    pub(crate) fn push(&mut self, body: Bytes) {
+        self.bytes += body.len();
+        self.is_full = self.list.len() == RUN_BODIES || (self.bytes > BLOCK_BYTES && !self.list.is_empty());
+        if !self.is_full {
+            self.list.push(body);
+        }
+    }
+}

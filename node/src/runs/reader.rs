@@ -1,0 +1,138 @@
+//! Follows the chain through several sources. A source can withhold blocks but not forge them, so one working
+//! source is enough.
+
+use std::time::{Duration, Instant};
+
+use anyhow::{Result, ensure};
+
+use super::folder::RunFolder;
+use super::remote::RemoteNode;
+use super::source::ChainSource;
+use super::verify::{Cursor, RunVerifier, VerifiedRun};
+use crate::reason::reason;
+
+/// How long a source is used before the next one gets its turn. Otherwise a slow one could hold the reader back.
+const TURN: Duration = Duration::from_secs(10);
+/// How long a failed source is skipped while another one works.
+const REST: Duration = Duration::from_secs(30);
+/// The least time between the start of a request that brought no blocks and the next request.
+const RETRY: Duration = Duration::from_millis(250);
+
+/// The result of one request to one source.
+pub(crate) struct Fetched {
+    /// The index of the source.
+    pub(crate) source: usize,
+    /// The error says why the source is of no use now.
+    pub(crate) result: Result<Delivery, String>,
+}
+
+pub(crate) struct Delivery {
+    /// `None` if the source has no newer blocks.
+    pub(crate) run: Option<VerifiedRun>,
+    /// The height that the source claims to have.
+    pub(crate) height: Option<u64>,
+    /// How long ago the network had no block above that height, if the source knows.
+    pub(crate) behind: Option<Duration>,
+}
+
+enum OpenSource {
+    Node(RemoteNode),
+    Folder(RunFolder),
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum SourceHealth {
+    Untried,
+    Working,
+    FailedAt(Instant),
+}
+
+pub(crate) struct RunReader {
+    verifier: RunVerifier,
+    cursor: Cursor,
+    /// Never empty.
+    sources: Vec<(OpenSource, SourceHealth)>,
+    current: usize,
+    turn_began: Instant,
+    next_request: Instant,
+}
+
+impl RunReader {
+    pub(crate) fn new(sources: &[ChainSource], verifier: RunVerifier, cursor: Cursor) -> Result<Self> {
+        ensure!(!sources.is_empty(), "there is no source to follow");
+        let open = |source: &ChainSource| match source {
+            ChainSource::Node(url) => OpenSource::Node(RemoteNode::new(url)),
+            ChainSource::Folder(path) => OpenSource::Folder(RunFolder::new(path.clone())),
+        };
+        let sources = sources.iter().map(|source| (open(source), SourceHealth::Untried)).collect();
+        let now = Instant::now();
+        Ok(Self { verifier, cursor, sources, current: 0, turn_began: now, next_request: now })
+    }
+
+    /// Asks one source for the next blocks, and moves past them. A node waits up to `wait` for a new block.
+    pub(crate) fn fetch(&mut self, wait: Duration) -> Fetched {
+        std::thread::sleep(self.next_request.saturating_duration_since(Instant::now()));
+        let began = Instant::now();
+        let source = self.current;
+        let result = self.ask(wait).map_err(|error| reason(&error));
+        self.sources[source].1 = match result {
+            Ok(_) => SourceHealth::Working,
+            Err(_) => SourceHealth::FailedAt(Instant::now()),
+        };
+        let run = result.as_ref().ok().and_then(|delivery| delivery.run.as_ref());
+        match run {
+            Some(run) => self.cursor = run.end(),
+            None => self.next_request = began + RETRY,
+        }
+        if run.is_none() || self.turn_began.elapsed() >= TURN {
+            self.pass_turn();
+        }
+        Fetched { source, result }
+    }
+
+    fn ask(&mut self, wait: Duration) -> Result<Delivery> {
+        let has_node = self.sources.iter().any(|(source, _)| matches!(source, OpenSource::Node(_)));
+        match &mut self.sources[self.current] {
+            (OpenSource::Node(node), health) => {
+                // A source must show at once that it works, since writes are forwarded only to those that do.
+                let wait = if *health == SourceHealth::Working { wait } else { Duration::ZERO };
+                ask_node(node, &self.verifier, self.cursor, wait)
+            }
+            (OpenSource::Folder(folder), _) => {
+                let run = folder.next(&self.verifier, self.cursor)?;
+                let height = folder.height().max(Some(self.cursor.height));
+                // A folder knows nothing of the network, so it counts as current only if no node can be asked.
+                Ok(Delivery { run, height, behind: (!has_node).then_some(Duration::ZERO) })
+            }
+        }
+    }
+
+    fn pass_turn(&mut self) {
+        let count = self.sources.len();
+        let is_resting =
+            |index: usize| matches!(self.sources[index].1, SourceHealth::FailedAt(at) if at.elapsed() < REST);
+        let mut in_order = (1..=count).map(|step| (self.current + step) % count);
+        self.current = in_order.find(|index| !is_resting(*index)).unwrap_or((self.current + 1) % count);
+        self.turn_began = Instant::now();
+    }
+}
+
+pub(super) fn ask_node(
+    node: &RemoteNode,
+    verifier: &RunVerifier,
+    cursor: Cursor,
+    wait: Duration,
+) -> Result<Delivery> {
+    let answer = node.run(cursor.height + 1, wait)?;
+    let run = answer.run.map(|run| verifier.verify(run, cursor)).transpose()?;
+    if let Some(head) = answer.head.filter(|head| run.is_none() && head.height <= cursor.height) {
+        ensure!(
+            head.height == cursor.height,
+            "it is at height {}, this copy at {}",
+            head.height,
+            cursor.height
+        );
+        cursor.check_same(head.block)?;
+    }
+    Ok(Delivery { run, height: answer.head.map(|head| head.height), behind: answer.behind })
+}

@@ -1,0 +1,93 @@
+//! Another node as a source. Nothing that it says is trusted.
+
+use std::io::Read as _;
+use std::str::FromStr;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, bail, ensure};
+use api::run_headers;
+use serde_json::Value;
+use ureq::http::{Response, StatusCode};
+use ureq::{Agent, Body};
+
+use super::format::EncodedRun;
+use super::verify::Cursor;
+use crate::http;
+
+const CONNECT: Duration = Duration::from_secs(3);
+/// How long a source may send nothing.
+const SILENCE: Duration = Duration::from_secs(10);
+/// How long a whole request may take: a run of 16 MiB at 1 Mbit/s.
+const REQUEST: Duration = Duration::from_secs(150);
+/// How much of an error is read.
+const ERROR_BYTES: u64 = 4096;
+
+#[derive(Clone)]
+pub(crate) struct RemoteNode {
+    url: String,
+    agent: Agent,
+}
+
+pub(super) struct RunAnswer {
+    pub(super) run: Option<EncodedRun>,
+    /// The source's newest block.
+    pub(super) head: Option<Cursor>,
+    /// How far the source is behind the network, if it knows.
+    pub(super) behind: Option<Duration>,
+}
+
+impl RemoteNode {
+    pub(crate) fn new(url: &str) -> Self {
+        let config = http::config(url)
+            // A source must not be able to direct this node to other hosts.
+            .max_redirects(0)
+            .timeout_resolve(Some(SILENCE))
+            .timeout_connect(Some(CONNECT))
+            .timeout_per_read(Some(SILENCE))
+            .timeout_per_write(Some(SILENCE))
+            .timeout_global(Some(REQUEST));
+        Self { url: url.to_owned(), agent: config.build().into() }
+    }
+
+    /// Requests the run from a height on. The source waits up to `wait` for that block.
+    pub(super) fn run(&self, height: u64, wait: Duration) -> Result<RunAnswer> {
+        let url = format!("{}/runs/{height}?wait={}", self.url, wait.as_secs());
+        let mut response = self.agent.get(url).call().context("no answer")?;
+        let run = match response.status() {
+            StatusCode::OK => {
+                let mut body = response.body_mut().as_reader();
+                let run = EncodedRun::read(&mut body)?;
+                ensure!(body.read(&mut [0])? == 0, "invalid run: bytes follow its end");
+                Some(run)
+            }
+            StatusCode::NO_CONTENT => None,
+            StatusCode::NOT_FOUND => {
+                bail!("it has no /runs: it is an older dgt, or not a node's REST interface")
+            }
+            _ => bail!(error_message(response)),
+        };
+        let head = header(&response, run_headers::HEIGHT).zip(header(&response, run_headers::HEAD));
+        let behind = header(&response, run_headers::BEHIND_MS).map(Duration::from_millis);
+        Ok(RunAnswer { run, head: head.map(|(height, block)| Cursor { height, block }), behind })
+    }
+
+    /// Posts an encoded `BatchList`.
+    pub(crate) fn submit(&self, list: &[u8]) -> Result<Response<Body>> {
+        let request = self.agent.post(format!("{}/batches", self.url));
+        request.content_type("application/octet-stream").send(list).context("no answer")
+    }
+}
+
+fn header<T: FromStr>(response: &Response<Body>, name: &str) -> Option<T> {
+    response.headers().get(name)?.to_str().ok()?.parse().ok()
+}
+
+/// The message in an error response, without control characters, or else its status.
+pub(crate) fn error_message(mut response: Response<Body>) -> String {
+    let body = response.body_mut().with_config().limit(ERROR_BYTES).read_to_vec().unwrap_or_default();
+    let document: Value = serde_json::from_slice(&body).unwrap_or_default();
+    match document["error"]["message"].as_str() {
+        Some(message) => message.replace(char::is_control, " "),
+        None => format!("it answers {}", response.status()),
+    }
+}

@@ -1,0 +1,98 @@
+//! The thread that prepares the answers of `GET /runs/{height}`.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result};
+use api::{PreparedRun, RunError, RunSource};
+use bytes::Bytes;
+use consensus::Message;
+use ledger::Ledger;
+use ledger_types::Rollback;
+use ledger_types::codec::Encoder;
+use ledger_types::limits::BLOCK_BYTES;
+use tokio::sync::{mpsc, oneshot};
+
+use super::format::{EncodedRun, RECEIPTS_BYTES};
+use super::range;
+use crate::thread::Joined;
+
+/// The thread's `nice` increment, which leaves it a tenth of a busy core.
+const NICENESS: i32 = 10;
+/// How long a request waits for its turn. Each new block wakes all followers at once.
+const TURN: Duration = Duration::from_secs(2);
+
+struct RunRequest {
+    from_height: u64,
+    answer: oneshot::Sender<Result<Option<Bytes>, RunError>>,
+}
+
+/// Accepts two requests at a time and works at low priority, so that followers cannot slow down voting.
+pub(crate) struct RunServer {
+    // Dropped first, which ends the thread.
+    requests: mpsc::Sender<RunRequest>,
+    _thread: Joined,
+}
+
+impl RunServer {
+    /// `origin` is the block that the network last rolled back to.
+    pub(crate) fn start(
+        ledger: Arc<Ledger>,
+        origin: Option<Rollback>,
+        on_panic: impl FnOnce(String) + Send + 'static,
+    ) -> Result<Self> {
+        let (requests, mut queue) = mpsc::channel(1);
+        let serve = move || {
+            // If the system does not allow it, the thread keeps the normal priority.
+            let _ = rustix::process::nice(NICENESS);
+            while let Some(RunRequest { from_height, answer }) = queue.blocking_recv() {
+                // The client may have disconnected.
+                let _ = answer.send(prepare(&ledger, origin, from_height));
+            }
+        };
+        let thread = Joined::spawn("runs", on_panic, serve).context("starting a thread")?;
+        Ok(Self { requests, _thread: thread })
+    }
+}
+
+impl RunSource for RunServer {
+    fn run(&self, from_height: u64) -> PreparedRun<'_> {
+        Box::pin(async move {
+            let (answer, answered) = oneshot::channel();
+            let request = RunRequest { from_height, answer };
+            self.requests.send_timeout(request, TURN).await.map_err(|_| RunError::Busy)?;
+            answered.await.map_err(|_| RunError::Busy)?
+        })
+    }
+}
+
+/// The run that a validator would get, with the receipts of its bodies. It has fewer bodies if these are large.
+pub(super) fn prepare(
+    ledger: &Ledger,
+    origin: Option<Rollback>,
+    from_height: u64,
+) -> Result<Option<Bytes>, RunError> {
+    let Some(mut range) = range::read(ledger, origin, from_height)? else { return Ok(None) };
+    let mut receipts = Vec::new();
+    for (index, header) in range.headers.iter().enumerate().take(range.bodies.len()) {
+        let room = if index == 0 { RECEIPTS_BYTES } else { BLOCK_BYTES.saturating_sub(receipts.len()) };
+        let mut of_block = Encoder::new();
+        of_block.u32(header.receipt_count);
+        let read = ledger.reader().for_each_receipt(header.height, |receipt| {
+            if of_block.bytes(receipt).as_bytes().len() <= room { Ok(()) } else { Err(RunError::TooLarge) }
+        });
+        match read {
+            Ok(()) => receipts.extend(of_block.finish()),
+            Err(RunError::TooLarge) if index > 0 => {
+                range.bodies.truncate(index);
+                break;
+            }
+            Err(error) => return Err(error),
+        }
+    }
+    let run =
+        EncodedRun { message: Message::Run(Box::new(range)).encode().into(), receipts: receipts.into() };
+    let mut bytes = Vec::with_capacity(run.len());
+    run.write(&mut bytes).map_err(|_| RunError::TooLarge)?;
+    Ok(Some(bytes.into()))
+}

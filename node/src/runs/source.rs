@@ -1,0 +1,50 @@
+//! Where runs come from, as the operator names it.
+
+use std::fmt;
+use std::path::PathBuf;
+use std::str::FromStr;
+
+use ureq::http::Uri;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum ChainSource {
+    /// The URL of a REST interface, without a slash at the end.
+    Node(String),
+    /// A folder with the files of `dgt archive`.
+    Folder(PathBuf),
+}
+
+impl FromStr for ChainSource {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let text = text.trim();
+        let is_endpoint = |(host, port): (&str, &str)| !host.contains('/') && port.parse::<u16>().is_ok();
+        let url = match text.trim_end_matches('/') {
+            "" => return Err("expected a URL or a folder".to_owned()),
+            url if text.contains("://") => url.to_owned(),
+            url if url.rsplit_once(':').is_some_and(is_endpoint) => format!("http://{url}"),
+            _ => return Ok(Self::Folder(text.into())),
+        };
+        let is_base = |url: Uri| matches!(url.scheme_str(), Some("http" | "https")) && url.query().is_none();
+        match url.parse().is_ok_and(is_base) {
+            true => Ok(Self::Node(url)),
+            false => {
+                Err("expected an http or https URL such as http://127.0.0.1:8108, or a folder".to_owned())
+            }
+        }
+    }
+}
+
+/// Omits the user and password of a URL, because sources appear in the log and in `/status`.
+impl fmt::Display for ChainSource {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Folder(path) => path.display().fmt(f),
+            Self::Node(url) => match url.split_once("://").zip(url.rsplit_once('@')) {
+                Some(((scheme, _), (_, rest))) => write!(f, "{scheme}://{rest}"),
+                None => f.write_str(url),
+            },
+        }
+    }
+}

@@ -1,0 +1,151 @@
+//! Verifies a run with nothing but the network file: it takes neither state nor trust in the source.
+
+use anyhow::{Context as _, Result, bail, ensure};
+use bytes::Bytes;
+use consensus::message::BlockRange;
+use consensus::{Committee, Ed25519Verifier, Message};
+use genesis::Genesis;
+use ledger::roots;
+use ledger_types::certificate::Certificate;
+use ledger_types::codec::Decoder;
+use ledger_types::{Block, BlockHeader, BlockId};
+
+use super::format::EncodedRun;
+
+/// The newest block that a follower has.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Cursor {
+    pub(crate) height: u64,
+    pub(crate) block: BlockId,
+}
+
+impl Cursor {
+    /// Fails if a source has another block at this height.
+    pub(super) fn check_same(&self, theirs: BlockId) -> Result<()> {
+        let Self { height, block } = self;
+        ensure!(
+            *block == theirs,
+            "another history: block {height} is {block} here but {theirs} there, and the network file records no \
+             rollback that explains it"
+        );
+        Ok(())
+    }
+}
+
+/// Final blocks that continue a cursor. Only [`RunVerifier::verify`] creates one.
+pub(crate) struct VerifiedRun {
+    /// Never empty.
+    blocks: Vec<Block>,
+    certificate: Option<Certificate>,
+    encoded: EncodedRun,
+}
+
+impl VerifiedRun {
+    pub(crate) fn blocks(&self) -> &[Block] {
+        &self.blocks
+    }
+
+    /// The finalization of the last block or of a descendant. `None` if a rollback made the blocks final.
+    pub(crate) fn certificate(&self) -> Option<&Certificate> {
+        self.certificate.as_ref()
+    }
+
+    pub(crate) fn last(&self) -> &BlockHeader {
+        &self.blocks.last().expect("invariant: a verified run has a block").header
+    }
+
+    pub(super) fn end(&self) -> Cursor {
+        Cursor { height: self.last().height, block: self.last().id() }
+    }
+
+    /// The run as it arrived. It may begin below the first block.
+    pub(super) fn encoded(&self) -> &EncodedRun {
+        &self.encoded
+    }
+}
+
+pub(crate) struct RunVerifier {
+    /// The committee as of each rollback: the index is the number of rollbacks. Never empty.
+    committees: Vec<Committee>,
+}
+
+impl RunVerifier {
+    pub(crate) fn new(genesis: &Genesis, block_0: &BlockId) -> Self {
+        let after =
+            |count| Committee::new(genesis.lineage.up_to(count), 0, genesis.topology.clone(), block_0);
+        Self { committees: (0..=genesis.lineage.rollbacks().len()).map(after).collect() }
+    }
+
+    pub(super) fn committee(&self) -> &Committee {
+        self.committees.last().expect("invariant: there is a committee before any rollback")
+    }
+
+    /// Checks the whole run, and returns its blocks above the cursor.
+    pub(super) fn verify(&self, encoded: EncodedRun, cursor: Cursor) -> Result<VerifiedRun> {
+        let Message::Run(range) = Message::decode(encoded.message.clone()).context("invalid run")? else {
+            bail!("invalid run: it is another kind of message");
+        };
+        // Finality first, so that nobody without a quorum's signatures can make this node decode bodies.
+        let BlockRange { headers, bodies, certificate } = self.final_part(&range)?;
+        let mut receipts = Decoder::new(encoded.receipts.clone());
+        let mut blocks = Vec::new();
+        for (header, body) in headers.iter().zip(bodies) {
+            let block = check_contents(header, body, &mut receipts);
+            blocks.push(block.with_context(|| format!("invalid run: block {}", header.height))?);
+        }
+        // Only the receipts of undone blocks may be left over.
+        if blocks.len() == range.bodies.len() {
+            receipts.finish().context("invalid run: receipts")?;
+        }
+        blocks.retain(|block| block.header.height > cursor.height);
+
+        let next = cursor.height + 1;
+        let first = blocks.first().filter(|first| first.header.height == next);
+        cursor.check_same(
+            first.with_context(|| format!("the run does not contain block {next}"))?.header.parent,
+        )?;
+        Ok(VerifiedRun { blocks, certificate, encoded })
+    }
+
+    /// The part of a range that is proven final. That is all of it, unless it was archived before a rollback
+    /// undid its last blocks.
+    fn final_part(&self, range: &BlockRange) -> Result<BlockRange> {
+        let lineage = self.committee().lineage();
+        let mut part = range.clone();
+        let is_foreign = |header: &BlockHeader| header.network_id != lineage.of_height(header.height);
+        if let Some(at) = range.headers.iter().position(is_foreign) {
+            let BlockHeader { height, network_id, .. } = range.headers[at];
+            part.headers.truncate(at);
+            part.bodies.truncate(at);
+            part.certificate = None;
+            ensure!(
+                part.headers.last().is_some_and(|last| lineage.agreed(last.height).is_some()),
+                "another history: block {height} belongs to network {network_id} there but to {} here; either \
+                 the networks differ, or only one side was rolled back",
+                lineage.of_height(height)
+            );
+        }
+        // Without a certificate, the last block must be the target of a rollback that still stands.
+        let last = part.headers.last().filter(|_| part.certificate.is_none());
+        let agreed = last.and_then(|last| lineage.agreed(last.height));
+        let as_of_rollback = agreed.and_then(|block| {
+            self.committees.iter().rfind(|it| it.origin().is_some_and(|origin| origin.block == block))
+        });
+        let committee = as_of_rollback.unwrap_or(self.committee());
+        Message::Run(Box::new(part.clone())).verify(committee, &Ed25519Verifier).context("invalid run")?;
+        Ok(part)
+    }
+}
+
+/// Checks a body, and the next receipts, against the roots in the header.
+fn check_contents(header: &BlockHeader, body: Bytes, receipts: &mut Decoder) -> Result<Block> {
+    let block = Block::decode(body)?;
+    let is_intact = block.header == *header && roots::of_entries(&block.entries) == header.entries_root;
+    ensure!(is_intact, "the body does not match the header");
+    ensure!(receipts.u32("receipt count")? == header.receipt_count, "wrong number of receipts");
+    let leaves =
+        (0..header.receipt_count).map(|_| Ok(roots::leaf(roots::RECEIPTS, &receipts.bytes("receipt")?)));
+    let root = roots::root(&leaves.collect::<Result<Vec<_>>>()?);
+    ensure!(root == header.receipts_root, "the receipts do not match the header");
+    Ok(block)
+}

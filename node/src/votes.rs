@@ -1,0 +1,51 @@
+//! The vote store on the consensus file.
+
+use std::sync::Arc;
+
+use consensus::record::ARCHIVE_TAG;
+use consensus::store::{LoadedRecords, VoteStore};
+use consensus::{Change, Record, RecordKey};
+use ledger::Ledger;
+use ledger::store::{ConsensusFile, StoreError};
+use ledger_types::certificate::Certificate;
+
+pub(crate) struct LedgerVotes(pub(crate) Arc<Ledger>);
+
+impl VoteStore for LedgerVotes {
+    type Error = StoreError;
+
+    fn load(&self) -> Result<LoadedRecords, StoreError> {
+        load(self.0.consensus())
+    }
+
+    fn write(&mut self, changes: &[Change]) -> Result<(), StoreError> {
+        let changes: Vec<_> = changes.iter().map(|change| (change.key(), change.value())).collect();
+        self.0.consensus().write(&changes)
+    }
+}
+
+pub(crate) fn load(file: &ConsensusFile) -> Result<LoadedRecords, StoreError> {
+    let stored = file.records_below(ARCHIVE_TAG)?;
+    let mut loaded = LoadedRecords { records: Vec::new(), damaged: stored.damaged };
+    for (key, value) in stored.sound {
+        match Record::decode(&key, value) {
+            Ok(record) => loaded.records.push(record),
+            // The checksum is right, but this program never writes such a record.
+            Err(_) => loaded.damaged.push(key),
+        }
+    }
+    Ok(loaded)
+}
+
+/// The finalization of the block at a height, or of its nearest descendant that has one here.
+pub(crate) fn finalization(file: &ConsensusFile, height: u64) -> Result<Option<Certificate>, StoreError> {
+    let key = RecordKey::FinalizedAt { height }.encode();
+    let Some(value) = file.get(&key)? else { return Ok(None) };
+    let damaged = |reason: &dyn std::fmt::Display| {
+        StoreError::damaged(file.file().name(), format!("finalization of height {height}"), reason)
+    };
+    match Record::decode(&key, value).map_err(|error| damaged(&error))? {
+        Record::FinalizedAt { certificate, .. } => Ok(Some(certificate)),
+        _ => Err(damaged(&"it is a record of another kind")),
+    }
+}
