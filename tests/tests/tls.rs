@@ -7,7 +7,7 @@ use std::process::Command;
 use tests::binary::{Ran, run};
 use tests::node::{Home, Start};
 use tests::packages;
-use tests::testnet::Testnet;
+use tests::testnet::{Testnet, wait};
 
 /// A self-signed certificate for 127.0.0.1 and its key.
 fn certificate(home: &Home, name: &str) -> (PathBuf, PathBuf) {
@@ -16,6 +16,7 @@ fn certificate(home: &Home, name: &str) -> (PathBuf, PathBuf) {
     let mut openssl = Command::new("openssl");
     openssl.args(["req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes"]);
     openssl.args(["-subj", "/CN=dgt-test", "-addext", "subjectAltName=IP:127.0.0.1", "-days", "2"]);
+    openssl.args(["-addext", "basicConstraints=CA:FALSE"]);
     run(openssl.arg("-keyout").arg(&key).arg("-out").arg(&chain)).ok();
     (chain, key)
 }
@@ -84,4 +85,23 @@ fn an_invalid_certificate_is_refused_at_startup() {
     }
     let half = Start::new(&home).arg("--set").arg("api.tls_key=x").refusal();
     assert!(half.contains("must be set together"), "{half}");
+}
+
+#[test]
+fn commands_and_replicas_use_https_only_with_a_trusted_certificate() {
+    let home = Home::new();
+    let (chain, key) = certificate(&home, "node");
+    let node = start(&home, &chain, &key).serve();
+    let url = node.client().url();
+    let set = ["bgt", "set", "alice", "1", "--url", url];
+    assert!(home.dgt(set).failed(1).contains("invalid peer certificate"));
+    run(home.command().args(set).env("SSL_CERT_FILE", &chain)).ok();
+    let replica_home = Home::new();
+    let trusting = ["env".into(), format!("SSL_CERT_FILE={}", chain.display()).into()];
+    let replica = Start::under(&replica_home, &trusting).arg("--follow").arg(url);
+    let replica = replica.arg("--network").arg(home.path().join("etc/network.toml")).serve();
+    wait("the replica has the block", || match replica.client().head().height {
+        0 => Err(replica.client().get("/status").to_string()),
+        _ => Ok(()),
+    });
 }

@@ -15,7 +15,7 @@ use crate::reason::reason;
 const TURN: Duration = Duration::from_secs(10);
 /// How long a failed source is skipped while another one works.
 const REST: Duration = Duration::from_secs(30);
-/// The least time between the start of a request that brought no blocks and the next request.
+/// The least time between the start of a request that brought no blocks and the next one to that source.
 const RETRY: Duration = Duration::from_millis(250);
 
 /// The result of one request to one source.
@@ -47,14 +47,19 @@ enum SourceHealth {
     FailedAt(Instant),
 }
 
+struct TrackedSource {
+    open: OpenSource,
+    health: SourceHealth,
+    next_request: Instant,
+}
+
 pub(crate) struct RunReader {
     verifier: RunVerifier,
     cursor: Cursor,
     /// Never empty.
-    sources: Vec<(OpenSource, SourceHealth)>,
+    sources: Vec<TrackedSource>,
     current: usize,
     turn_began: Instant,
-    next_request: Instant,
 }
 
 impl RunReader {
@@ -64,25 +69,27 @@ impl RunReader {
             ChainSource::Node(url) => OpenSource::Node(RemoteNode::new(url)),
             ChainSource::Folder(path) => OpenSource::Folder(RunFolder::new(path.clone())),
         };
-        let sources = sources.iter().map(|source| (open(source), SourceHealth::Untried)).collect();
         let now = Instant::now();
-        Ok(Self { verifier, cursor, sources, current: 0, turn_began: now, next_request: now })
+        let track =
+            |source| TrackedSource { open: open(source), health: SourceHealth::Untried, next_request: now };
+        let sources = sources.iter().map(track).collect();
+        Ok(Self { verifier, cursor, sources, current: 0, turn_began: now })
     }
 
     /// Asks one source for the next blocks, and moves past them. A node waits up to `wait` for a new block.
     pub(crate) fn fetch(&mut self, wait: Duration) -> Fetched {
-        std::thread::sleep(self.next_request.saturating_duration_since(Instant::now()));
-        let began = Instant::now();
         let source = self.current;
+        std::thread::sleep(self.sources[source].next_request.saturating_duration_since(Instant::now()));
+        let began = Instant::now();
         let result = self.ask(wait).map_err(|error| reason(&error));
-        self.sources[source].1 = match result {
+        self.sources[source].health = match result {
             Ok(_) => SourceHealth::Working,
             Err(_) => SourceHealth::FailedAt(Instant::now()),
         };
         let run = result.as_ref().ok().and_then(|delivery| delivery.run.as_ref());
         match run {
             Some(run) => self.cursor = run.end(),
-            None => self.next_request = began + RETRY,
+            None => self.sources[source].next_request = began + RETRY,
         }
         if run.is_none() || self.turn_began.elapsed() >= TURN {
             self.pass_turn();
@@ -91,14 +98,15 @@ impl RunReader {
     }
 
     fn ask(&mut self, wait: Duration) -> Result<Delivery> {
-        let has_node = self.sources.iter().any(|(source, _)| matches!(source, OpenSource::Node(_)));
-        match &mut self.sources[self.current] {
-            (OpenSource::Node(node), health) => {
+        let has_node = self.sources.iter().any(|source| matches!(source.open, OpenSource::Node(_)));
+        let TrackedSource { open, health, .. } = &mut self.sources[self.current];
+        match open {
+            OpenSource::Node(node) => {
                 // A source must show at once that it works, since writes are forwarded only to those that do.
                 let wait = if *health == SourceHealth::Working { wait } else { Duration::ZERO };
                 ask_node(node, &self.verifier, self.cursor, wait)
             }
-            (OpenSource::Folder(folder), _) => {
+            OpenSource::Folder(folder) => {
                 let run = folder.next(&self.verifier, self.cursor)?;
                 let height = folder.height().max(Some(self.cursor.height));
                 // A folder knows nothing of the network, so it counts as current only if no node can be asked.
@@ -109,20 +117,14 @@ impl RunReader {
 
     fn pass_turn(&mut self) {
         let count = self.sources.len();
-        let is_resting =
-            |index: usize| matches!(self.sources[index].1, SourceHealth::FailedAt(at) if at.elapsed() < REST);
+        let is_resting = |index: usize| matches!(self.sources[index].health, SourceHealth::FailedAt(at) if at.elapsed() < REST);
         let mut in_order = (1..=count).map(|step| (self.current + step) % count);
         self.current = in_order.find(|index| !is_resting(*index)).unwrap_or((self.current + 1) % count);
         self.turn_began = Instant::now();
     }
 }
 
-pub(super) fn ask_node(
-    node: &RemoteNode,
-    verifier: &RunVerifier,
-    cursor: Cursor,
-    wait: Duration,
-) -> Result<Delivery> {
+fn ask_node(node: &RemoteNode, verifier: &RunVerifier, cursor: Cursor, wait: Duration) -> Result<Delivery> {
     let answer = node.run(cursor.height + 1, wait)?;
     let run = answer.run.map(|run| verifier.verify(run, cursor)).transpose()?;
     if let Some(head) = answer.head.filter(|head| run.is_none() && head.height <= cursor.height) {

@@ -1,8 +1,9 @@
-//! How costs grow: `cargo bench -p tests --bench growth [-- accounts nodes payloads sync history] [--large]`.
+//! How costs grow: `cargo bench -p tests --bench growth [-- accounts nodes payloads sync replica history] [--large]`.
 //! `docs/benchmark.md` explains the parts and their figures.
 #![allow(clippy::print_stdout, clippy::panic, reason = "a benchmark prints and fails by panicking")]
 
 mod history;
+mod replica;
 mod sync;
 
 use std::path::PathBuf;
@@ -30,7 +31,7 @@ const LOAD_OF_LARGE: &str = "--batch-size 100 --window 32";
 #[command(name = "growth")]
 struct Arguments {
     /// Parts to measure
-    #[arg(value_enum, default_values = ["accounts", "nodes", "payloads", "sync"])]
+    #[arg(value_enum, default_values = ["accounts", "nodes", "payloads", "sync", "replica"])]
     parts: Vec<Part>,
     /// Network for the part `accounts`, as CLUSTERSxNODES
     #[arg(long, default_value = "1x4")]
@@ -53,6 +54,8 @@ enum Part {
     Payloads,
     /// Sync of a wiped node, and start on a long chain
     Sync,
+    /// Rate of a new replica, and latency of commits with and without one
+    Replica,
     /// One node with the limits of a container until its chain is long; takes half an hour and is not run by default
     History,
 }
@@ -69,6 +72,7 @@ fn main() {
             Part::Nodes => growth.nodes(),
             Part::Payloads => growth.payloads(),
             Part::Sync => sync::measure(&mut growth),
+            Part::Replica => replica::measure(&mut growth),
             Part::History => history::measure(&mut growth),
         }
     }

@@ -1,0 +1,49 @@
+use ledger_types::proto::client as proto;
+use ledger_types::signature::Curve;
+use tests::client::Client;
+use tests::lmdb::{self, BLOCK, MERKLE, RECEIPTS};
+use tests::load::{key, set};
+use tests::node::{Home, Start};
+use tests::testnet::wait;
+use txfamilies::sign_batch;
+
+/// A batch that sets a new name.
+pub(crate) fn batch(name: &str) -> proto::Batch {
+    sign_batch(&key(Curve::Ed25519, "alice"), &[set(name, 1)])
+}
+
+/// The start of a replica of the network to which `validator` belongs.
+pub(crate) fn follow(home: &Home, validator: &Home, sources: &str) -> Start {
+    Start::new(home)
+        .arg("--network")
+        .arg(validator.path().join("etc/network.toml"))
+        .arg("--follow")
+        .arg(sources)
+}
+
+pub(crate) fn wait_same_head(replica: &Client, source: &Client) {
+    wait("the replica has the head of its source", || {
+        if replica.head() == source.head() { Ok(()) } else { Err(replica.get("/status").to_string()) }
+    });
+}
+
+/// Waits until the response to a GET contains the words, and returns it.
+pub(crate) fn wait_for_words(client: &Client, path: &str, words: &str) -> String {
+    wait(&format!("{path} says {words}"), || {
+        let text = client.try_get(path).unwrap().text;
+        if text.contains(words) { Ok(text) } else { Err(text) }
+    })
+}
+
+pub(crate) fn wait_ready(client: &Client) {
+    wait_for_words(client, "/readyz", "\"ready\"");
+}
+
+/// Compares two stopped nodes with the stock tools, and verifies the replica's files, certificates included.
+pub(crate) fn assert_equal(replica: &Home, source: &Home) {
+    lmdb::require_tools();
+    for name in [BLOCK, MERKLE, RECEIPTS] {
+        assert_eq!(lmdb::digest(&replica.file(name)), lmdb::digest(&source.file(name)), "{name}");
+    }
+    replica.dgt(["verify", replica.data().to_str().unwrap()]).ok();
+}

@@ -1,0 +1,111 @@
+//! Kills, cut connections and forks.
+
+use std::io::{BufRead as _, BufReader, Read as _, Write as _};
+use std::net::{TcpListener, TcpStream};
+use std::process::Command;
+use std::time::Duration;
+
+use tests::binary::run;
+use tests::crowd::Crowd;
+use tests::measure::number_from_env;
+use tests::node::{Home, Start};
+use tests::random::Random;
+use tests::testnet::Testnet;
+
+use crate::common::{assert_equal, batch, follow, wait_for_words, wait_same_head};
+
+#[test]
+fn source_and_replica_are_equal_after_kills_under_load() {
+    let mut random = Random::from_env();
+    let mut network = Testnet::start(1, 4);
+    let home = Home::new();
+    let url = network.client(0).url().to_owned();
+    let crowd = Crowd::of(&network);
+    crowd.avoid(0, true);
+    crowd.submit_during(&mut random.fork(), || {
+        let mut random_moment = || std::thread::sleep(Duration::from_millis(random.below(0..600)));
+        let mut height = 0;
+        for _ in 0..number_from_env("DGT_REPLICA_KILLS", 5_u32) {
+            let replica = follow(&home, network.home(0), &url).serve();
+            assert!(replica.client().head().height >= height, "the replica lost blocks that it had served");
+            random_moment();
+            network.kill(0);
+            network.start_node(0);
+            height = network.wait("the replica gets new blocks", || {
+                Some(replica.client().head().height).filter(|now| *now > height).ok_or(format!("at {height}"))
+            });
+            random_moment();
+            replica.kill();
+        }
+    });
+    network.wait_same_head();
+    let replica = follow(&home, network.home(0), &url).serve();
+    wait_same_head(replica.client(), network.client(0));
+    replica.stop();
+    network.stop_all();
+    assert_equal(&home, network.home(0));
+}
+
+/// Passes one request on, and only the first `limit` bytes of the response. Returns whether that was all of it.
+fn relay(mut client: TcpStream, source: &str, limit: usize) -> bool {
+    let lines = BufReader::new(&client).lines().map(Result::unwrap);
+    let request: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
+    assert!(
+        request[0].starts_with("GET /runs/1?"),
+        "the replica accepted a response that was cut: {request:?}"
+    );
+    let mut server = TcpStream::connect(source).unwrap();
+    server.write_all((request.join("\r\n") + "\r\nconnection: close\r\n\r\n").as_bytes()).unwrap();
+    let mut response = Vec::new();
+    server.read_to_end(&mut response).unwrap();
+    client.write_all(&response[..limit.min(response.len())]).unwrap();
+    limit >= response.len()
+}
+
+#[test]
+fn a_connection_that_is_cut_after_any_byte_does_no_harm() {
+    let [home, replica_home] = std::array::from_fn(|_| Home::new());
+    let node = home.start();
+    node.client().commit(&batch("small"));
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    // A replica asks each failing source only four times a second.
+    let sources = vec![listener.local_addr().unwrap().to_string(); 100].join(",");
+    let source = node.client().url().replace("http://", "");
+    let proxy = std::thread::spawn(move || {
+        (0..usize::MAX).find(|limit| relay(listener.accept().unwrap().0, &source, *limit))
+    });
+    let replica = follow(&replica_home, &home, &sources).serve();
+    wait_same_head(replica.client(), node.client());
+    assert!(proxy.join().unwrap() > Some(1_000));
+    replica.stop();
+    node.stop();
+    assert_equal(&replica_home, &home);
+}
+
+#[test]
+fn a_fork_with_valid_signatures_is_named_and_not_applied() {
+    let [home, twin_home, replica_home] = std::array::from_fn(|_| Home::new());
+    home.start().stop();
+    run(Command::new("cp").arg("-a").arg(home.scratch("c1")).arg(twin_home.scratch(""))).ok();
+    let node = home.start();
+    node.client().commit(&batch("here"));
+    let replica = follow(&replica_home, &home, node.client().url()).serve();
+    wait_same_head(replica.client(), node.client());
+    replica.stop();
+    node.stop();
+
+    let twin = Start::new(&twin_home).arg("--trust-vote-store").serve();
+    let fork = "another history: block 1 is";
+    // The twin is below the replica, then level with it, then above it.
+    for (height, trouble) in ["it is at height 0, this copy at 1", fork, fork].into_iter().enumerate() {
+        let replica = follow(&replica_home, &home, twin.client().url()).serve();
+        wait_for_words(replica.client(), "/status", trouble);
+        let log = replica.stop();
+        assert!(
+            log.lines().any(|line| line.contains(twin.client().url()) && line.contains(trouble)),
+            "{log}"
+        );
+        twin.client().commit(&batch(&format!("there {height}")));
+    }
+    assert_equal(&replica_home, &home);
+}
