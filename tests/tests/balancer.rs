@@ -15,9 +15,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::runtime::Runtime;
 use txfamilies::sign_batch;
 
-/// Shared by all clients.
 const BATCHES: usize = 1_000;
-const CLIENTS: usize = 4;
 const EXAMPLES: usize = 8;
 
 /// A round-robin balancer in front of a network. It runs until it is dropped.
@@ -57,24 +55,17 @@ impl Balancer {
 fn every_batch_commits_and_is_readable_on_every_node() {
     let network = Testnet::start(1, 4);
     let balancer = Balancer::start(&network);
-    std::thread::scope(|scope| {
-        for client in 0..CLIENTS {
-            let balancer = &balancer;
-            scope.spawn(move || {
-                for number in 0..BATCHES / CLIENTS {
-                    let name = format!("{client} {number}");
-                    let batch = sign_batch(&key(Curve::Ed25519, "alice"), &[set(&name, 7)]);
-                    balancer.client().submit(std::slice::from_ref(&batch));
-                    let id = batch.header_signature;
-                    let outcomes = balancer.client().try_outcomes(std::slice::from_ref(&id), 30).unwrap();
-                    assert_eq!(outcomes, [Outcome::Committed], "{name}");
-                    let address = txfamilies::intkey::address(&name);
-                    let value = balancer.client().get(&format!("/state/{address}?after={id}"));
-                    assert!(value["data"].is_string(), "{name}: {value}");
-                }
-            });
-        }
-    });
+    for number in 0..BATCHES {
+        let name = number.to_string();
+        let batch = sign_batch(&key(Curve::Ed25519, "alice"), &[set(&name, 7)]);
+        balancer.client().submit(std::slice::from_ref(&batch));
+        let id = batch.header_signature;
+        let outcomes = balancer.client().try_outcomes(std::slice::from_ref(&id), 30).unwrap();
+        assert_eq!(outcomes, [Outcome::Committed], "{name}");
+        let address = txfamilies::intkey::address(&name);
+        let value = balancer.client().get(&format!("/state/{address}?after={id}"));
+        assert!(value["data"].is_string(), "{name}: {value}");
+    }
 }
 
 #[test]

@@ -63,8 +63,15 @@ const SHARED_NAMES: [(&str, &str); 2] = [
 ];
 
 /// Folders in which files must not import each other in a loop.
-const WITHOUT_LOOPS: [&str; 5] =
-    ["ledger/src", "api/src", "node/src/batches", "node/src/engine", "node/src/network"];
+const WITHOUT_LOOPS: [&str; 7] = [
+    "ledger/src",
+    "api/src",
+    "node/src/batches",
+    "node/src/engine",
+    "node/src/follower",
+    "node/src/network",
+    "node/src/runs",
+];
 
 /// The direct dependencies of every member of the workspace, of all kinds.
 fn dependencies() -> BTreeMap<String, BTreeSet<String>> {

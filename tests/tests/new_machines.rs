@@ -137,3 +137,41 @@ fn every_node_recommends_a_rollback_when_too_many_are_replaced_at_once() {
     network.stop_all();
     network.check_votes();
 }
+
+/// Replaces all nodes in turn without waiting for any of them to vote.
+fn replace_all_in_haste(is_under_load: bool) {
+    let mut network = Testnet::start(1, 4);
+    let backups = back_up(&mut network);
+    let client = network.client(3).clone();
+    let last = sign_batch(&key(Curve::Ed25519, "last"), &[set("last", 1)]);
+    network.commit(0, &last);
+    let stop = AtomicBool::new(!is_under_load);
+    let mut committed = std::thread::scope(|scope| {
+        let poster = scope.spawn(|| keep_posting(&client, "haste", &stop));
+        for (index, backup) in backups.iter().enumerate() {
+            network.stop(index);
+            replace(&network, index, backup);
+            network.start_node(index);
+        }
+        stop.store(true, Ordering::Relaxed);
+        poster.join().unwrap()
+    });
+    committed.push(last.header_signature);
+    let has_recovered = network.wait("all nodes are ready, or all recommend `dgt rollback`", || {
+        let answers: Vec<_> = (0..4).map(|index| network.client(index).try_get("/readyz").unwrap()).collect();
+        let are_ready = answers.iter().all(|answer| answer.status == 200);
+        let recommend = answers.iter().all(|answer| answer.text.contains("dgt rollback"));
+        if are_ready || recommend { Ok(are_ready) } else { Err(format!("{answers:?}")) }
+    });
+    if has_recovered {
+        network.wait_committed(&committed);
+    }
+    network.stop_all();
+    network.check_votes();
+}
+
+#[test]
+fn nodes_replaced_without_waiting_recover_or_all_name_the_command_that_helps() {
+    replace_all_in_haste(false);
+    replace_all_in_haste(true);
+}

@@ -179,3 +179,15 @@ fn every_admin_key_that_dgt_creates_works_with_sawtooth_clients() {
     let key = made(&["testnet", "create", "--out", "c"], "c");
     assert!(std::fs::read_to_string(home.scratch("c/network.toml")).unwrap().contains(&key));
 }
+
+#[test]
+fn two_keys_with_a_threshold_of_two_must_both_vote() {
+    let home = Home::new();
+    let keys = ["one", "two"].map(|name| keygen(&home, name, "secp256k1"));
+    let node = governed(&home, &keys.each_ref().map(String::as_str), "2");
+    let said = proposal(&home, &node, &["create", "example.motto=a", "--key", &key_file(&home, "one")]).ok();
+    assert_eq!(setting(&home, &node, "example.motto"), None);
+    let id = said.lines().last().unwrap().split_whitespace().nth(3).unwrap();
+    proposal(&home, &node, &["vote", id, "accept", "--key", &key_file(&home, "two")]).ok();
+    assert_eq!(setting(&home, &node, "example.motto").as_deref(), Some("a"));
+}

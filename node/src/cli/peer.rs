@@ -40,12 +40,7 @@ impl Peer {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         let Command::List { style } = self.command;
         if style.format == Format::Default {
-            let names = names(&self.connection.get("/topology", &[])?["data"]);
-            let mut status = self.connection.get("/status", &[])?["data"].take();
-            for link in status["node"]["links"].as_array_mut().into_iter().flatten() {
-                add_name(link, &names);
-            }
-            return print_links(out, &status);
+            return print_links(out, &named_status(&self.connection)?);
         }
         // The formats for programs match the output of the `sawtooth` command.
         let answer = self.connection.get("/peers", &[])?;
@@ -61,6 +56,18 @@ impl Peer {
     }
 }
 
+/// A node's status, with the names from the network file beside its validators.
+pub(super) fn named_status(connection: &Connection) -> Result<Value> {
+    let mut status = connection.get("/status", &[])?["data"].clone();
+    let names = names(&connection.get("/topology", &[])?["data"]);
+    let links = status["node"]["links"].as_array().map_or(0, Vec::len);
+    let links = (0..links).map(|index| format!("/node/links/{index}/validator"));
+    for path in links.chain(["/node/name", "/node/leader"].map(String::from)) {
+        status.pointer_mut(&path).into_iter().for_each(|validator| add_name(validator, &names));
+    }
+    Ok(status)
+}
+
 /// Prints the links in a node's status as a table with a line for each peer.
 pub(super) fn print_links(out: &mut dyn Write, status: &Value) -> Result<()> {
     let links = status["node"]["links"].as_array().map(Vec::as_slice).unwrap_or_default();
@@ -71,10 +78,10 @@ pub(super) fn print_links(out: &mut dyn Write, status: &Value) -> Result<()> {
 }
 
 /// Adds the validator's name in the network file to its place, if they differ.
-fn add_name(link: &mut Value, names: &BTreeMap<String, String>) {
-    let validator = link["validator"].as_str().unwrap_or_default();
+fn add_name(field: &mut Value, names: &BTreeMap<String, String>) {
+    let validator = field.as_str().unwrap_or_default();
     if let Some(name) = names.get(validator).filter(|name| *name != validator) {
-        link["validator"] = format!("{validator} ({name})").into();
+        *field = format!("{validator} ({name})").into();
     }
 }
 
@@ -99,7 +106,7 @@ mod tests {
         links[1]["trouble"] = "connection refused".into();
         let names =
             [("c1-2", "c1-2"), ("c2-1", "b1")].map(|(place, name)| (place.to_owned(), name.to_owned()));
-        links.iter_mut().for_each(|link| add_name(link, &names.clone().into()));
+        links.iter_mut().for_each(|link| add_name(&mut link["validator"], &names.clone().into()));
         let mut out = Vec::new();
         print_links(&mut out, &json!({"node": {"links": links}})).unwrap();
         let expected = "\

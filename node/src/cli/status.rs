@@ -13,7 +13,7 @@ use super::client::{Connection, reached};
 use super::item::text_at;
 use super::node_flags::environment;
 use super::output::{DocumentFormat, DocumentStyle, print_document, printable};
-use super::peer::print_links;
+use super::peer::{named_status, print_links};
 use super::testnet::process::is_free;
 use crate::config::resolve;
 use crate::home::Home;
@@ -28,10 +28,9 @@ pub(super) struct Status {
 
 impl Status {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
-        let found = self.connection.get("/status", &[])?;
         match self.style.format {
-            DocumentFormat::Default => print_status(out, &found["data"]),
-            format => print_document(out, format, &found["data"]),
+            DocumentFormat::Default => print_status(out, &named_status(&self.connection)?),
+            format => print_document(out, format, &self.connection.get("/status", &[])?["data"]),
         }
     }
 }
@@ -46,6 +45,10 @@ fn print_status(out: &mut dyn Write, status: &Value) -> Result<()> {
     let must_vote = count("quorum");
     let quorum =
         if node["is_quorum_heard"].as_bool().unwrap_or_default() { "reached" } else { "not reached" };
+    let clusters = match node["is_quorum_heard"] == false && heard >= must_vote {
+        true => ", but too few of them in some clusters: see the links below",
+        false => "",
+    };
     let lines = [
         ("node", format!("{} at {}", text("/name")?, text_at(status, "/endpoint")?)),
         ("network", text("/network_id")?.to_owned()),
@@ -60,7 +63,7 @@ fn print_status(out: &mut dyn Write, status: &Value) -> Result<()> {
     let of_role = match node.get("following") {
         Some(following) => following_lines(following)?,
         None => vec![
-            ("quorum", format!("{quorum}: {heard} of {all} heard, {must_vote} must vote")),
+            ("quorum", format!("{quorum}: {heard} of {all} heard, {must_vote} must vote{clusters}")),
             ("pool", format!("{} batches", count("pool_batches"))),
             ("offenders", offenders(node)?),
         ],
@@ -192,6 +195,13 @@ VALIDATOR  ENDPOINT              STATE  WHY
 c1-2       tcp://127.0.0.1:8102  down
 ";
         assert_eq!(printed(&status()), expected);
+    }
+
+    #[test]
+    fn a_quorum_that_fails_only_in_a_cluster_is_explained() {
+        let mut status = status();
+        status["node"]["heard"] = json!(2);
+        assert!(printed(&status).contains("2 must vote, but too few of them in some clusters"));
     }
 
     #[test]

@@ -89,8 +89,13 @@ struct DumpHeader {
 
 impl DumpHeader {
     fn read<R: BufRead>(lines: &mut DumpLines<R>) -> Result<Self, DumpError> {
-        if lines.next(HEAD_LINE_BYTES, "VERSION=3")? != b"VERSION=3" {
-            return Err(lines.error("not a dump: the first line must be VERSION=3"));
+        match lines.next(HEAD_LINE_BYTES, "VERSION=3")? {
+            b"VERSION=3" => {}
+            [0xff, 0xfe, ..] | [0xfe, 0xff, ..] => {
+                return Err(lines.error("the dump is in UTF-16: convert it to ASCII"));
+            }
+            [0xef, 0xbb, 0xbf, ..] => return Err(lines.error("the dump has a byte-order mark: remove it")),
+            _ => return Err(lines.error("not a dump: the first line must be VERSION=3")),
         }
         let mut head = Self { map_bytes: None, ignored: Vec::new() };
         let mut seen: Vec<String> = vec!["VERSION".to_owned()];

@@ -151,3 +151,14 @@ fn a_merge_keeps_records_that_are_not_in_the_dump() {
     let view = File::open(&place.file(), FileOptions::EXISTING).unwrap();
     assert_eq!(view.read().unwrap().len().unwrap(), 3);
 }
+
+#[test]
+fn the_encoding_of_a_dump_that_was_saved_on_windows_is_named() {
+    for text in ["\u{feff}VERSION=3\n", "\u{feff}VERSION=3\r\n"] {
+        for to_bytes in [u16::to_le_bytes, u16::to_be_bytes] {
+            let bytes: Vec<u8> = text.encode_utf16().flat_map(to_bytes).collect();
+            let error = DumpReader::new("the dump", &bytes[..]).err().unwrap().to_string();
+            assert!(error.contains("UTF-16"), "{error}");
+        }
+    }
+}

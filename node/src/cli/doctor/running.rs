@@ -219,6 +219,14 @@ mod tests {
     }
 
     #[test]
+    fn a_wrong_address_is_reported_although_the_peer_has_connected() {
+        let found = links(
+            &json!({"links": [{"validator": "c1-2", "is_up": true, "trouble": "another node answers"}]}),
+        );
+        assert_eq!(found[0].what, "c1-2 can connect to this node, but not the reverse: another node answers");
+    }
+
+    #[test]
     fn offsets_are_shown_in_suitable_units() {
         for (ms, text) in [
             (-2_001, "2.0 s behind"),
