@@ -1,9 +1,9 @@
 //! Compares `dgt dump` and `dgt load` with the LMDB tools: `cargo bench -p tests --bench custody [-- RECORDS]`.
 //!
 //! A file with a million records (or RECORDS; keys of 35 bytes, values of 100) is dumped and loaded by the LMDB tools
-//! and by the release binary in turn, three times each. The fastest run counts, measured by the shell. The machine may
-//! be busy, so compare the ratios. The goals: a dump takes at most 0.5 of the tool's CPU time; a load takes at most 0.5
-//! of its wall time and 0.8 of its CPU time.
+//! and by the release binary in turn, three times each. The shell times each run, and the fastest is reported. The
+//! machine may be busy, so compare the ratios. The goals: a dump takes at most 0.5 of the tool's CPU time; a load
+//! takes at most 0.5 of its wall time and 0.8 of its CPU time.
 #![allow(
     clippy::print_stdout,
     clippy::unwrap_used,

@@ -1,8 +1,8 @@
 //! The cost of a block in the ledger: `cargo bench -p tests --bench execution [-- KEYS]`.
 //!
-//! A single ledger with 200,000 intkey accounts (or KEYS), without a network, builds blocks as a leader, checks them as
-//! a voter, and commits them. Each block has 2,000 changes of random accounts in batches of 100. Signatures are
-//! created, but not verified. CPU time covers all threads of the process. Wall time is the delay that a view sees.
+//! A single ledger with 200,000 intkey accounts (or KEYS), without a network, builds blocks as a leader, checks them
+//! as a voter, and commits them. Each block has 2,000 changes of random accounts in batches of 100. Signatures are
+//! created, but not verified. CPU time covers all threads of the process. Wall time is the latency added to a view.
 #![allow(clippy::print_stdout, clippy::unwrap_used, reason = "a benchmark prints and fails by panicking")]
 
 use std::sync::Arc;

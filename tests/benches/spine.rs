@@ -166,7 +166,7 @@ fn open(path: &Path, durability: Durability) -> File {
     File::open(path, FileOptions { durability, map_bytes: 16 << 30, must_exist: false }).unwrap()
 }
 
-/// Measures the check of a file's pages and checksums.
+/// Times the verification of a file's pages and checksums.
 fn check(path: &Path) {
     let (start, megabytes) = (Instant::now(), std::fs::metadata(path).unwrap().len() as f64 / 1e6);
     let found = pages::check(path, &mut |_| {}).unwrap();
@@ -176,10 +176,10 @@ fn check(path: &Path) {
 
 const BLOCK: usize = 1_000;
 const MEASURED_BLOCKS: usize = 100;
-/// The number of measurements. Their median counts, because the speed of a virtual machine varies.
+/// The number of measurements. The median is reported, because the speed of a virtual machine varies.
 const SPANS: usize = 7;
 
-/// A state file, written as the ledger does.
+/// A state store, written the same way as by the ledger.
 struct StateFile {
     file: File,
     top: Top,
@@ -272,7 +272,7 @@ fn state(sizes: &[usize]) {
     }
 }
 
-/// Measures a state file that keeps only the newest 100 versions in the long run: 100,000 keys, each changed ten times.
+/// Measures the steady state of a store that keeps only the newest 100 versions: 100,000 keys, each changed ten times.
 fn pruned() {
     const KEYS: usize = 100_000;
     let folder = tempfile::tempdir().unwrap();

@@ -8,7 +8,7 @@ use serde_json::Value;
 
 /// How long a test waits for the decision on a batch.
 const DECISION_SECONDS: u64 = 60;
-/// The largest number of ids in a request for statuses.
+/// The maximum number of ids in a request for statuses.
 const IDS_PER_REQUEST: usize = 1_000;
 
 #[derive(Clone, Debug)]
@@ -65,7 +65,7 @@ impl Client {
         Self { url: url.to_owned(), agent: config.into() }
     }
 
-    /// Creates a client of the same node with another timeout.
+    /// Creates a client for the same node with a different timeout.
     #[must_use]
     pub fn within(&self, patience: Duration) -> Self {
         Self::patient(&self.url, patience)

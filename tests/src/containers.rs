@@ -1,5 +1,5 @@
 //! A network in containers, created with `dgt testnet create --compose`. Everything is removed after the test. If a
-//! test process was killed, the next one removes what it left.
+//! test process was killed, the next one cleans up after it.
 
 mod docker;
 mod image;
@@ -27,12 +27,12 @@ pub use image::{Release, image};
 
 /// The prefix of all project names. The process id of the test follows.
 const PREFIX: &str = "dgt-test-";
-/// How long a client of a crowd waits for an answer.
+/// The request timeout of the clients in a crowd.
 const CROWD_PATIENCE: Duration = Duration::from_secs(10);
 /// The node's folder in the image.
 pub const HOME: &str = "/dgt";
 
-/// Returns the reason why no containers can run here, or `None`. Removes what killed test processes left.
+/// Returns the reason why no containers can run here, or `None`. Also cleans up after killed test processes.
 pub fn obstacle() -> Option<String> {
     let told = match Command::new("docker").arg("info").output() {
         Err(error) => return Some(format!("docker: {error}")),
@@ -108,7 +108,7 @@ impl Project {
         docker(&["network", "disconnect", &self.full_name(network), &self.container(service)]);
     }
 
-    /// Connects a service again, under its alias from the Compose file.
+    /// Reconnects a service to a network, under its alias from the Compose file.
     pub fn connect(&self, service: &str, network: &str) {
         let (alias, container) = (format!("{service}.{network}"), self.container(service));
         docker(&["network", "connect", "--alias", &alias, &self.full_name(network), &container]);
@@ -195,7 +195,8 @@ impl Containers {
         &self.nodes[index].1
     }
 
-    /// Clients of all nodes. They time out early, because Docker's proxy keeps connections to a disconnected node open.
+    /// Clients of all nodes. Their timeout is short, because Docker's proxy keeps connections to a disconnected node
+    /// open.
     pub fn crowd(&self) -> Crowd {
         let impatient = |(name, client): &(String, Client)| (name.clone(), client.within(CROWD_PATIENCE));
         Crowd::at(self.nodes.iter().map(impatient).collect())
@@ -275,7 +276,7 @@ impl Containers {
     }
 }
 
-/// Writes the Compose files of a network into a folder, with free ports of this machine.
+/// Writes the Compose files of a network into a folder, using free host ports.
 pub fn write_project(folder: &Arc<TempDir>, clusters: u16, nodes: u16) {
     let base = free_ports(u64::from(clusters) * u64::from(nodes) * PORTS_PER_NODE);
     let numbers = [clusters, nodes, base].map(|number| number.to_string());

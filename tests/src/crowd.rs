@@ -1,5 +1,5 @@
-//! Clients of a disturbed network. They submit batches continuously, retry each list at any reachable node until it is
-//! decided, and record the outcomes.
+//! Clients that keep a network under load during fault injection. They submit batches continuously, retry each list at
+//! any reachable node until it is decided, and record the outcomes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -46,7 +46,7 @@ pub struct Tally {
 }
 
 impl Crowd {
-    /// Clients of a network whose nodes all run. Restarted nodes must keep their addresses.
+    /// Creates clients for a network in which every node is running. Restarted nodes must keep their addresses.
     pub fn of(network: &Testnet) -> Self {
         Self::at(
             (0..network.len()).map(|index| (network.name(index), network.client(index).clone())).collect(),
@@ -140,7 +140,7 @@ fn decide(node: &Client, batches: &[proto::Batch], ids: &[String]) -> Option<Vec
     outcomes.iter().all(is_decided).then_some(outcomes)
 }
 
-/// Stops the clients on drop, so also when the test fails.
+/// Stops the clients on drop, even if the test fails.
 struct Over<'a>(&'a AtomicBool);
 
 impl Drop for Over<'_> {

@@ -52,7 +52,7 @@ bodies! {
     settings_proposals, state_node, state_node_key, state_proof, statement, transaction_header, xo_payload,
 }
 
-/// Checks one of our own encodings: an accepted input must equal the encoding of its value.
+/// Checks that an encoding is canonical: an accepted input must equal the encoding of its value.
 fn has_one_encoding<T>(input: &[u8], decoded: Option<T>, encode: impl Fn(&T) -> Vec<u8>) -> bool {
     let Some(value) = decoded else { return false };
     assert_eq!(encode(&value), input, "a second encoding is accepted");

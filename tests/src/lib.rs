@@ -4,10 +4,10 @@
 //! - Running nodes: [`binary`] builds `dgt`, [`node`] runs it in its own folder, [`stopped`] provides a stopped node
 //!   with data, [`testnet`] runs a whole network, [`containers`] runs one in Docker, and [`released`] provides the
 //!   released program.
-//! - Disturbing nodes: [`control_group`] limits their resources, [`namespaces`] cuts their network, [`faults`] breaks
+//! - Fault injection: [`control_group`] limits their resources, [`namespaces`] cuts their network, [`faults`] breaks
 //!   their disks, and [`hostile`] attacks them from another process.
 //! - Clients: [`client`] calls a node's REST interface, [`load`] creates signed batches, [`crowd`] submits them while
-//!   the network is disturbed, and [`refusals`] provides a transaction for each kind of rejection.
+//!   faults are injected, and [`refusals`] provides a transaction for each kind of rejection.
 //! - Tools: [`lmdb`] runs the distribution's LMDB tools, [`trace`] analyses strace recordings, and [`packages`] and
 //!   [`python`] install what those need.
 //!

@@ -41,7 +41,7 @@ fn intkey(verb: Verb, name: &str, value: u32) -> UnsignedTransaction {
 pub struct Load {
     key: PrivateKey,
     prefix: String,
-    /// The numbers of the names that are set.
+    /// The indices of the names that have been set.
     names: Range<u64>,
     batches: u64,
     random: Random,

@@ -1,4 +1,4 @@
-//! Measurements for the benchmarks: processes seen from outside, the present speed of this machine, and medians.
+//! Measurements for the benchmarks: resource usage of other processes, the current speed of this machine, and medians.
 //! `docs/benchmark.md` explains the figures.
 
 mod calibration;
@@ -17,7 +17,7 @@ pub use output::{Output, number_from_env, words};
 pub use stand::{Shape, Stand};
 pub use usage::{Gauge, Usage};
 
-/// Measures how often per second `work` can run.
+/// Measures how many times per second `work` can run.
 pub fn per_second(span: Duration, mut work: impl FnMut()) -> f64 {
     let start = Instant::now();
     let mut count = 0.0;

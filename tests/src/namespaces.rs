@@ -1,9 +1,9 @@
-//! Runs each node of a network in its own network namespace, connected to a common switch. Cables are disconnected and
-//! packets dropped inside the namespaces, where the nodes cannot notice it directly.
+//! Runs each node of a network in its own network namespace, connected to a common switch. Interfaces are taken down
+//! and packets dropped inside the namespaces, without the nodes being notified.
 //!
 //! The switch is a bridge in another namespace. It is also connected to the namespace of the tests, so that clients
 //! reach every node. This requires root, `ip` and `nft`. Everything is removed after the test. If a test process was
-//! killed, the next one removes what it left.
+//! killed, the next one cleans up after it.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -21,7 +21,7 @@ use crate::testnet::Testnet;
 const PREFIX: &str = "dgt-cut-";
 /// The last byte of the tests' own address.
 const TESTS_HOST: u8 = 254;
-/// The ports of every node, for other nodes, clients and the operator. Separate namespaces allow the same ports.
+/// The ports for peers, clients and the operator. All nodes use the same ones, since each has its own namespace.
 const NETWORK_PORT: u16 = 8101;
 const API_PORT: u16 = 8108;
 const ADMIN_PORT: u16 = 8115;
@@ -39,7 +39,7 @@ pub struct Namespaces {
     nodes: usize,
 }
 
-/// Returns the reason why no namespaces can be created here, or `None`. Removes what killed test processes left.
+/// Returns the reason why no namespaces can be created here, or `None`. Also cleans up after killed test processes.
 pub fn obstacle() -> Option<String> {
     if !rustix::process::geteuid().is_root() {
         return Some("network namespaces need root".to_owned());
@@ -139,12 +139,13 @@ impl Namespaces {
         }
     }
 
-    /// Disconnects a node's cable, so that clients cannot reach it either.
+    /// Takes a node's network link down, cutting it off from clients too.
     pub fn unplug(&self, node: usize) {
         ip(&["-n", &self.name(node), "link", "set", "eth0", "down"]);
     }
 
-    /// Reconnects all cables and removes all filters. Returns the number of packets that were dropped by filters.
+    /// Brings all network links back up and removes all filters. Returns the number of packets that were dropped by
+    /// filters.
     pub fn heal(&self) -> u64 {
         let mut dropped = 0;
         for node in 0..self.nodes {
@@ -184,7 +185,7 @@ fn owner(name: &str) -> Option<u32> {
     name.strip_prefix(PREFIX)?.split('-').next()?.parse().ok()
 }
 
-/// Removes a namespace with its cables and processes. Missing ones are ignored.
+/// Removes a namespace with its interfaces and processes. Missing ones are ignored.
 fn remove(name: &str) {
     for pid in try_ip(&["netns", "pids", name]).stdout.split_whitespace() {
         let pid = pid.parse().ok().and_then(Pid::from_raw).expect("a process id");

@@ -16,7 +16,7 @@ use crate::client::Client;
 
 /// How long a process may produce no output before a test fails.
 const PATIENCE: Duration = Duration::from_secs(120);
-/// The last line of the greeting, printed when the node serves requests.
+/// The last line of the startup banner, printed when the node serves requests.
 const SERVING: &str = "Ctrl-C stops the node.";
 
 /// A node's folder, removed after the test.
@@ -37,7 +37,7 @@ impl Home {
         Self::within(&folder(), "c1/dgt1")
     }
 
-    /// Uses a place in a folder that several nodes share.
+    /// Uses a subfolder of a folder that several nodes share.
     pub fn within(folder: &Arc<TempDir>, place: impl AsRef<Path>) -> Self {
         Self { folder: folder.clone(), place: place.as_ref().to_owned() }
     }
@@ -74,7 +74,7 @@ impl Home {
         command
     }
 
-    /// Runs a `dgt` command to its end.
+    /// Runs a `dgt` command to completion.
     pub fn dgt<A: AsRef<OsStr>>(&self, arguments: impl IntoIterator<Item = A>) -> Ran {
         run(self.command().args(arguments))
     }
@@ -134,7 +134,6 @@ impl Start {
         Self { command, home: home.path() }
     }
 
-    /// Adds an argument.
     #[must_use]
     pub fn arg(mut self, argument: impl AsRef<OsStr>) -> Self {
         self.command.arg(argument);
@@ -250,7 +249,7 @@ pub struct Node {
 }
 
 impl Node {
-    /// The lines that the node printed at its start.
+    /// The lines that the node printed at startup.
     pub fn greeting(&self) -> &[String] {
         &self.greeting
     }
@@ -282,7 +281,7 @@ impl Node {
         self.await_end()
     }
 
-    /// Waits until the node ends by itself and returns its output.
+    /// Waits until the node exits on its own and returns its output.
     pub fn await_end(mut self) -> Ran {
         self.process.ended(String::new())
     }
@@ -312,7 +311,7 @@ pub fn folder() -> Arc<TempDir> {
     Arc::new(TempDir::with_prefix("dgt-").expect("a temporary folder"))
 }
 
-/// Reads the lines of a stream on a separate thread, so that the process never waits for its reader.
+/// Reads the lines of a stream on a separate thread, so that the process never blocks on a full pipe.
 fn lines(stream: impl Read + Send + 'static) -> Receiver<String> {
     let (sender, receiver) = channel();
     std::thread::spawn(move || {

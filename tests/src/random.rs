@@ -1,4 +1,4 @@
-//! Random choices that can be repeated with a printed seed.
+//! Random choices that can be reproduced from a printed seed.
 #![allow(clippy::print_stderr, reason = "the seed of a failing run must be seen")]
 
 use std::ops::Range;

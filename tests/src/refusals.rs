@@ -1,5 +1,5 @@
-//! A transaction for each rejection by the ledger or a family that clients can cause on a network with the first rules
-//! (`dgt.protocol` 1), with the transactions that must be committed before.
+//! One transaction for each ledger or family rejection that a client can trigger under protocol version 1
+//! (`dgt.protocol`), along with the transactions that must be committed first.
 
 use ledger_types::proto::client as proto;
 use ledger_types::proto::families::settings_payload::Action;
@@ -27,7 +27,7 @@ pub struct Step {
     pub is_refused: bool,
 }
 
-/// Batches to be decided one after the other. In the end the settings are as before, except for the permitted families.
+/// Batches to be decided in sequence. They leave the settings unchanged, except for the permitted families.
 pub fn steps(admin: &PrivateKey) -> Vec<Step> {
     let mut script = Script { steps: Vec::new(), admin: admin.clone(), nonce: 0 };
     script.execution();
@@ -234,7 +234,7 @@ impl Script {
         ] {
             self.cannot_set(key, value);
         }
-        // The first rules do not know this version.
+        // This version is unknown under protocol version 1.
         self.set("dgt.protocol", "7");
     }
 

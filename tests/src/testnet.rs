@@ -33,7 +33,7 @@ use crate::workspace;
 pub const PATIENCE: Duration = Duration::from_secs(120);
 /// How often that state is checked.
 const LOOK_EVERY: Duration = Duration::from_millis(50);
-/// The ports for test networks, below those that the system uses for outgoing connections.
+/// The ports for test networks, below the ephemeral port range.
 const PORTS: std::ops::Range<u64> = 12_000..31_000;
 /// The number of ports on which each node listens.
 pub(crate) const PORTS_PER_NODE: u64 = 3;
@@ -42,13 +42,14 @@ pub(crate) const FOLDER: &str = "net";
 
 /// A network. Its nodes are numbered from 0, cluster by cluster.
 pub struct Testnet {
-    // Dropped in this order: the nodes end before their folder is removed and before the next network may start.
+    // Fields are dropped in this order, so the nodes exit before their folder is removed and the next network may
+    // start.
     seats: Vec<Seat>,
     folder: Arc<TempDir>,
     _turn: std::fs::File,
 }
 
-/// A validator with its folder, and its node if that runs.
+/// A validator's folder, and its node if running.
 struct Seat {
     validator: ValidatorId,
     node: Option<Node>,
@@ -65,7 +66,7 @@ impl Testnet {
 
     /// Like [`Self::create`], with another version of the program.
     pub fn create_by(program: &Path, clusters: u16, nodes: u16) -> Self {
-        // One network at a time, because two would exceed each other's timeouts on few cores.
+        // One network at a time, because two would cause each other to time out on a machine with few cores.
         let turn = workspace::lock("testnet");
         let folder = node::folder();
         let base = free_ports(u64::from(clusters) * u64::from(nodes) * PORTS_PER_NODE);
@@ -145,7 +146,7 @@ impl Testnet {
         self.seats[index].node.as_ref().unwrap_or_else(|| panic!("{} does not run", self.name(index)))
     }
 
-    /// Runs a node with another program from its next start on, such as `ip netns exec NAME`.
+    /// Runs a node under a wrapper command, such as `ip netns exec NAME`, from its next start.
     pub fn run_under(&mut self, index: usize, wrapper: Vec<OsString>) {
         self.seats[index].wrapper = wrapper;
     }

@@ -14,11 +14,11 @@ use crate::lmdb::{BLOCK, CONSENSUS};
 const CALLS: &str =
     "openat,write,pwrite64,writev,pwritev,pwritev2,fdatasync,fsync,msync,sync_file_range,sendto,sendmsg";
 
-/// The synced transactions for each block before it is committed. They contain the body with the NOTARIZE vote, the
-/// FINALIZE vote, and the finalization.
+/// The number of synced LMDB transactions per block before it is committed. They contain the body with the NOTARIZE
+/// vote, the FINALIZE vote, and the finalization.
 pub const COMMITS_PER_BLOCK: usize = 3;
 
-/// The command line that records a program to a file.
+/// The command line that traces a program and writes the trace to a file.
 pub fn strace(output: &Path) -> Vec<OsString> {
     let options = ["strace", "-f", "-y", "-x", "-s", "1000000", "-e", "signal=none", "-e"];
     let mut words: Vec<OsString> = options.map(OsString::from).to_vec();
@@ -162,7 +162,7 @@ pub fn check_batch(calls: &[Call], batch_id: &str) -> Result<(), String> {
     Ok(())
 }
 
-/// The lines at which commits of the vote store became durable, from a line on.
+/// The trace lines, starting from `line`, at which vote store commits became durable.
 fn commits_since(calls: &[Call], line: usize) -> Result<Vec<usize>, String> {
     let mut commits = Vec::new();
     let (mut pages_written, mut synced) = (0, false);

@@ -110,8 +110,8 @@ fn ratios(base: &Figures, with: &Figures) -> Figures {
     ratios
 }
 
-/// Prints the ratios of the medians, with the range of the ratios over all pairs of runs. The builds differ in a figure
-/// if all pairs are on the same side of 1.
+/// Prints the ratios of the medians, with the range of the ratios over all pairs of runs. A difference counts as
+/// significant if all pairs are on the same side of 1.
 fn print_ratios(base: &Summary, with: &Summary, pairs: &Summary) {
     println!("  {:<34} {:>10} {:>10}   with / base", "medians", "base", "with");
     for (name, spread) in pairs.whole() {

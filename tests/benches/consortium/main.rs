@@ -21,8 +21,8 @@ const RUNS: u32 = 3;
 const ACCOUNTS: u32 = 200_000;
 /// The percentage of transactions that change the same account.
 const HOT_SHARE: u32 = 5;
-/// The number of transactions in flight at the peak, by the smallest batch size to which it applies. The part `window`
-/// tries twice as many, to show that more in flight do not help.
+/// Pairs of minimum batch size and number of transactions in flight when measuring the peak. The `window` part doubles
+/// the number, to show that a larger window does not raise the throughput.
 const IN_FLIGHT: [(u32, u32); 2] = [(100, 6_400), (1, 1_024)];
 /// The rate of single transactions. Each is decided long before the next one is sent.
 const LONE: u32 = 5;
@@ -88,7 +88,7 @@ fn main() {
     }
 }
 
-/// A kind of load on a kind of network.
+/// A combination of workload and network.
 #[derive(Clone, Copy)]
 struct Kind {
     shape: Shape,
@@ -143,7 +143,7 @@ impl Full {
         }
     }
 
-    /// The throughput that this machine could reach at the moment if it only verified signatures.
+    /// The throughput that this machine could reach under its current load if it only verified signatures.
     fn ceiling(&self, kind: Kind, output: &mut Output) -> f64 {
         let curve = Curve::from(kind.curve);
         let verifications =
@@ -161,7 +161,7 @@ impl Full {
 }
 
 impl Kind {
-    /// The arguments for the closed window of the peak, or for a multiple of it.
+    /// The arguments for a closed-loop run with `times` the window used for the peak.
     fn window(self, times: u32) -> String {
         let (_, in_flight) = IN_FLIGHT
             .into_iter()

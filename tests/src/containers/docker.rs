@@ -49,7 +49,7 @@ pub(super) fn compose(project: &str, files: &[PathBuf]) -> Command {
     command
 }
 
-/// How to list and to remove each kind of object of a project. Objects that use others come first.
+/// The commands that list and remove each kind of Docker object in a project. Dependents come first.
 const KINDS: [[&[&str]; 2]; 3] = [
     [&["ps", "--all", "--quiet"], &["rm", "--force", "--volumes"]],
     [&["network", "ls", "--quiet"], &["network", "rm"]],

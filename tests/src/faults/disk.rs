@@ -1,9 +1,9 @@
 //! Simulates what a disk may contain after a power loss.
 //!
-//! Synced data is complete. Of the data written to a file since its last sync, any part may be there: whole writes,
-//! pages or single sectors, in any combination. A write through a descriptor with `O_DSYNC` is durable by itself, but
-//! does not make other writes durable. A file that grew may have its old length, its new length filled with zeros, or
-//! any length between. A rename is durable when its folder is synced.
+//! Synced data always survives. Of the data written to a file since its last sync, any part may be there: whole
+//! writes, pages or single sectors, in any combination. A write through a descriptor with `O_DSYNC` is durable by
+//! itself, but does not make other writes durable. A file that grew may have its old length, its new length filled
+//! with zeros, or any length between. A rename is durable when its folder is synced.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -11,9 +11,9 @@ use std::path::Path;
 use super::recording::{Event, Place};
 use crate::random::Random;
 
-/// The size that a disk writes atomically.
+/// The unit of atomic disk writes.
 const SECTOR: usize = 512;
-/// The size that the system usually writes at once.
+/// The usual unit of kernel writeback.
 const PAGE: usize = 4096;
 
 /// The synced content of a file, and the writes that may or may not be on the disk.
@@ -26,7 +26,7 @@ struct Image {
 impl Image {
     fn write_through(&mut self, offset: usize, bytes: &[u8]) {
         put(&mut self.durable, offset, bytes);
-        // This also replaces the cached data of earlier writes.
+        // Also overwrite the overlapping parts of earlier unsynced writes, as the page cache would.
         for (start, older) in &mut self.pending {
             let (from, to) = (offset.max(*start), (offset + bytes.len()).min(*start + older.len()));
             if from < to {
@@ -66,12 +66,12 @@ pub struct Found {
 pub enum Kept {
     Nothing,
     Everything,
-    /// Pieces of this size, each with a probability of so many eighths.
+    /// `Pieces(size, n)`: each piece of `size` bytes survives with probability `n / 8`.
     Pieces(usize, u64),
 }
 
 impl Kept {
-    /// Chooses at random, except that the first two choices for a moment are the extremes.
+    /// For each crash point, choice 0 keeps nothing, choice 1 keeps everything, and the rest are random.
     pub fn choose(number: usize, random: &mut Random) -> Self {
         match number {
             0 => Self::Nothing,

@@ -2,8 +2,8 @@
 //!
 //! The preloaded library `shim.c` intercepts the process's file operations. It makes the operations named by [`Rule`]s
 //! fail, and records everything written to the node's files ([`recording`]). From such a recording, [`disk`] derives
-//! what a disk may contain after a power loss at any moment, and [`outcome`] checks whether a node can continue from
-//! there.
+//! what a disk may contain after a power loss at any moment, and [`outcome`] checks whether a node can recover from
+//! it.
 
 pub mod disk;
 pub mod mount;
@@ -30,8 +30,8 @@ pub enum Operation {
     Map,
     /// A write that becomes durable with a later sync.
     Write,
-    /// A write through a descriptor with `O_DSYNC`, which returns when the data is on the disk. LMDB writes the page
-    /// that makes a transaction valid this way.
+    /// A write through a descriptor with `O_DSYNC`, which returns when the data is on the disk. LMDB writes the meta
+    /// page, which commits a transaction, this way.
     Through,
     /// `fdatasync` or `fsync`.
     Sync,
@@ -50,7 +50,7 @@ pub enum Action {
     Short,
     /// The process is killed before the operation.
     Kill,
-    /// Pages of the map cannot be read, from the page with the number `skip` of the rule on.
+    /// Mapped pages are unreadable, starting at the page number given by the rule's `skip`.
     Unreadable,
 }
 

@@ -43,7 +43,7 @@ impl Mount {
         self.0.join("filler")
     }
 
-    /// Fills the disk except for this many pages of 4 KiB.
+    /// Fills the disk, leaving `pages` pages of 4 KiB free.
     pub fn fill_but(&self, pages: u64) {
         let mut filler = File::create(self.filler()).expect("a file to fill the disk with");
         let full = loop {

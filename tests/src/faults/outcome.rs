@@ -1,4 +1,4 @@
-//! Checks whether a node can continue after a power loss. It opens the files with the ledger, as a start does.
+//! Checks whether a node can recover from a power loss, by opening its files with the ledger as at startup.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -41,8 +41,9 @@ impl Network {
         GenesisBlock { lineage, cfg_hash: *cfg_hash, time_ms: *time_ms, batches }
     }
 
-    /// Checks a data folder after a power loss. It must open without help, contain all votes and all batches reported
-    /// as committed, finish the final blocks, and verify. Returns the height reached.
+    /// Checks a data folder after a power loss. It must open without manual repair and contain all votes and all
+    /// batches reported as committed. The remaining final blocks must commit, and the chain must verify. Returns the
+    /// height reached.
     ///
     /// # Errors
     /// Describes the first problem.
@@ -99,7 +100,7 @@ fn votes(ledger: &Ledger, generation: &[u8]) -> Result<Vec<Record>, String> {
         Record::Incarnation(incarnation) => Some(*incarnation),
         _ => None,
     });
-    // The files were copied, but count as those of the machine that lost power.
+    // Treat these copies as the original files of the machine that lost power.
     let store_id = stored.map_or([0; 8], |life| std::array::from_fn(|index| life.nonce[8 + index]));
     let host = Host { file: Some(file), store_id, random: [0; 8], has_peers: true };
     match Start::new(stored, true, &host).standing {

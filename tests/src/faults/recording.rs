@@ -50,11 +50,11 @@ pub enum Event {
         /// Whether the bytes were durable when the call returned.
         is_through: bool,
     },
-    /// All data of a file is durable, or all names in a folder.
+    /// A file's data, or a folder's entries, became durable.
     Sync(Place),
     /// The new `vote-generation` replaced the old one.
     GenerationRenamed,
-    /// A client receives the answer that these batches are committed.
+    /// A client is told that these batches are committed.
     Committed(Vec<String>),
 }
 

@@ -8,7 +8,7 @@
  *   map cannot be read, from number SKIP on
  * DGT_FAULT_LOG names a file that gets a record for every write and sync; tests/src/faults/recording.rs reads it.
  *
- * A lock is held during each call and its record, so the records have the order of the calls. */
+ * A lock is held during each call and its record, so the records are in call order. */
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>

@@ -54,7 +54,8 @@ pub fn settings_proposals(input: &[u8]) -> bool {
     std::str::from_utf8(input).is_ok_and(|text| settings::decode_candidates(text).is_ok())
 }
 
-/// A setting in the form `key=value`. Tests its address, the check of its value, and decoding the value from state.
+/// A setting in the form `key=value`. Tests its address, the validation of its value, and decoding the value from
+/// state.
 pub fn setting_value(input: &[u8]) -> bool {
     let Some((key, value)) = std::str::from_utf8(input).ok().and_then(|text| text.split_once('=')) else {
         return false;
@@ -85,7 +86,8 @@ fn accepted_later<T: PartialEq + std::fmt::Debug>(
     later
 }
 
-/// A payload that cannot be decoded must be rejected by the family with the same error. Every error must have a text.
+/// A payload that cannot be decoded must be rejected by the family with the same error. Every error must have a
+/// message.
 fn accepted_or_refused<T>(
     decoded: Result<T, ApplyError>,
     applied: &Result<(), ApplyError>,

@@ -4,7 +4,7 @@ use crate::random::Random;
 
 /// The size limit of a mutated input.
 const INPUT_BYTES: usize = 64 * 1024;
-/// Typical limits of integer fields.
+/// Typical boundary values of integer fields.
 const EDGES: [u64; 10] =
     [0, 1, 0x7f, 0x80, 0xff, 0xffff, 0x7fff_ffff, 0xffff_ffff, 0x7fff_ffff_ffff_ffff, u64::MAX];
 
@@ -39,7 +39,7 @@ fn mutate_once(input: &mut Vec<u8>, others: &[Vec<u8>], random: &mut Random) {
             input.extend_from_slice(&others[other][from..]);
         }
         7 | 8 => {
-            // Sets a field of 1, 2, 4 or 8 bytes to a limit.
+            // Sets a field of 1, 2, 4 or 8 bytes to a boundary value.
             let edge = EDGES[(number % 10) as usize].wrapping_add(number >> 8 & 1).to_be_bytes();
             let width = 1 << (number >> 16 & 3);
             input.iter_mut().skip(at).zip(&edge[8 - width..]).for_each(|(byte, new)| *byte = *new);

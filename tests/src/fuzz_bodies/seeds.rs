@@ -249,7 +249,7 @@ pub(super) fn settings_proposals() -> Vec<Vec<u8>> {
     [vec![], vec![candidate]].map(|candidates| encode(candidates).into_bytes()).into()
 }
 
-/// One setting for each kind of check.
+/// One setting for each kind of validation.
 pub(super) fn setting_value() -> Vec<Vec<u8>> {
     let keys = ["alice", "bob"].map(|name| key(Curve::Ed25519, name).public_key().to_string()).join(",");
     let families = r#"[{"family":"sawtooth_settings","version":"1.0","namespaces":["000000"]}]"#;
@@ -283,7 +283,7 @@ pub(super) fn state_node_key() -> Vec<Vec<u8>> {
     update(40).records().map(|(key, _)| key).take(8).chain([deep]).collect()
 }
 
-/// Proofs of a value, of an empty position, and of another leaf in the position.
+/// An inclusion proof and two exclusion proofs: one for an empty position, one for a position held by another leaf.
 pub(super) fn state_proof() -> Vec<Vec<u8>> {
     let prove = |values, address: u8| {
         let nodes: BTreeMap<Vec<u8>, Bytes> = update(values).records().collect();

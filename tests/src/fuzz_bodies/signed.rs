@@ -18,7 +18,7 @@ pub fn batch_list(input: &[u8]) -> bool {
         assert_eq!(self::stored(&again), stored);
         let again = Batch::from_proto(batch.to_proto()).expect("an accepted batch is accepted again");
         assert_eq!(self::stored(&again), stored);
-        // Valid or not, verification must end.
+        // Verification must terminate whether or not the batch is valid.
         let _ = batch.clone().verify();
     }
     !batches.is_empty()

@@ -1,4 +1,4 @@
-//! Fuzz bodies for texts written by people.
+//! Fuzz bodies for human-written text formats.
 
 use std::fmt::Display;
 use std::str::FromStr;

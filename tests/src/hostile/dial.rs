@@ -14,7 +14,7 @@ use tokio_util::compat::{Compat, TokioAsyncReadCompatExt as _};
 /// The first line of every protocol negotiation.
 const MULTISTREAM: &str = "/multistream/1.0.0";
 const NOISE: &str = "/noise";
-/// Longer lines have a length of two bytes. No protocol name here needs that.
+/// Longer lines need a two-byte length prefix. No protocol name here needs that.
 const LONGEST_LINE: usize = 127;
 
 /// An encrypted connection without a multiplexer.

@@ -27,7 +27,7 @@ use crate::testnet::Testnet;
 
 /// The address from which it connects, as honest nodes do.
 pub const HOME: Ipv4Addr = Ipv4Addr::LOCALHOST;
-/// How often a character acts on its own initiative.
+/// How often a strategy acts without being triggered by a message.
 const TICK: Duration = Duration::from_millis(20);
 /// How often it sends a keep-alive.
 const LIFE: Duration = Duration::from_secs(1);
@@ -35,7 +35,7 @@ const LIFE: Duration = Duration::from_secs(1);
 const RETRY: Duration = Duration::from_millis(50);
 /// The capacity of the inbound message queue and of each outbound one.
 const WAITING: usize = 4_096;
-/// The largest size of a store in the ledger that creates block 0.
+/// The maximum size of a store in the ledger that creates block 0.
 const MAP_BYTES: usize = 1 << 28;
 
 /// A node under attack.
@@ -51,7 +51,7 @@ pub struct Liar {
     pub network: NetworkId,
     /// The net key.
     pub key: Keypair,
-    /// The number with which it identifies its process on links.
+    /// The identifier that this process presents on its links.
     pub process: [u8; 16],
     /// The other nodes.
     pub doors: Vec<Door>,
@@ -81,7 +81,7 @@ pub fn network_file(network: &Testnet) -> NetworkFile {
 }
 
 impl Liar {
-    /// Takes the place of a node, which must not run.
+    /// Impersonates a node, which must be stopped.
     pub fn instead_of(network: &Testnet, index: usize) -> Self {
         let file = network_file(network);
         let genesis = genesis_header(&file);
@@ -128,7 +128,7 @@ impl Liar {
         Box::new(Ed25519Signer::new(self.vote_key.clone()).expect("invariant: an ed25519 key"))
     }
 
-    /// Runs one turn of a character.
+    /// Runs one step of a strategy.
     fn on_stage(&self, now_ms: u64, random: &mut Random, act: impl FnOnce(&mut Stage<'_>)) -> Turn {
         let signer = |of: ValidatorId| (of == self.own).then(|| self.signer());
         let elsewhere = |of: ValidatorId, committee: &Committee, statement: &Statement| match of == self.own {
@@ -153,7 +153,7 @@ impl Liar {
         turn
     }
 
-    /// Creates validly signed but useless messages: votes for far views, requests, early proposals.
+    /// Creates validly signed but useless messages: votes for distant views, requests, early proposals.
     pub fn useless(&self, count: usize) -> Vec<Bytes> {
         let mut random = Random::new(5);
         let mut flooder = cast(Casting::Flooder, &random.fork());
@@ -180,7 +180,7 @@ impl Liar {
         words.into_iter().find(is_heartbeat).expect("useless messages include a heartbeat")
     }
 
-    /// Runs a character against all nodes, without end. Its messages count as actions too, because some characters
+    /// Runs a strategy against all nodes indefinitely. Its messages also count as actions, because some strategies
     /// rarely act.
     pub async fn play(self: Arc<Self>, casting: Casting, acts: Acts) {
         let (tell, told) = sync_channel(WAITING);
@@ -191,7 +191,7 @@ impl Liar {
             carriers.spawn(self.clone().carry(door, say, tell.clone()));
         }
         let liar = self.clone();
-        // The thread ends when all carriers have ended.
+        // The thread exits once all `carry` tasks have finished.
         std::thread::spawn(move || liar.act(casting, &told, &outs, &acts));
         drop(tell);
         while carriers.join_next().await.is_some() {}
@@ -275,14 +275,14 @@ impl Liar {
     }
 }
 
-/// The messages and actions of one turn.
+/// The messages and actions of one step.
 #[derive(Default)]
 struct Turn {
     outbox: Vec<(ValidatorId, Bytes)>,
     acts: Vec<&'static str>,
 }
 
-/// The header of block 0, which every node creates by itself.
+/// The header of block 0, which every node creates independently.
 fn genesis_header(file: &NetworkFile) -> BlockHeader {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let made = file.genesis().expect("the genesis batches");

@@ -1,4 +1,4 @@
-//! A link to a node as another node keeps it, with libp2p's Yamux, three streams in each direction, and frames.
+//! A link to a node, built like a real peer's: libp2p's Yamux, three streams in each direction, and framed messages.
 
 use std::collections::VecDeque;
 use std::future::poll_fn;
@@ -23,13 +23,12 @@ use super::dial::{self, Secured};
 pub const YAMUX: &str = "/yamux/1.0.0";
 /// The protocol names of the three streams.
 pub const CONSENSUS: &str = "/dgt/consensus/1";
-/// For entries and runs.
+/// For entries and block ranges.
 pub const BLOCKS: &str = "/dgt/blocks/1";
-/// For batches.
 pub const BATCHES: &str = "/dgt/batches/1";
-/// The answer to an accepted process.
+/// The reply that tells a process it has been accepted.
 const WELCOME: u8 = 1;
-/// The number of received frames that may wait to be read. Further frames are dropped.
+/// The capacity of the queue of received frames. Further frames are dropped.
 const HEARD: usize = 4_096;
 /// The size limit of a frame.
 const FRAME_BYTES: usize = consensus::message::MESSAGE_BYTES;
@@ -56,7 +55,7 @@ pub enum Ears {
 pub struct Ways {
     /// For votes, certificates, proposals and requests.
     pub consensus: Stream,
-    /// For entries and runs.
+    /// For entries and block ranges.
     pub blocks: Stream,
     pub batches: Stream,
 }
@@ -200,7 +199,7 @@ async fn read(mut stream: Stream, tell: mpsc::Sender<Bytes>, ears: Ears) -> io::
         stream.flush().await?;
     }
     if ears == Ears::Closed {
-        // Waiting for ever keeps the stream open.
+        // Waiting forever keeps the stream open.
         return std::future::pending().await;
     }
     loop {

@@ -25,7 +25,7 @@ use crate::load::{key, set};
 
 /// How long one action may take before the next connection is tried.
 const PATIENCE: Duration = Duration::from_secs(5);
-/// The pause between two connections where connecting is not the attack itself.
+/// The delay before reconnecting, except in attacks that consist of reconnecting.
 const PAUSE: Duration = Duration::from_millis(20);
 /// The number of streams that are left half open at a time.
 const HALF_OPEN: usize = 200;
@@ -33,9 +33,9 @@ const HALF_OPEN: usize = 200;
 const USELESS: usize = 2_000;
 /// The number of batches in a frame.
 const BATCHES_PER_FRAME: u64 = 100;
-/// The number of frames with new batches on one link. All valid batches must be committed in the end.
+/// The number of frames with new batches on one link. All valid batches must eventually be committed.
 const FRAMES: u64 = 4;
-/// How often each of these frames is sent.
+/// How many times each of these frames is sent.
 const COPIES: usize = 20;
 /// The size of the unrequested entries.
 const LARGE: usize = 8 << 20;
@@ -43,7 +43,7 @@ const LARGE: usize = 8 << 20;
 const PINGS: u32 = 200;
 /// If a write takes longer, the socket is full.
 const STUCK: Duration = Duration::from_secs(1);
-/// The number of connections that are left full at a time. It is below the limit of open files.
+/// The number of connections with full buffers held open at a time. It is below the open file limit.
 const FULL: usize = 400;
 /// The delay of pongs, which simulates a long round trip.
 const LATE: Duration = Duration::from_secs(1);
@@ -66,7 +66,7 @@ pub enum Member {
     IsDeaf,
     /// Sends new, repeated and invalid batches.
     SendsBatches,
-    /// Reconnects continuously, each time as another process.
+    /// Reconnects continuously, each time with a different process identifier.
     IsRestless,
     /// Fills the node's sockets, so that they cannot be closed cleanly.
     FillsSockets,
@@ -233,7 +233,7 @@ impl Attacker {
     async fn fill_a_socket(&self, full: &mut Vec<(Raw, raw::Ears)>) -> io::Result<()> {
         let liar = &self.liar;
         let (mut raw, ears) = Raw::dial(HOME, self.door.address, liar.network, &liar.key).await?;
-        // Nobody reads the pongs, so in the end neither side can write.
+        // The pongs are never read, so eventually neither side can write.
         while let Ok(sent) = timeout(STUCK, raw.pings(PINGS)).await {
             sent?;
         }
@@ -242,7 +242,7 @@ impl Attacker {
             full.clear();
         }
         self.acts.add();
-        // With another link, the node may close the full connections.
+        // Opening a new link lets the node close the stalled connections.
         let (_link, _ways) = liar.link(self.door, Ears::Open).await?;
         Ok(())
     }

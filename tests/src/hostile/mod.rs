@@ -2,8 +2,8 @@
 //! nodes are always those of the test's own network.
 //!
 //! [`dial`] connects and performs the handshake up to any point, [`link`] keeps a link as a node does, [`raw`] writes
-//! Yamux frames that no correct library writes, and [`liar`] runs the simulator's characters with the keys of a
-//! validator. The attacks are in [`strangers`] and [`members`]. [`siege`] measures their effect on a network.
+//! Yamux frames that no correct library writes, and [`liar`] runs the simulator's Byzantine strategies with the keys
+//! of a validator. The attacks are in [`strangers`] and [`members`]. [`siege`] measures their effect on a network.
 
 pub mod dial;
 pub mod liar;

@@ -31,11 +31,11 @@ pub struct Siege {
     batches: u64,
 }
 
-/// The times from submitting a batch to its commit.
+/// Latencies from batch submission to commit.
 #[derive(Clone, Debug, Default)]
 pub struct Latency {
     millis: Vec<u128>,
-    /// How often a node refused a batch.
+    /// How many times a node refused a batch.
     pub refused: u64,
 }
 
@@ -53,9 +53,9 @@ pub struct Held {
 pub struct Outcomes {
     /// The number of actions of the attack.
     pub acts: u64,
-    /// Commit times during the attack.
+    /// Commit latencies during the attack.
     pub latency: Latency,
-    /// The largest increase of any honest node's resources, compared with those before the attack.
+    /// The largest increase in any honest node's resource usage since before the attack.
     pub grown: Held,
 }
 
@@ -131,7 +131,7 @@ impl Siege {
         siege
     }
 
-    /// The commit times without an attack.
+    /// The commit latencies without an attack.
     pub fn peace(&self) -> &Latency {
         &self.peace
     }

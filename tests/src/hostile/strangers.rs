@@ -1,4 +1,4 @@
-//! Attacks without a key of the network. Each continues until it is dropped.
+//! Attacks by an outsider who has none of the network's keys. Each runs until it is dropped.
 
 use std::io;
 use std::sync::Arc;
@@ -20,7 +20,7 @@ use super::liar::Door;
 const AT_ONCE: usize = 8;
 /// The number of half-open connections that each of them holds.
 const HELD: usize = 64;
-/// How long an action may take before it is given up.
+/// The timeout for one action.
 const PATIENCE: Duration = Duration::from_secs(2);
 
 /// The attacks of a stranger. Each is repeated continuously.
@@ -80,7 +80,7 @@ impl Stranger {
                     0 => {}
                     1 => stream.write_all(&noise[..noise.len() / 2]).await?,
                     2 => stream.write_all(&noise).await?,
-                    // Announces the largest first message of a handshake, but does not send it.
+                    // Announces a first handshake message of maximum size, but never sends it.
                     3 => stream.write_all(&[&noise[..], &[0xff, 0xff, 1]].concat()).await?,
                     _ => stream.write_all(&[0xff; 1_024]).await?,
                 }

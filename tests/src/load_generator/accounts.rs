@@ -22,7 +22,7 @@ const SIGNED_AHEAD: u32 = 50_000;
 /// Longer than any run.
 const A_WEEK: Duration = Duration::from_secs(7 * 24 * 3_600);
 
-/// Creates accounts for runs with `--accounts-of`. It signs them in portions, so millions of accounts fit into memory.
+/// Creates accounts for runs with `--accounts-of`. It signs them in chunks, so millions of accounts fit into memory.
 ///
 /// # Errors
 /// If a node does not answer, or if the accounts cannot be created.

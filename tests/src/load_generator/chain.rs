@@ -25,7 +25,7 @@ pub(super) struct Count {
     pub(super) foreign: u64,
 }
 
-/// Reads the blocks after `from` up to `to`, and checks that they are connected.
+/// Reads the blocks after `from` up to `to`, and checks that they form a chain.
 ///
 /// # Errors
 /// If a node does not answer, or if `from` is not an ancestor of `to`.

@@ -37,13 +37,13 @@ pub(super) enum Stopped {
 pub(super) struct Carried {
     /// The index of the batch in the supply.
     pub(super) batch: usize,
-    /// When the batch was due. Its latency counts from here.
+    /// When the batch was scheduled to be sent. Its latency is measured from here.
     pub(super) due: Instant,
     /// When the last node reported its decision.
     pub(super) decided: Instant,
-    /// The reason if the batch was rejected.
+    /// The rejection reason, if any.
     pub(super) rejection: Option<String>,
-    /// How often a node refused the batch because it was busy.
+    /// How many times a node refused the batch because it was busy.
     pub(super) refusals: u64,
 }
 
@@ -54,7 +54,7 @@ pub(super) struct Driver {
     next: usize,
     in_flight: JoinSet<Result<Carried>>,
     carried: Vec<Carried>,
-    /// The longest delay of a batch behind its due time in the open loop.
+    /// The furthest that any batch fell behind schedule in an open-loop run.
     lag: Duration,
 }
 
@@ -104,10 +104,10 @@ impl Driver {
         }
     }
 
-    /// Posts batches until the time is over or the supply is exhausted.
+    /// Posts batches until the deadline passes or the supply is exhausted.
     ///
     /// # Errors
-    /// The first error of a node.
+    /// The first error from any node.
     pub(super) async fn drive(&mut self, pace: Pace, from: Instant, until: Instant) -> Result<Stopped> {
         let stopped = match pace {
             Pace::Closed { window } => self.keep_in_flight(window, until).await?,
@@ -133,7 +133,8 @@ impl Driver {
         Ok(Stopped::Time)
     }
 
-    /// Posts every batch that is due before the end, even if this process is late, so that no latency is left out.
+    /// Posts every batch that is due before the end, even if this process is behind schedule, so that no latency
+    /// sample is omitted.
     async fn keep_time(
         &mut self,
         rate: u32,
@@ -170,10 +171,10 @@ impl Driver {
         Ok(())
     }
 
-    /// Waits until all batches in flight are decided, at most for `patience`. The rest stays undecided.
+    /// Waits up to `patience` for the batches in flight to be decided. Any that remain are left undecided.
     ///
     /// # Errors
-    /// The first error of a node.
+    /// The first error from any node.
     pub(super) async fn drain(&mut self, patience: Duration) -> Result<()> {
         let until = Instant::now() + patience;
         while let Ok(Some(ended)) = timeout_at(until, self.in_flight.join_next()).await {
@@ -193,7 +194,7 @@ impl Driver {
         &self.carried
     }
 
-    /// The longest delay of a batch behind its due time in the open loop.
+    /// The furthest that any batch fell behind schedule in an open-loop run.
     pub(super) fn lag(&self) -> Duration {
         self.lag
     }

@@ -19,7 +19,7 @@ use tokio::sync::Semaphore;
 const POSTS: usize = 192;
 /// How long a node may delay its answer while batches are pending.
 const WAIT_SECONDS: u32 = 10;
-/// The largest number of blocks in one answer.
+/// The maximum number of blocks in one answer.
 const BLOCKS_PER_PAGE: u32 = 200;
 
 pub(super) struct Node {
@@ -62,7 +62,7 @@ struct Invalid {
 }
 
 impl Status {
-    /// The reason of a rejection.
+    /// The reason for a rejection.
     pub(super) fn reason(&self) -> &str {
         self.invalid_transactions.first().map_or("", |invalid| &invalid.message)
     }

@@ -16,7 +16,7 @@ use super::node::{Node, Word};
 
 /// The number of concurrent requests.
 const QUESTIONS: usize = 16;
-/// The number of batches in a request, which is the limit of a node.
+/// The number of batches per request: the maximum that a node allows.
 const IDS_PER_QUESTION: usize = 1_000;
 /// The pause before a node is asked again about batches that it does not know yet.
 const UNKNOWN_PAUSE: Duration = Duration::from_millis(2);
@@ -26,7 +26,7 @@ const UNKNOWN_PAUSE: Duration = Duration::from_millis(2);
 pub(super) struct Decision {
     /// When the answer arrived.
     pub(super) at: Instant,
-    /// The reason if the batch was rejected.
+    /// The rejection reason, if any.
     pub(super) rejection: Option<String>,
 }
 

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 /// The default number of batches in flight.
 const WINDOW: u32 = 64;
-/// The default number of transactions signed ahead for each second of a closed window.
+/// The default number of transactions to sign in advance per second of a closed-loop run.
 const SUPPLY_PER_SECOND: u64 = 6_000;
 
 /// Post signed batches to nodes and measure what they commit

@@ -20,8 +20,8 @@ pub struct Report {
     pub generator: Generator,
 }
 
-/// The results between the heads at the start and at the end of the measurement. Transactions are the run's own ones in
-/// the blocks between.
+/// The results between the heads at the start and at the end of the measurement. Only this run's transactions in those
+/// blocks are counted.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Measured {
     pub ended_by: Ended,
@@ -35,7 +35,7 @@ pub struct Measured {
     /// From POST, or in the open loop from the due time, to COMMITTED on the last node. Covers the batches that were
     /// due during the measurement and committed. `None` if there were none.
     pub latency: Option<Latency>,
-    /// How often a busy node refused a batch.
+    /// How many times a busy node refused a batch.
     pub refusals: u64,
 }
 
@@ -59,7 +59,7 @@ pub struct Latency {
     pub max_ms: f64,
 }
 
-/// The results from the first batch to the last decision, including accounts and warm-up, in transactions.
+/// Transaction counts from the first batch to the last decision, including account creation and warm-up.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WholeRun {
     pub posted: u64,
@@ -69,10 +69,10 @@ pub struct WholeRun {
     pub rejected: u64,
     /// Transactions of batches without a decision.
     pub undecided: u64,
-    /// Transactions of others in the same blocks.
+    /// Other clients' transactions in the same blocks.
     pub foreign: u64,
     pub blocks: u64,
-    /// The reason of the first rejection.
+    /// The reason for the first rejection.
     pub first_rejection: Option<String>,
 }
 
@@ -81,9 +81,9 @@ pub struct WholeRun {
 pub struct Generator {
     /// CPU time during the measurement.
     pub cpu_seconds: f64,
-    /// The same for each committed transaction.
+    /// CPU time per committed transaction.
     pub cpu_us_per_transaction: f64,
-    /// The longest delay of a batch behind its due time in the open loop.
+    /// The furthest that any batch fell behind schedule in an open-loop run.
     pub lag_ms_max: f64,
     /// The time to sign all batches, before the run.
     pub signing_seconds: f64,
@@ -94,7 +94,7 @@ impl Latency {
     pub(super) fn of(mut times: Vec<Duration>) -> Option<Self> {
         times.sort_unstable();
         let max_ms = times.last()?.as_secs_f64() * 1e3;
-        // The smallest time that at least `percent` of the times do not exceed.
+        // The nearest-rank percentile.
         let at = |percent: usize| times[(times.len() * percent).div_ceil(100) - 1].as_secs_f64() * 1e3;
         Some(Self { batches: times.len() as u64, p50_ms: at(50), p90_ms: at(90), p99_ms: at(99), max_ms })
     }

@@ -38,11 +38,11 @@ struct Span<S> {
     stopped: Stopped,
 }
 
-/// Runs a load to its end.
+/// Runs a workload to completion.
 ///
 /// # Errors
-/// If a node does not answer, if the accounts cannot be created, if the supply ends before the measurement begins, or
-/// if the chain contradicts the answers.
+/// If a node does not answer, if the accounts cannot be created, if the batches run out before the measurement begins,
+/// or if the chain contradicts the answers.
 pub async fn run(options: Options) -> Result<Report> {
     Ok(run_watched(options, || ()).await?.0)
 }

@@ -137,7 +137,7 @@ impl Prepared {
 /// Adds an entry to a family's CBOR map to make it exactly `bytes` long. A map that is already longer, or too close to
 /// that length for another entry, stays as it is.
 fn padded(map: Bytes, bytes: usize) -> Bytes {
-    /// The key `Pad` and the head of a byte string with a length of four bytes.
+    /// The key `Pad` and the header of a byte string with a four-byte length field.
     const ENTRY: [u8; 5] = [0x63, b'P', b'a', b'd', 0x5a];
     let Some(padding) = bytes.checked_sub(map.len() + ENTRY.len() + size_of::<u32>()) else { return map };
     let mut longer = map.to_vec();

@@ -1,4 +1,4 @@
-//! Measures the present speed of this machine, as a reference for all other figures.
+//! Measures the current speed of this machine, as a reference for all other figures.
 
 use std::fmt::{self, Display, Formatter};
 use std::io::Write as _;
@@ -59,7 +59,7 @@ impl Calibration {
     /// If the disk cannot be written.
     pub fn measure() -> Self {
         let folder = tempfile::tempdir().expect("a temporary folder");
-        // Otherwise the measurement would include writing the cached data of other processes.
+        // Otherwise the measurement would include flushing other processes' dirty pages.
         rustix::fs::sync();
         Self {
             curves: [Curve::Ed25519, Curve::Secp256k1].map(Verifying::measure).into(),
@@ -129,7 +129,7 @@ impl Verifying {
     }
 }
 
-/// How often per second all cores together can do the work.
+/// How many times per second `work` runs, summed over all cores.
 fn on_all_cores(work: &(dyn Fn() + Sync)) -> f64 {
     let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
     std::thread::scope(|scope| {
@@ -173,7 +173,7 @@ pub fn ceiling(verifications: f64, nodes: usize, batch_size: u32) -> f64 {
 pub fn at_most(ceiling: f64, nodes: usize, batch_size: u32) -> f64 {
     /// Verifications per second that two idle cores reach.
     const QUIET: f64 = 40_000.0;
-    /// The share that remains, because all other work uses the same cores.
+    /// The fraction of CPU time left for verification, since all other work uses the same cores.
     const SHARE: f64 = 0.9;
     SHARE * ceiling.max(self::ceiling(QUIET, nodes, batch_size))
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 /// The kernel reports CPU time in hundredths of a second.
 const TICKS_PER_SECOND: f64 = 100.0;
 
-/// The CPU seconds of a process, in total and by thread name. Names are shortened by the numbers at their end.
+/// The CPU seconds of a process, in total and by thread name. Trailing numbers are stripped from the names.
 #[derive(Clone, Debug, Default)]
 pub struct CpuTimes {
     /// Includes threads that have ended.
@@ -55,17 +55,17 @@ impl CpuTimes {
         self
     }
 
-    /// The seconds of all threads, including those that have ended.
+    /// The CPU seconds of all threads, including those that have ended.
     pub fn total(&self) -> f64 {
         self.total
     }
 
-    /// The seconds of the current threads, by name.
+    /// The CPU seconds of the live threads, by name.
     pub fn threads(&self) -> &BTreeMap<String, f64> {
         &self.threads
     }
 
-    /// Formats the microseconds of each thread per transaction.
+    /// Formats each thread's CPU time in microseconds per transaction.
     pub fn table(&self, transactions: u64) -> String {
         let each =
             self.threads.iter().map(|(name, seconds)| (name, seconds * 1e6 / transactions.max(1) as f64));

@@ -67,7 +67,7 @@ pub struct Summary {
 }
 
 impl Summary {
-    /// Summarises runs. A figure that some runs lack is summarised over the others.
+    /// Summarises runs. Each figure is summarised over the runs that have it.
     pub fn of(setting: &[(&str, String)], runs: &[Figures]) -> Self {
         let (mut values, mut order) = (BTreeMap::<String, Vec<f64>>::new(), Vec::new());
         for (name, value) in runs.iter().flat_map(Figures::iter) {

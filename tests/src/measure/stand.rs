@@ -24,7 +24,7 @@ const SECONDS: u32 = 30;
 const WARM_UP: u32 = 5;
 /// The seed of the accounts. The seeds of the runs count from 1.
 const ACCOUNTS: u64 = 1_000_000;
-/// The limit for the size of signed transactions in memory.
+/// The memory limit for transactions signed in advance.
 const SIGNED_BYTES: f64 = 3e9;
 /// The approximate size of a signed transaction with a small payload, including its batch.
 const SIGNED_TRANSACTION: u32 = 1_300;
@@ -229,7 +229,7 @@ fn figures(report: &Report, used: &Usage, nodes: usize) -> Figures {
     figures
 }
 
-/// Limits the versions of the state in the network files. The network must not have been started yet.
+/// Sets the number of state versions to keep in the network files. The network must not have been started yet.
 fn keep(network: &Testnet, versions: u64) {
     let homes = (0..network.len()).map(|index| network.home(index).path().join("etc/network.toml"));
     for path in homes.chain([network.path().join("network.toml")]) {
