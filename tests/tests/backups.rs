@@ -108,8 +108,8 @@ fn a_restore_replaces_files_only_on_request_and_only_all_of_them() {
     assert!(printed.contains(&format!("head           {}", head.height)), "{printed}");
 }
 
-/// Changes a copy of the set. `verify` and `restore` must both refuse it with these words, and the node's files stay as
-/// they were.
+/// Modifies a copy of the set. `verify` and `restore` must both refuse it with an error that contains `words`, and
+/// leave the node's files unchanged.
 fn check_refused(home: &Home, set: &Path, change: impl FnOnce(&Path), words: &[&str]) {
     let changed = home.scratch("changed");
     std::fs::create_dir(&changed).unwrap();
@@ -211,7 +211,7 @@ fn stores_of_different_moments_cannot_be_backed_up() {
 fn an_interrupted_restore_prevents_a_start_and_can_be_repeated() {
     let (home, head) = stopped::node();
     let set = make(&home, "set", &[]);
-    // The state while files are moved into place: the block file leaves first and arrives last.
+    // Simulate a restore interrupted while moving files: the block store is moved out first and moved in last.
     let staging = home.data().join("restore.tmp");
     std::fs::create_dir(&staging).unwrap();
     std::fs::rename(home.file(BLOCK), staging.join(BLOCK)).unwrap();

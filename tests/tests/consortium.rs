@@ -1,8 +1,8 @@
 //! Networks of real nodes. A batch submitted to any node commits once on all nodes. Nodes recover from kills, pauses,
 //! outdated files and lost files, and no validator votes twice.
 //!
-//! `DGT_NETWORK_KILLS` sets the number of failures under load (default 20), `DGT_SYNC_BLOCKS` the number of blocks that
-//! an emptied node fetches (default 300). `DGT_SEED` repeats a run's random choices.
+//! `DGT_NETWORK_KILLS` sets the number of failures under load (default 20), `DGT_SYNC_BLOCKS` the number of blocks
+//! that a wiped node fetches (default 300). `DGT_SEED` reproduces a run's random choices.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 #![allow(clippy::print_stderr, reason = "a long run reports its results")]
 

@@ -1,6 +1,6 @@
-//! Kills a node under load. Outcomes that clients have seen survive, and the files stay sound.
+//! Kills a node under load. Outcomes that clients have seen survive, and the files stay consistent.
 //!
-//! `DGT_KILLS` sets the number of kills (default 10). `DGT_SEED` repeats a run's random choices.
+//! `DGT_KILLS` sets the number of kills (default 10). `DGT_SEED` reproduces a run's random choices.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 #![allow(clippy::print_stderr, reason = "a long run reports its results")]
 
@@ -164,8 +164,8 @@ fn no_committed_batch_is_lost_with_unsynced_stores() {
         batches.iter().for_each(|batch| node.client().commit(batch));
         let head = node.client().head();
         node.kill();
-        // A sync of the block store before the kill removes the bodies from the vote store. Then nothing can be lost:
-        // try again.
+        // If the block store was synced before the kill, the bodies are gone from the vote store and there is nothing
+        // to lose, so try again.
         let dump = lmdb::dump(&home.file(CONSENSUS));
         if batches.iter().all(|batch| dump.contains(&batch.header_signature)) {
             break (head, batches);

@@ -111,7 +111,7 @@ fn a_second_process_is_refused_and_the_first_is_named() {
         let refusal = home.refusal();
         assert!(refusal.contains(&words) && refusal.contains(".lock"), "{refusal}");
     }
-    // Another command, with only the data folder.
+    // A different command, given only the data folder, is refused too.
     let refusal = home.dgt([OsStr::new("digest"), home.data().as_os_str()]).failed(1);
     assert!(refusal.contains(&words) && refusal.contains("node.lock"), "{refusal}");
     node.client().commit(&sign_batch(&key(Curve::Ed25519, "alice"), &[set("still here", 1)]));
@@ -134,7 +134,8 @@ fn copy(from: &Path, to: &Path) {
     std::fs::copy(from, to).unwrap_or_else(|error| panic!("{}: {error}", from.display()));
 }
 
-/// Changes a file of a stopped node and expects a refused start with these words. Restores the files afterwards.
+/// Changes a file of a stopped node and expects startup to fail with an error that contains `words`. Restores the
+/// files afterwards.
 fn check_refused(home: &Home, file: &str, change: impl FnOnce(&Path), words: &[&str]) {
     let kept = home.scratch("kept");
     copy_files(&home.data(), &kept);
@@ -255,7 +256,7 @@ fn commands_that_read_files_work_on_a_read_only_mount() {
     let set = home.scratch("set");
     dgt(&[word("backup"), word("create"), set.as_os_str(), word("--home"), folder.as_os_str()]).ok();
 
-    // A node that runs on the same files is noticed through any mount.
+    // A node running on the same files is detected even through a different mount.
     let node = home.start();
     for command in ["digest", "verify"] {
         let refusal = dgt(&[word(command), data.as_os_str()]).failed(1);

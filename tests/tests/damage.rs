@@ -1,7 +1,7 @@
 //! Damages files of a stopped node. Every change is either reported with the file's name or hits unused space; damaged
 //! data is never served.
 //!
-//! `DGT_FLIPS` sets the number of changed bytes per file (default 40). `DGT_SEED` repeats a run's random choices.
+//! `DGT_FLIPS` sets the number of changed bytes per file (default 40). `DGT_SEED` reproduces a run's random choices.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 #![allow(clippy::print_stderr, reason = "a long run reports its results")]
 
@@ -130,7 +130,7 @@ impl Site {
 #[derive(Debug)]
 enum Unread {
     Store(StoreError),
-    /// The damage to the votes is known, so the node signs nothing.
+    /// Damage to the vote store was detected, so the node signs nothing.
     Votes,
 }
 
@@ -255,8 +255,8 @@ fn older_state_and_receipt_stores_are_accepted_and_catch_up() {
     assert!(matches!(site.open(), Err(LedgerError::Ahead { .. })));
 }
 
-/// Returns the file with one changed byte that the check of the pages reports with these words, or, for `None`, does
-/// not report.
+/// Returns the file with one byte changed, such that the page check reports an error containing `words`, or no error
+/// if `words` is `None`.
 fn find(site: &Site, file: usize, random: &mut Random, words: Option<&str>) -> Vec<u8> {
     loop {
         let mut changed = site.files[file].clone();
@@ -317,7 +317,7 @@ fn damage_found_in_the_background_stops_the_node_with_the_files_name() {
     home.start().stop();
     for (file, name) in FILES.iter().enumerate().filter(|(_, name)| [&MERKLE, &RECEIPTS].contains(name)) {
         std::fs::write(home.file(name), find(&site, file, &mut random, Some("checksum mismatch"))).unwrap();
-        // The node may stop before or after it starts to serve, but must name the damage.
+        // The node may stop before or after it starts to serve, but must report the damage.
         Start::new(home).spawn().await_warning(&format!("{name}: record "));
         std::fs::write(home.file(name), &site.files[file]).unwrap();
     }

@@ -60,7 +60,7 @@ fn the_curl_example_reads_a_chain_and_an_error() {
     }
 }
 
-/// The anchors of a page's headings, as GitHub forms them.
+/// The anchors of a page's headings, as GitHub generates them.
 fn anchors(page: &str) -> Vec<String> {
     let headings = page.lines().filter(|line| line.starts_with('#'));
     let anchor = |heading: &str| -> String {
@@ -70,7 +70,7 @@ fn anchors(page: &str) -> Vec<String> {
     headings.map(anchor).collect()
 }
 
-/// Why a link of a page leads nowhere, if so. Links to other sites are not checked.
+/// Returns why a link is broken, or `None` if it works. Links to other sites are not checked.
 fn dead_link(page: &Path, link: &str) -> Option<String> {
     if link.contains("://") {
         return None;

@@ -112,7 +112,7 @@ fn a_healthy_node_has_no_findings_before_its_first_start_running_or_stopped() {
     let node = home.start();
     let api = node.client().url().strip_prefix("http://").unwrap().to_owned();
     doctor(&home, &["--api", &api]).assert_no_findings();
-    // The node was started on another port than the settings name, so the process is found but does not answer.
+    // The node was started on a port other than the configured one, so the process is found but does not answer.
     let unused = TcpListener::bind("127.0.0.1:0").unwrap();
     let port = unused.local_addr().unwrap().to_string();
     drop(unused);
@@ -500,7 +500,7 @@ fn another_user_learns_who_owns_the_folder() {
     let found = doctor(&[]);
     let key = found.one("keys", "error", &["vote.priv", "Permission denied"]);
     assert!(key.fix.contains("run this command as user 0") && !key.fix.contains("put it back"), "{key:?}");
-    // Run as another user, since the limit of threads does not apply to root.
+    // Run as another user, since the thread limit does not apply to root.
     doctor(&["prlimit", "--nproc=5"]).one("limits", "error", &["threads can be started"]);
 }
 

@@ -1,5 +1,5 @@
 //! `dgt dump` and `dgt load` compared with the stock LMDB tools: the dumps are identical, and a damaged dump is never
-//! loaded in part.
+//! partially loaded.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 use std::collections::BTreeMap;

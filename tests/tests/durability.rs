@@ -1,5 +1,5 @@
-//! What a node has synced before it acts. The test reads a trace of its system calls, since `kill -9` keeps the page
-//! cache and so cannot reveal a missing sync.
+//! Checks that a node syncs its data before acting on it. The test reads a trace of its system calls, since `kill -9`
+//! keeps the page cache and so cannot reveal a missing sync.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 use ledger_types::signature::Curve;

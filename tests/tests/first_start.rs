@@ -1,4 +1,5 @@
-//! Failed first starts: the node names what is missing and creates nothing in its place, so a corrected start works.
+//! Failures on first start: the node reports what is missing instead of creating it, so starting again after the fix
+//! works.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 use std::collections::BTreeMap;
@@ -22,7 +23,7 @@ fn files(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     found
 }
 
-/// Expects a refused start with these words that changes no file.
+/// Expects startup to fail with an error that contains `words`, without changing any file.
 fn refuses(home: &Home, start: Start, words: &[&str]) {
     let before = files(&home.path());
     let refusal = start.refusal();
@@ -95,7 +96,7 @@ fn a_mistaken_single_node_network_can_be_replaced_only_while_it_is_empty() {
     as_settled(home).arg("--network").arg(&file).serve().stop();
     assert_eq!(std::fs::metadata(home.file(FILES[0])).unwrap().ino(), before);
 
-    // Once the mistaken network has a block, the refusal names the files that would be lost.
+    // Once the network created by mistake has a block, the error names the files that would be lost.
     let (lone, file) = (Home::new(), network.path().join("network.toml"));
     for name in ["vote", "net", "admin"] {
         for half in ["priv", "pub"] {

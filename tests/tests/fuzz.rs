@@ -1,6 +1,6 @@
 //! Runs the fuzz bodies on stable Rust: each gets its seeds, mutations of them, and random bytes.
 //!
-//! `DGT_FUZZ_EXECUTIONS` sets the number of inputs per body (default 20,000). `DGT_SEED` repeats a run's random
+//! `DGT_FUZZ_EXECUTIONS` sets the number of inputs per body (default 20,000). `DGT_SEED` reproduces a run's random
 //! choices.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 #![allow(clippy::print_stdout, reason = "the figures are part of the result")]
@@ -22,7 +22,7 @@ fn executions() -> u64 {
         .map_or(20_000, |text| text.parse().expect("DGT_FUZZ_EXECUTIONS must be a number"))
 }
 
-/// The figures of one body's run.
+/// Statistics from running one fuzz body.
 struct Fuzzed {
     executions: u64,
     accepted: u64,

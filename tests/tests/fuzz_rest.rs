@@ -1,6 +1,6 @@
 //! Sends malformed requests to the REST interface of a real node. Each gets an answer, and the chain stays unchanged.
 //!
-//! `DGT_FUZZ_REQUESTS` sets their number (default 4,000). `DGT_SEED` repeats a run's random choices.
+//! `DGT_FUZZ_REQUESTS` sets their number (default 4,000). `DGT_SEED` reproduces a run's random choices.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 #![allow(clippy::print_stdout, reason = "the figures are part of the result")]
 
@@ -19,7 +19,7 @@ use tests::node::Home;
 use tests::random::Random;
 use txfamilies::sign_batch;
 
-/// Timeout of an answer. No request here waits for a pending batch.
+/// The response timeout. No request here waits for a pending batch.
 const PATIENCE: Duration = Duration::from_secs(30);
 
 #[derive(Clone)]

@@ -36,7 +36,7 @@ fn a_node_starts_with_the_block_0_that_genesis_show_prints() {
     assert_eq!(block["data"][0]["header"]["previous_block_id"], "0000000000000000");
     node.stop();
 
-    // Comments and order do not change the network id; another time does.
+    // Comments and order do not change the network id; a different timestamp does.
     let text = std::fs::read_to_string(&file).unwrap();
     std::fs::write(&file, format!("# the same network\n{text}")).unwrap();
     let node = Start::new(&home).arg("--network").arg(&file).serve();
@@ -96,7 +96,7 @@ fn members_create_a_network_from_their_public_key_files() {
         assert_eq!(keys.inspect(|key| assert!(text.contains(key), "{key} is missing in {text}")).count(), 3);
     }
 
-    // With two clusters of two nodes, no node may fail. The command warns about that.
+    // With two clusters of two nodes, no node failure is tolerated. The command warns about that.
     let two = make(&["--out", "two.toml", "--clusters", "2"]);
     assert!(two.stderr.contains("warning") && two.stderr.contains("one cluster"), "{two:?}");
     assert_eq!(shown(&two.ok(), "may be down"), "c1: 0 of 2, c2: 0 of 2");

@@ -20,9 +20,9 @@ use tests::testnet::Testnet;
 const MIB: u64 = 1 << 20;
 /// How much more memory an honest node may use under attack by outsiders: it holds few handshakes, and they are small.
 const STRANGERS_BYTES: u64 = 64 * MIB;
-/// How much more memory an honest node may use because of a faulty validator: what waits to be sent to it (16 + 32 + 32
-/// MiB, and as much in transit), its messages that wait to be handled (32 MiB), three partly read frames, and its
-/// batches in the pool (64 MiB).
+/// How much more memory an honest node may use because of a faulty validator: its outbound queues (16 + 32 + 32 MiB,
+/// and as much again in transit), the inbound queue (32 MiB), three partly read frames, and that validator's batches
+/// in the pool (64 MiB).
 const LIAR_BYTES: u64 = 320 * MIB;
 /// How many more sockets an honest node may have open under attack.
 const FILES: u64 = 128;
@@ -108,7 +108,7 @@ fn a_validator_that_violates_the_link_protocol_does_not_stop_the_others() {
         let outcomes = trial.siege.under(phase(), |acts| attack.attack(liar.clone(), acts));
         trial.judge(attack, &outcomes, LIAR_BYTES, most_ms);
     }
-    // Its valid batches count as much as any others, so a pool full of them delays other batches.
+    // Its valid batches have the same priority as any others, so a pool full of them delays other batches.
     let attack = Member::SendsBatches;
     let outcomes = trial.siege.under(phase(), |acts| attack.attack(liar.clone(), acts));
     trial.judge(attack, &outcomes, LIAR_BYTES, u128::MAX);

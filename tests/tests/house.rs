@@ -42,7 +42,7 @@ const BELONG_TO: [(&[&str], &[&str]); 4] = [
 /// The only file that may use `unsafe`: opening a memory map needs it.
 const HAS_UNSAFE: &str = "ledger/src/store/env.rs";
 
-/// The sources of the crates that a node consists of.
+/// The source folders of the production crates.
 const PRODUCTION: [&str; 7] = [
     "ledger/types/src",
     "ledger/src",
@@ -53,16 +53,16 @@ const PRODUCTION: [&str; 7] = [
     "node/src",
 ];
 
-/// Subcommands name their arguments and output alike, and use each other's types rarely.
+/// Subcommands use the same type names for their arguments and output, and rarely use each other's types.
 const MAY_REPEAT_NAMES: &str = "node/src/cli";
 
-/// Names that several types have, and why.
+/// Names shared by several types, each with the reason.
 const SHARED_NAMES: [(&str, &str); 2] = [
     ("Payload", "what a transaction of a family says, once for each family"),
     ("Verb", "what such a payload does, once for each family"),
 ];
 
-/// Folders in which files must not import each other in a loop.
+/// Folders that must have no import cycles between their files.
 const WITHOUT_LOOPS: [&str; 7] = [
     "ledger/src",
     "api/src",
@@ -178,16 +178,16 @@ fn files_do_not_import_each_other_in_a_loop() {
     }
 }
 
-/// The files of one loop, each of which imports the next. Empty if there is no loop.
+/// The files of one import cycle, each of which imports the next. Empty if there is no cycle.
 fn import_loop<'a>(mut imports: BTreeSet<(&'a Path, &'a Path)>) -> Vec<&'a Path> {
-    // An import of a file that imports nothing is in no loop.
+    // A file that imports nothing cannot be part of a cycle, so drop the edges to it.
     let mut before = usize::MAX;
     while imports.len() < before {
         before = imports.len();
         let importing: BTreeSet<&Path> = imports.iter().map(|(from, _)| *from).collect();
         imports.retain(|(_, to)| importing.contains(to));
     }
-    // Each file that is left imports another one, so following the imports leads back to some file.
+    // Every remaining file imports another one, so following the imports must eventually revisit a file.
     let next: BTreeMap<&Path, &Path> = imports.into_iter().collect();
     let mut walked: Vec<&Path> = next.keys().take(1).copied().collect();
     while let Some(file) = walked.last().map(|last| next[last]) {

@@ -58,7 +58,7 @@ fn each_batch_gets_one_final_outcome() {
     let home = Home::new();
     let node = home.start();
     let (alice, bob) = (key(Curve::Ed25519, "alice"), key(Curve::Secp256k1, "bob"));
-    // The first batch would be valid after the second, but it is already rejected then.
+    // The first batch would be valid after the second, but by then it has been rejected.
     let batches = [sign_batch(&alice, &[inc("a", 1)]), sign_batch(&bob, &[set("a", 1)])];
     node.client().submit(&batches);
     let ids = batches.map(|batch| batch.header_signature);

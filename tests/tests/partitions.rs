@@ -2,7 +2,7 @@
 //! a quorum nothing commits; after healing, all nodes make progress within seconds; no outcome that a client has seen
 //! is lost.
 //!
-//! `DGT_NETWORK_CUTS` sets the number of partitions (default 5). `DGT_SEED` repeats their random choices.
+//! `DGT_NETWORK_CUTS` sets the number of partitions (default 5). `DGT_SEED` reproduces their random choices.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 #![allow(clippy::print_stderr, reason = "a long run reports its results")]
 
@@ -82,7 +82,7 @@ impl Cut {
             Kind::Clusters => split(&(0..all()).collect::<Vec<_>>(), usize::from(NODES)),
             Kind::Node => split(&nodes, 1),
             Kind::Halves => {
-                // Halves that equal the clusters are a case of their own.
+                // A split along the cluster boundary is covered by a separate case.
                 while nodes[..all() / 2].iter().all(|node| cluster(*node) == cluster(nodes[0])) {
                     nodes = shuffled(random);
                 }
@@ -143,7 +143,7 @@ fn split(nodes: &[usize], first: usize) -> (Vec<Vec<usize>>, Vec<(usize, usize)>
     (vec![one.to_vec(), other.to_vec()], pairs)
 }
 
-/// Pairs that silence a node towards one other node or all of them, or a cluster towards the other.
+/// Pairs that block traffic from one node to one or all of the others, or from one cluster to the other.
 fn one_direction(nodes: &[usize], random: &mut Random) -> Vec<(usize, usize)> {
     let speaker = nodes[0];
     let is_foreign = |node: &usize| cluster(*node) != cluster(speaker);

@@ -2,9 +2,9 @@
 //! that a power loss during a sync could leave. A node must recover from each of them without losing a batch that was
 //! reported as committed.
 //!
-//! `DGT_POWER_LOSS=all` tries every sync with 20 random losses each; `E,N` tries every E-th sync with N losses (default
-//! `10,3`). `DGT_SEED` repeats the random choices, but not the recorded run, so a failure keeps its files and names
-//! their folder.
+//! `DGT_POWER_LOSS=all` tries every sync with 20 random losses each; `E,N` tries every E-th sync with N losses
+//! (default `10,3`). `DGT_SEED` reproduces the random choices, but not the recorded run, so a failure keeps its files
+//! and names their folder.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 #![allow(clippy::print_stderr, reason = "a long run reports its results")]
 
@@ -32,7 +32,7 @@ use txfamilies::sign_batch;
 const BLOCKS: u64 = 100;
 /// Several clients submit at the same time, so that blocks overlap.
 const CLIENTS: usize = 3;
-/// How many of the resulting disks the binary itself is started on.
+/// The number of resulting disk images on which the real binary is started.
 const STARTS: usize = 4;
 
 /// Every `every`-th sync is tried, with `choices` random losses each.

@@ -1,7 +1,7 @@
 //! `dgt rollback` on whole networks of real nodes; moved and copied networks; and the advice that nodes give when too
 //! many of them were restored.
 //!
-//! `DGT_ROLLBACK_KILLS` sets how often the command is killed (default 6). `DGT_SEED` repeats the random moments.
+//! `DGT_ROLLBACK_KILLS` sets how many times the command is killed (default 6). `DGT_SEED` reproduces the timing.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 #![allow(clippy::print_stderr, reason = "a long run reports its results")]
 
@@ -156,7 +156,7 @@ fn rolled_back_nodes_continue_and_exclude_those_that_were_not() {
 
 #[test]
 fn an_emptied_node_fetches_the_blocks_up_to_the_rollback_and_votes() {
-    // Nothing is final yet under the new network id, and the emptied node's vote is needed for the first block.
+    // Nothing is final yet under the new network id, and the wiped node's vote is needed for the first block.
     let mut network = Testnet::start(1, 4);
     for number in 0..3 {
         network.commit(number, &batch(&format!("early {number}")));

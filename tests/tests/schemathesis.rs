@@ -21,7 +21,7 @@ const SEED: &str = "1";
 const EXAMPLES: &str = "20";
 const CHECKS: &str = "not_a_server_error,status_code_conformance,content_type_conformance,\
                       response_headers_conformance,response_schema_conformance";
-/// Endless responses, which Schemathesis would wait for.
+/// Streaming endpoints, on which Schemathesis would wait forever.
 const ENDLESS: [&str; 2] = ["/events", "/subscriptions"];
 
 /// The program, installed once in its own Python environment.

@@ -14,7 +14,7 @@ use tests::{python, workspace};
 fn client(url: &str) -> Ran {
     let script = workspace::root().join("tests/tests/python/intkey_client.py");
     let mut client = Command::new(python::with_sdk());
-    // `-B` prevents compiled files in the source folder, and `no_proxy` disables proxies of the environment.
+    // `-B` keeps bytecode files out of the source folder, and `no_proxy` overrides proxies set in the environment.
     run(client.args(["-B"]).arg(script).arg(url).env("no_proxy", "*"))
 }
 

@@ -25,7 +25,7 @@ struct Writing<'a> {
 }
 
 impl Writing<'_> {
-    /// Submits batches to one node after the other until `is_over`. Returns their number.
+    /// Submits batches to each node in turn until `is_over` is set. Returns the number of batches.
     fn run(&self) -> usize {
         let mut load = Load::new(Curve::Secp256k1, "load", Random::new(1));
         for number in 0.. {

@@ -21,7 +21,8 @@ fn duty(node: &Node) -> Value {
     node.client().get("/status")["data"]["node"]["duty"].clone()
 }
 
-/// Checks that the node has this duty, answers reads, and refuses batches with these words.
+/// Checks that the node reports `expected_duty`, answers reads, refuses batches, and gives a reason containing
+/// `words`.
 fn check_not_voting(node: &Node, head: &HeadBlock, expected_duty: &str, words: &[&str]) {
     assert_eq!((node.client().head(), duty(node)), (head.clone(), expected_duty.into()));
     assert_eq!(node.client().try_submit(&[batch("refused")]).unwrap().status, 503);

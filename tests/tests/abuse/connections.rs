@@ -17,14 +17,14 @@ use crate::victim::{Answers, Victim, kind};
 use crate::wire::{post, request};
 
 const CROWD: usize = 10_000;
-/// Files that the other tests of this process have open.
+/// An allowance for files that other tests in this process have open.
 const OTHER_FILES: u64 = 1_000;
 /// Timeout for one client of a crowd. When the kernel's accept queue is full, clients retry with exponential backoff.
 const PATIENCE: Duration = Duration::from_secs(100);
 
 static TURN: Mutex<()> = Mutex::new(());
 
-/// Raises this process's limit of open files to `wanted`.
+/// Raises this process's open file limit to `wanted`.
 fn allow_open_files(wanted: u64) {
     let limit = getrlimit(Resource::Nofile);
     if limit.current.is_none_or(|current| current >= wanted) {
@@ -65,7 +65,7 @@ async fn visit(address: SocketAddr, all_are_here: Arc<Barrier>) -> io::Result<St
 /// Connects `CROWD` clients at once, each with one request. The clients of a group all connect before any of them sends
 /// its request.
 fn crowd(victim: &Victim, group: usize) -> Answers {
-    // One crowd at a time: two would exceed the limit of open files on many machines.
+    // One crowd at a time: two would exceed the open file limit on many machines.
     let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     allow_open_files(CROWD as u64 + OTHER_FILES);
     let address = victim.address();
@@ -87,7 +87,7 @@ fn crowd(victim: &Victim, group: usize) -> Answers {
 
 #[test]
 fn ten_thousand_simultaneous_connections_are_all_served() {
-    // Room for all, and a header timeout longer than the last client takes to connect.
+    // Enough connection slots for all clients, and a header timeout longer than the last client takes to connect.
     let mut victim = Victim::start(&["api.limits.connections=12000", "api.limits.header_timeout_ms=120000"]);
     let answers = crowd(&victim, CROWD);
     assert_eq!(answers.of("200"), CROWD, "{answers:?}");
@@ -192,7 +192,7 @@ fn slow_clients_are_disconnected() {
         for sloth in Sloth::ALL.into_iter().cycle().take(Sloth::ALL.len() * OF_EACH) {
             sloths.spawn(timeout(PATIENCE, sloth.linger(address)));
         }
-        // One honest client waits behind twice as many slow clients as there are connections.
+        // One honest client waits behind twice as many slow clients as there are connection slots.
         let turn = timeout(PATIENCE, visit(address, Arc::new(Barrier::new(1)))).await;
         assert_eq!(turn.expect("the honest client timed out").unwrap(), "200");
         while let Some(ended) = sloths.join_next().await {

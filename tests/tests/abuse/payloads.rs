@@ -88,7 +88,7 @@ fn numbered(poison: Vec<UnsignedTransaction>) -> Vec<proto::Batch> {
         .into_iter()
         .enumerate()
         .map(|(number, transaction)| transaction.with_nonce(number.to_string()));
-    // A valid transaction in the same batch is invalid with it.
+    // A valid transaction in the same batch is rejected along with it.
     with_nonces.map(|transaction| sign_batch(&bob, &[set("valid", 1), transaction])).collect()
 }
 

@@ -11,7 +11,7 @@ use crate::forgery::raw;
 use crate::victim::{Victim, kind};
 
 const LIST: usize = 1_000;
-/// Payloads of maximum size in one batch: with an eighth, the batch would exceed a block.
+/// The number of maximum-size payloads per batch. An eighth would exceed the block size limit.
 const PAYLOADS: usize = 7;
 
 fn missing_dependency() -> String {

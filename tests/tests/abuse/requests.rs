@@ -171,7 +171,7 @@ fn wrong_body_lengths_are_refused() {
         posted("Transfer-Encoding: chunked, identity\r\n", b"5\r\nhello\r\n0\r\n\r\n"),
         posted("Content-Length: 3\r\nTransfer-Encoding: chunked\r\n", b"5\r\nhello\r\n0\r\n\r\n"),
     ];
-    // Whether the client waits for the answer or shuts down its sending side: the node answers with 4xx or closes the
+    // Whether the client waits for the answer or shuts down its sending side, the node answers with 4xx or closes the
     // connection. It never accepts the request and never answers with 5xx.
     for bytes in &refused {
         for replies in [exchange(victim.address(), bytes), cut_off(victim.address(), bytes)] {

@@ -1,4 +1,4 @@
-//! Clients that keep their connection: long waits, and subscriptions that are never read.
+//! Clients that hold connections open: long polls, and subscriptions that are never read.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -21,7 +21,7 @@ use crate::wire::request;
 /// Timeout of each step.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// Connects with a tiny receive buffer, so that unread data stays with the node.
+/// Connects with a tiny receive buffer, so that unread data backs up in the node.
 pub(crate) async fn connect(address: SocketAddr) -> TcpStream {
     let socket = TcpSocket::new_v4().unwrap();
     socket.set_recv_buffer_size(4_096).unwrap();
@@ -50,7 +50,7 @@ fn waiting_clients_do_not_delay_others() {
         };
         waiting.spawn_on(task, runtime.handle());
     }
-    // Other clients are served meanwhile, although every block wakes all that wait.
+    // Other clients are served meanwhile, although every block wakes all waiting requests.
     for number in 0..20 {
         let batch = sign_batch(&key(Curve::Ed25519, "bob"), &[set(&format!("beside {number}"), 1)]);
         victim.client().commit(&batch);
@@ -58,7 +58,7 @@ fn waiting_clients_do_not_delay_others() {
     }
     assert!(waiting.try_join_next().is_none(), "a wait ended although its batch was still pending");
     victim.survived("long waits");
-    // All waits end when the node stops.
+    // All long polls return when the node stops.
     let mut answers = Answers::default();
     victim.stop();
     runtime.block_on(async {
@@ -91,7 +91,7 @@ async fn open_stream(mut socket: TcpStream, frames: &[u8]) -> (TcpStream, u16) {
     (socket, status)
 }
 
-/// Subscribes clients that read until the node has no room, and returns those that got in.
+/// Adds well-behaved subscribers until the node refuses one, and returns those it accepted.
 async fn subscribe_readers(address: SocketAddr, answers: &mut Answers) -> Vec<TcpStream> {
     let mut readers = Vec::new();
     loop {
@@ -124,7 +124,7 @@ fn subscribers_that_never_read_are_replaced_by_others() {
     let wide = sign_batch(&key(Curve::Ed25519, "bob"), &wide);
     victim.client().commit(&wide);
     victim.keep(&wide);
-    // Request the changes of a block with many changes, again and again.
+    // Repeatedly request the deltas of a block with many changes.
     let deltas = json!({"action": "get_block_deltas", "block_id": victim.client().head().id, "address_prefixes": [""]});
     let deltas = Arc::new(frame(&deltas.to_string()).repeat(TIMES));
     let (address, runtime) = (victim.address(), Runtime::new().unwrap());

@@ -1,4 +1,4 @@
-//! Invalid submissions: forged, truncated and corrupted batches, and bytes that are no batches.
+//! Invalid submissions: forged, truncated and corrupted batches, and bytes that are not batches at all.
 
 use ledger_types::PrivateKey;
 use ledger_types::proto::client as proto;

@@ -15,8 +15,8 @@ use txfamilies::sign_batch;
 use crate::wire::Reply;
 
 /// Half of the 1 GiB for which the default limits are meant. It is compared with `VmHWM`, since samples of anonymous
-/// memory could miss peaks. `VmHWM` also counts the program and the resident pages of the stores, of which there are
-/// few here.
+/// memory could miss peaks. `VmHWM` also counts the program and the resident pages of the stores, which are small
+/// here.
 pub(crate) const MEMORY_CAP: u64 = 512 << 20;
 
 /// A node with committed batches that must survive the abuse.
@@ -90,7 +90,7 @@ impl Victim {
         self.outcomes_within(60, batches)
     }
 
-    /// Whether the node does not know this batch.
+    /// Whether this batch is unknown to the node.
     pub(crate) fn has_forgotten(&self, batch: proto::Batch) -> bool {
         self.outcomes_within(0, &[batch]) == [Outcome::Unknown]
     }

@@ -92,8 +92,8 @@ fn the_largest_bodies_time_out_when_they_are_incomplete() {
     let mut body = post("/batches", "application/octet-stream", &vec![0; REST_BODY_BYTES]);
     body.pop();
     let answers = send_at_once(victim.address(), CLIENTS, body.leak());
-    // Twelve requests fill the memory for bodies. The others wait for it as long as a body may take, and get it too
-    // late or never.
+    // Twelve requests exhaust the memory budget for bodies. The others wait for memory until the body timeout, and get
+    // it too late or not at all.
     assert_eq!(answers.of("408/104") + answers.of("503/105") + answers.of("closed"), CLIENTS, "{answers:?}");
     assert!(answers.of("408/104") >= 12, "{answers:?}");
     victim.add(&answers);
@@ -116,9 +116,9 @@ fn the_largest_pages_are_served_or_answered_with_503() {
 #[test]
 fn unread_answers_use_bounded_memory() {
     const READERS: usize = 100;
-    /// So many pages exceed the cap, even without what the kernel buffers.
+    /// This many pages would exceed the cap, even excluding what the kernel buffers.
     const ANSWERED: usize = 70;
-    /// Far more than two pages under construction and the memory for finished answers.
+    /// Far more than two pages being built plus the memory budget for finished responses.
     const CAP: u64 = 384 << 20;
     let mut victim =
         victim_with_large_pages(&["api.limits.concurrent_heavy=2", "api.limits.write_timeout_ms=120000"]);
@@ -130,7 +130,7 @@ fn unread_answers_use_bounded_memory() {
             readers.spawn(async move {
                 let mut socket = connect(address).await;
                 socket.write_all(&request("GET /batches", "", b"")).await.unwrap();
-                // The answer has begun.
+                // Wait for the response to start arriving.
                 socket.readable().await.unwrap();
                 socket
             });

@@ -1,4 +1,4 @@
-//! The listing and showing commands, in every format, compared with the REST answers.
+//! The `list` and `show` commands, in every format, compared with the REST answers.
 
 use std::process::Command;
 

@@ -34,7 +34,7 @@ fn healthcheck_is_not_fooled_by_another_node_on_the_same_port() {
     std::fs::copy(running.path().join("etc/dgt.toml"), stopped.path().join("etc/dgt.toml")).unwrap();
     let refusal = stopped.dgt(["healthcheck", "--home", stopped.path().to_str().unwrap()]).failed(1);
     assert!(refusal.contains("no node is running in"), "{refusal}");
-    // Without a folder, the settings alone tell where to ask.
+    // Without a node folder, the address comes from the settings alone.
     let elsewhere = Home::new();
     let settings = running.path().join("etc/dgt.toml");
     let healthy = run(elsewhere.command().arg("healthcheck").env("DGT_CONFIG", settings)).ok();
@@ -57,7 +57,7 @@ fn behind_proxy(site: &Site, arguments: &[&str]) -> Ran {
     for name in ["ALL_PROXY", "HTTPS_PROXY", "HTTP_PROXY"] {
         command.env(name, format!("http://{closed}")).env(name.to_lowercase(), format!("http://{closed}"));
     }
-    // The example of Docker's documentation.
+    // The example from Docker's documentation.
     command.env("NO_PROXY", "*.test.example.com,.example.org,127.0.0.0/8").env_remove("no_proxy");
     run(command.args(arguments).env("DGT_API_URL", site.client().url()))
 }

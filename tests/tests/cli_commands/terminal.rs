@@ -32,7 +32,8 @@ fn a_terminal_shows_one_line_for_each_of_the_newest_items() {
         ("state list", &["state", "list"]),
     ] {
         let (shown, whole) = (lines(&site, list), site.table(piped));
-        // The output has the heading, the items, for `state` the head, and the start of the next part.
+        // The output consists of the heading, the items, the head block (for `state` only), and the next page's
+        // `--start`.
         let end = shown.iter().position(|line| line.starts_with("more items: use --start ")).unwrap();
         let rows: Vec<_> = shown[..end].iter().filter(|line| !line.starts_with("HEAD BLOCK")).collect();
         assert_eq!(rows.len(), 21, "{shown:#?}");
@@ -46,7 +47,7 @@ fn a_terminal_shows_one_line_for_each_of_the_newest_items() {
         assert_eq!(asked.iter().position(|line| line.starts_with("more items: ")).unwrap(), end - 18);
     }
     assert!(lines(&site, "transaction list -l 1")[1].ends_with("  intkey: set a-0 to 0"));
-    // Formats for programs are the same in a terminal as elsewhere.
+    // Machine-readable formats are the same in a terminal as elsewhere.
     let csv = lines(&site, "block list -F csv").join("\n");
     assert_eq!(csv, site.ok(&["block", "list", "-F", "csv"]).trim_end());
 }

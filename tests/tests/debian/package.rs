@@ -1,4 +1,4 @@
-//! The Debian package, built around the binary that all tests run.
+//! The Debian package, built from the binary under test.
 
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};

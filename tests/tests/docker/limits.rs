@@ -65,7 +65,8 @@ fn a_node_with_a_full_volume_recovers_when_space_is_freed() {
         return;
     }
     let mut network = Containers::create(1, 4);
-    // A small tmpfs as the volume of one node. It exists only while it is mounted, so a second container keeps it.
+    // A small tmpfs as the volume of one node. It exists only while it is mounted, so a second container keeps it
+    // mounted.
     network.project_mut().change(&format!(
         "services:\n  keeper:\n    image: ${{DGT_IMAGE}}\n    environment: {{DGT_HOME: /tmp/keeper}}\n    tmpfs: [/tmp]\n    \
          volumes: [\"c1-4:/keep\"]\n  create:\n    depends_on: {{keeper: {{condition: service_started}}}}\nvolumes:\n  c1-4:\n    \
@@ -107,7 +108,7 @@ fn all_nodes_refuse_a_node_of_another_network() {
     let (ours, theirs): (&Project, &Project) = (network.project(), other.project());
     theirs.compose(&["up", "create"]);
     theirs.compose(&["up", "--detach", "--no-deps", "c1-1"]);
-    // By its own Compose file its peers are c1-2.c1 to c1-4.c1, which are nodes of the first network here.
+    // Its own Compose file names its peers c1-2.c1 to c1-4.c1; here those names resolve to nodes of the first network.
     docker(&["network", "connect", &ours.full_name("c1"), &theirs.container("c1-1")]);
     wait("the foreign node reports why it is refused", || {
         let status = other.status(0);

@@ -1,4 +1,4 @@
-//! Networks in containers: disturbances, the image's guarantees, and operators' tasks. Without Docker the tests are
+//! Networks in containers: fault injection, the image's guarantees, and operators' tasks. Without Docker the tests are
 //! skipped with a visible message.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 #![allow(clippy::print_stderr, reason = "a long run reports its results")]

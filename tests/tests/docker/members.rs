@@ -38,7 +38,7 @@ fn write(folder: &Path, name: &str, text: &str) {
     std::fs::write(folder.join(name), text).unwrap();
 }
 
-/// The address of this machine, which plays both members' machines.
+/// The address of this machine, which stands in for both members' machines.
 fn this_machine() -> IpAddr {
     let socket = UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 0)).unwrap();
     // Connecting a UDP socket sends nothing; it only selects a route. The address is reserved for documentation (RFC

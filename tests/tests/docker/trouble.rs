@@ -1,4 +1,4 @@
-//! Disturbances of containers and their networks, under load.
+//! Injects faults into containers and their networks under load.
 
 use std::ops::Range;
 use std::time::{Duration, Instant};
@@ -11,7 +11,7 @@ use tests::testnet::wait;
 
 use crate::{is_skipped, new_batch};
 
-/// The length of each disturbance.
+/// The duration of each fault.
 const TROUBLE: Duration = Duration::from_secs(4);
 
 /// The nodes of the two clusters of a network of 2 x 4.
@@ -66,7 +66,7 @@ fn a_network_of_containers_survives_failures_of_nodes_and_links() {
     stopped.check_chain(0);
 }
 
-/// Ends a disturbance.
+/// Removes an injected fault.
 type Cure = Box<dyn FnOnce(&Containers)>;
 
 /// The network and its clients.
@@ -76,8 +76,8 @@ struct Scene<'a> {
 }
 
 impl Scene<'_> {
-    /// Disturbs the network for a while; clients avoid the nodes in `away` meanwhile. Afterwards a new batch must
-    /// commit on all nodes.
+    /// Injects a fault for a while, during which clients avoid the nodes in `away`. Afterwards a new batch must commit
+    /// on all nodes.
     fn disturb(&self, what: &str, away: &[usize], begin: impl FnOnce(usize) -> Cure) {
         away.iter().for_each(|node| self.crowd.avoid(*node, true));
         let undo = begin(away.first().copied().unwrap_or_default());

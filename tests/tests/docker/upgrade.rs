@@ -8,7 +8,7 @@ use tests::containers::{Containers, Release};
 
 use crate::{is_skipped, new_batch};
 
-/// Nodes are upgraded one after the other. Clients that avoid the current one see no refusal.
+/// Nodes are upgraded one after the other. Clients that avoid the node being upgraded are never refused.
 #[test]
 fn no_batch_is_refused_during_a_rolling_upgrade() {
     if is_skipped() {

@@ -97,7 +97,7 @@ impl Chain {
         Self::of(&new_network())
     }
 
-    /// Like [`Chain::new`], for a network that started with the first rules.
+    /// Like [`Chain::new`], for a network that started with protocol version 1.
     pub(crate) fn with_first_protocol() -> Self {
         let new = new_network();
         let settings = NetworkSettings { protocol: None, ..new.settings().clone() };

@@ -121,7 +121,7 @@ fn batches_are_atomic() {
     assert_eq!(chain.value("a"), Some(3));
 }
 
-/// The same transaction under a second valid signature, which the holder of the key can always make.
+/// The same transaction under a second valid signature, which the key holder can always produce.
 fn signed_again(transaction: &proto::Transaction, key: &PrivateKey) -> proto::Transaction {
     let secret = secp256k1::SecretKey::from_secret_bytes(*key.secret_bytes()).unwrap();
     let hash = ledger_types::hash::sha256(&[&transaction.header]);
@@ -334,7 +334,7 @@ fn more_blocks(chain: &mut Chain, names: &[&str]) {
 #[test]
 fn a_header_is_verified_as_received_and_not_reencoded() {
     let mut chain = Chain::new();
-    // The same field twice: the last one counts, and re-encoding the decoded header would give other bytes.
+    // A duplicate field: the last occurrence wins, and re-encoding the decoded header would give different bytes.
     let signed = one(&set("a", 1));
     let mut header = proto::TransactionHeader { nonce: "first".into(), ..Default::default() }.encode_to_vec();
     header.extend_from_slice(&signed.transactions[0].header);

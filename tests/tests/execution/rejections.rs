@@ -1,5 +1,5 @@
-//! Rejection messages are hashed into blocks, so a node with other wording disagrees with its peers. The messages of
-//! the first rules (`dgt.protocol` 1) therefore never change; a necessary change comes with the next protocol.
+//! Rejection messages are hashed into blocks, so a node with different wording would diverge from its peers. The
+//! messages of protocol version 1 (`dgt.protocol`) are therefore frozen; changing one requires a new version.
 
 use ledger_types::proto::client as proto;
 use ledger_types::proto::families::Setting;
@@ -17,7 +17,7 @@ use crate::chain::{Chain, probe, put};
 
 const GOLDEN: &str = "tests/vectors/rejections.txt";
 
-/// The sources of the messages. [`NO_REJECTION`] lists their other texts.
+/// The source code that defines the messages. [`NO_REJECTION`] lists its other string literals.
 const SOURCES: [&str; 5] = [
     "txfamilies/src",
     "ledger/src/execute/batch.rs",
@@ -29,7 +29,7 @@ const SOURCES: [&str; 5] = [
 /// Files that produce no rejections.
 const NO_RULES: [&str; 4] = ["client.rs", "describe.rs", "memory.rs", "registry.rs"];
 
-/// Texts with a space that occur in no rejection under the first rules.
+/// String literals that contain a space but appear in no rejection under protocol version 1.
 const NO_REJECTION: [&str; 7] = [
     "invariant: ",
     "the family panicked",

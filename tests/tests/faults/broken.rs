@@ -1,5 +1,5 @@
 //! A disk that reports I/O errors. After a failed sync the content of the disk is unknown, so the process stops. A
-//! restart finds sound files, since no answer depended on the failed sync.
+//! restart finds consistent files, since no answer depended on the failed sync.
 
 use tests::faults::{Action, Operation, Rule};
 use tests::lmdb::{BLOCK, CONSENSUS, FILES, MERKLE, RECEIPTS};

@@ -1,4 +1,4 @@
-//! Existing files in the wrong condition: outdated, half-written, locked or with wrong permissions.
+//! Existing files in a bad state: outdated, half-written, locked or with wrong permissions.
 
 use std::ffi::OsString;
 use std::fs::Permissions;
@@ -41,7 +41,7 @@ fn stale_lock_files_do_not_prevent_a_start() {
     let first = batch("first");
     node.client().commit(&first);
     node.kill();
-    // The file only records the last holder; the kernel holds the lock. Process 1 always runs.
+    // The file only records the last holder; the kernel holds the lock. PID 1 always exists.
     for lock in ["data/node.lock", "keys/vote.lock"] {
         assert!(home.path().join(lock).exists(), "{lock}");
         std::fs::write(home.path().join(lock), "1\n").unwrap();

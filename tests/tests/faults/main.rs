@@ -75,7 +75,7 @@ impl Rig {
     fn check_recovered(&mut self, undecided: &proto::Batch, name: &str) {
         let node = self.home.start();
         check_committed(node.client(), &self.committed);
-        // Its outcome was never reported: the batch may be committed already or is new.
+        // Its outcome was never reported: the batch may or may not be committed already.
         node.client().commit(undecided);
         self.committed.push(undecided.header_signature.clone());
         self.commit(&node, name);

@@ -14,7 +14,7 @@ pub(crate) struct Modules(BTreeMap<ModulePath, Module>);
 pub(crate) struct Module {
     /// Relative to the workspace.
     pub(crate) file: PathBuf,
-    /// The names of the types that are defined at the level of items.
+    /// The names of the types defined at module level.
     pub(crate) types: Vec<String>,
     uses: Vec<Use>,
 }
@@ -27,7 +27,7 @@ struct Use {
 }
 
 impl Modules {
-    /// Reads the crate whose sources lie in a folder of the workspace.
+    /// Reads the crate whose sources are in a folder of the workspace.
     pub(crate) fn of(sources: &str) -> Self {
         let folder = workspace::root().join(sources);
         let mut modules = Self(BTreeMap::new());
@@ -36,7 +36,7 @@ impl Modules {
         modules
     }
 
-    /// `folder` has the files of the module's children.
+    /// `folder` contains the files of the submodules.
     fn add(&mut self, path: ModulePath, file: &Path, items: Vec<Item>, folder: &Path) {
         let relative = file.strip_prefix(workspace::root()).unwrap().to_owned();
         let mut module = Module { file: relative, types: Vec::new(), uses: Vec::new() };
@@ -82,7 +82,8 @@ impl Modules {
         imports.filter(|(importer, imported)| importer != imported)
     }
 
-    /// The file that defines what a path leads to from a module, through all re-exports. `None` for other crates.
+    /// Resolves `path` from the module `from`, following re-exports, and returns the file that defines the item.
+    /// `None` for items of other crates.
     fn definition(&self, from: &[String], path: &[String]) -> Option<&Path> {
         let mut at = from.to_vec();
         for (index, segment) in path.iter().enumerate() {
@@ -93,7 +94,7 @@ impl Modules {
                 _ if self.0.contains_key(&joined(&at, segment)) => at.push(segment.clone()),
                 _ => {
                     let module = &self.0[&at];
-                    // `use axum::{self, Router}` does not lead back to itself.
+                    // Avoid infinite recursion on imports such as `use axum::{self, Router}`.
                     let mut uses = module.uses.iter().filter(|import| import.path[0] != *segment);
                     return match uses.find(|import| import.name == *segment) {
                         Some(import) => self.definition(&at, &[&import.path, &path[index + 1..]].concat()),

@@ -1,4 +1,4 @@
-//! Every query of the dashboard and of the alerts matches metrics of a real node, and their values are true.
+//! Every query of the dashboard and of the alerts matches metrics of a real node, and their values are correct.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 mod promql;
@@ -170,7 +170,7 @@ fn dashboard_and_alerts_match_the_metrics_of_a_node() {
     assert_eq!((total("dgt_validators"), total("dgt_quorum"), total("dgt_links_up")), (4, 3, 3));
     assert_eq!((total("dgt_ready"), total("dgt_fault"), total("dgt_votes")), (1, 0, 1));
     assert!(total("dgt_finality_seconds_count") >= total("dgt_blocks_committed_total"));
-    // Some node measured each stage: the leader measures stages that the others do not have.
+    // Each stage must be measured by at least one node; some stages occur only on the leader.
     let all: Vec<Scrape> = (0..network.len()).map(|node| scrape(&network, node)).collect();
     for stage in ["verify", "pool", "build", "check", "notarize", "finalize", "commit"] {
         let sum = |part: &str| -> f64 {
@@ -179,7 +179,7 @@ fn dashboard_and_alerts_match_the_metrics_of_a_node() {
         };
         assert!(sum("count") > 0.0 && sum("sum") > 0.0, "{stage}");
     }
-    // Blocks that are notarized but not yet final count for one stage and not for the total.
+    // Blocks that are notarized but not yet final count towards one stage but not towards the total.
     for scrape in &all {
         let finalize = scrape.sum("dgt_stage_duration_seconds_sum", &[("stage", "finalize")]);
         let whole = scrape.sum("dgt_finality_seconds_sum", &[]);

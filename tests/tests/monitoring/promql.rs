@@ -191,7 +191,7 @@ fn sample(line: &str) -> Option<Sample> {
     let value = value.parse().ok()?;
     let (name, labels) = series.split_once('{').unwrap_or((series, "}"));
     let labels = labels.strip_suffix('}')?;
-    // No label value of a node contains a quote.
+    // A node's label values never contain quotes.
     let mut read = BTreeMap::new();
     for label in labels.split("\",").filter(|label| !label.is_empty()) {
         let (label, value) = label.split_once("=\"")?;

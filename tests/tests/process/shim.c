@@ -17,8 +17,8 @@ static int is_meant(const char *variable) {
     return thread && !prctl(PR_GET_NAME, name) && !strncmp(name, thread, strlen(thread));
 }
 
-// Never returns in the thread SHIM_HANGS. In the thread SHIM_PANICS it fails once, which makes Rust's clocks panic: at
-// the call number SHIM_CALL (default 1) after the file SHIM_TRIGGER appears.
+// Hangs in the thread named by SHIM_HANGS. In the thread named by SHIM_PANICS it fails once, which makes Rust's clocks
+// panic; this happens on call number SHIM_CALL (default 1) after the file SHIM_TRIGGER appears.
 int clock_gettime(clockid_t clock, struct timespec *time) {
     static __thread int calls;
     const char *call = getenv("SHIM_CALL"), *trigger = getenv("SHIM_TRIGGER");

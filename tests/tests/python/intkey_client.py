@@ -180,7 +180,7 @@ class Ledger(unittest.TestCase):
         ids = f"{self.set_alpha.header_signature},{self.inc_alpha.header_signature}"
         self.assertEqual(answer.status, 202)
         self.assertEqual(answer.json(), {"link": f"{URL}/batch_statuses?id={ids}"})
-        # Both batches were committed before, and stay committed once.
+        # Both batches were already committed and are not committed again.
         transactions = self.get("/transactions?limit=1000")["data"]
         twice = [one for one in transactions if one["header_signature"] == self.set_alpha.transactions[0].header_signature]
         self.assertEqual(len(twice), 1)
