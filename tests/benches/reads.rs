@@ -89,7 +89,7 @@ impl Target {
             let address = &self.addresses[random.index(self.addresses.len())];
             let request = format!("GET /state/{address} HTTP/1.1\r\nHost: {}\r\n\r\n", self.host);
             let start = Instant::now();
-            stream.write_all(request.as_bytes()).await.expect("a node that reads");
+            stream.write_all(request.as_bytes()).await.expect("sending the request");
             let bytes = receive(&mut stream, &mut answer).await;
             times.push(start.elapsed());
             // The link in the response contains the address.
@@ -104,7 +104,7 @@ impl Target {
 async fn receive<'a>(stream: &mut TcpStream, answer: &'a mut [u8]) -> &'a [u8] {
     let mut received = 0;
     loop {
-        let more = stream.read(&mut answer[received..]).await.expect("a node that answers");
+        let more = stream.read(&mut answer[received..]).await.expect("reading the response");
         assert!(more > 0, "the node closed the connection, or a response exceeds {ANSWER_BYTES} bytes");
         received += more;
         if length(&answer[..received]).is_some_and(|length| received >= length) {
@@ -116,7 +116,8 @@ async fn receive<'a>(stream: &mut TcpStream, answer: &'a mut [u8]) -> &'a [u8] {
 /// The length of a whole response. `None` until its header is complete.
 fn length(received: &[u8]) -> Option<usize> {
     let head = received.windows(4).position(|four| four == b"\r\n\r\n")? + 4;
-    let text = std::str::from_utf8(&received[..head]).expect("a head in ASCII").to_ascii_lowercase();
+    let text =
+        std::str::from_utf8(&received[..head]).expect("the response headers are ASCII").to_ascii_lowercase();
     let body =
         text.lines().find_map(|line| line.strip_prefix("content-length:")?.trim().parse::<usize>().ok());
     Some(head + body.unwrap_or_else(|| panic!("no length in {text}")))

@@ -158,7 +158,7 @@ impl Containers {
         let mut project = Project::new(&folder, "docker-compose.yml");
         std::fs::copy(&self.project.files[0], &project.files[0]).expect("copying the Compose file");
         project.address = "127.0.0.2";
-        Self::of(project, self.turn.try_clone().expect("the lock of networks"))
+        Self::of(project, self.turn.try_clone().expect("cloning the test network lock"))
     }
 
     fn of(project: Project, turn: std::fs::File) -> Self {

@@ -59,7 +59,7 @@ pub fn digest(file: &Path) -> String {
 pub fn with_value(dump: &str, key: &str, replace: impl FnOnce(&str) -> String) -> String {
     let key = format!("\n {key}\n ");
     let start = dump.find(&key).unwrap_or_else(|| panic!("no record {key:?}")) + key.len();
-    let end = start + dump[start..].find('\n').expect("invariant: a value ends with its line");
+    let end = start + dump[start..].find('\n').expect("invariant: a value ends with a newline");
     format!("{}{}{}", &dump[..start], replace(&dump[start..end]), &dump[end..])
 }
 

@@ -151,7 +151,7 @@ impl Namespaces {
         for node in 0..self.nodes {
             let rules = self.nft(node, &["list", "ruleset"]);
             let counts = rules.split("packets ").skip(1).filter_map(|rest| rest.split(' ').next());
-            dropped += counts.map(|count| count.parse::<u64>().expect("a counter of nft")).sum::<u64>();
+            dropped += counts.map(|count| count.parse::<u64>().expect("parsing an nft counter")).sum::<u64>();
             self.nft(node, &["flush", "ruleset"]);
             ip(&["-n", &self.name(node), "link", "set", "eth0", "up"]);
         }

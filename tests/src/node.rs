@@ -156,7 +156,7 @@ impl Start {
     /// Starts a node that must refuse to run, and returns its standard error.
     pub fn refusal(self) -> String {
         match self.spawn().serving() {
-            Ok(node) => panic!("the node runs although it should refuse: {:?}", node.greeting()),
+            Ok(node) => panic!("the node should have refused to start: {:?}", node.greeting()),
             Err(ended) => ended.failed(1),
         }
     }
@@ -224,7 +224,7 @@ impl Process {
                 match lines.recv_timeout(PATIENCE) {
                     Ok(line) => *text += &format!("{line}\n"),
                     Err(RecvTimeoutError::Disconnected) => break,
-                    Err(RecvTimeoutError::Timeout) => panic!("the process does not end: {text}"),
+                    Err(RecvTimeoutError::Timeout) => panic!("the process did not exit: {text}"),
                 }
             }
         }

@@ -37,7 +37,7 @@ impl Random {
 
     /// An index into a non-empty list.
     pub fn index(&mut self, len: usize) -> usize {
-        usize::try_from(self.below(0..len as u64)).expect("invariant: below a length")
+        usize::try_from(self.below(0..len as u64)).expect("invariant: bounded by a usize length")
     }
 
     /// `true` with a probability of one in `times`.
@@ -55,6 +55,6 @@ impl Random {
 /// A random seed.
 fn fresh() -> u64 {
     let mut bytes = [0; 4];
-    getrandom::fill(&mut bytes).expect("randomness of the operating system");
+    getrandom::fill(&mut bytes).expect("reading OS randomness");
     u32::from_le_bytes(bytes).into()
 }

@@ -21,7 +21,7 @@ pub fn dgt() -> &'static Path {
     DGT.get_or_init(|| {
         let _lock = workspace::lock("released");
         let target = workspace::target_dir();
-        let beside = target.parent().expect("invariant: no build folder is the root");
+        let beside = target.parent().expect("invariant: the build folder has a parent");
         let program = beside.join(format!("released-{COMMIT}")).join("dgt");
         if !program.exists() {
             build(&program);
@@ -54,7 +54,7 @@ fn build(program: &Path) {
     let mut cargo = cargo();
     cargo.current_dir(&source).args(["build", "--locked", "--quiet", "--package", "node", "--bin", "dgt"]);
     run(cargo.arg("--target-dir").arg(&target)).ok();
-    std::fs::rename(target.join("debug/dgt"), program).expect("moving the program to its place");
+    std::fs::rename(target.join("debug/dgt"), program).expect("moving the program into place");
     for made in [&source, &target] {
         std::fs::remove_dir_all(made).expect("removing the build files");
     }

@@ -143,7 +143,7 @@ impl Testnet {
     }
 
     fn node(&self, index: usize) -> &Node {
-        self.seats[index].node.as_ref().unwrap_or_else(|| panic!("{} does not run", self.name(index)))
+        self.seats[index].node.as_ref().unwrap_or_else(|| panic!("{} is not running", self.name(index)))
     }
 
     /// Runs a node under a wrapper command, such as `ip netns exec NAME`, from its next start.
@@ -158,7 +158,7 @@ impl Testnet {
 
     /// Like [`Self::start_node`], with additional arguments.
     pub fn start_with(&mut self, index: usize, arguments: &[&str]) {
-        assert!(self.seats[index].node.is_none(), "{} runs already", self.name(index));
+        assert!(self.seats[index].node.is_none(), "{} is already running", self.name(index));
         let start = Start::as_settled(&self.seats[index].home, &self.seats[index].wrapper);
         self.seats[index].node = Some(arguments.iter().fold(start, Start::arg).serve());
     }
@@ -207,7 +207,7 @@ impl Testnet {
     }
 
     fn take(&mut self, index: usize) -> Node {
-        self.seats[index].node.take().unwrap_or_else(|| panic!("{} does not run", self.name(index)))
+        self.seats[index].node.take().unwrap_or_else(|| panic!("{} is not running", self.name(index)))
     }
 
     /// The `data.node` part of a node's `/status`.
@@ -374,7 +374,7 @@ impl Testnet {
 
     /// All records in the vote store of a stopped node.
     fn consensus_records(&self, index: usize) -> Vec<Record> {
-        let records = self.consensus_file(index).records_below(u8::MAX).expect("its records");
+        let records = self.consensus_file(index).records_below(u8::MAX).expect("reading the vote store");
         assert_eq!(records.damaged, Vec::<Vec<u8>>::new(), "{}", self.name(index));
         let decode = |(key, value): (Vec<u8>, _)| Record::decode(&key, value).expect("a record");
         records.sound.into_iter().map(decode).collect()
@@ -390,8 +390,8 @@ impl Testnet {
     pub fn consensus_file(&self, index: usize) -> ConsensusFile {
         let options =
             FileOptions { durability: Durability::EveryCommit, map_bytes: 64 << 30, must_exist: true };
-        let file = File::open(&self.home(index).file(CONSENSUS), options).expect("the consensus file");
-        ConsensusFile::new(file, self.lineage(index).current()).expect("a consensus file").0
+        let file = File::open(&self.home(index).file(CONSENSUS), options).expect("opening the vote store");
+        ConsensusFile::new(file, self.lineage(index).current()).expect("a valid vote store").0
     }
 }
 
@@ -412,16 +412,16 @@ pub fn wait<T>(what: &str, mut look: impl FnMut() -> Result<T, String>) -> T {
 /// Finds `count` consecutive free ports and returns the first one.
 pub(crate) fn free_ports(count: u64) -> u16 {
     let mut seed = [0; 8];
-    getrandom::fill(&mut seed).expect("randomness of the operating system");
+    getrandom::fill(&mut seed).expect("reading OS randomness");
     let mut random = Random::new(u64::from_le_bytes(seed));
     for _ in 0..100 {
         let first = random.below(PORTS.start..PORTS.end - count);
-        let port = |number: u64| u16::try_from(number).expect("invariant: PORTS are ports");
+        let port = |number: u64| u16::try_from(number).expect("invariant: PORTS fits in u16");
         let listen = |number| TcpListener::bind(("127.0.0.1", port(number)));
         let listeners: Result<Vec<_>, _> = (first..first + count).map(listen).collect();
         if listeners.is_ok() {
             return port(first);
         }
     }
-    panic!("found no {count} consecutive free ports");
+    panic!("could not find {count} consecutive free ports");
 }

@@ -12,7 +12,7 @@ pub fn root() -> &'static Path {
 /// The folder of the build profile of this test, such as `target/debug`.
 pub fn profile_dir() -> PathBuf {
     let test = std::env::current_exe().expect("the path of the running test");
-    test.ancestors().nth(2).expect("invariant: tests lie in <target>/<profile>/deps").to_owned()
+    test.ancestors().nth(2).expect("invariant: tests are in <target>/<profile>/deps").to_owned()
 }
 
 /// Cargo's target folder.
@@ -39,7 +39,7 @@ pub fn lock(name: &str) -> File {
 pub fn sources(folder: &Path) -> Vec<PathBuf> {
     let entries = std::fs::read_dir(folder).unwrap_or_else(|error| panic!("{}: {error}", folder.display()));
     let mut found = Vec::new();
-    for path in entries.map(|entry| entry.expect("an entry of a folder").path()) {
+    for path in entries.map(|entry| entry.expect("reading a directory entry").path()) {
         if path.is_dir() && !path.join("Cargo.toml").exists() {
             found.extend(sources(&path));
         } else if path.extension().is_some_and(|extension| extension == "rs") {

@@ -95,7 +95,7 @@ fn the_first_start_creates_a_node_and_prints_its_folder_and_address() {
     }
     assert!(
         greeting.contains("--home"),
-        "no --home, and a node started in the wrong folder looks empty: {greeting}"
+        "--home is missing; a node started in the wrong folder would look empty: {greeting}"
     );
     // The suggested command works as printed.
     let attempt = node.greeting().iter().find(|line| line.contains("bgt set alice 100")).unwrap();

@@ -120,7 +120,7 @@ impl Site {
                 assert!(verified.is_err(), "{what}: verified, but votes are damaged");
             }
             Ok(Err(Unread::Store(error))) => panic!("{what}: opened, but not readable: {error}"),
-            Ok(Ok(found)) => assert!(found == self.truth, "{what}: other data is served"),
+            Ok(Ok(found)) => assert!(found == self.truth, "{what}: wrong data was served"),
         }
         self.restore();
         verified.is_err()

@@ -439,7 +439,7 @@ fn every_reason_for_a_refused_start_is_found() {
         let errors: Vec<_> = found.findings.iter().filter(|finding| finding.severity == "error").collect();
         assert!(
             !errors.is_empty(),
-            "{name}: the start says {refusal:?}, and the doctor finds {:?}",
+            "{name}: startup failed with {refusal:?}, but `dgt doctor` found {:?}",
             found.findings
         );
         assert!(

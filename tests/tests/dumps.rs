@@ -125,7 +125,7 @@ fn a_truncated_dump_is_refused_and_changes_nothing() {
     let mut refused = 0;
     for cut in lines.filter(|at| *at < text.len()).chain(bytes) {
         let place = &places[refused % 2];
-        let error = place.load(&text.as_bytes()[..cut]).expect_err("a part of a dump was loaded");
+        let error = place.load(&text.as_bytes()[..cut]).expect_err("a truncated dump was loaded");
         assert!(error.to_string().contains("line "), "{error}");
         refused += 1;
     }

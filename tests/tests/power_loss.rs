@@ -179,7 +179,7 @@ fn a_power_loss_at_any_sync_loses_no_committed_batch() {
                         let kept_at = keep(&found);
                         panic!(
                             "power loss during sync {sync} of {syncs} (record {position}), choice {choice} \
-                             ({kept:?}): {reason}; what was found is in {}",
+                             ({kept:?}): {reason}; the files are kept in {}",
                             kept_at.display()
                         );
                     }

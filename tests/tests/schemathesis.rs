@@ -69,6 +69,6 @@ fn every_answer_matches_the_description() {
     let log = node.stop();
     assert_eq!(ran.code, Some(0), "{}\n{}\nthe node's log:\n{log}", ran.stdout, ran.stderr);
     let summary = ran.stdout.lines().find(|line| line.contains(" generated, "));
-    eprintln!("schemathesis:{}", summary.expect("no number of requests in the output"));
+    eprintln!("schemathesis:{}", summary.expect("no request count in the output"));
     assert!(!log.contains("panicked") && !log.contains("ERROR"), "{log}");
 }

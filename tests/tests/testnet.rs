@@ -72,7 +72,7 @@ fn create_writes_the_files_of_every_node_and_one_network_file() {
     assert_eq!(
         text.matches("delegate = true").count(),
         4,
-        "each cluster needs one delegate more than nodes that may fail"
+        "each cluster needs f + 1 delegates to tolerate f failures"
     );
 }
 
@@ -258,7 +258,7 @@ fn a_foreign_process_in_a_stale_lock_file_is_not_killed() {
     let lives = test_kill_process(pid).is_ok() && stranger.try_wait().unwrap().is_none();
     stranger.kill().unwrap();
     stranger.wait().unwrap();
-    assert!(lives, "a foreign process was killed");
+    assert!(lives, "an unrelated process was killed");
 }
 
 #[test]

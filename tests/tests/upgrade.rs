@@ -39,7 +39,7 @@ impl Writing<'_> {
             let outcome = self.nodes[node].decide(&load.next_batch());
             assert!(matches!(outcome, Outcome::Committed | Outcome::Invalid { .. }), "{number}: {outcome:?}");
         }
-        unreachable!("the numbers ran out")
+        unreachable!("the counter is unbounded")
     }
 }
 

@@ -91,7 +91,7 @@ fn measure(binary: &Path, words: &str) -> Figures {
         command.env(name, number_from_env(name, default).to_string());
     }
     run(&mut command).ok();
-    let text = std::fs::read_to_string(file.path()).expect("the figures of a run");
+    let text = std::fs::read_to_string(file.path()).expect("reading the run's results");
     let summary: Summary =
         serde_json::from_str(text.trim()).unwrap_or_else(|error| panic!("{error}: {text}"));
     let mut figures = Figures::default();

@@ -166,7 +166,7 @@ impl Kind {
         let (_, in_flight) = IN_FLIGHT
             .into_iter()
             .find(|(size, _)| self.batch_size >= *size)
-            .expect("invariant: a batch has one transaction");
+            .expect("invariant: a batch has at least one transaction");
         format!("--window {}", (times * in_flight / self.batch_size).max(1))
     }
 

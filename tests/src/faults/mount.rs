@@ -45,15 +45,15 @@ impl Mount {
 
     /// Fills the disk, leaving `pages` pages of 4 KiB free.
     pub fn fill_but(&self, pages: u64) {
-        let mut filler = File::create(self.filler()).expect("a file to fill the disk with");
+        let mut filler = File::create(self.filler()).expect("creating the filler file");
         let full = loop {
             if let Err(error) = filler.write_all(&[0; 4096]) {
                 break error;
             }
         };
         assert_eq!(full.kind(), ErrorKind::StorageFull);
-        let len = filler.metadata().expect("its length").len();
-        filler.set_len(len / 4096 * 4096 - pages * 4096).expect("a shorter file");
+        let len = filler.metadata().expect("reading the filler file's length").len();
+        filler.set_len(len / 4096 * 4096 - pages * 4096).expect("shrinking the filler file");
     }
 
     /// Removes the file that fills the disk.

@@ -79,19 +79,19 @@ pub fn read(path: &Path) -> Vec<Event> {
         let [kind, place, _, _, len @ .., _, _, _, _, _, _, _, _] = *head;
         let offset = u64::from_ne_bytes(*head.last_chunk().expect("invariant: 16 bytes"));
         let len = u32::from_ne_bytes(len) as usize;
-        let (bytes, behind) = behind.split_at_checked(len).expect("a whole record");
+        let (bytes, behind) = behind.split_at_checked(len).expect("the record is complete");
         let place = || *Place::ALL.get(usize::from(place)).expect("a known file");
         events.push(match kind {
             1 | 2 => Event::Write {
                 place: place(),
-                offset: usize::try_from(offset).expect("an offset in memory"),
+                offset: usize::try_from(offset).expect("the offset fits in usize"),
                 bytes: bytes.to_vec(),
                 is_through: kind == 2,
             },
             3 => Event::Sync(place()),
             4 => Event::GenerationRenamed,
             5 => Event::Committed(committed(bytes)),
-            _ => panic!("a record of kind {kind}"),
+            _ => panic!("unknown record kind {kind}"),
         });
         rest = behind;
     }
@@ -101,9 +101,9 @@ pub fn read(path: &Path) -> Vec<Event> {
 
 /// The batches that an HTTP response reports as committed.
 fn committed(answer: &[u8]) -> Vec<String> {
-    let body = answer.iter().position(|byte| *byte == b'{').expect("a body of JSON");
+    let body = answer.iter().position(|byte| *byte == b'{').expect("a JSON body");
     let mut documents = serde_json::Deserializer::from_slice(&answer[body..]).into_iter::<Value>();
-    let answer = documents.next().expect("a document").expect("an answer in one piece");
+    let answer = documents.next().expect("a document").expect("the response is in a single record");
     let statuses = answer["data"].as_array().expect("a list of statuses").iter();
     let committed = statuses.filter(|status| status["status"] == "COMMITTED");
     committed.map(|status| status["id"].as_str().expect("an id").to_owned()).collect()

@@ -17,8 +17,9 @@ pub fn mutate(input: &mut Vec<u8>, others: &[Vec<u8>], random: &mut Random) {
 }
 
 fn mutate_once(input: &mut Vec<u8>, others: &[Vec<u8>], random: &mut Random) {
-    let mut place =
-        |len: usize| usize::try_from(random.below(0..len as u64 + 1)).expect("invariant: at most a length");
+    let mut place = |len: usize| {
+        usize::try_from(random.below(0..len as u64 + 1)).expect("invariant: bounded by a usize length")
+    };
     let (at, to, other) = (place(input.len()), place(input.len()), place(others.len() - 1));
     let (range, from) = (at.min(to)..at.max(to), place(others[other].len()));
     let (number, kind) = (random.draw(), random.below(0..10));

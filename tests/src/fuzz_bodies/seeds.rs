@@ -47,7 +47,7 @@ pub(super) fn committee() -> &'static Committee {
             delegate: true,
         };
         let cluster = Cluster { name: "c1".to_owned(), validators: (0..4).map(validator).collect() };
-        let topology = Topology::new(vec![cluster]).expect("four validators are a topology");
+        let topology = Topology::new(vec![cluster]).expect("four validators form a valid topology");
         Committee::new(NetworkId([3; 32]), EPOCH, topology, &BlockId::ZERO)
     })
 }
@@ -148,7 +148,7 @@ fn header(entry_count: usize, next_cfg_hash: Option<ConfigHash>) -> BlockHeader 
         parent: BlockId([4; 64]),
         proposer: committee.leader(VIEW),
         time_ms: 1_700_000_000_000,
-        entry_count: entry_count.try_into().expect("a few entries"),
+        entry_count: entry_count.try_into().expect("the entry count fits in its field"),
         receipt_count: 2,
         entries_root: Hash([5; 32]),
         state_root: Hash([6; 32]),
@@ -287,7 +287,7 @@ pub(super) fn state_node_key() -> Vec<Vec<u8>> {
 pub(super) fn state_proof() -> Vec<Vec<u8>> {
     let prove = |values, address: u8| {
         let nodes: BTreeMap<Vec<u8>, Bytes> = update(values).records().collect();
-        tree::prove(&nodes, 0, &Address([address; 35])).expect("a whole tree").encode()
+        tree::prove(&nodes, 0, &Address([address; 35])).expect("the tree is complete").encode()
     };
     vec![prove(0, 0), prove(1, 0), prove(1, 1), prove(40, 7), prove(40, 200), prove(40, 201)]
 }
@@ -329,16 +329,16 @@ pub(super) fn pages() -> Vec<Vec<u8>> {
             FileOptions { durability: Durability::UntilSync, map_bytes: 1 << 20, must_exist: false };
         let file = File::open(&path, options).expect("a new file");
         for commit in 0..commits {
-            let mut writer = file.write().expect("a write");
+            let mut writer = file.write().expect("starting a write transaction");
             for record in 0..20 * commit {
                 let large = record == 7 && commit == 4;
                 let value = vec![commit as u8; if large { 9_000 } else { 100 }];
                 writer.put(&record.to_be_bytes(), &value).expect("room");
             }
-            writer.commit().expect("a commit");
+            writer.commit().expect("committing");
         }
         drop(file);
-        std::fs::read(&path).expect("the file")
+        std::fs::read(&path).expect("reading the file")
     };
     [0, 2, 5].map(made).into()
 }

@@ -66,7 +66,7 @@ pub fn doors(network: &Testnet) -> Vec<Door> {
     let file = network_file(network);
     let door = |(index, (validator, _)): (usize, _)| {
         let path = network.home(index).path().join("etc/dgt.toml");
-        let text = std::fs::read_to_string(&path).expect("the settings of a node");
+        let text = std::fs::read_to_string(&path).expect("reading the node's settings");
         let settings = text.lines().skip_while(|line| *line != "[network]");
         let address = settings.filter_map(|line| line.strip_prefix("address = ")).next();
         let address = address.expect("a network address").trim_matches('"').parse();
@@ -89,7 +89,7 @@ impl Liar {
         let doors = doors(network);
         let read = |name: &str| {
             let path = network.home(index).path().join("keys").join(name);
-            let text = std::fs::read_to_string(path).expect("a key of the node");
+            let text = std::fs::read_to_string(path).expect("reading the node's key");
             let secret = HEXLOWER.decode(text.trim().as_bytes()).expect("hex");
             <[u8; 32]>::try_from(secret).expect("32 bytes")
         };
@@ -210,7 +210,7 @@ impl Liar {
         let mut tick_at = begin;
         loop {
             let next = told.recv_timeout(tick_at.saturating_duration_since(Instant::now()));
-            let now_ms = u64::try_from(begin.elapsed().as_millis()).expect("a short test");
+            let now_ms = u64::try_from(begin.elapsed().as_millis()).expect("the elapsed time fits in u64");
             let turn = match next {
                 Ok((from, bytes)) => {
                     self.on_stage(now_ms, &mut random, |stage| character.on_message(stage, from, &bytes))

@@ -263,9 +263,10 @@ impl Attacker {
         let mut rest = &frame[..];
         loop {
             while credit > 0 {
-                let size = rest.len().min(usize::try_from(credit).expect("a size")).min(64 << 10);
+                let size =
+                    rest.len().min(usize::try_from(credit).expect("the credit fits in usize")).min(64 << 10);
                 raw.data(SECOND, &rest[..size]).await?;
-                credit -= u32::try_from(size).expect("a small piece");
+                credit -= u32::try_from(size).expect("the chunk size fits in u32");
                 rest = if size == rest.len() { &frame[..] } else { &rest[size..] };
                 self.acts.add();
             }

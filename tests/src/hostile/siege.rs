@@ -92,7 +92,7 @@ impl fmt::Display for Latency {
 
 impl Held {
     fn of(pid: i32) -> Self {
-        let files = std::fs::read_dir(format!("/proc/{pid}/fd")).expect("a node runs").count();
+        let files = std::fs::read_dir(format!("/proc/{pid}/fd")).expect("the node is running").count();
         Self { anonymous: memory::of(pid).anonymous, files: files as u64 }
     }
 
@@ -149,7 +149,7 @@ impl Siege {
             let watcher = scope.spawn(|| watch(&pids, &is_over));
             let latency = self.commit_for(time);
             is_over.store(true, Relaxed);
-            (latency, watcher.join().expect("the watcher"))
+            (latency, watcher.join().expect("joining the watcher thread"))
         });
         attack.abort();
         let grown = most.iter().map(|(index, most)| most.beyond(self.memory[index]));
@@ -163,12 +163,13 @@ impl Siege {
         while begin.elapsed() < time || latency.millis.is_empty() {
             self.batches += 1;
             let batch = sign_batch(&alice, &[set(&format!("siege-{}", self.batches), 1)]);
-            let to = usize::try_from(self.batches).expect("few batches") % self.honest.len();
+            let to =
+                usize::try_from(self.batches).expect("the batch count fits in usize") % self.honest.len();
             let client = self.network.client(self.honest[to]);
             let given = Instant::now();
             let deadline = given + crate::testnet::PATIENCE;
             loop {
-                let answer = client.try_submit(std::slice::from_ref(&batch)).expect("a node answers");
+                let answer = client.try_submit(std::slice::from_ref(&batch)).expect("submitting a batch");
                 if answer.status == 202 {
                     break;
                 }

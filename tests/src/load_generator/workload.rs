@@ -88,7 +88,7 @@ impl Workload {
         if random.below(0..100) < self.hot_share.into() {
             return 0;
         }
-        u32::try_from(random.below(0..self.accounts.into())).expect("invariant: below the accounts")
+        u32::try_from(random.below(0..self.accounts.into())).expect("invariant: below the number of accounts")
     }
 
     /// The name of an account. It depends on the seed, so runs do not share accounts by accident.

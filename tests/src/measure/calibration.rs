@@ -144,7 +144,7 @@ fn synced_commits(folder: &Path) -> f64 {
     let mut number = 0u64;
     per_second(SPAN, || {
         number += 1;
-        let mut writer = file.write().expect("a write");
+        let mut writer = file.write().expect("starting a write transaction");
         writer.put(&number.to_be_bytes(), &[1; 300]).expect("room");
         writer.commit().expect("a synced commit");
     })
@@ -155,7 +155,7 @@ fn fdatasync_ms(folder: &Path) -> f64 {
     let mut sync = || {
         file.write_all(&[1; 4_096]).expect("room");
         let start = Instant::now();
-        file.sync_data().expect("a sync");
+        file.sync_data().expect("syncing the file");
         start.elapsed().as_secs_f64() * 1e3
     };
     Spread::of((0..SYNCS).map(|_| sync()).collect()).expect("invariant: there were syncs").median

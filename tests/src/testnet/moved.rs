@@ -15,8 +15,9 @@ impl Testnet {
         lmdb::require_tools();
         let place =
             |validator: ValidatorId| format!("{name}/c{}/dgt{}", validator.cluster + 1, validator.node + 1);
-        let settings =
-            |home: &Home| std::fs::read_to_string(home.path().join("etc/dgt.toml")).expect("its settings");
+        let settings = |home: &Home| {
+            std::fs::read_to_string(home.path().join("etc/dgt.toml")).expect("accessing the node's settings")
+        };
         let old: Vec<u16> = self.seats.iter().flat_map(|seat| ports(&settings(&seat.home))).collect();
         let first = *old.iter().min().expect("a network has ports");
         let base = free_ports(self.seats.len() as u64 * PORTS_PER_NODE);
@@ -37,13 +38,13 @@ impl Testnet {
                 text = text.replace(&format!(":{port}"), &format!(":new{}", port - first + base));
             }
             std::fs::write(home.path().join("etc/dgt.toml"), text.replace(":new", ":"))
-                .expect("its settings");
+                .expect("accessing the node's settings");
             for file in lmdb::FILES {
                 lmdb::load_new(&lmdb::dump(&from.file(file)), &home.file(file));
             }
             Seat { validator: seat.validator, home, node: None, wrapper: Vec::new() }
         };
-        let turn = self._turn.try_clone().expect("the lock of networks");
+        let turn = self._turn.try_clone().expect("cloning the test network lock");
         let seats = self.seats.iter().map(seat).collect();
         Self { seats, folder: self.folder.clone(), _turn: turn }
     }

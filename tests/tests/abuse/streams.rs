@@ -56,14 +56,14 @@ fn waiting_clients_do_not_delay_others() {
         victim.client().commit(&batch);
         victim.keep(&batch);
     }
-    assert!(waiting.try_join_next().is_none(), "a wait ended although its batch was still pending");
+    assert!(waiting.try_join_next().is_none(), "a long poll returned while its batch was pending");
     victim.survived("long waits");
     // All long polls return when the node stops.
     let mut answers = Answers::default();
     victim.stop();
     runtime.block_on(async {
         while let Some(ended) =
-            timeout(PATIENCE, waiting.join_next()).await.expect("a wait did not end with the node")
+            timeout(PATIENCE, waiting.join_next()).await.expect("a long poll outlived the node")
         {
             answers.count(ended.unwrap());
         }

@@ -127,7 +127,7 @@ fn cut_cluster(network: &Containers, name: &'static str) -> Cure {
 /// Disconnects the second cluster from the backbone. Neither side has a quorum, so nothing commits.
 fn cut_backbone(network: &Containers) -> Cure {
     let undo = cut_cluster(network, "backbone");
-    wait("neither side hears a quorum", || {
+    wait("neither side can reach a quorum", || {
         let hears = |node: usize| network.status(node)["is_quorum_heard"] == true;
         match [FIRST.start, SECOND.start].into_iter().filter(|node| hears(*node)).count() {
             0 => Ok(()),

@@ -189,7 +189,8 @@ fn evidence() -> [Evidence; 3] {
     [
         votes(Statement::Notarize(candidate()), Statement::Notarize(other)),
         votes(Statement::Finalize(candidate()), Statement::Nullify { from_view: 1, view: VIEW }),
-        Evidence::proposals(&propose(b"refs"), &propose(b"more")).expect("two of one view"),
+        Evidence::proposals(&propose(b"refs"), &propose(b"more"))
+            .expect("both proposals are for the same view"),
     ]
 }
 
