@@ -31,7 +31,7 @@ pub(crate) async fn wait(State(shared): State<Arc<ApiContext>>, request: Request
 async fn committed(shared: &ApiContext, id: BatchId) -> ApiResult<()> {
     let mut head = shared.api.head.clone();
     loop {
-        // This comes before the lookup, so that a head published during the lookup wakes the request.
+        // Mark the head as seen before the lookup, so that a head published during the lookup wakes the request.
         head.mark_unchanged();
         if shared.api.reader.batch_place(&id)?.is_some() {
             return Ok(());

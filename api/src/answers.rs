@@ -34,12 +34,12 @@ pub(crate) async fn hold(State(shared): State<Arc<ApiContext>>, request: Request
     }
 }
 
-/// A body, with a value that is dropped once the body has been sent.
+/// A body with a guard that is dropped once the body has been sent.
 pub(crate) struct GuardedBody<T> {
     body: Body,
     /// The maximum number of bytes in one frame.
     part_bytes: usize,
-    /// The unsent rest of the body's last frame.
+    /// The unsent remainder of the body's last frame.
     rest: Bytes,
     _until_then: T,
 }

@@ -1,4 +1,4 @@
-//! Reads request bodies, with limits on their size, their time and the memory for all of them.
+//! Reads request bodies, enforcing a size limit, a timeout and a shared memory budget.
 
 use std::borrow::Cow;
 use std::future::poll_fn;

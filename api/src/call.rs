@@ -17,7 +17,7 @@ use crate::tls::OverTls;
 pub(crate) struct Call {
     path: String,
     base_url: BaseUrl,
-    /// `If-None-Match`: the tags of the responses that the client has cached.
+    /// `If-None-Match`: the ETags of the responses that the client has cached.
     known: Option<HeaderValue>,
     pub(crate) query: Query,
 }
@@ -47,7 +47,7 @@ impl Call {
         parse_id(self.path.rsplit('/').nth(1).unwrap_or_default())
     }
 
-    /// Whether the client has cached the response with this tag.
+    /// Whether the client has cached the response with this ETag.
     pub(crate) fn knows(&self, tag: &str) -> bool {
         let known = self.known.as_ref().and_then(|known| known.to_str().ok());
         known.is_some_and(|known| known.split(',').any(|known| known.trim() == tag))

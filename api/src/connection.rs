@@ -1,4 +1,4 @@
-//! Accepts and serves connections, with limits on their number and their time.
+//! Accepts and serves connections, enforcing the connection limit and timeouts.
 
 use std::convert::Infallible;
 use std::future::Future;
@@ -77,7 +77,7 @@ pub async fn serve(
     Ok(())
 }
 
-/// Serves a connection over TLS. The handshake may take as long as the header of a request.
+/// Serves a connection over TLS. The handshake has the same timeout as a request header.
 async fn converse_over(
     tls: Tls,
     socket: ClientSocket,
@@ -139,7 +139,7 @@ struct ConnectionLimiter {
 }
 
 impl ConnectionLimiter {
-    /// Accepts the next connection. The returned [`RequestCounter`] count the requests on it.
+    /// Accepts the next connection. The returned [`RequestCounter`] counts the requests on it.
     async fn accept(&mut self) -> (ClientSocket, RequestCounter) {
         let slot = Arc::clone(&self.slots).acquire_owned().await.expect("invariant: never closed");
         let (stream, _): (TcpStream, SocketAddr) = Listener::accept(&mut self.listener).await;

@@ -35,8 +35,8 @@ pub(crate) struct BlockDelta {
 pub(crate) struct Deltas(Mutex<Option<Arc<BlockDelta>>>);
 
 impl Deltas {
-    /// The delta of a committed block, which `read` reads. Requests for the newest block share one delta and wait while
-    /// it is read. A subscriber that is catching up reads its own.
+    /// Returns the delta of a committed block, loading it with `read`. Requests for the newest block share one delta
+    /// and wait while it is read. A subscriber that is catching up reads its own.
     pub(crate) async fn at(
         &self,
         height: u64,

@@ -12,7 +12,7 @@ use crate::call::Call;
 use crate::json;
 use crate::link::FORWARDED;
 
-/// The data of a response, and the fields beside it. Absent fields are omitted.
+/// A response's data and metadata. Absent fields are omitted.
 #[derive(Serialize)]
 pub(crate) struct Envelope<T> {
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -41,7 +41,7 @@ impl<T: Serialize> Envelope<T> {
         Self { data: Some(data), head: None, link: None, paging: None }
     }
 
-    /// Adds the link that leads to this response.
+    /// Adds the response's self link.
     pub(crate) fn link(self, link: String) -> Self {
         Self { link: Some(link), ..self }
     }

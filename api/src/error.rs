@@ -11,7 +11,7 @@
 //! | 105 | 503 | other clients use all the memory for requests or for unread responses |
 //! | 106 | 404 | this node has no certificate for the block; the first block never has one |
 //! | 107 | 400 | a height is not a decimal number, or is above the head |
-//! | 108 | 503 | the node accepts no batches, because it has a fault or hears too few validators; reads still work |
+//! | 108 | 503 | the node accepts no batches, because it has a fault or reaches too few validators; reads still work |
 //! | 109 | 503 | other clients use all the subscriptions that the node serves |
 //! | 110 | 400 | the request does not ask for a WebSocket |
 //! | 111 | 403 | web pages of this origin may not open a WebSocket |
@@ -28,7 +28,7 @@ use serde::Serialize;
 
 use crate::json;
 
-/// How many characters of a client's text an error message repeats.
+/// The maximum number of characters of client input that an error message echoes.
 const ECHO_CHARS: usize = 256;
 const ID_CHARS: usize = 128;
 
@@ -138,7 +138,7 @@ error_table! {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct ApiError {
     pub(crate) kind: ErrorKind,
-    /// Follows the message of the kind: the invalid id, the limit or the reason.
+    /// Appended to the kind's message: the invalid id, the limit or the reason.
     detail: String,
 }
 
@@ -150,35 +150,35 @@ impl ApiError {
         Self { kind, detail: limit.to_string() }
     }
 
-    /// 30, with our reason after Sawtooth's message.
+    /// Error 30, with our reason appended to Sawtooth's message.
     pub(crate) fn invalid_batches(reason: &str) -> Self {
         Self { kind: ErrorKind::SubmittedBatchesInvalid, detail: format!(" Reason: {reason}") }
     }
 
-    /// 15, with only the reason as its message. Clients retry after this error.
+    /// Error 15, with only the reason as its message. Clients retry after this error.
     pub(crate) fn batches_refused(reason: &str) -> Self {
         Self { kind: ErrorKind::ValidatorNotReady, detail: reason.to_owned() }
     }
 
-    /// 107, for a text that is not the height of a committed block.
+    /// Error 107, for input that is not the height of a committed block.
     pub(crate) fn invalid_height(text: &str) -> Self {
         Self { kind: ErrorKind::HeightInvalid, detail: text.chars().take(ECHO_CHARS).collect() }
     }
 
-    /// 108, with the reason.
+    /// Error 108, with the reason.
     pub(crate) fn not_ready(reason: &str) -> Self {
         Self { kind: ErrorKind::NodeNotReady, detail: reason.to_owned() }
     }
 
-    /// 112, with the reason.
+    /// Error 112, with the reason.
     pub(crate) fn invalid_filter(reason: &str) -> Self {
         Self { kind: ErrorKind::FilterInvalid, detail: reason.chars().take(ECHO_CHARS).collect() }
     }
 
-    /// 60, for a text that is not an id. The message repeats only the beginning of a long text.
+    /// Error 60, for input that is not an id. Long input is truncated in the message.
     pub(crate) fn invalid_id(text: &str) -> Self {
         let echo: String = text.chars().take(ECHO_CHARS).collect();
-        // Sawtooth's message asks for 128 hex characters, which this text has.
+        // Sawtooth's message only asks for 128 hex characters, so it does not explain why an upper-case id fails.
         let is_upper_case = text.len() == ID_CHARS && text.bytes().all(|byte| byte.is_ascii_hexdigit());
         let hint = if is_upper_case { "it has upper-case letters: " } else { "" };
         Self { kind: ErrorKind::InvalidResourceId, detail: format!("{hint}{echo}") }
@@ -246,7 +246,7 @@ mod tests {
 
     use super::{ApiError, ErrorKind};
 
-    /// `DGT_BLESS=1` updates the page. Read the difference before you commit it.
+    /// `DGT_BLESS=1` updates the page. Review the diff before you commit it.
     #[test]
     fn the_error_page_matches_the_table() {
         let mut found = String::from(PAGE_HEAD);

@@ -7,8 +7,8 @@ use crate::committed::header_at;
 use crate::error::{ApiResult, ErrorKind};
 use crate::shared::ApiContext;
 
-/// The maximum number of headers in the evidence for a block. A committee that finalizes at all does so
-/// within a few blocks.
+/// The maximum number of headers in the evidence for a block. A committee that is making progress finalizes within a
+/// few blocks.
 const HEADERS: u64 = 256;
 
 pub(crate) struct FinalityProof {
@@ -20,7 +20,7 @@ pub(crate) struct FinalityProof {
 
 impl FinalityProof {
     /// # Errors
-    /// 106 if the node has no certificate that is near enough.
+    /// 106 if the node has no certificate for the block or a close enough descendant.
     pub(crate) fn of(shared: &ApiContext, height: u64) -> ApiResult<Self> {
         let api = &shared.api;
         let certificate = api.finality.finalization(height)?;

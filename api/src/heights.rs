@@ -7,10 +7,10 @@ use crate::paging::{Listed, Page};
 use crate::query::{PageRequest, SortOrder};
 use crate::shared::Pin;
 
-/// A page of the items that `read` returns for the heights up to the pin.
+/// A page of the items that `read` returns for the heights up to the pinned block.
 ///
 /// # Errors
-/// 54 if the page is to start above the pin.
+/// 54 if the page starts above the pinned block.
 pub(crate) fn page_of_heights<T: Listed>(
     pin: Pin,
     order: SortOrder,

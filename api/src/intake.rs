@@ -6,7 +6,7 @@ use std::pin::Pin;
 use ledger_types::{Batch, BatchId};
 use thiserror::Error;
 
-/// The future result of a submission.
+/// A future that resolves to the result of a submission.
 pub type Submission<'a> = Pin<Box<dyn Future<Output = Result<(), IntakeError>> + Send + 'a>>;
 
 /// Accepts batches for the ledger. The node implements this trait.
@@ -36,7 +36,7 @@ pub enum IntakeError {
     ReadOnly(String),
     #[error("the pool is full")]
     QueueFull,
-    /// The node is starting or stopping, has a fault, or hears too few validators. The reason is for the client.
+    /// The node is starting or stopping, has a fault, or can reach too few validators. The reason is for the client.
     #[error("not ready: {0}")]
     NotReady(String),
 }

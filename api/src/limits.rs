@@ -7,41 +7,41 @@ use ledger_types::limits::{BATCHES_PER_LIST, BLOCK_BYTES, REST_BODY_BYTES};
 /// Limits on memory, time and connections. The defaults suit a node with 1 GiB of memory.
 #[derive(Clone, Debug)]
 pub struct ApiLimits {
-    /// Bytes of one request body.
+    /// The size limit for one request body.
     pub body_bytes: usize,
-    /// Bytes of all request bodies in memory at the same time. At least `body_bytes`.
+    /// The memory budget for all request bodies. At least `body_bytes`.
     pub bodies_bytes: usize,
-    /// Bytes of all large responses that clients have not read yet. Beyond this, requests with large responses are
-    /// refused.
+    /// The memory budget for large responses that clients have not read yet. Beyond this, requests with large
+    /// responses are refused.
     pub answers_bytes: usize,
     /// How long a request body may take to arrive.
     pub body_timeout: Duration,
-    /// Batches in one submitted list.
+    /// The maximum number of batches in a submitted list.
     pub batches_per_list: usize,
-    /// Ids in one query or one JSON array.
+    /// The maximum number of ids in a query or JSON array.
     pub ids: usize,
-    /// Items on a page if the client sets no limit.
+    /// The number of items per page if the client sets no limit.
     pub page_default: usize,
     /// The maximum number of items on a page.
     pub page_max: usize,
-    /// Bytes of content after which a page ends early. The first item is always included.
+    /// The content size at which a page ends early. The first item is always included.
     pub page_bytes: usize,
-    /// How many lists are read and large submissions decoded at the same time. Further ones wait.
+    /// The maximum number of list reads and large submission decodes that run concurrently. Others wait.
     pub concurrent_heavy: usize,
     /// The longest time that a request may wait for the status of a batch.
     pub wait_max: Duration,
-    /// Connections served at the same time. Further ones wait to be accepted.
+    /// The maximum number of concurrent connections. Others wait to be accepted.
     pub connections: usize,
-    /// How long the header of a request may take to arrive, and how long a new connection may send nothing.
+    /// How long the header of a request may take to arrive, and how long a new connection may stay silent.
     pub header_timeout: Duration,
     /// How long a connection may stay open between two requests. Proxies usually close theirs after 60 s and should do
     /// so first: if the node closes a connection, the next request may already be on its way.
     pub idle_timeout: Duration,
-    /// Subscriptions (WebSockets and event streams) at the same time. Further ones are refused.
+    /// The maximum number of concurrent subscriptions (WebSockets and event streams). Others are refused.
     pub streams: usize,
-    /// Bytes of all messages to subscribers in memory at the same time. Further messages wait.
+    /// The memory budget for all messages to subscribers. When it is used up, new messages wait.
     pub stream_bytes: usize,
-    /// Bytes of one message from a subscriber.
+    /// The size limit for a message from a subscriber.
     pub message_bytes: usize,
     /// How often the node pings a subscriber.
     pub ping_every: Duration,

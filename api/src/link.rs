@@ -54,7 +54,7 @@ pub(crate) fn forwarded_host(headers: &HeaderMap) -> Option<&str> {
 }
 
 /// A forwarded value: `key=value` or `key="value"` in `Forwarded`, otherwise the value of the other header. If there
-/// are several proxies, the first value counts, because it comes from the proxy nearest to the client.
+/// are several proxies, the first value wins, because it comes from the proxy nearest to the client.
 fn forwarded<'a>(headers: &'a HeaderMap, key: &str, header: &str) -> Option<&'a str> {
     let text = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
     let first = |list: &'a str| list.split(',').next().unwrap_or(list).trim();

@@ -27,10 +27,10 @@ pub(crate) trait InBlock: Listed + Sized {
     fn find(reader: &Reader, id: &Self::Id) -> Result<Option<Self>, ReadError>;
 }
 
-/// A page of all items in the blocks up to the pin.
+/// A page of all items in the blocks up to the pinned block.
 ///
 /// # Errors
-/// 54 if the page is to start with an id that is not in these blocks.
+/// 54 if the page starts at an id that is not in these blocks.
 pub(crate) fn page_of_chain<T: InBlock>(
     reader: &Reader,
     pin: Pin,
@@ -71,10 +71,11 @@ fn items_at<T: InBlock>(reader: &Reader, height: u64, order: SortOrder) -> Vec<R
     }
 }
 
-/// A page of the items with these ids, in the client's order. Ids that are unknown or above the pin are left out.
+/// A page of the items with these ids, in the client's order. Ids that are unknown or above the pinned block are left
+/// out.
 ///
 /// # Errors
-/// 54 if the page is to start with an id that is not among them.
+/// 54 if the page starts at an id that is not among them.
 pub(crate) fn page_of_ids<T: InBlock>(
     reader: &Reader,
     ids: &[T::Id],

@@ -1,4 +1,4 @@
-//! The facts about the node, and the interfaces through which it reports them.
+//! The node's description and status, and the traits through which it reports them.
 
 use ledger::reader::{FileUse, ReadError};
 use ledger_types::certificate::Certificate;
@@ -6,7 +6,7 @@ use ledger_types::family::FamilyDescription;
 use ledger_types::{NetworkId, Topology, ValidatorId};
 use serde::Serialize;
 
-/// The facts about a node that do not change while it runs.
+/// The properties of a node that do not change while it runs.
 #[derive(Clone, Debug)]
 pub struct NodeDescription {
     /// The address at which other nodes reach this one, for example `tcp://127.0.0.1:8101`.
@@ -18,14 +18,14 @@ pub struct NodeDescription {
     pub families: Vec<FamilyDescription>,
 }
 
-/// Reports the facts about a node that change while it runs.
+/// Reports the properties of a node that change while it runs.
 pub trait StatusSource: Send + Sync + 'static {
     fn status(&self) -> NodeStatus;
 
     /// The fault that keeps the node from taking part in its network, if there is one.
     fn fault(&self) -> Option<String>;
 
-    /// Why the node does not accept batches now, if so: it has a fault, or hears too few validators.
+    /// The reason, if any, why the node currently refuses batches: it has a fault, or can reach too few validators.
     /// [`crate::BatchIntake`] refuses batches with the same reason.
     fn not_ready(&self) -> Option<String>;
 
@@ -34,7 +34,7 @@ pub trait StatusSource: Send + Sync + 'static {
 
     fn files(&self) -> Vec<FileUse>;
 
-    /// The free space on the disk with these files, if the file system reports it.
+    /// The free space on the disk that holds the ledger's files, if the file system reports it.
     fn disk_free_bytes(&self) -> Option<u64>;
 }
 
@@ -64,12 +64,12 @@ pub struct NodeStatus {
     pub quorum: u32,
     pub pool_batches: usize,
     pub pool_bytes: usize,
-    /// How long the oldest batch that may go into a block has been waiting.
+    /// How long the oldest batch that is eligible for a block has been waiting.
     pub pool_oldest_ms: Option<u64>,
     /// `None` unless the node lags.
     pub catching_up: Option<CatchingUp>,
     pub duty: VotingState,
-    /// How many validators were heard recently, including this one.
+    /// How many validators have been heard from recently, including this one.
     pub heard: usize,
     /// Whether these validators form a quorum.
     pub is_quorum_heard: bool,
@@ -102,7 +102,7 @@ pub struct CatchingUp {
 /// The state of a replica.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Following {
-    /// The greatest age that a final block can have if the replica lacks it.
+    /// An upper bound on the age of any final block that the replica is missing.
     pub behind_ms: u64,
     pub sources: Vec<FollowedSource>,
 }
@@ -111,7 +111,7 @@ pub struct Following {
 pub struct FollowedSource {
     /// A URL or a folder.
     pub source: String,
-    /// Why the last request to it failed, if it did.
+    /// The error of the last request to this source, if it failed.
     pub trouble: Option<String>,
 }
 
@@ -153,9 +153,10 @@ pub struct LinkTraffic {
 #[serde(rename_all = "lowercase")]
 pub enum VotingState {
     Votes,
-    /// The node has just started and asks its peers for its latest votes.
+    /// The node has just started and is asking its peers for its latest votes.
     Asks,
-    /// The node may have lost vote history. It signs nothing until its peers have reported up to which view it voted.
+    /// The node may have lost vote history. It signs nothing until its peers have reported the highest view it voted
+    /// in.
     Forgot,
     /// The node may have voted in the current view and lost that vote, so it does not vote in this view.
     Silent,

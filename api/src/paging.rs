@@ -37,7 +37,7 @@ impl<T: Listed> Page<T> {
         Self { items, start: String::new(), limit: 0, next: None }
     }
 
-    /// Takes items until the page is full. It reads one item more, to know where the next page begins.
+    /// Takes items until the page is full. It reads one extra item to find where the next page begins.
     pub(crate) fn collect(
         source: impl IntoIterator<Item = Result<T, ReadError>>,
         request: &PageRequest,

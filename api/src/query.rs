@@ -11,7 +11,7 @@ use ledger_types::AddressPrefix;
 use crate::error::{ApiError, ApiResult, ErrorKind};
 use crate::limits::ApiLimits;
 
-/// The decoded parameters. If a parameter is repeated, the first value counts.
+/// The decoded parameters. If a parameter is repeated, the first value wins.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Query(BTreeMap<String, String>);
 
@@ -25,13 +25,13 @@ pub(crate) enum SortOrder {
 /// The page that a client requests.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct PageRequest {
-    /// As the client sent it. It may be empty.
+    /// The `start` parameter as the client sent it. May be empty.
     pub(crate) start: Option<String>,
-    /// As the client sent it. It may be above the node's limit.
+    /// The `limit` parameter as the client sent it. May exceed the node's limit.
     pub(crate) limit: Option<u64>,
     /// The maximum number of items on the page.
     pub(crate) items: usize,
-    /// Bytes of content after which the page ends.
+    /// The content size at which the page ends.
     pub(crate) bytes: usize,
 }
 
@@ -105,7 +105,7 @@ impl Query {
         }
     }
 
-    /// The value of the parameter `height`. Without it, the height of the head.
+    /// The `height` parameter, defaulting to the height of the head.
     ///
     /// # Errors
     /// 107 if it is not the height of a committed block.

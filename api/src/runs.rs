@@ -14,7 +14,7 @@ pub mod run_headers {
     pub const HEIGHT: &str = "dgt-height";
     /// The id of that block.
     pub const HEAD: &str = "dgt-head";
-    /// How long ago the network had no newer block. Absent if the node does not know.
+    /// The time since that block was last known to be the network's newest. Absent if unknown.
     pub const BEHIND_MS: &str = "dgt-behind-ms";
 }
 

@@ -15,7 +15,7 @@ use crate::metrics::Metrics;
 use crate::node::{FinalitySource, NodeDescription, StatusSource};
 use crate::runs::RunSource;
 
-/// How many bytes one permit of a memory semaphore stands for.
+/// The number of bytes per permit of a memory semaphore.
 const PERMIT_BYTES: usize = 1024;
 
 /// Everything that the API needs from the node. Cheap to clone.
@@ -41,9 +41,9 @@ pub(crate) struct ApiContext {
     bodies: Arc<Semaphore>,
     /// Memory for unread responses, in permits of [`PERMIT_BYTES`].
     answers: Arc<Semaphore>,
-    /// Tasks that need a thread and much memory.
+    /// Slots for blocking, memory-intensive tasks.
     heavy: Arc<Semaphore>,
-    /// Subscribers.
+    /// Slots for subscribers.
     streams: Arc<Semaphore>,
     /// Memory for messages to subscribers, in permits of [`PERMIT_BYTES`].
     messages: Arc<Semaphore>,
@@ -90,7 +90,7 @@ impl ApiContext {
         permit.map_err(|_closed| ErrorKind::Busy.into())
     }
 
-    /// Reserves a place for a subscriber, or returns error 109 if there is none.
+    /// Reserves a slot for a subscriber, or returns error 109 if there is none.
     pub(crate) fn stream_slot(&self) -> ApiResult<OwnedSemaphorePermit> {
         let slot = Arc::clone(&self.streams).try_acquire_owned();
         slot.map_err(|_full| ApiError::limit(ErrorKind::TooManyStreams, self.limits.streams))
@@ -119,7 +119,7 @@ impl ApiContext {
         self.deltas.at(height, Arc::clone(self).heavy(read)).await
     }
 
-    /// Pins a response to the block with the wanted id, or by default to the newest block.
+    /// Pins a response to the block with the requested id, or by default to the newest block.
     ///
     /// # Errors
     /// `missing` if no committed block has the id.

@@ -17,22 +17,23 @@ use tokio::time::{Sleep, sleep};
 use crate::closing::Closing;
 use crate::limits::ApiLimits;
 
-/// How long a client may continue to send after the last response. If the connection closed while a client still sends
-/// a body, the client might never read the error.
+/// How long a client may continue to send after the last response. If the connection closed while a client was still
+/// sending a body, the client might never read the error.
 const LINGER: Duration = Duration::from_secs(10);
-/// A client that sends nothing for this long has finished.
+/// A client that sends nothing for this long is assumed to have finished.
 const SILENCE: Duration = Duration::from_secs(1);
 /// How much is discarded at a time.
 const DISCARDED_BYTES: usize = 8 * 1024;
 
-/// Counts the requests that began plus the responses that ended on a connection. Odd while a request is in progress.
+/// A per-connection counter, incremented when a request begins and when its response ends. Odd while a request is in
+/// progress.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct RequestCounter(Arc<Count>);
 
 #[derive(Debug, Default)]
 struct Count {
     turns: AtomicU64,
-    /// The task that reads from the client. The end of a response wakes it, because another timeout applies then.
+    /// The task that reads from the client. The end of a response wakes it, because a different timeout applies then.
     reader: AtomicWaker,
 }
 
@@ -52,7 +53,7 @@ impl RequestCounter {
 }
 
 impl RequestInProgress {
-    /// Keeps the request in progress for good, because the connection has become a WebSocket.
+    /// Keeps the request in progress permanently, because the connection has become a WebSocket.
     pub(crate) fn never_ends(mut self) {
         self.0 = None;
     }
@@ -123,7 +124,7 @@ impl ClientSocket {
 /// What the client is expected to send next.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Awaited {
-    /// The rest of a request's header. It must be complete in time, however much has arrived.
+    /// The rest of a request's header. Partial progress does not extend its deadline.
     Head,
     /// The next request.
     Request,
@@ -134,7 +135,7 @@ enum Awaited {
 /// The timeouts for reading from the client.
 struct ReadTimeouts {
     turns: RequestCounter,
-    /// The count of turns at the last read.
+    /// The value of the request counter at the last read.
     seen: u64,
     awaited: Awaited,
     head: Duration,
@@ -162,7 +163,7 @@ impl ReadTimeouts {
             self.turns.0.reader.register(context.waker());
         }
         match (self.awaited, outcome) {
-            // Single bytes are not enough progress to restart the timeout.
+            // Trickling bytes must not reset the header timeout.
             (Awaited::Head, Poll::Ready(outcome)) => Poll::Ready(outcome),
             (_, outcome) => self.patience.limit(context, outcome),
         }

@@ -27,7 +27,7 @@ pub struct Genesis {
     pub cfg_hash: ConfigHash,
     /// The time of block 0, milliseconds since 1970.
     pub time_ms: u64,
-    /// The batches of block 0, in order. Each is valid on the state that the previous ones leave.
+    /// The batches of block 0, in order. Each is valid in the state produced by the previous ones.
     pub batches: Vec<Verified<Batch>>,
 }
 

@@ -1,5 +1,5 @@
-//! Turns a network file into a network's first committee, its first settings, and the signed batches of block 0.
-//! Everything derives from the file, so all nodes with the same file make the same block 0.
+//! Turns a network file into a network's initial committee, its initial settings, and the signed batches of block 0.
+//! Everything derives from the file, so all nodes with the same file build the same block 0.
 #![forbid(unsafe_code)]
 
 mod batches;

@@ -1,4 +1,4 @@
-//! The network file: a TOML file that people write. It is checked when it is read, and unknown keys are errors.
+//! The network file: a hand-written TOML file. It is validated when it is read, and unknown keys are errors.
 
 use ledger_types::topology::{Cluster, NetKey, TopologyError, Validator};
 use ledger_types::{BatchError, ConfigHash, Lineage, NetworkId, PublicKey, Rollback, Topology, VoteKey};
@@ -53,7 +53,7 @@ pub enum NetworkFileError {
     Threshold { threshold: u32, keys: usize },
     #[error("settings.delta0_ms: {first} is greater than delta_max_ms, {largest}")]
     Delays { first: u64, largest: u64 },
-    /// The batch of block 0 breaks a limit, for example because the topology is too large.
+    /// The batch of block 0 exceeds a limit, for example because the topology is too large.
     #[error("genesis batch: {0}")]
     Batch(#[from] BatchError),
     /// The settings family rejects a transaction of block 0.
@@ -61,7 +61,7 @@ pub enum NetworkFileError {
     Refused { setting: String, message: String },
 }
 
-/// The keys of the file.
+/// The TOML structure of the file.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Layout {
@@ -130,7 +130,7 @@ impl NetworkFile {
         toml::to_string(&layout).expect("invariant: strings, booleans and integers below 2^63 in tables")
     }
 
-    /// A name for people. Networks are identified by [`Self::network_id`].
+    /// A human-readable name. Networks are identified by [`Self::network_id`].
     pub fn name(&self) -> &str {
         &self.name
     }
@@ -175,8 +175,8 @@ impl NetworkFile {
     }
 }
 
-/// Checks that a cluster has more delegates than it tolerates faulty validators. Then at least one delegate is honest
-/// and can relay the cluster's votes.
+/// Checks that a cluster has more delegates than the number of faulty validators it tolerates. Then at least one
+/// delegate is honest and can relay the cluster's votes.
 fn check_delegates(cluster: &Cluster) -> Result<(), NetworkFileError> {
     let delegates = cluster.validators.iter().filter(|validator| validator.delegate).count();
     let needed = (cluster.validators.len() - 1) / 3 + 1;

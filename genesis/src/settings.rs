@@ -1,4 +1,4 @@
-//! The first settings of a network: the table in the network file, and its translation to settings on the ledger.
+//! The initial settings of a network: the table in the network file, and its translation to settings on the ledger.
 
 use std::collections::BTreeMap;
 
@@ -40,10 +40,10 @@ pub struct NetworkSettings {
     /// The maximum number of batches in a block. By default only `block_max_bytes` limits them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub max_batches_per_block: Option<u64>,
-    /// The rules by which blocks are executed from block 1 on: 2, or absent for the protocol 1 of older networks.
+    /// The version of the execution rules from block 1 on: 2, or absent in older networks, which use protocol 1.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub protocol: Option<u64>,
-    /// Other settings, with their keys on the ledger.
+    /// Additional settings, keyed by their names on the ledger.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub other: BTreeMap<String, String>,
 }

@@ -241,7 +241,7 @@ fn new_networks_begin_with_protocol_2_and_older_files_with_protocol_1() {
     assert!(new.to_toml().contains("\nprotocol = 2\n"), "older versions must refuse the file");
     assert_eq!(begins_with(&new), Protocol::V2);
     assert_eq!(begins_with(&NetworkFile::parse(EXAMPLE_1X1).unwrap()), Protocol::V1);
-    // Older versions accept this key as a free setting without effect.
+    // Older versions accept this key as an arbitrary setting that has no effect.
     for (value, protocol) in [("2", Protocol::V2), ("3", Protocol::V1)] {
         let other = format!("[settings]\nother = {{ \"dgt.protocol\" = \"{value}\" }}");
         let file = NetworkFile::parse(&EXAMPLE_1X1.replace("[settings]", &other)).unwrap();

@@ -27,7 +27,7 @@ impl TempFile {
         &self.path
     }
 
-    /// Syncs the file and gives it the target's name. An existing file of this name is replaced.
+    /// Syncs the file and renames it to the target, replacing any existing file.
     pub fn publish(self) -> io::Result<()> {
         self.file.sync_all()?;
         rename(&self.path, &self.target)
@@ -66,7 +66,8 @@ impl TempFolder {
         &self.0
     }
 
-    /// Gives the folder its name. Its files must be synced. The target must be an empty folder or not exist.
+    /// Renames the folder to `target`. Its files must already be synced. The target must be an empty folder or not
+    /// exist.
     pub fn publish(self, target: &Path) -> io::Result<()> {
         sync_folder(&self.0)?;
         rename(&self.0, target)
@@ -93,14 +94,14 @@ pub(crate) fn rename(from: &Path, to: &Path) -> io::Result<()> {
     sync_folder(to.parent().unwrap_or(to))
 }
 
-/// Makes the names in a folder durable.
+/// Syncs a folder, making its directory entries durable.
 pub(crate) fn sync_folder(folder: &Path) -> io::Result<()> {
     // The parent of a bare file name is an empty path.
     let folder = if folder.as_os_str().is_empty() { Path::new(".") } else { folder };
     File::open(folder)?.sync_all()
 }
 
-/// The result of removing something that need not exist.
+/// Treats "not found" as a successful removal.
 pub(crate) fn unless_missing(removed: io::Result<()>) -> io::Result<()> {
     match removed {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),

@@ -1,15 +1,16 @@
-//! The memory available to this process. Its own data shares it with the system's page cache, and a node whose
-//! files do not fit into the page cache is as slow as its disk.
+//! The memory available to this process. It is shared with the system's page cache, and a node whose files do not fit
+//! into the page cache is as slow as its disk.
 
 use std::path::Path;
 
-/// What a node needs besides its files: the top of the state tree, the newest ids and waiting batches.
+/// The memory that a node needs apart from the page cache: the top of the state tree, the newest ids and waiting
+/// batches.
 const PROCESS_BYTES: u64 = 768 << 20;
 /// How many times larger the block store is than its index, whose pages change with every block.
 const BLOCKS_PER_INDEX: u64 = 3;
 
-/// The machine's memory, or the smallest limit of the process's control groups if that is lower. `None` if the
-/// system does not say.
+/// The machine's memory, or the smallest limit of the process's control groups if that is lower. `None` if the system
+/// does not report it.
 pub fn limit_bytes() -> Option<u64> {
     limit_in(Path::new("/"))
 }

@@ -32,7 +32,7 @@ pub enum BatchSource {
 }
 
 impl BatchSource {
-    /// The number and bytes of batches above which the pool takes no more from this source. The last quarter is
+    /// The pool size, in batches and bytes, above which the pool accepts no more from this source. The last quarter is
     /// reserved for clients of this node, so that no peer can lock them out.
     pub fn limits(self) -> (usize, usize) {
         match self {
@@ -117,7 +117,7 @@ struct Pooled {
     source: BatchSource,
     /// The dependency that the batch waits for, if any.
     missing: Option<String>,
-    /// Whether the batch waited so long for a dependency that it is to be rejected.
+    /// Whether the batch waited so long for a dependency that it must be rejected.
     waited_enough: bool,
 }
 
@@ -126,9 +126,9 @@ impl Pool {
         Self::default()
     }
 
-    /// Admits all batches or none. Skips batches that are committed or in the pool already, so that a batch sent
-    /// twice is committed once. A batch that a client submits counts as a client's, even if a peer sent it before.
-    /// `now_ms` may come from any clock, but always from the same one.
+    /// Admits all batches or none. Skips batches that are committed or in the pool already, so that a batch sent twice
+    /// is committed once. A batch that a client submits counts as a client's, even if a peer sent it before. `now_ms`
+    /// may come from any clock, as long as all calls use the same one.
     pub fn admit(
         &self,
         batches: Vec<Verified<Batch>>,
@@ -234,7 +234,8 @@ impl Pool {
         Ok(())
     }
 
-    /// How long the block's batches that are in the pool have waited, by the clock of `now_ms`.
+    /// How long each of the block's batches has been in the pool as of `now_ms`. Skips batches that are not in the
+    /// pool.
     pub fn waited_ms(&self, block: &Block, now_ms: u64) -> Vec<u64> {
         let inner = self.inner.lock();
         let here = block.entries.iter().filter_map(|entry| inner.batches.get(&entry.batch_id()));

@@ -27,7 +27,7 @@ pub use proofs::Inclusion;
 /// A storage fault of this node, never an error of the client.
 pub type ReadError = StoreError;
 
-/// The three files that are equal on all nodes, and the height up to which they are readable.
+/// The three files that are identical on all nodes, and the height up to which they are readable.
 pub(crate) struct CommittedStores {
     pub(crate) block: File,
     pub(crate) receipts: File,
@@ -37,7 +37,7 @@ pub(crate) struct CommittedStores {
     pub(crate) recent: Recent,
     /// The top of the state tree at the head.
     pub(crate) top: Top,
-    // Last, so that the data directory is unlocked only after the files are closed.
+    // Declared last, so that the data directory is unlocked only after the files are closed.
     pub(crate) _lock: FileLock,
 }
 

@@ -10,7 +10,7 @@ pub const ENTRIES: &[u8] = b"dgt-entries";
 pub const RECEIPTS: &[u8] = b"dgt-receipts";
 
 /// As in RFC 6962, the hashed bytes of a leaf start with byte 0 and those of an inner node with byte 1, so that
-/// neither passes for the other.
+/// neither can be mistaken for the other.
 #[derive(Clone)]
 struct Rfc6962;
 
@@ -33,7 +33,7 @@ pub fn leaf(domain: &[u8], value: &[u8]) -> Hash {
     sha256(&[&[0], domain, &len.to_be_bytes(), value])
 }
 
-/// The root over the leaf hashes in order. Without leaves it is the SHA-256 of nothing.
+/// The root over the leaf hashes in order. Without leaves it is the SHA-256 of the empty string.
 pub fn root(leaves: &[Hash]) -> Hash {
     let leaves: Vec<[u8; 32]> = leaves.iter().map(|leaf| leaf.0).collect();
     MerkleTree::<Rfc6962>::from_leaves(&leaves).root().map_or_else(|| sha256(&[]), Hash)

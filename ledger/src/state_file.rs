@@ -28,12 +28,12 @@ pub struct StateView<'a> {
 }
 
 impl<'a> StateView<'a> {
-    /// Reads and checks every node.
+    /// A view without a cache: every node is read from the store and checked.
     pub fn new(view: &'a Snapshot<'a>) -> Self {
         Self { view, top: None }
     }
 
-    /// Takes the newest nodes near the root from memory.
+    /// A view that reads the newest nodes near the root from the cache.
     pub fn with_top(view: &'a Snapshot<'a>, top: &'a Top) -> Self {
         Self { view, top: Some(top) }
     }

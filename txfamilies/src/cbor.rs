@@ -168,7 +168,7 @@ mod tests {
         Ok(map.into_iter().map(|(key, item)| (key.into_owned(), format!("{item:?}"))).collect())
     }
 
-    /// Decodes by protocol 1, and checks that protocol 2 decodes a valid input to the same map.
+    /// Decodes under protocol 1, and checks that protocol 2 decodes a valid input to the same map.
     fn read(hex: &str) -> Result<Vec<(String, String)>, InvalidCbor> {
         let read = read_as(Protocol::V1, hex);
         if read.is_ok() {

@@ -7,7 +7,7 @@ use ledger_types::hash::sha512;
 
 use crate::cbor::{Item, Map};
 
-/// The longest name.
+/// The maximum length of a name.
 const NAME_CHARACTERS: usize = 20;
 
 /// The address of a name: the last 64 hex characters of its SHA-512 under the namespace.

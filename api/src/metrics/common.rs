@@ -1,4 +1,4 @@
-//! What several metrics have in common.
+//! Helpers shared by the metrics.
 
 use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};

@@ -1,5 +1,5 @@
 //! The node's metrics for Prometheus. Requests and the stages of transactions are counted when they happen. All other
-//! values are read from the node when Prometheus asks.
+//! values are read from the node at scrape time.
 
 mod common;
 mod pipeline;

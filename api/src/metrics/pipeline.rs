@@ -1,4 +1,4 @@
-//! Metrics of the stages that a transaction passes. The node's engine reports them as they happen.
+//! Metrics of the stages that a transaction passes through. The node's engine reports them as they happen.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -59,11 +59,11 @@ struct ViewLabels {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct CommitContents {
     pub blocks: u64,
-    /// Batches that took effect, without the rejected ones.
+    /// The number of committed batches, excluding rejected ones.
     pub batches: u64,
-    /// The transactions of these batches.
+    /// The number of transactions in these batches.
     pub transactions: u64,
-    /// Rejected batches.
+    /// The number of rejected batches.
     pub rejected: u64,
 }
 

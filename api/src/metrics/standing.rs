@@ -1,4 +1,4 @@
-//! Metrics of the node's current state, read when Prometheus asks.
+//! Metrics of the node's current state, read at scrape time.
 
 use std::sync::atomic::AtomicU64;
 
@@ -12,7 +12,7 @@ use prometheus_client::registry::{Registry, Unit};
 use super::common::{PREFIX, ValidatorLabels};
 use crate::node::{Link, LinkTraffic, NodeDescription, NodeStatus, StatusSource, VotingState};
 
-/// The node's state during one request for the metrics.
+/// The node's state at the time of a scrape.
 struct NodeState {
     status: NodeStatus,
     traffic: LinkTraffic,
@@ -54,7 +54,7 @@ const VALIDATOR_GAUGES: &[Read<u64>] = &[
     }),
 ];
 
-/// Sizes in bytes, unless the system does not report them.
+/// Sizes in bytes. Omitted if the operating system does not report them.
 const SIZES: &[Read<Option<u64>>] = &[
     ("pool", "Size of the batches in the pool", |it| Some(it.status.pool_bytes as u64)),
     ("disk_free", "Free space on the disk with the ledger's files", |it| it.disk_free_bytes),
@@ -84,8 +84,8 @@ struct NodeLabels {
     version: &'static str,
 }
 
-/// The metrics at this moment. They are built anew for each request, so a value that has become unknown is absent
-/// instead of out of date. `head` is the height of the newest readable block.
+/// The current metrics. They are rebuilt for each scrape, so a value that has become unknown is omitted rather than
+/// stale. `head` is the height of the newest readable block.
 pub(super) fn read(head: u64, description: &NodeDescription, source: &dyn StatusSource) -> Registry {
     let node = NodeState {
         status: source.status(),
@@ -166,7 +166,7 @@ fn gauge(value: u64) -> ConstGauge {
     ConstGauge::new(saturated(value))
 }
 
-/// Gauges are signed.
+/// Converts to a gauge's signed type, saturating on overflow.
 fn saturated(value: u64) -> i64 {
     i64::try_from(value).unwrap_or(i64::MAX)
 }

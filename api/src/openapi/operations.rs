@@ -16,7 +16,6 @@ pub(super) struct Operation {
     pub(super) errors: &'static [ErrorKind],
 }
 
-/// The body of a request.
 #[derive(Clone, Copy)]
 pub(super) struct Body {
     pub(super) media: &'static str,

@@ -9,7 +9,7 @@ pub(super) fn all() -> Map<String, Value> {
     groups.into_iter().flatten().map(|(name, schema)| (name.to_owned(), schema)).collect()
 }
 
-/// The schema of a request's body. An empty name stands for bytes.
+/// The schema of a request's body. An empty name means a binary body.
 pub(super) fn body(name: &str) -> Value {
     match name {
         "Ids" => json!({"type": "array", "items": id(), "minItems": 1, "maxItems": 1000}),

@@ -153,7 +153,7 @@ mod tests {
     use super::decode;
     use crate::error::ErrorKind;
 
-    /// A list that is valid protobuf down to the empty transactions.
+    /// A well-formed protobuf batch list whose transactions are empty.
     fn list(transactions: usize) -> Vec<u8> {
         let batch = proto::Batch {
             transactions: vec![proto::Transaction::default(); transactions],

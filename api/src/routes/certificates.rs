@@ -78,7 +78,7 @@ struct VoteShape<'a> {
     vote_key: VoteKey,
 }
 
-/// A vote outside a certificate, so with its block and the signer's cluster.
+/// A standalone vote. Unlike a vote in a certificate, it includes its block and the signer's cluster.
 #[derive(Serialize)]
 struct CastVoteShape<'a> {
     block_id: BlockId,

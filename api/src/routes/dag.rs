@@ -18,7 +18,7 @@ use crate::heights::page_of_heights;
 use crate::paging::{Listed, Page};
 use crate::shared::{ApiContext, Pin};
 
-/// How many characters of a block's id the label of a vertex has.
+/// The number of characters of the block id shown in a vertex label.
 const LABEL_CHARS: usize = 8;
 
 /// `GET /dag`.

@@ -1,6 +1,6 @@
 //! `/events`: block commits and state deltas as server-sent events.
 //!
-//! Each block gives a `block-commit` event and then a `state-delta` event, whose id is the height. A client that
+//! Each block produces a `block-commit` event and then a `state-delta` event, whose id is the height. A client that
 //! reconnects with this id in `Last-Event-ID` continues with the next block and misses none. A stream ends after
 //! [`ApiLimits::wait_max`](crate::limits::ApiLimits::wait_max), and clients reconnect by themselves.
 
@@ -78,7 +78,7 @@ struct Feed {
     head: watch::Receiver<u64>,
     end: Instant,
     closing: Option<Closing>,
-    /// The memory reserved for the events returned last.
+    /// The memory reserved for the most recently returned events.
     unsent: Option<OwnedSemaphorePermit>,
     _slot: OwnedSemaphorePermit,
 }

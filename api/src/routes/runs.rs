@@ -26,7 +26,7 @@ pub(crate) async fn fetch(
     let deadline = Instant::now() + call.query.wait(&shared.limits).unwrap_or_default();
     let mut head = api.head.clone();
     loop {
-        // This comes before the lookup, so that a head published during the lookup wakes the request.
+        // Mark the head as seen before the lookup, so that a head published during the lookup wakes the request.
         head.mark_unchanged();
         if height <= api.reader.head().height
             && let Some(run) = api.runs.run(height).await.map_err(refusal)?

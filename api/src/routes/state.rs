@@ -16,7 +16,8 @@ use crate::routes::proofs;
 use crate::shapes::{Base64, StateShape};
 use crate::shared::ApiContext;
 
-/// How many values are read from the ledger at a time. Few, because a value may have 1 MiB and a page may end early.
+/// How many values are read from the ledger at a time. Kept small, because a value may be as large as 1 MiB and a page
+/// may end early.
 const CHUNK: usize = 16;
 
 type Value = (Address, Bytes);
@@ -40,7 +41,7 @@ pub(crate) async fn list(State(shared): State<Arc<ApiContext>>, call: Call) -> A
 }
 
 /// # Errors
-/// 54 if the page is to start with an address that is not in the list.
+/// 54 if the page starts at an address that is not in the list.
 fn page_of_values(shared: &ApiContext, all: &StateQuery, request: &PageRequest) -> ApiResult<Page<Value>> {
     let Some(text) = request.start() else {
         return Ok(Page::collect(Values::of(shared, all.clone()), request)?);

@@ -35,8 +35,8 @@ pub(crate) async fn by_body(State(shared): State<Arc<ApiContext>>, request: Requ
     Ok(Envelope::data(statuses).ok())
 }
 
-/// Returns the statuses once no batch is PENDING, or after `wait`. UNKNOWN batches may still be on their way from
-/// another node, so they are waited for too, but not for long, since they may not exist.
+/// Returns the statuses once no batch is PENDING, or after `wait`. It also waits for UNKNOWN batches, which may be in
+/// transit from another node, but only briefly, since they may not exist.
 async fn await_statuses(
     shared: &Arc<ApiContext>,
     ids: Vec<BatchId>,
@@ -45,7 +45,7 @@ async fn await_statuses(
     let mut head = shared.api.head.clone();
     let begun = Instant::now();
     let wait = wait.unwrap_or_default();
-    // This comes before the lookup, so that a head published during the lookup wakes the request.
+    // Mark the head as seen before the lookup, so that a head published during the lookup wakes the request.
     head.mark_unchanged();
     let mut statuses = look_up(shared, ids).await?;
     let mut is_over = false;
@@ -59,8 +59,8 @@ async fn await_statuses(
         if is_over || begun.elapsed() >= patience {
             return Ok(statuses);
         }
-        // Statuses change only with the head. They are read once more when the time is over. An error means that the
-        // node is stopping and publishes no more heads.
+        // Statuses change only with the head. They are read once more after the timeout. An error means that the node
+        // is stopping and publishes no more heads.
         is_over = matches!(timeout_at(begun + patience, head.changed()).await, Ok(Err(_)));
         head.mark_unchanged();
         let open = |status: &&mut BatchStatusShape| status.status != BatchStatus::Committed;
@@ -103,7 +103,7 @@ struct InvalidShape {
 }
 
 impl BatchStatusShape {
-    /// `is_pending` must come before the look at the ledger. A batch stays pending until its block is readable, so a
+    /// `is_pending` must be called before the ledger lookup. A batch stays pending until its block is readable, so a
     /// batch that is decided in between is found in the ledger. A commit or a new submission takes precedence over an
     /// earlier rejection.
     fn of(shared: &ApiContext, id: &BatchId) -> ApiResult<Self> {

@@ -40,7 +40,7 @@ pub(crate) async fn upgrade(
     Ok(upgrade.max_message_size(bytes).max_frame_size(bytes).on_upgrade(move |socket| async move {
         let head = shared.api.head.clone();
         let mut subscriber = Subscriber { shared, socket, head, subscription: None, _slot: slot };
-        // The client always gets a close frame, if it still reads.
+        // Always send a close frame, in case the client is still reading.
         let code = subscriber.converse(closing).await.unwrap_or(close_code::ERROR);
         let close = Message::Close(Some(CloseFrame { code, reason: "".into() }));
         let _ = timeout(subscriber.shared.limits.write_timeout, subscriber.socket.send(close)).await;

@@ -185,7 +185,7 @@ async fn a_request_with_an_incomplete_header_times_out() {
     let mut slow = TcpStream::connect(node.address).await.unwrap();
     slow.write_all(b"GET /status HTTP/1.1\r\n").await.unwrap();
     let dripping = tokio::spawn(async move {
-        // Single bytes do not extend the time for the header.
+        // Trickling bytes must not extend the header timeout.
         let mut now_and_then = tokio::time::interval(Duration::from_millis(5));
         while slow.write_all(b"x").await.is_ok() {
             now_and_then.tick().await;

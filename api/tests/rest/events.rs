@@ -111,7 +111,7 @@ async fn streams_have_limits_on_their_number_and_their_prefixes() {
 async fn the_messages_to_all_subscribers_together_have_a_limit() {
     let node = Node::with_limits(ApiLimits { stream_bytes: 1, ..ApiLimits::default() }).await;
     let (_, stuck) = Stream::open(node.address, "/events", "").await;
-    // This is more than the kernel and the connection buffer for a client that does not read.
+    // More data than the kernel and the connection can buffer for a client that is not reading.
     for n in 0..24 {
         let value = "x".repeat(1_000_000);
         node.commit_all(&[&batch(n, &[format!("{} {value}", address(n))])]).await;

@@ -1,4 +1,4 @@
-//! Certificates and proofs. The tests verify proofs with nothing but their own content.
+//! Certificates and proofs. The tests verify proofs using only the data in each proof.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;

@@ -67,7 +67,7 @@ impl FamilyRegistry for Families {
     }
 }
 
-/// The receivers of the head that do not wait for it: one in the router's state, and one in the tests' copy of it.
+/// The number of head receivers that never wait: one in the router's state, and one in the tests' copy of it.
 const IDLE_RECEIVERS: usize = 2;
 
 /// Keeps submitted batches until the test commits them.
@@ -110,7 +110,7 @@ impl BatchIntake for Held {
     }
 }
 
-/// Replaces the node's engine, and reports what the tests set.
+/// A stub for the node's engine that reports the values set by the test.
 pub(crate) struct Engine {
     pub(crate) fault: Mutex<Option<String>>,
     /// Why the node refuses batches although it has no fault.
@@ -182,7 +182,7 @@ impl StatusSource for Engine {
     }
 }
 
-/// The API does not look into a run, so any bytes will do.
+/// The API treats a run as opaque, so any bytes will do.
 impl api::RunSource for Engine {
     fn run(&self, from_height: u64) -> api::PreparedRun<'_> {
         Box::pin(async move { Ok(Some(format!("from {from_height}").into())) })
@@ -209,7 +209,7 @@ pub(crate) struct Node {
 }
 
 impl Node {
-    /// A node with the usual limits and an empty genesis block.
+    /// A node with the default limits and an empty genesis block.
     pub(crate) async fn start() -> Self {
         Self::with_limits(ApiLimits::default()).await
     }
@@ -316,19 +316,19 @@ impl Node {
         self.held.full.store(true, Ordering::Relaxed);
     }
 
-    /// Whether submissions panic from now on.
+    /// Sets whether submissions panic.
     pub(crate) fn panic_on_submit(&self, panics: bool) {
         self.held.panics.store(panics, Ordering::Relaxed);
     }
 
-    /// From now on the node hears too few validators.
+    /// Makes the node report that too few validators are reachable.
     pub(crate) fn lose_quorum(&self, arithmetic: &str) {
         *self.held.refusal.lock() = Some(arithmetic.to_owned());
         *self.engine.shortage.lock() = Some(arithmetic.to_owned());
         self.engine.status.lock().is_quorum_heard = false;
     }
 
-    /// Waits until this many requests wait for a new head.
+    /// Waits until this many requests are waiting for a new head.
     pub(crate) async fn until_waiting(&self, requests: usize) {
         let all_wait = async {
             while self.head.receiver_count() < IDLE_RECEIVERS + requests {
@@ -338,7 +338,7 @@ impl Node {
         tokio::time::timeout(Duration::from_secs(20), all_wait).await.expect("requests that wait");
     }
 
-    /// Waits until no request waits for a new head.
+    /// Waits until no request is waiting for a new head.
     pub(crate) async fn until_nobody_waits(&self) {
         let all_left = async {
             while self.head.receiver_count() > IDLE_RECEIVERS {

@@ -7,7 +7,7 @@ use serde_json::Value;
 use crate::node::Node;
 use crate::signing::{address, batch};
 
-/// `DGT_BLESS=1` updates the golden copy. Read the difference before you commit it.
+/// `DGT_BLESS=1` updates the golden copy. Review the diff before you commit it.
 #[tokio::test]
 async fn the_description_matches_the_golden_copy() {
     let golden = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden/openapi.json");

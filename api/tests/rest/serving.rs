@@ -51,7 +51,7 @@ async fn the_time_limit_between_requests_is_separate_from_the_one_for_headers() 
     ask(&mut stream).await;
     tokio::time::sleep(2 * head).await;
     ask(&mut stream).await;
-    // From the first byte on, the time limit for headers applies.
+    // The header timeout starts with the first byte.
     let begun = Instant::now();
     stream.write_all(b"GET /").await.unwrap();
     assert_eq!(stream.read(&mut [0; 100]).await.unwrap_or(0), 0);

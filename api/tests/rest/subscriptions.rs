@@ -190,7 +190,7 @@ async fn a_subscriber_that_never_reads_is_dropped() {
     assert_eq!(subscriber.hear().await["block_num"], "0");
     let refused = upgrade(&node, "").await;
     assert_eq!(refused.error(), (503, 109), "the only place is taken");
-    // This is more than the kernel buffers for the connection.
+    // More data than the kernel can buffer for the connection.
     for n in 0..24 {
         let value = "x".repeat(1_000_000);
         node.commit_all(&[&batch(n, &[format!("{} {value}", address(n))])]).await;

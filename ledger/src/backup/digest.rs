@@ -15,7 +15,7 @@ pub struct FileDigest {
     pub records: u64,
 }
 
-/// Computes the digest of a file's records. Writes nothing but LMDB's lock file, which is removed again.
+/// Computes the digest of a file's records. Writes nothing but LMDB's lock file, which is removed afterwards.
 pub fn digest(path: &Path) -> Result<FileDigest, StoreError> {
     // A damaged page could crash LMDB.
     pages::check_structure(path)?;

@@ -1,4 +1,4 @@
-//! Errors of opening a ledger and of executing or committing blocks.
+//! Errors from opening a ledger and from executing or committing blocks.
 
 use std::path::PathBuf;
 
@@ -56,7 +56,7 @@ pub enum LedgerError {
         "{file} has not reached the block file's height {blocks}: start the node once to let it catch up"
     )]
     Behind { file: &'static str, blocks: u64 },
-    /// The state on which the missing receipts would have to be computed is pruned.
+    /// The state needed to recompute the missing receipts has been pruned.
     #[error(
         "txn-receipts-01.lmdb lacks height {height}, and the state needed to execute that block again is pruned \
          (the oldest height kept is {oldest}): was an older file restored? `dgt start --rebuild` rebuilds state \
@@ -76,7 +76,7 @@ pub enum LedgerError {
     /// The parent is neither committed nor executed here.
     #[error("the parent {parent} is unknown")]
     UnknownParent { parent: Box<BlockId> },
-    /// The entries of a proposal do not match its header. Other entries may.
+    /// The entries of a proposal do not match its header. The header may still be valid with other entries.
     #[error("the entries do not match the header")]
     OtherEntries,
     /// Execution gives a different block.
@@ -89,7 +89,8 @@ pub enum LedgerError {
 }
 
 impl LedgerError {
-    /// Whether more space would help. The files are intact, and a restart with more space continues.
+    /// Whether more space would help. The files are intact, and the node can resume once it is restarted with more
+    /// space.
     pub fn is_out_of_space(&self) -> bool {
         matches!(self, Self::Store(error) if error.is_out_of_space())
     }

@@ -1,4 +1,4 @@
-//! Creation of a new ledger. All files are made in a separate folder and move to their places only when they are
+//! Creation of a new ledger. All files are created in a staging folder and moved into place only when they are
 //! complete. An interrupted first start is therefore repeated, and never mistaken for a ledger that lost a file.
 
 use std::io;
@@ -8,9 +8,9 @@ use super::LedgerError;
 use crate::durable::{TempFolder, rename, sync_folder};
 use crate::store::FileKind;
 
-/// The folder in which the files are made. A start discards whatever it finds in it.
+/// The staging folder. Anything left in it is discarded at startup.
 const MAKING: &str = "making";
-/// The folder's name once all files are durable. From then on they move to their places.
+/// The staging folder's name once all files are durable and ready to be moved into place.
 const MADE: &str = "made";
 
 /// Creates the files of a data directory that has none, or finishes an interrupted creation. `make` must create all
@@ -32,7 +32,7 @@ pub(super) fn complete(
     settle(&made, directory).map_err(failed)
 }
 
-/// Moves the files that are not in their places yet.
+/// Moves the remaining files into place.
 fn settle(made: &Path, directory: &Path) -> io::Result<()> {
     for name in FileKind::ALL.map(FileKind::file_name) {
         let file = made.join(name);

@@ -83,7 +83,7 @@ impl Ledger {
         Ok(self.keep(executed))
     }
 
-    /// Executes a stored block and keeps it as executed. Its rejections are taken as they are.
+    /// Executes a stored block and keeps it as executed. Its rejections are not rechecked.
     pub fn replay(&self, block: &ledger_types::Block) -> Result<Arc<Executed>, LedgerError> {
         let executed =
             self.on_parent(&block.header.parent, |view| Ok(self.executor.replay(view, block)?))?;
@@ -115,9 +115,9 @@ impl Ledger {
         executed
     }
 
-    /// Executes on a parent. Commits during execution can prune the state that it reads, or write index records
-    /// that its snapshot lacks. In both cases execution starts again on a newer state. If the parent itself is that
-    /// old, it counts as unknown: its successors lost to another block long ago.
+    /// Executes on a parent. Commits during execution can prune the state that it reads, or write index records that
+    /// its snapshot lacks. In both cases execution starts again on a newer state. If the parent itself is that old, it
+    /// counts as unknown: a competing child was committed long ago.
     pub(crate) fn on_parent<T>(
         &self,
         parent: &BlockId,

@@ -40,7 +40,7 @@ pub struct OpenOptions {
     /// Rebuilds state and receipts from the blocks.
     pub rebuild: bool,
     /// Files up to this size in bytes are checked before they are opened ([`crate::store::pages`]), larger ones by
-    /// [`Ledger::check_large_files`]. The vote store is always checked before.
+    /// [`Ledger::check_large_files`]. The vote store is always checked before it is opened.
     pub check_bytes: u64,
     pub genesis: GenesisBlock,
     pub registry: Arc<dyn FamilyRegistry>,
@@ -134,7 +134,7 @@ impl Ledger {
         }
     }
 
-    /// Executes stored blocks again until receipts and state have reached the height of the block store.
+    /// Replays stored blocks until receipts and state have caught up with the block store.
     fn recover(&self) -> Result<(), LedgerError> {
         let CommittedStores { block, receipts, merkle, head, .. } = &*self.committed;
         let blocks = Head::of(block)?.ok_or_else(|| {
@@ -187,7 +187,8 @@ impl Ledger {
 
 fn open_file(directory: &Path, kind: FileKind, map_bytes: usize) -> Result<File, StoreError> {
     let durability = match kind {
-        // The block store too: otherwise a power loss could leave receipts or state ahead of it.
+        // The block store is synced on every commit too; otherwise a power loss could leave receipts or state ahead of
+        // it.
         FileKind::Consensus | FileKind::Block => Durability::EveryCommit,
         FileKind::Merkle | FileKind::Receipts => Durability::UntilSync,
     };

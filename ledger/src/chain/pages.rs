@@ -14,8 +14,8 @@ pub(super) fn check_before_opening(directory: &Path, check_bytes: u64) -> Result
     let size = |kind| std::fs::metadata(path(kind)).map_or(0, |found| found.len());
     for kind in FileKind::ALL {
         match size(kind) {
-            // The file does not exist, or a first start was interrupted. Beside a block store that has data, an
-            // empty file is damaged.
+            // The file does not exist, or a first start was interrupted. If the block store has data, an empty file
+            // counts as damaged.
             0 if !path(kind).exists() || size(FileKind::Block) == 0 => {}
             _ if kind == FileKind::Consensus => _ = pages::check_structure(&path(kind))?,
             bytes if bytes <= check_bytes => _ = pages::check(&path(kind), &mut |_| {})?,
@@ -26,9 +26,9 @@ pub(super) fn check_before_opening(directory: &Path, check_bytes: u64) -> Result
 }
 
 impl Ledger {
-    /// Checks the files that were too large to check before opening, as they are now. Blocks may be committed
-    /// meanwhile, but no freed page is reused until this ends. `go_on` is called for every record; if it returns
-    /// `false`, the check ends with an interrupted read.
+    /// Checks a snapshot of each file that was too large to check before opening. Blocks may be committed meanwhile,
+    /// but no freed page is reused until this ends. `go_on` is called for every record; if it returns `false`, the
+    /// check ends with an interrupted read.
     pub fn check_large_files(&self, check_bytes: u64, go_on: &dyn Fn() -> bool) -> Result<(), StoreError> {
         let files = [&self.committed.block, &self.committed.receipts, &self.committed.merkle];
         for file in files {

@@ -1,5 +1,5 @@
-//! The records that blocks add to the block and receipt stores, in ascending order of their keys: LMDB writes those
-//! many times faster.
+//! The records that blocks add to the block and receipt stores, in ascending key order, which LMDB writes many times
+//! faster.
 
 use std::borrow::Borrow;
 use std::collections::BTreeMap;
@@ -10,7 +10,7 @@ use crate::execute::Executed;
 use crate::place::TransactionPlace;
 use crate::store::schema;
 
-/// Passes to `put` the records that consecutive blocks add to the block store, except those of [`crate::index`].
+/// Calls `put` with each record that consecutive blocks add to the block store, except those of [`crate::index`].
 pub(super) fn for_each_block_record<E>(
     blocks: &[impl Borrow<Executed>],
     mut put: impl FnMut(&[u8], &[u8]) -> Result<(), E>,
@@ -25,13 +25,13 @@ pub(super) fn for_each_block_record<E>(
     ids.iter().try_for_each(|(id, height)| put(&schema::height_by_block(id), height))
 }
 
-/// Passes to `put` the records that consecutive blocks add to the receipt store.
+/// Calls `put` with each record that consecutive blocks add to the receipt store.
 pub(crate) fn for_each_receipt_record<E>(
     blocks: &[impl Borrow<Executed>],
     mut put: impl FnMut(&[u8], &[u8]) -> Result<(), E>,
 ) -> Result<(), E> {
     let blocks = || blocks.iter().map(Borrow::borrow);
-    // If a batch was rejected more than once, the newest rejection counts.
+    // If a batch was rejected more than once, the newest rejection wins.
     let mut rejections = BTreeMap::new();
     for executed in blocks() {
         for rejection in executed.block().rejections() {

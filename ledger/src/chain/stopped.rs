@@ -20,11 +20,11 @@ impl Reader {
         let lock = FileLock::take_to_read(&directory.join("node.lock"))?;
         let open = |kind: FileKind| -> Result<File, LedgerError> {
             let path = directory.join(kind.file_name());
-            // LMDB would follow the pointers of a damaged page anywhere.
+            // A damaged page could make LMDB follow invalid pointers.
             pages::check_structure(&path)?;
             let file = File::open(&path, FileOptions::EXISTING)?;
             if file.read()?.is_empty()? {
-                // `check_meta` would take it for a new file and write to it.
+                // `check_meta` would mistake it for a new file and write to it.
                 return Err(StoreError::damaged(file.name(), "meta", "the file has no records at all").into());
             }
             schema::check_meta(&file, kind, network_id)?;

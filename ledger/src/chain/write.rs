@@ -14,10 +14,10 @@ use crate::store::{File, StoreError, Writer, schema};
 /// transaction of a file. Recovery then executes these blocks again and needs their parents' states, and at
 /// least 64 states are always kept.
 const BLOCKS_PER_WRITE: usize = 32;
-/// Blocks join a write until it has this many transactions. Larger writes would save little per transaction, but
-/// need much free disk space at once.
+/// Blocks are added to a write until it has this many transactions. Larger writes would save little per transaction,
+/// but need a lot of free disk space at once.
 const TRANSACTIONS_PER_WRITE: u64 = 2_000;
-/// The same limit for the bytes of blocks.
+/// The corresponding limit on the total size of the blocks.
 const BYTES_PER_WRITE: usize = 4 << 20;
 const _: () =
     assert!(BLOCKS_PER_WRITE as u64 <= SLICES, "a write includes each slice of the index at most once");
@@ -68,7 +68,7 @@ impl Ledger {
         self.write_derived(blocks)
     }
 
-    /// Writes what can be computed again from the blocks.
+    /// Writes receipts and state, which can be recomputed from the blocks.
     pub(super) fn write_derived(&self, blocks: &[Arc<Executed>]) -> Result<(), LedgerError> {
         let missing = above_head(&self.committed.receipts, blocks)?;
         if !missing.is_empty() {

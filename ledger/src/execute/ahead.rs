@@ -1,5 +1,5 @@
-//! Parallel execution of a block's batches before their turn. The result equals sequential execution: conflicting
-//! batches keep their order, and the block takes the outcomes in the order of the batches.
+//! Executes a block's batches in parallel, before they are added to the block. The result equals sequential execution:
+//! conflicting batches keep their order, and the block takes the outcomes in the order of the batches.
 //!
 //! The threads are the caller's and those of a dedicated pool. On the shared pool, execution would queue behind
 //! signature verification while votes wait for the block.
@@ -24,7 +24,7 @@ use crate::store::StoreError;
 pub(super) struct Ahead {
     /// The threads besides the caller's, if any.
     pub(super) helpers: Option<Arc<ThreadPool>>,
-    /// With fewer transactions, threads cost more than they gain.
+    /// The minimum number of transactions for which parallel execution outweighs its overhead.
     pub(super) least_transactions: usize,
     /// Splits batches into groups that do not conflict with each other.
     pub(super) plan: fn(&[&Batch]) -> Vec<Group>,
@@ -75,7 +75,7 @@ pub(super) const LONGEST_PAUSE: u32 = 4;
 /// This many transactions take about a millisecond; waking a thread takes about ten microseconds.
 pub(super) const LEAST_TRANSACTIONS: usize = 50;
 
-/// What all groups of a block have in common.
+/// The context shared by all groups of a block.
 pub(super) struct Ground<'a> {
     pub(super) scope: BlockScope<'a>,
     pub(super) parent: &'a ParentView,
@@ -110,7 +110,7 @@ impl Ahead {
         if groups.len() < 2 {
             return Ok(VecDeque::new());
         }
-        // The largest groups first, so that no thread is left with one at the end.
+        // Start the largest groups first, so that none of them becomes a straggler.
         let weight =
             |group: &Group| group.iter().map(|place| batches[*place].transactions.len()).sum::<usize>();
         groups.sort_by_cached_key(|group| Reverse(weight(group)));

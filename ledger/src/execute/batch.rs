@@ -54,7 +54,7 @@ impl BlockScope<'_> {
     pub(super) fn execute(&self, before: &Before<'_>, batch: &Batch) -> Result<BatchResult, StoreError> {
         if batch.encoded_len() + 1 > self.rules.max_bytes {
             let message = format!("The batch exceeds the {} bytes of a block", self.rules.max_bytes);
-            // A batch without transactions is never that large.
+            // An empty batch is never this large, so the zero id is never used.
             let first = batch.transactions.first().map_or(TransactionId::ZERO, |first| first.id);
             return Ok(Err(reject(batch, first, Invalid::new(RejectionReason::Limit, message))));
         }

@@ -102,8 +102,8 @@ impl Executor {
         }
     }
 
-    /// Executes a final block again. Its rejections are taken as they are, since the rejected batches are not
-    /// stored. If execution gives a different block, the files are damaged.
+    /// Replays a final block. Its rejections are not rechecked, since the rejected batches are not stored. If
+    /// execution gives a different block, the files are damaged.
     pub(crate) fn replay(&self, parent: &ParentView, block: &Block) -> Result<Executed, CheckError> {
         let past = parent.open()?;
         let mut run = BlockBuilder::new(self, &past, block.header.time_ms)?.without_limits();

@@ -36,7 +36,7 @@ pub(super) struct BlockBuilder<'a> {
 #[derive(Clone, Copy, Default)]
 struct BlockSize {
     entries: usize,
-    /// Counts the encoded entries.
+    /// The total size of the encoded entries.
     bytes: usize,
     transactions: usize,
 }
@@ -90,7 +90,7 @@ impl<'a> BlockBuilder<'a> {
         })
     }
 
-    /// Takes no further batch once the block has this many transactions.
+    /// Stops accepting batches once the block has this many transactions.
     pub(super) fn with_at_most(mut self, transactions: usize) -> Self {
         self.limits.transactions = transactions;
         self
@@ -119,8 +119,8 @@ impl<'a> BlockBuilder<'a> {
         Ok(self.decided.contains(id) || self.past.has_batch(id)?)
     }
 
-    /// Takes the next items for whose batches there is room if all of them are valid. Stops before a repeated
-    /// batch: whether it is considered at all is known only once the earlier ones are decided.
+    /// Takes as many items as fit into the block, assuming that all their batches are valid. Stops before a duplicate
+    /// batch, because its handling depends on the outcomes of the earlier ones.
     pub(super) fn window<T, E>(
         &self,
         items: &mut Peekable<impl Iterator<Item = Result<T, E>>>,
@@ -143,7 +143,7 @@ impl<'a> BlockBuilder<'a> {
         Ok(window)
     }
 
-    /// Executes the next batches in parallel, if that pays.
+    /// Executes the next batches in parallel, if worthwhile.
     pub(super) fn ahead<'b>(
         &self,
         batches: impl Iterator<Item = &'b Batch>,
@@ -192,7 +192,7 @@ impl<'a> BlockBuilder<'a> {
         self.entries.push(entry);
     }
 
-    /// Completes the block with its parent and the roots that execution gives.
+    /// Completes the block with its parent and the roots computed by execution.
     pub(super) fn finish(self, slot: &BlockTemplate) -> Result<Executed, StoreError> {
         let parent = self.past.header()?;
         let height = parent.as_ref().map_or(0, |parent| parent.height + 1);

@@ -55,7 +55,7 @@ impl<'a> TransactionContext<'a> {
         })
     }
 
-    /// The storage fault that a read met, if any. It must stop the block, however the family handled it.
+    /// The storage fault hit by a read, if any. It must abort the block, regardless of how the family handled it.
     pub(super) fn take_fault(&mut self) -> Option<StoreError> {
         self.fault.take()
     }

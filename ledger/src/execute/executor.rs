@@ -1,4 +1,4 @@
-//! The executor of blocks: its settings, what it executes, and its errors. `block` has what it does.
+//! The block executor's configuration, inputs and errors. The execution logic is in `block`.
 
 use std::sync::Arc;
 use std::thread::available_parallelism;
@@ -55,14 +55,15 @@ impl ProposedEntry {
 /// Why a proposed or stored block is invalid.
 #[derive(Debug, Error)]
 pub enum CheckError {
-    /// The entries do not match the header; other entries may. Detected before anything is executed.
+    /// The entries do not match the header, which may still be valid with other entries. Detected before anything is
+    /// executed.
     #[error("the entries do not match the header")]
     OtherEntries,
     /// Execution gives a different block.
     #[error("block {height}: {what}")]
     Differs {
         height: u64,
-        /// The difference.
+        /// A description of the mismatch.
         what: String,
     },
     /// This node's storage failed, which says nothing about the block.
@@ -77,7 +78,7 @@ pub struct Executor {
 }
 
 impl Executor {
-    /// Uses all cores where that pays.
+    /// Uses all cores when worthwhile.
     pub fn new(registry: Arc<dyn FamilyRegistry>) -> Self {
         Self::with_threads(registry, available_parallelism().map_or(1, usize::from))
     }

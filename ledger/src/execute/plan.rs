@@ -13,13 +13,13 @@ use std::collections::HashMap;
 
 use ledger_types::{AddressPrefix, Batch, Hash, TransactionId};
 
-/// The maximum number of declarations per transaction, on average, for which planning pays.
+/// The maximum number of declarations per transaction, on average, for which planning is worthwhile.
 const DECLARED_PER_TRANSACTION: usize = 16;
 
 /// The indices of batches in their list, ascending. Batches of different groups do not conflict.
 pub(super) type Group = Vec<usize>;
 
-/// Splits batches into groups. The order of the groups means nothing.
+/// Splits batches into groups. The order of the groups is unspecified.
 pub(super) fn groups(batches: &[&Batch]) -> Vec<Group> {
     match is_worth_it(batches) {
         true => Declared::of(batches).groups(batches.len()),
@@ -65,7 +65,7 @@ impl Declared {
             }
             declared.ids.push((transaction.id, batch));
             declared.contents.push((transaction.content_hash(), batch));
-            // A dependency that is not a valid id is missing, whatever comes before.
+            // A dependency that is not a valid id is always missing, regardless of earlier batches.
             let dependencies = header.dependencies.iter().filter_map(|text| text.parse().ok());
             declared.dependencies.extend(dependencies.map(|id| (id, batch)));
         }
@@ -88,8 +88,8 @@ impl Declared {
     }
 }
 
-/// Passes pairs of batches to `join`, so that all batches become connected whose accesses overlap with at least one
-/// output. Calls it at most twice per access. The accesses must be sorted.
+/// Calls `join` with pairs of batches, so that any two batches end up connected if they have overlapping accesses of
+/// which at least one is an output. Makes at most two calls per access. The accesses must be sorted.
 pub(super) fn overlaps(accesses: &[Access], mut join: impl FnMut(usize, usize)) {
     // The inputs that cover the current access, widest first.
     let mut inputs: Vec<&Access> = Vec::new();
@@ -112,7 +112,7 @@ pub(super) fn overlaps(accesses: &[Access], mut join: impl FnMut(usize, usize)) 
     }
 }
 
-/// Disjoint sets of batches. The first batch of a set identifies it.
+/// A union-find structure over batches. Each set is represented by its first batch.
 struct Sets(Vec<usize>);
 
 impl Sets {

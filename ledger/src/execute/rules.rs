@@ -12,7 +12,7 @@ use crate::store::StoreError;
 pub(super) struct Rules {
     pub(super) protocol: Protocol,
     pub(super) max_entries: usize,
-    /// Counts the encoded entries.
+    /// The limit on the total size of the encoded entries.
     pub(super) max_bytes: usize,
     /// How many versions of the state the network keeps; `None` means all.
     pub(super) keep_versions: Option<NonZeroU64>,
@@ -20,7 +20,7 @@ pub(super) struct Rules {
 }
 
 impl Rules {
-    /// The rules of a block with this past. Fails if this program does not know them.
+    /// Reads a block's rules from its parent's state. Fails if this program does not know them.
     pub(super) fn at(past: &Past<'_>) -> Result<Self, StoreError> {
         let protocol = Protocol::read(past.state(&setting::address(setting::PROTOCOL))?.as_deref())?;
         // Zero would halt the chain, so it means no limit.

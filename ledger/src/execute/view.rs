@@ -46,7 +46,8 @@ impl ParentView {
     }
 }
 
-/// The past of a block, for one thread. Drop it after executing the block: its snapshots keep old pages alive.
+/// One thread's view of the chain below a block. Drop it after executing the block: its snapshots keep old pages
+/// alive.
 pub(crate) struct Past<'a> {
     parent: &'a ParentView,
     /// The height of a block that the snapshot of the block store contains.
@@ -56,7 +57,7 @@ pub(crate) struct Past<'a> {
     branches: RefCell<Branches>,
 }
 
-/// Branches of the state tree below its top that were read and verified. A block mostly changes what it reads, and
+/// A cache of verified branches below the top levels of the state tree. A block mostly changes what it reads, and
 /// verifying a branch costs more than reading it.
 pub(crate) type Branches = HashMap<NodeKey, Arc<Branch>>;
 
@@ -137,7 +138,7 @@ impl<'a> Past<'a> {
         self.branches.into_inner()
     }
 
-    /// Adds branches that another reader of the same past has verified.
+    /// Adds branches that another reader of the same parent state has verified.
     pub(super) fn adopt(&self, branches: Branches) {
         self.branches.borrow_mut().extend(branches);
     }
@@ -185,7 +186,7 @@ impl<'a> Past<'a> {
         };
         let place = match known {
             IdLookup::At(place) => Some(place),
-            // The ids of a block are known before it becomes the head, so no block up to the base has this one.
+            // A block's ids are indexed before it becomes the head, so no block up to the base contains this id.
             IdLookup::Nowhere => return Ok(false),
             IdLookup::Unknown => stored_place(&self.block, &id.key(), id)?,
         };

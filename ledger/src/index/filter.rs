@@ -1,5 +1,5 @@
-//! A compact set of ids that may report an id it does not have, but never misses one it has. Nearly all ids looked
-//! up in the block store are new, and the filter recognizes most of them without a search in the file.
+//! A compact set of ids with false positives but no false negatives. Nearly all ids looked up in the block store are
+//! new, and the filter recognizes most of them without a search in the file.
 //!
 //! It is a split block Bloom filter as defined by Apache Parquet (parquet-format, `BloomFilter.md`): an id sets one
 //! bit in each of the eight words of one block. The hash has a secret key, so nobody can choose ids that fill a
@@ -10,7 +10,7 @@ use std::hash::{BuildHasher as _, Hash};
 
 /// Bits per id. About one of 200 unknown ids is reported as present.
 const BITS: usize = 12;
-/// The blocks of the first part, half a megabyte. Each further part has four times as many.
+/// The number of blocks in the first part (half a megabyte). Each further part has four times as many.
 const FIRST_BLOCKS: usize = 1 << 14;
 /// The maximum number of blocks of a part, 128 MiB. Once such a part is full, further ids only raise the
 /// false positive rate.
@@ -33,7 +33,7 @@ pub(crate) struct Filter {
 /// A filter of fixed size. Filters cannot grow, so a full one is followed by a larger one.
 struct Part {
     blocks: Vec<BloomBlock>,
-    /// How many more ids it is designed for.
+    /// The remaining capacity, in ids.
     room: usize,
 }
 
@@ -94,7 +94,7 @@ mod tests {
 
     #[test]
     fn all_added_ids_are_found_and_few_others() {
-        // One more than the first two parts are designed for.
+        // Enough ids to overflow the first two parts.
         let count = FIRST_BLOCKS * BLOCK_BITS / BITS * 5 + 2;
         let mut filter = Filter::default();
         assert!(!filter.may_have(filter.hash(&0_usize)));

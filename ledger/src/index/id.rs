@@ -1,4 +1,4 @@
-//! The keys of the index, and the places that it stores for them.
+//! The keys of the index, and the chain positions that it stores for them.
 
 use std::hash::Hash as Hashed;
 
@@ -9,10 +9,10 @@ use crate::store::schema::{self, StoreKey};
 use crate::store::{Snapshot, StoreError};
 
 /// The number of slices. The first byte of an id selects its slice. A record is written fewer than `SLICES` blocks
-/// after its own block. Part of the format, since the files of all nodes are equal.
+/// after its own block. This is part of the file format, since all nodes must have identical files.
 pub(crate) const SLICES: u64 = 64;
 
-/// The height of the block that writes the index record of an id, which a block of the given height contains.
+/// The height at which the index record is written for an id contained in the block at `height`.
 pub(crate) fn written_at(height: u64, id: &impl Id) -> u64 {
     let turns = (id.slice() + SLICES - height % SLICES) % SLICES;
     height.saturating_add(turns)
@@ -124,7 +124,7 @@ impl Id for Hash {
     }
 }
 
-/// Reads a place from a snapshot of the block store.
+/// Reads a position from a snapshot of the block store.
 pub(crate) fn stored_place<P: ChainPosition>(
     view: &Snapshot<'_>,
     key: &[u8],

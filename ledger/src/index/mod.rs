@@ -1,9 +1,9 @@
-//! The index from ids to places in blocks, for batches, transactions and contents.
+//! The index from ids to positions in blocks, for batches, transactions and contents.
 //!
-//! Ids are random. An index record written together with its block would dirty a page that holds nothing else of
-//! that block. Therefore the ids are divided into slices, and each block writes one slice, with everything that was
-//! added to the slice since its last turn. So many records share a page. Records that are not written yet exist
-//! only in memory ([`Recent`]) and in the blocks.
+//! Ids are random. An index record written together with its block would dirty a page that holds nothing else of that
+//! block. Therefore the ids are divided into slices, and each block writes one slice, with everything that was added
+//! to the slice since its last turn. This way, many records share a page. Records that are not written yet exist only
+//! in memory ([`Recent`]) and in the blocks.
 //!
 //! A filter of all ids of the chain avoids most searches in the file, since most ids that are looked up are new.
 

@@ -16,17 +16,17 @@ use crate::store::{File, StoreError, read_block};
 #[derive(Default)]
 pub(crate) struct Recent(RwLock<Places>);
 
-/// The places of everything in the newest blocks: all that are not written yet, and some that are.
+/// The positions of the ids in the newest blocks: all that are not yet in the file, and some that already are.
 #[derive(Default)]
 pub(crate) struct Places {
     batches: Table<BatchId>,
     transactions: Table<TransactionId>,
     contents: Table<Hash>,
-    /// Places written with blocks up to this height may have been removed from here.
+    /// Records written at or below this height may have been evicted from memory.
     gone: Option<u64>,
     /// All ids that were ever added here.
     ids: Filter,
-    /// The ids that the file had before. `None` until they are loaded.
+    /// The ids that were already in the file when it was opened. `None` until they are loaded.
     older_ids: Option<Filter>,
 }
 
@@ -40,7 +40,7 @@ pub(crate) enum IdLookup<P> {
     Unknown,
 }
 
-/// One table of the index, by slice. Most ids that are looked up are absent, which a hash map finds out fastest.
+/// One table of the index, by slice. Most ids that are looked up are absent, and a hash map is fastest for misses.
 struct Table<I: Id>([HashMap<I, I::Place>; SLICES as usize]);
 
 impl<I: Id> Default for Table<I> {
@@ -75,7 +75,7 @@ impl Recent {
             }
             places.ids.of_same_hash()
         };
-        // Into a separate filter, without holding the lock: this thread may have a low priority.
+        // Load into a separate filter, without holding the lock: this thread may have a low priority.
         let is_whole = load_ids_of::<BatchId>(blocks, &mut ids, go_on)?
             && load_ids_of::<TransactionId>(blocks, &mut ids, go_on)?
             && load_ids_of::<Hash>(blocks, &mut ids, go_on)?;
@@ -101,8 +101,8 @@ impl Recent {
         }
     }
 
-    /// Passes to `put` the records that blocks of these heights write, almost in ascending order of their keys. The
-    /// range must include each slice at most once.
+    /// Calls `put` with each record that is written at these heights, in nearly ascending key order. The range must
+    /// include each slice at most once.
     pub(crate) fn for_each_record<E>(
         &self,
         heights: RangeInclusive<u64>,
@@ -114,8 +114,8 @@ impl Recent {
         places.contents.for_each(heights, &mut put)
     }
 
-    /// Removes what was written before the last turn of each slice. Whatever these blocks wrote stays until the
-    /// next turn, for readers whose snapshot of the file is older.
+    /// Evicts previously written records from the slices of these heights. Records written at these heights stay in
+    /// memory until their slice is next written, for readers with an older snapshot of the file.
     pub(crate) fn forget(&self, heights: RangeInclusive<u64>) {
         for height in heights {
             // The lock is released after each height, to let readers in.
@@ -127,7 +127,7 @@ impl Recent {
         }
     }
 
-    /// The current places. To search the file as well, open its snapshot afterwards, or check
+    /// Locks the in-memory index for reading. To search the file as well, open its snapshot afterwards, or check
     /// [`Places::completes`].
     pub(crate) fn read(&self) -> RwLockReadGuard<'_, Places> {
         self.0.read()
@@ -138,7 +138,7 @@ impl Recent {
 fn load_ids_of<I: Id>(blocks: &File, ids: &mut Filter, go_on: &dyn Fn() -> bool) -> Result<bool, StoreError> {
     let mut is_whole = true;
     for first in 0..=u8::MAX {
-        // A separate snapshot for each part of the keys, since a snapshot keeps old pages alive.
+        // Use a separate snapshot for each key range, since a snapshot keeps old pages alive.
         blocks.read()?.for_each(&[I::TAG, first], |key, _| {
             is_whole = is_whole && go_on();
             if is_whole {
@@ -180,8 +180,8 @@ impl Places {
         self.ids.add(hash);
     }
 
-    /// Whether a snapshot of the block store that contains the block at `head` has everything that was removed from
-    /// here.
+    /// Whether a snapshot of the block store that contains the block at `head` has every record that was evicted from
+    /// memory.
     pub(crate) fn completes(&self, head: Option<u64>) -> bool {
         self.gone <= head
     }
@@ -197,7 +197,7 @@ impl<I: Id> Table<I> {
     }
 
     fn add(&mut self, id: I, place: I::Place) {
-        // If a chain contained something twice, its first place would count.
+        // If an id ever appeared twice in the chain, its first position would win.
         self.0[id.slice() as usize].entry(id).or_insert(place);
     }
 

@@ -13,7 +13,7 @@ use crate::roots;
 pub struct Inclusion {
     /// The transaction that the proof was requested for.
     pub place: TransactionPlace,
-    /// The encoded entry or receipt. [`roots::leaf`] makes the leaf of it.
+    /// The encoded entry or receipt. [`roots::leaf`] computes its leaf hash.
     pub content: Bytes,
     /// The index of the leaf among all leaves of the block.
     pub index: usize,

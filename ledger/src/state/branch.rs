@@ -23,7 +23,7 @@ impl Leaf {
     }
 }
 
-/// What a branch stores for one of its 16 places.
+/// What a branch stores for one of its 16 slots.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Child {
     /// A leaf, which has no record of its own, and its hash.
@@ -42,20 +42,20 @@ impl Child {
 #[cfg(test)]
 pub(super) type Children = [Option<Child>; 16];
 
-/// An inner node with 16 places, which cover four levels of the binary tree. Many branches are kept in memory, so only
+/// An inner node with 16 slots, which cover four levels of the binary tree. Many branches are kept in memory, so only
 /// leaves take up space for a key hash and a value hash.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Branch {
-    /// The hashes of the four binary levels, as a heap: the whole range of places at 1, its halves at 2 and 3, down to
-    /// the pairs at 8 to 15 and the places themselves from 16 on. Index 0 is unused.
+    /// The hashes of the four binary levels, as a heap: the whole range of slots at 1, its halves at 2 and 3, down to
+    /// the pairs at 8 to 15 and the slots themselves from 16 on. Index 0 is unused.
     hashes: [Hash; 32],
     /// The version that wrote each child.
     versions: [u64; 16],
-    /// The places that have a child: bit `n` is nibble `n`.
+    /// The slots that have a child: bit `n` is nibble `n`.
     present: u16,
-    /// The places that have a leaf.
+    /// The slots that have a leaf.
     leaves: u16,
-    /// The key hash and the value hash of each leaf, in the order of places.
+    /// The key hash and the value hash of each leaf, in slot order.
     preimages: Vec<[Hash; 2]>,
 }
 
@@ -129,7 +129,7 @@ impl Branch {
         };
     }
 
-    /// The index in `preimages` at which the leaf of a place is, or would be.
+    /// The index in `preimages` where a slot's leaf is stored, or would be inserted.
     fn leaves_before(&self, bit: u16) -> usize {
         (self.leaves & (bit - 1)).count_ones() as usize
     }
@@ -172,8 +172,8 @@ impl Branch {
     }
 
     /// Descends the four binary levels towards a nibble and appends the sibling hash of each level, upper one first.
-    /// Returns the child that represents the place: the child itself, or the only leaf of the smallest range that
-    /// contains the place. Returns `None` if that range is empty.
+    /// Returns the child that represents the slot: the child itself, or the only leaf of the smallest range that
+    /// contains the slot. Returns `None` if that range is empty.
     pub(super) fn descend(&self, nibble: u8, siblings: &mut Vec<Hash>) -> Option<Child> {
         let mut range = 1;
         for level in (0..4).rev() {
@@ -190,7 +190,7 @@ impl Branch {
         None
     }
 
-    /// Updates the hashes of all ranges that contain a changed place. Bit `n` of `changed` is nibble `n`.
+    /// Updates the hashes of all ranges that contain a changed slot. Bit `n` of `changed` is nibble `n`.
     pub(super) fn hash_ranges(&mut self, changed: u16) {
         for range in (1..16).rev() {
             let places = places(range);
@@ -211,7 +211,7 @@ impl Branch {
     }
 }
 
-/// The places that a range of the heap covers: bit `n` is nibble `n`.
+/// The slots that a range of the heap covers: bit `n` is nibble `n`.
 fn places(range: usize) -> u16 {
     let width = 16 >> range.ilog2();
     (u16::MAX >> (16 - width)) << (range * width - 16)

@@ -1,8 +1,10 @@
+//! Errors from the state tree and its records.
+
 use thiserror::Error;
 
 use super::key::NodeKey;
 
-/// Errors of reading or updating the state. The cause is always this node's storage, never a client's input.
+/// A failed read or update of the state. The cause is always this node's storage, never a client's input.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum StateError {
     #[error("no state of version {version}: it was pruned or never stored")]

@@ -33,7 +33,8 @@ pub(super) fn inner(left: &Hash, right: &Hash) -> Hash {
     node(*b"JMT::IntrnalNode", left, right)
 }
 
-/// Hashes a single buffer. Most of an update's time is spent here, and one piece is hashed faster than three.
+/// Hashes a single buffer. Most of an update's time is spent here, and hashing one buffer is faster than hashing three
+/// pieces.
 fn node<const N: usize>(domain: [u8; N], left: &Hash, right: &Hash) -> Hash {
     let mut node = [0; 80];
     let node = &mut node[..N + 2 * Hash::LEN];

@@ -10,8 +10,8 @@ use super::hashing::{self, NIBBLES};
 /// The key of a tree node: the version that wrote it, and its path from the root in nibbles.
 ///
 /// The encoding is `version (8, big-endian) || nibble count (1) || path`, 9 to 41 bytes. The path has two nibbles in
-/// each byte, high one first, and a zero at the end if it is odd. So a block's nodes are stored behind all earlier
-/// ones, and encoded keys sort like [`NodeKey`]s.
+/// each byte, high one first, and a zero at the end if its length is odd. So a block's nodes are stored after all
+/// earlier ones, and encoded keys sort like [`NodeKey`]s.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct NodeKey {
     version: u64,
@@ -58,7 +58,7 @@ impl NodeKey {
         Self { version, depth: self.depth + 1, path }
     }
 
-    /// The key of another version's node at the same place.
+    /// The key of another version's node at the same position.
     pub(super) fn of_version(&self, version: u64) -> Self {
         Self { version, ..*self }
     }

@@ -78,7 +78,7 @@ impl<B: Deref<Target = Branch>> TreeNode<B> {
 }
 
 impl TreeNode {
-    /// Decodes a record and checks that it fits its key.
+    /// Decodes a record and checks that it is consistent with its key.
     pub(super) fn decode(key: &NodeKey, record: &[u8]) -> Result<Self, StateError> {
         let damaged = |reason| StateError::DamagedNode { key: *key, reason };
         let node = RecordReader { key, rest: record }.parse().ok_or_else(|| damaged("invalid encoding"))?;
@@ -86,7 +86,7 @@ impl TreeNode {
         Ok(node)
     }
 
-    /// Checks what is true of every node that an update writes.
+    /// Checks the invariants that hold for every node written by an update.
     fn check_place(&self, key: &NodeKey) -> Result<(), &'static str> {
         let depth = key.depth();
         match self {

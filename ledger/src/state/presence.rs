@@ -1,5 +1,5 @@
-//! Presence records. They tell from which version on an address has a value, so that scans in address order need no
-//! tree. The value itself is found through the tree, so updating an existing value writes nothing here.
+//! Presence records. They record the versions at which an address gains or loses its value, so that scans in address
+//! order need no tree. The value itself is found through the tree, so updating an existing value writes nothing here.
 //!
 //! Key: `address (35) || bitwise-not version (8, big-endian)`, so the newest record of an address comes first. Record:
 //! `1` if the address has a value from this version on, `0` if it has none. It is valid until the address's next
@@ -80,7 +80,7 @@ pub fn is_present(cursor: &dyn PresenceCursor, address: &Address, version: u64) 
 /// The stored keys of an address's records that no version from `oldest_kept` on needs, newest first. These are all
 /// records older than the one that is valid at `oldest_kept`, and that one too if it says that there is no value.
 ///
-/// An address has such records only after a version that changed its presence has become the oldest kept one or older.
+/// An address has such records only if its presence changed at or before the oldest kept version.
 pub fn superseded(
     cursor: &dyn PresenceCursor,
     address: &Address,

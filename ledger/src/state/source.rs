@@ -15,7 +15,7 @@ use super::tree_update::TreeUpdate;
 
 /// A branch that is in memory.
 pub enum LoadedBranch<'a> {
-    /// In memory that other users share.
+    /// Shared by reference counting.
     Shared(Arc<Branch>),
     /// In an update that is not stored yet.
     Pending(&'a Branch),

@@ -1,5 +1,5 @@
-//! The top of the newest committed tree, kept in memory because nearly every update changes most of it. Its nodes were
-//! written by this process or have been read and checked, so they are not read or checked again.
+//! A cache of the top levels of the newest committed tree. Nearly every update changes most of these levels. Its nodes
+//! were written by this process or have been read and checked, so they are not read or checked again.
 
 use std::sync::Arc;
 
@@ -16,15 +16,15 @@ const LEVELS: usize = 5;
 /// The number of nodes in all kept levels, and in all but the last one, which has fifteen times as many as the others.
 const NODES: usize = (16usize.pow(LEVELS as u32) - 1) / 15;
 const FEW_NODES: usize = NODES / 16;
-/// A process with less memory does not keep the last level.
+/// The minimum memory that a process needs to cache the last level.
 const MEMORY_FOR_ALL_BYTES: u64 = 3 << 29;
 
-/// Whether a node is near enough to the root to be kept.
+/// Whether a node is near enough to the root to be cached.
 pub(super) fn holds(key: &NodeKey) -> bool {
     key.depth() < LEVELS
 }
 
-/// The kept nodes, each at the index that `place` gives.
+/// The cached nodes, indexed by `place`.
 pub struct Top(RwLock<Vec<VersionedBranch>>);
 
 /// A node and the version that wrote it, if it is known.
@@ -37,13 +37,13 @@ impl Default for Top {
 }
 
 impl Top {
-    /// An empty top, with as many levels as a process with this much memory should keep.
+    /// An empty cache. The number of levels depends on the memory available to the process.
     pub(crate) fn within(memory_bytes: Option<u64>) -> Self {
         let is_scarce = memory_bytes.is_some_and(|bytes| bytes < MEMORY_FOR_ALL_BYTES);
         Self(RwLock::new(vec![None; if is_scarce { FEW_NODES } else { NODES }]))
     }
 
-    /// A node of the committed state, if it is the newest one at its place.
+    /// A node of the committed state, if it is the newest one at its position.
     pub(crate) fn get(&self, key: &NodeKey) -> Option<Arc<Branch>> {
         let place = place(key)?;
         let nodes = self.0.read();
@@ -51,16 +51,16 @@ impl Top {
         (*version == key.version()).then(|| branch.clone())
     }
 
-    /// Keeps a node of the committed state, unless there is a newer one at its place.
+    /// Caches a node of the committed state, unless there is a newer one at its position.
     pub(crate) fn put(&self, key: &NodeKey, branch: &Arc<Branch>) {
         put(&mut self.0.write(), key, LoadedBranch::Shared(branch.clone()));
     }
 
-    /// Keeps the nodes that a committed update wrote.
+    /// Caches the nodes that a committed update wrote.
     pub fn commit(&self, update: &TreeUpdate) {
         let mut nodes = self.0.write();
-        // A root that is empty or a leaf is not kept. Remove the previous root, so that it is not taken for the newest
-        // one.
+        // A root that is empty or a leaf is not cached. Remove the previous root, so that it is not mistaken for the
+        // newest one.
         nodes[0] = None;
         update.top().for_each(|(key, branch)| put(&mut nodes, key, LoadedBranch::Pending(branch)));
     }

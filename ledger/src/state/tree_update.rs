@@ -23,12 +23,13 @@ pub struct TreeUpdate {
     /// The written branches near the root, which the next update needs: their keys, ascending, and their indexes in
     /// `branches`.
     pub(super) top: Vec<(NodeKey, usize)>,
-    /// In one allocation. An update needs thousands of branches of more than a kilobyte each, and frees them together.
+    /// Stored in a single allocation. An update needs thousands of branches of more than a kilobyte each, and frees
+    /// them together.
     pub(super) branches: Vec<Branch>,
-    /// Keys of the nodes that version `version - 1` reaches and `version` does not, ascending.
+    /// Keys of the nodes reachable from `version - 1` but not from `version`, ascending.
     ///
     /// If `k` is the oldest version kept ([`super::tree::oldest_kept`]), the stale nodes of versions `1..=k` can be
-    /// deleted. Exactly the nodes that versions `k` and above reach are then left.
+    /// deleted. This leaves exactly the nodes reachable from versions `k` and above.
     pub stale: Vec<NodeKey>,
     /// Values that version `version - 1` has and `version` does not: the version that wrote each, and its address,
     /// ascending.

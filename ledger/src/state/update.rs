@@ -15,7 +15,7 @@ use super::source::{NodeSource, load_branch, load_root};
 use super::top;
 use super::tree_update::TreeUpdate;
 
-/// A change and its place in the tree.
+/// A change and its position in the tree.
 struct TreeChange<'a> {
     key_hash: Hash,
     address: &'a Address,
@@ -91,7 +91,7 @@ impl Update<'_> {
         Ok(())
     }
 
-    /// Applies changes to one place and returns its new child. There must be at least one change.
+    /// Applies changes to one slot and returns its new child. There must be at least one change.
     fn place(
         &mut self,
         depth: usize,
@@ -164,7 +164,7 @@ impl Update<'_> {
         made
     }
 
-    /// The new subtree at a place that was empty or had a leaf.
+    /// The new subtree for a slot that was empty or had a leaf.
     fn leaves(&mut self, depth: usize, old: Option<Leaf>, changes: &[TreeChange<'_>]) -> Made {
         let mut leaves = Vec::with_capacity(changes.len() + 1);
         let mut untouched = old;
@@ -190,7 +190,7 @@ impl Update<'_> {
         self.grow(depth, &leaves)
     }
 
-    /// Builds a subtree from leaves, which must ascend.
+    /// Builds a subtree from leaves, which must be sorted.
     fn grow(&mut self, depth: usize, leaves: &[Leaf]) -> Made {
         match leaves {
             [] => Made::Empty,

@@ -16,7 +16,7 @@ pub(crate) struct VersionChange {
     pub(crate) root: Hash,
     /// The number of nodes that the version wrote.
     pub(crate) written: u64,
-    /// Keys of nodes that the previous version reaches and this one does not.
+    /// Keys of the nodes reachable from the previous version but not from this one.
     pub(crate) stale: BTreeSet<NodeKey>,
     /// Leaves that the version wrote, by key hash.
     pub(crate) added: BTreeMap<Hash, Leaf>,
@@ -76,7 +76,7 @@ struct TreeWalk<'a> {
 }
 
 impl TreeWalk<'_> {
-    /// Compares one of the two roots, which are not both branches.
+    /// Handles one of the two roots on its own. Used when at least one of them is not a branch.
     fn root(
         &mut self,
         place: &NodeKey,
@@ -94,7 +94,7 @@ impl TreeWalk<'_> {
         }
     }
 
-    /// Compares the branches that two versions have at a place. The new one must be of this version.
+    /// Compares the branches that two versions have at a position. The new one must have been written by this version.
     fn branches(
         &mut self,
         place: &NodeKey,
@@ -111,7 +111,7 @@ impl TreeWalk<'_> {
         Ok(())
     }
 
-    /// Compares the children that two branches have at a place.
+    /// Compares the children that two branches have in a slot.
     fn children(
         &mut self,
         place: &NodeKey,

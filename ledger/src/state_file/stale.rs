@@ -7,13 +7,13 @@
 //! - `1`, version u64, address 35: a value;
 //! - `2`, address 35: an address that got a value or lost its value.
 //!
-//! The items are in this order, and each kind ascends.
+//! The items appear in this order, sorted within each kind.
 
 use ledger_types::Address;
 
 use crate::state::{NodeKey, TreeUpdate};
 
-/// The longest part. LMDB gives records of more than about 2,000 bytes their own pages.
+/// The maximum size of a part. LMDB gives records of more than about 2,000 bytes their own pages.
 const PART_BYTES: usize = 1_900;
 
 const NODE: u8 = 0;

@@ -189,7 +189,7 @@ fn receipts_that_lag_behind_are_rebuilt_while_the_state_is_kept() {
 
 #[test]
 fn a_state_ahead_of_the_receipts_is_not_pruned_twice() {
-    // The setting comes late, so every height has more to prune than one block may.
+    // The setting comes late, so every height has more to prune than the per-block limit allows.
     let (chain, short) = (Chain::new(90, (80, 64)), Chain::new(85, (80, 64)));
     let expected = chain.digest();
     let receipts = |folder: &TempDir| folder.path().join(FileKind::Receipts.file_name());

@@ -1,4 +1,4 @@
-//! What the operator's tools need of a file beyond a node's reads and writes.
+//! File operations that only the operator's tools need.
 
 use std::path::Path;
 
@@ -47,7 +47,7 @@ pub struct FileStats {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Copying {
     AsIs,
-    /// Without free pages.
+    /// Omits free pages.
     Compacting,
 }
 
@@ -73,7 +73,7 @@ impl Snapshot<'_> {
 }
 
 impl Writer<'_> {
-    /// Appends a record. Like [`Writer::put_stored`], but several times as fast, and pages become full.
+    /// Appends a record. Like [`Writer::put_stored`], but several times as fast, and fills pages completely.
     ///
     /// # Errors
     /// If the key is not greater than all keys of the file.

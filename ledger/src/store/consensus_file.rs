@@ -1,5 +1,5 @@
-//! The vote store. A misread vote could be cast twice, so damaged records are listed and not only refused. The
-//! consensus crate defines what the records mean.
+//! The vote store. Misreading a vote could make the node vote twice, so damaged records are listed instead of just
+//! failing the read. The consensus crate defines what the records mean.
 
 use std::os::unix::fs::MetadataExt as _;
 use std::time::SystemTime;
@@ -22,14 +22,13 @@ pub struct Records {
     pub damaged: Vec<Vec<u8>>,
 }
 
-/// The vote store of a network.
 pub struct ConsensusFile {
     file: File,
 }
 
 impl ConsensusFile {
-    /// Checks that an open file is the vote store of a network, or makes it that if it is empty. Returns whether it was
-    /// empty.
+    /// Checks that an open file is the vote store of a network, or initializes it as one if it is empty. Returns
+    /// whether it was empty.
     pub fn new(file: File, network_id: NetworkId) -> Result<(Self, bool), StoreError> {
         let was_empty = schema::check_meta(&file, FileKind::Consensus, network_id)?;
         Ok((Self { file }, was_empty))
@@ -46,7 +45,7 @@ impl ConsensusFile {
         self.file.change(|writer| change(writer, changes))
     }
 
-    /// Makes this the vote store of another network and writes changes, in one synced transaction.
+    /// Switches the store to another network id and writes changes, in one synced transaction.
     pub(crate) fn begin_anew(
         &self,
         network_id: NetworkId,
@@ -79,7 +78,8 @@ impl ConsensusFile {
         self.file.read()?.get_copy(key)
     }
 
-    /// Identifies this file by its inode and creation time. Every copy has another id, wherever it is.
+    /// Identifies this file by its inode and creation time. A file-level copy gets a different id. A block-level copy,
+    /// such as a disk snapshot or a cloned volume, keeps the same id and cannot be detected this way.
     pub fn id(&self) -> std::io::Result<[u8; 8]> {
         let metadata = std::fs::metadata(self.file.path())?;
         // If the file system keeps no creation time, a copy on another machine may have the same inode by chance.

@@ -51,7 +51,7 @@ pub struct File {
     path: PathBuf,
     pub(super) page_bytes: usize,
     map_bytes: AtomicUsize,
-    /// The size up to which the map grows by itself; `None` if it never does.
+    /// The size up to which the map grows automatically; `None` if it never does.
     pub(super) most_map_bytes: Option<usize>,
     /// Admits reads through the map and holds them back while the map is resized.
     pub(super) gate: ReadGate,
@@ -226,7 +226,7 @@ fn open_patiently(path: &Path, options: FileOptions, name: &str) -> Result<Env<W
                     file = name,
                     "another LMDB version has the file open; waiting for it to close the file"
                 );
-                // There is no event to wait for, since another process has the file open.
+                // Poll: there is no notification when the other process closes the file.
                 std::thread::sleep(Duration::from_millis(100));
             }
             Err(heed::Error::Mdb(MdbError::VersionMismatch)) => {
@@ -277,7 +277,7 @@ mod tests {
         file.change(|writer| writer.put(b"key", value))
     }
 
-    // The acceptance tests break the disk itself.
+    // Real disk failures are covered by the acceptance tests.
     #[test]
     fn after_a_failed_write_the_file_can_only_be_read() {
         let folder = tempfile::tempdir().unwrap();

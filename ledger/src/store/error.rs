@@ -62,7 +62,7 @@ impl StoreError {
         }
     }
 
-    /// A damaged record of a file. `record` describes it for people.
+    /// A damaged record of a file. `record` is a human-readable description.
     pub fn damaged(file: &str, record: impl Into<String>, reason: impl std::fmt::Display) -> Self {
         Self::Damaged { file: file.to_owned(), record: record.into(), reason: reason.to_string() }
     }

@@ -4,11 +4,11 @@ use std::path::Path;
 
 use super::{File, StoreError};
 
-/// What must stay free on the disk, in bytes. It is enough for a write to the vote store and one to another store at
-/// the same time. A write that takes more than half of it must find its own size free, too.
+/// The disk space that must stay free, in bytes. It covers concurrent writes to the vote store and one other store. A
+/// write larger than half the reserve needs free space for its own size plus half the reserve.
 pub const RESERVE_BYTES: u64 = 32 << 20;
 
-/// Bytes on the disk of a folder that this process's user may still write.
+/// The free bytes available to this process's user on the disk that holds a folder.
 pub fn free_bytes(folder: &Path) -> std::io::Result<u64> {
     let disk = rustix::fs::statvfs(folder)?;
     Ok(disk.f_bavail.saturating_mul(disk.f_frsize))

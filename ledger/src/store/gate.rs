@@ -7,8 +7,8 @@ use parking_lot::{Condvar, Mutex};
 /// The maximum number of reads at once. LMDB's table has room for 126 readers, so no read fails because the
 /// table is full.
 const READS_AT_ONCE: usize = 100;
-/// How long a resize holds back new reads. After that they go ahead, because the read that blocks the resize may belong
-/// to a thread that waits for one of them.
+/// How long a resize holds back new reads. After that they go ahead, because the read that blocks the resize may
+/// belong to a thread that is waiting for one of them.
 const PATIENCE: Duration = Duration::from_millis(100);
 
 #[derive(Default)]
@@ -52,7 +52,7 @@ impl ReadGate {
         done
     }
 
-    /// Runs `act` while no read is in progress, however long it takes until then.
+    /// Waits as long as necessary until no read is in progress, then runs `act`.
     pub(super) fn alone<T>(&self, mut act: impl FnMut() -> T) -> T {
         loop {
             if let Some(done) = self.try_alone(&mut act) {

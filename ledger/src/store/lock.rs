@@ -50,7 +50,7 @@ impl FileLock {
     }
 
     /// Like [`FileLock::take`], for callers that only read the guarded files. Also works on a read-only file system.
-    /// There the owner may use the same folder through another mount, so its lock still counts.
+    /// There the owner may use the same folder through another mount, so its lock is still honoured.
     pub fn take_to_read(path: &Path) -> Result<Self, LockError> {
         match Self::take(path) {
             Err(LockError::Io { source, .. }) if source.kind() == ErrorKind::ReadOnlyFilesystem => {}

@@ -141,7 +141,7 @@ fn read_meta(file: &str, kind: FileKind, meta: Vec<u8>) -> Result<NetworkId, Sto
     Ok(network_id)
 }
 
-/// A key on the stack. A block needs thousands of keys, so they are not allocated.
+/// A key on the stack. A block needs thousands of keys, so they are not heap-allocated.
 pub(crate) struct StoreKey {
     bytes: [u8; Self::MOST],
     len: usize,

@@ -26,7 +26,7 @@ pub(super) fn open<'a>(key: &[u8], stored: &'a [u8]) -> Option<&'a [u8]> {
 
 fn sum(key: &[u8], value: &[u8]) -> u32 {
     let mut hasher = crc32fast::Hasher::new();
-    // Includes the length, so that another split of the same bytes has another seal.
+    // Includes the length, so that splitting the same bytes differently into key and value changes the seal.
     hasher.update(&(key.len() as u64).to_be_bytes());
     hasher.update(key);
     hasher.update(value);

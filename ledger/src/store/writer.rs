@@ -19,18 +19,18 @@ pub struct Writer<'a> {
     _turn: MutexGuard<'a, ()>,
 }
 
-/// An upper bound of the disk space that a write takes, all in bytes.
+/// An upper bound on the disk space that a write needs. All fields are in bytes.
 struct WriteSize {
     /// Keys and values written.
     bytes: usize,
-    /// Existing pages that may have changed for them.
+    /// Existing pages that the write may have modified.
     changed: usize,
     /// All existing pages.
     changeable: usize,
 }
 
 impl WriteSize {
-    /// New pages, if they are half full, and copies of the pages that change.
+    /// The size of the new pages, assuming they are half full, plus the copies of modified pages.
     fn all(&self) -> u64 {
         self.bytes.saturating_mul(2).saturating_add(self.changed.min(self.changeable)) as u64
     }
@@ -137,7 +137,7 @@ impl Writer<'_> {
     /// does no harm.
     pub fn commit(self) -> Result<(), StoreError> {
         let file = self.file;
-        // Up to here, all changes are in memory.
+        // So far, all changes are only in memory.
         free_space::check_size(file, self.size.all())?;
         self.transaction.commit().map_err(|source| {
             let error = file.write_error("committing", source);

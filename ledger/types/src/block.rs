@@ -23,7 +23,7 @@ pub struct BlockHeader {
     pub network_id: NetworkId,
     /// Selects the committee. Always 0 until membership changes exist.
     pub epoch: u64,
-    /// In which the block was proposed; 0 for genesis.
+    /// The view in which the block was proposed; 0 for genesis.
     pub view: u64,
     /// 0 for genesis.
     pub height: u64,
@@ -101,14 +101,14 @@ impl BlockHeader {
     }
 }
 
-/// Why a batch was not committed. It is part of the block, so all nodes agree on it for good.
+/// Why a batch was not committed. It is part of the block, so all nodes agree on it permanently.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Rejection {
     pub batch: BatchId,
     /// The first invalid transaction of the batch.
     pub transaction: TransactionId,
     pub reason: RejectionReason,
-    /// For clients; at most [`limits::REJECTION_MESSAGE_BYTES`] bytes.
+    /// The explanation for clients; at most [`limits::REJECTION_MESSAGE_BYTES`] bytes.
     pub message: String,
 }
 
@@ -116,7 +116,7 @@ pub struct Rejection {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[repr(u16)]
 pub enum RejectionReason {
-    /// A rule of the transaction family.
+    /// The transaction violates a rule of its family.
     Family = 1,
     /// No registered family has this name and version.
     UnknownFamily = 2,

@@ -200,7 +200,8 @@ pub struct Certificate {
 }
 
 impl Certificate {
-    /// Returns `None` if a signer's index exceeds the limits of a topology, or if no statement has its `from_view`.
+    /// Returns `None` if a signer's index exceeds the limits of a topology, or if its `from_view` is invalid for this
+    /// certificate.
     pub fn new(
         epoch: u64,
         certified: Certified,

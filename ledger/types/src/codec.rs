@@ -149,7 +149,7 @@ impl Decoder {
     }
 
     /// Reads a `u32` count of items that take at least `least_bytes` each. Refuses a count for which too few bytes
-    /// remain, so callers can allocate by it.
+    /// remain, so callers can safely preallocate that many items.
     pub fn count(&mut self, least_bytes: usize, what: &'static str) -> Result<usize, CodecError> {
         let count = self.u32(what)? as usize;
         if count.saturating_mul(least_bytes) > self.input.len() - self.at {

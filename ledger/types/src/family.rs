@@ -10,7 +10,7 @@ use crate::transaction::Transaction;
 
 /// Deterministic code that turns a payload into state changes.
 pub trait TransactionFamily: Send + Sync {
-    /// For people and for the route `/tx_families`.
+    /// Describes the family for display and for the route `/tx_families`.
     fn describe(&self) -> FamilyDescription;
 
     /// Applies one transaction. Its changes take effect only if the whole batch succeeds. An [`ApplyError`] makes
@@ -20,13 +20,13 @@ pub trait TransactionFamily: Send + Sync {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FamilyDescription {
-    /// All names under which the family is found, the usual one first.
+    /// The family's names: the primary name first, then any aliases.
     pub names: &'static [&'static str],
     /// The only version implemented.
     pub version: &'static str,
     /// The namespaces that the family writes, 6 hex characters each.
     pub namespaces: &'static [&'static str],
-    /// The commands, as a payload names them.
+    /// The command names used in payloads.
     pub commands: &'static [&'static str],
 }
 

@@ -25,7 +25,7 @@ pub const POOL_WAITING_BATCHES: usize = 10_000;
 pub const DEPENDENCY_WAIT_MS: u64 = 1_200_000;
 pub const REJECTION_MESSAGE_BYTES: usize = 1_024;
 pub const EVENTS_PER_TRANSACTION: usize = 1_000;
-/// Counts a transaction's events and receipt data together.
+/// The size limit for a transaction's events and receipt data combined.
 pub const RECEIPT_BYTES: usize = 1024 * 1024;
 pub const CLUSTERS: usize = 64;
 pub const VALIDATORS_PER_CLUSTER: usize = 64;

@@ -41,7 +41,7 @@ impl Lineage {
         rollbacks.into_iter().fold(first.into(), Self::then)
     }
 
-    /// Adds a rollback.
+    /// Appends a rollback.
     #[must_use]
     pub fn then(mut self, rollback: Rollback) -> Self {
         let id = rollback.network_after(&self.current());
@@ -87,7 +87,7 @@ impl Lineage {
         last.filter(|(rollback, _)| rollback.height == height).map(|(rollback, _)| rollback.block)
     }
 
-    /// Whether the other lineage equals this one or continues it.
+    /// Whether this lineage is a prefix of the other, or equal to it.
     pub fn is_begin_of(&self, other: &Self) -> bool {
         self.first == other.first && other.rollbacks.starts_with(&self.rollbacks)
     }

@@ -30,8 +30,8 @@ pub const RETAIN_HEIGHTS: &str = "dgt.consensus.retain_heights";
 pub const KEEP_VERSIONS: &str = "dgt.state.keep_versions";
 /// The rules by which the next block is executed ([`Protocol`](crate::Protocol)).
 pub const PROTOCOL: &str = "dgt.protocol";
-/// The value of [`PROTOCOL`] before it was raised. It is stored beside it, at the address of [`PROTOCOL`]. A vote on
-/// this key would write to another address, so no vote can forge the entry.
+/// The value of [`PROTOCOL`] before it was raised. It is stored at the address of [`PROTOCOL`]. A vote on this key
+/// would write to another address, so no vote can forge the entry.
 pub const PROTOCOL_BEFORE: &str = "dgt.protocol.before";
 /// Fixed at genesis.
 pub const TOPOLOGY: &str = "dgt.topology";

@@ -79,8 +79,8 @@ pub struct SignedMessage<'a> {
 /// waste, and larger groups would be barely faster.
 const TOGETHER: usize = 32;
 
-/// Verifies signatures, each by the rule of its scheme. ed25519 signatures cost less together than one by one. The
-/// error names the first invalid signature by its index.
+/// Verifies signatures, each by the rule of its scheme. ed25519 signatures are cheaper to verify in groups than
+/// individually. The error names the first invalid signature by its index.
 pub fn verify_all<'a>(
     claims: impl IntoIterator<Item = SignedMessage<'a>>,
 ) -> Result<(), (usize, SignatureError)> {
@@ -242,7 +242,7 @@ mod tests {
             [SignatureError::Invalid, SignatureError::KeyInvalid].map(|error| error(Curve::Ed25519));
         assert_eq!(verify_all([good, bad, other]), Err((1, invalid)));
         assert_eq!(verify_all([good, other, bad]), Err((1, no_key)));
-        // At any position among many.
+        // Try every position in a long list.
         for at in 0..3 * TOGETHER {
             let mut claims = [good; 3 * TOGETHER];
             assert_eq!(verify_all(claims), Ok(()));

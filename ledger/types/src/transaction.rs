@@ -87,8 +87,8 @@ impl Transaction {
         verify_all([self.claim()]).map_err(|(_, error)| TransactionError::Signature(error))
     }
 
-    /// Identifies the transaction whatever the signature's bytes are: a second signature over the same header must
-    /// not make a second transaction. The header contains the payload's hash. Computed once.
+    /// Identifies the transaction independently of its signature: a second signature over the same header must not
+    /// make a second transaction. The header contains the payload's hash. Computed once.
     pub fn content_hash(&self) -> Hash {
         *self.content_hash.get_or_init(|| sha512_256(&[b"dgt-txn-content", &self.header_bytes]))
     }

@@ -1,4 +1,4 @@
-//! Signature verification that costs as little as possible without changing which signatures are valid.
+//! Fast signature verification that does not change which signatures are valid.
 //!
 //! Three savings:
 //! - Parsed public keys are cached. Parsing takes a square root, a tenth of a verification.
@@ -85,14 +85,14 @@ pub(crate) fn secp256k1_key(bytes: &[u8; 33]) -> Option<secp256k1::PublicKey> {
 /// it: its own equation holds, neither the key nor R has small order, and s is reduced.
 #[derive(Default)]
 pub(crate) struct Strict {
-    /// The R that each equation demands: sB - kA.
+    /// The R that each verification equation expects: sB - kA.
     expected: Vec<EdwardsPoint>,
-    /// The R of each signature as bytes, and the caller's number for the signature.
+    /// The R of each signature as bytes, and the caller's index of the signature.
     claimed: Vec<([u8; 32], usize)>,
 }
 
 impl Strict {
-    /// Adds a signature. Returns `false` if it is invalid whatever its equation gives.
+    /// Adds a signature. Returns `false` if it is invalid regardless of its equation.
     #[must_use]
     pub(crate) fn add(
         &mut self,
@@ -117,11 +117,11 @@ impl Strict {
         self.expected.len()
     }
 
-    /// The number of the first signature whose equation does not hold. R is compared byte by byte, so non-canonical
+    /// The index of the first signature whose equation does not hold. R is compared byte by byte, so non-canonical
     /// encodings are rejected.
     pub(crate) fn first_bad(&self) -> Option<usize> {
         if self.expected.is_empty() {
-            // `compress_batch_alloc` would invert even without points.
+            // `compress_batch_alloc` would compute an inversion even for an empty list.
             return None;
         }
         let expected = EdwardsPoint::compress_batch_alloc(&self.expected);
@@ -172,8 +172,8 @@ mod tests {
     use crate::hash::sha512;
 
     /// Verifies the signature with this module and with `verify_strict`, asserts that both agree, and returns the
-    /// result. Also checks the equation against ring, whose arithmetic does not depend on the processor: validity
-    /// must not either.
+    /// result. Also checks the equation against ring, whose arithmetic does not depend on the processor, because
+    /// validity must be the same on all processors.
     fn agreed(key: &VerifyingKey, message: &[u8], signature: &Signature) -> bool {
         let strict = key.verify_strict(message, signature).is_ok();
         let ours = Ed25519Key::parse(key.as_bytes()).unwrap();

@@ -37,7 +37,7 @@ pub struct Payload {
     pub verb: Verb,
     /// The wallet's name, at most 20 characters.
     pub name: String,
-    /// The first balance for `Set`; the amount to add, subtract or move for the other verbs.
+    /// The initial balance for `Set`; the amount to add, subtract or move for the other verbs.
     pub value: u32,
 }
 

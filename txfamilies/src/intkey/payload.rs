@@ -32,7 +32,7 @@ pub struct Payload {
     pub verb: Verb,
     /// At most 20 characters.
     pub name: String,
-    /// The first value for `Set`; the amount to add or subtract for the other verbs.
+    /// The initial value for `Set`; the amount to add or subtract for the other verbs.
     pub value: u32,
 }
 

@@ -12,13 +12,13 @@ pub const ALGORITHM_NAME: &str = "sawtooth.consensus.algorithm.name";
 /// Fixed at genesis.
 pub const ALGORITHM_VERSION: &str = "sawtooth.consensus.algorithm.version";
 pub const AUTHORIZED_KEYS_MAX: usize = 100;
-/// The longest key of a setting.
+/// The maximum length of a setting's key.
 pub const KEY_BYTES: usize = 256;
 
 /// Settings that can be set only once. Genesis sets them.
 pub(super) const FIXED_AT_GENESIS: [&str; 3] = [setting::TOPOLOGY, ALGORITHM_NAME, ALGORITHM_VERSION];
 
-/// The highest value for the limit of batches in a block.
+/// The upper bound of the batches-per-block setting.
 const BATCHES: u64 = 100_000;
 
 /// The integer settings with their valid ranges. The smallest block size still fits any ordinary settings transaction.

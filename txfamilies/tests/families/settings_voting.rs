@@ -1,5 +1,5 @@
 //! Compares the settings family with a simple model. Random keys propose and vote, and the authorized keys and the
-//! threshold change on the way.
+//! threshold change along the way.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -38,7 +38,8 @@ impl Change {
     }
 }
 
-/// The key that proposes or votes. It is mostly an authorized one, since otherwise nearly every step would be rejected.
+/// The key that proposes or votes. It is usually an authorized one, since otherwise nearly every step would be
+/// rejected.
 #[derive(Clone, Copy, Debug)]
 enum Actor {
     Authorized(usize),
@@ -183,7 +184,7 @@ fn step() -> impl Strategy<Value = Step> {
     ]
 }
 
-/// State and model with the same first settings.
+/// State and model with the same initial settings.
 fn start(keys: BTreeSet<u8>, threshold: usize) -> (MemoryContext, Model) {
     let first = *keys.first().expect("at least one key");
     let mut context = MemoryContext::new(0);

@@ -1,4 +1,4 @@
-//! Errors of dumping and loading.
+//! Errors from dumping and loading.
 
 use std::path::{Path, PathBuf};
 

@@ -32,7 +32,7 @@ pub struct LoadReport {
 
 /// Creates a file from a dump. It is written as `TARGET.tmp`, checked, synced and renamed, so the target is either
 /// unchanged or complete. The caller must ensure that no node starts meanwhile. Calls `progress` with the number of
-/// records done.
+/// records processed.
 ///
 /// # Errors
 /// After an error the target is unchanged, and `TARGET.tmp` is removed.
@@ -43,7 +43,7 @@ pub fn load<R: BufRead>(
     progress: &mut dyn FnMut(u64),
 ) -> Result<LoadReport, DumpError> {
     check_target(target, replace)?;
-    // Only its owner may use it, as LMDB's own new files.
+    // Owner-only permissions, as for files that LMDB creates itself.
     let unfinished = TempFile::create(target, 0o600).map_err(DumpError::io(target, "creating"))?;
     let asked = dump.map_bytes().filter(|bytes| *bytes > 0);
     let mut map_bytes = page_multiple(asked.unwrap_or(DEFAULT_MAP_BYTES));

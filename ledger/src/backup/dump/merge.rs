@@ -13,8 +13,8 @@ pub enum Existing {
     Keep,
 }
 
-/// Adds a dump's records to those of a file, like `mdb_load`, but either all of them or none. A new file is created as
-/// [`load`] does. Returns the number of records in the dump.
+/// Adds a dump's records to a file, like `mdb_load`, but atomically. Falls back to [`load`] if the file is missing or
+/// empty. Returns the number of records in the dump.
 pub fn merge<R: BufRead>(
     mut dump: DumpReader<R>,
     target: &Path,

@@ -2,7 +2,7 @@
 
 use data_encoding::HEXLOWER;
 
-/// The last line of a dump's head.
+/// The last line of a dump's header.
 pub(super) const HEADER_END: &str = "HEADER=END";
 /// The last line of a dump.
 pub(in crate::backup) const DATA_END: &str = "DATA=END";
@@ -13,7 +13,7 @@ pub enum Encoding {
     Hex,
     /// Like `Hex`, compressed with gzip.
     Gzip,
-    /// `format=print`: printable ASCII as it is, other bytes as `\hh`. Only for people to read: it cannot be loaded.
+    /// `format=print`: printable ASCII unchanged, other bytes as `\hh`. For display only: it cannot be loaded.
     Print,
 }
 

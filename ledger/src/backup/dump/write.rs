@@ -12,9 +12,9 @@ use crate::store::{File, FileOptions, pages};
 
 const BUFFER_BYTES: usize = 256 << 10;
 
-/// Writes all records of a file, byte for byte like `mdb_dump -n`. Calls `progress` with the number of records done and
-/// the number of all records. Writes nothing to the file's folder but LMDB's lock file, which is removed again. Returns
-/// the number of records.
+/// Writes all records of a file, byte for byte like `mdb_dump -n`. Calls `progress` with the number of records written
+/// and the total. Writes nothing to the file's folder but LMDB's lock file, which is removed afterwards. Returns the
+/// number of records.
 pub fn dump(
     path: &Path,
     encoding: Encoding,

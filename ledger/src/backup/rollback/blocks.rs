@@ -17,7 +17,7 @@ pub(super) fn truncate(file: &File, (to, head): (&Head, u64), after: &Lineage) -
         writer.delete(&schema::block_by_height(height))?;
         writer.delete(&schema::height_by_block(&block.id()))?;
     }
-    // Blocks that stay have index records that were written together with removed blocks.
+    // Some index records of the remaining blocks were written together with the removed blocks.
     for height in (to.height + 1).saturating_sub(SLICES)..=head {
         delete_places(&mut writer, &read_block(file, height)?, to.height)?;
     }

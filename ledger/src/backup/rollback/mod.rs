@@ -1,10 +1,10 @@
 //! Rolls the files of a stopped node back to a block that the members agreed on. Everything above that block is
-//! removed, and the network goes on under a new id, so that all old votes are void.
+//! removed, and the network continues under a new id, so that all old votes are void.
 //!
 //! Each store changes in one transaction, which also writes the new network id into the store's meta record. The block
 //! store is last, and the network file was changed before all stores. If the process dies in between, the node refuses
 //! to start, because the block store is behind the network file. When the rollback is run again, the ids show which
-//! stores are still to be changed.
+//! stores still need to be rolled back.
 
 mod blocks;
 mod receipts;
@@ -89,7 +89,7 @@ impl Rollbacks {
         Ok(Self { block, merkle, receipts, consensus, stored, head, _lock: lock })
     }
 
-    /// The rollbacks that are done, with the network ids before and after them.
+    /// The completed rollbacks, with the network ids before and after them.
     pub fn stored(&self) -> &Lineage {
         &self.stored
     }
@@ -137,7 +137,7 @@ impl Rollbacks {
         Ok(undone)
     }
 
-    /// Runs the rollback. If this fails or the process dies, the same call continues it.
+    /// Runs the rollback. If this fails or the process dies, calling it again resumes the rollback.
     pub fn run(self, rollback: &Rollback, votes: &dyn Votes) -> Result<(), LedgerError> {
         let to = self.check(rollback)?.to;
         let head = Head { height: to.height, id: rollback.block, state_root: to.state_root };

@@ -49,7 +49,7 @@ pub(super) fn truncate(file: &File, to: &Head, network_id: NetworkId) -> Result<
     finish(writer, (file, FileKind::Merkle), to, network_id)
 }
 
-/// Deletes the records of a table from a key on.
+/// Deletes a table's records, starting at a key.
 fn delete_table_from(view: &Snapshot<'_>, writer: &mut Writer<'_>, from: &[u8]) -> Result<(), StoreError> {
     let tag = from[0];
     let mut next = from.to_vec();

@@ -22,8 +22,8 @@ const VOTE: u8 = 0x02;
 
 type Records = Vec<(Vec<u8>, Vec<u8>)>;
 
-/// The files of a stopped node with `height` blocks above genesis, a proof of each and two votes; and the ids of the
-/// blocks.
+/// Creates the files of a stopped node with `height` blocks above genesis, a proof of each block, and two votes. Also
+/// returns the block ids.
 fn stopped(height: usize) -> (TempDir, Vec<BlockId>) {
     let folder = tempfile::tempdir().unwrap();
     let ledger = Ledger::open(&options(folder.path())).unwrap();
@@ -162,7 +162,7 @@ fn a_node_refuses_to_start_until_an_interrupted_rollback_is_completed() {
         let to = Rollback { height: 2, block: ids[2] };
         let after = Lineage::from(NETWORK).then(to);
         first_steps(folder.path(), count, &to);
-        // The network file has the rollback before the first step.
+        // The rollback is added to the network file before the first step.
         let refusal = start(folder.path(), &after).unwrap_err();
         assert!(matches!(refusal, LedgerError::NotRolledBack { .. }), "{refusal}");
         assert!(refusal.to_string().contains("dgt rollback --to-height 2"), "{refusal}");

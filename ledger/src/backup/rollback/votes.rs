@@ -1,13 +1,13 @@
 //! Rolls back the vote store: deletes the votes, which are void under the new network id, and keeps the proofs of the
-//! blocks that stay.
+//! remaining blocks.
 
 use ledger_types::BlockHeader;
 
 use super::Votes;
 use crate::store::{ConsensusFile, RecordChange, StoreError, schema};
 
-/// The records to delete and the first new ones. Damaged records are deleted: they prove nothing, and their votes are
-/// void.
+/// The records to delete and the initial records to write. Damaged records are deleted: they prove nothing, and their
+/// votes are void.
 pub(super) fn changes(
     file: &ConsensusFile,
     last: &BlockHeader,

@@ -23,7 +23,7 @@ pub struct NewSet<'a> {
 }
 
 /// Dumps the four files of a stopped node into a backup set. The set is written as `FOLDER.tmp`, read back, synced and
-/// renamed. Calls `progress` with the file being dumped and the number of its records done.
+/// renamed. Calls `progress` with the file being dumped and the number of records processed.
 ///
 /// # Errors
 /// After an error, no set is left.

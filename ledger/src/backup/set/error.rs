@@ -1,4 +1,4 @@
-//! Errors of creating, checking and restoring backup sets.
+//! Errors from creating, checking and restoring backup sets.
 
 use std::path::{Path, PathBuf};
 
@@ -47,7 +47,7 @@ pub enum SetError {
     #[error("{}: already exists{advice}", path.display())]
     Exists {
         path: PathBuf,
-        /// What the operator can do, with the punctuation before it.
+        /// Advice for the operator, including its leading punctuation.
         advice: &'static str,
     },
 }

@@ -12,7 +12,7 @@ use crate::store::{FileKind, schema};
 const NAME: &str = "manifest.json";
 /// The value of `format` in the manifest.
 const FORMAT: &str = "dgt-backup-1";
-/// The largest manifest that is read. A real one has about a kilobyte.
+/// The size limit for a manifest. A real one is about a kilobyte.
 const MAX_BYTES: u64 = 64 << 10;
 
 /// The contents of a backup set.
@@ -123,7 +123,7 @@ impl Document {
         for kind in FileKind::ALL {
             let entry = self.files.iter().find(|entry| entry.file == kind.file_name());
             let entry = entry.ok_or_else(|| format!("{} is not in the set", kind.file_name()))?;
-            // All dumps are in the set's folder, so a name must not lead out of it.
+            // All dumps are in the set's folder, so a name must not point outside it.
             if Path::new(&entry.dump).file_name() != Some(entry.dump.as_ref()) {
                 return Err(format!("{:?} is not the name of a dump", entry.dump));
             }

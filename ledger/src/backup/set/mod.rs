@@ -25,7 +25,7 @@ use super::dump::{DATA_END, open_dump, push_hex_line};
 use crate::store::FileKind;
 
 /// Checks that a folder has a complete set and that its dumps match the manifest. Calls `progress` with the file being
-/// read and the number of its records done.
+/// read and the number of records processed.
 pub fn check_set(folder: &Path, progress: &mut dyn FnMut(FileKind, u64)) -> Result<Manifest, SetError> {
     let manifest = Manifest::read(folder)?;
     for file in &manifest.files {

@@ -1,4 +1,4 @@
-//! Checks that the four files of a node are from the same moment.
+//! Checks that the four files of a node are from the same point in time.
 
 use ledger_types::BlockId;
 
@@ -7,8 +7,8 @@ use crate::backup::verify::Files;
 use crate::place::Head;
 use crate::store::{FileKind, StoreError, schema};
 
-/// Returns the head of four files from the same moment. After a crash, receipts and state may end below the blocks: the
-/// next start adds what is missing.
+/// Checks that the four files are from the same point in time and returns their head. After a crash, receipts and
+/// state may lag behind the blocks; the next start adds what is missing.
 pub(super) fn head_of(files: &Files) -> Result<Head, SetError> {
     let block = files.of(FileKind::Block);
     let blocks = Head::of(block)?.ok_or_else(|| StoreError::damaged(block.name(), "head", "missing"))?;

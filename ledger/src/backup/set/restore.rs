@@ -37,8 +37,8 @@ pub struct Staged {
 }
 
 impl Restoring<'_> {
-    /// Checks the set and creates its four files in a folder of their own. Calls `progress` with the file being read or
-    /// written and the number of its records done.
+    /// Checks the set and creates its four files in a staging folder. Calls `progress` with the file being read or
+    /// written and the number of records processed.
     ///
     /// # Errors
     /// After an error, the existing files are unchanged.
@@ -99,7 +99,7 @@ impl Staged {
             .map_err(SetError::io(&old, "removing"))?;
         for kind in [FileKind::Consensus, FileKind::Receipts, FileKind::Merkle, FileKind::Block] {
             let (from, to) = (self.folder().join(kind.file_name()), self.data.join(kind.file_name()));
-            // Each name is synced before the next one, so that the order is the same on the disk.
+            // Sync each rename before the next, so that they reach the disk in order.
             rename(&from, &to).map_err(SetError::io(&to, "putting the new file in place"))?;
         }
         Ok(self.manifest)

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use crate::place::Head;
 use crate::store::{File, Snapshot, StoreError, schema};
 
-/// Compares a store's records with the expected ones and counts them by table. In the end, the counts reveal records
+/// Compares a store's records with the expected ones and counts them by table. At the end, the counts reveal records
 /// that should not exist.
 pub(super) struct Audit<'a> {
     view: Snapshot<'a>,

@@ -30,7 +30,7 @@ impl<'a> BlockCheck<'a> {
         self.head
     }
 
-    /// Checks the block of the next height and all index records of it.
+    /// Checks the next block and all its index records.
     pub(super) fn check(&mut self, height: u64) -> Result<Block, StoreError> {
         let name = || format!("block {height}");
         let key = schema::block_by_height(height);
@@ -87,7 +87,7 @@ impl<'a> BlockCheck<'a> {
         Ok(())
     }
 
-    /// An index record must exist if its turn to be written has come, and must not exist before.
+    /// An index record must exist if and only if the chain has reached the height at which it is written.
     fn expect_place<I: Id>(
         &mut self,
         id: &I,
@@ -100,7 +100,8 @@ impl<'a> BlockCheck<'a> {
         self.audit.expect(&id.key(), place.stored().as_ref(), name)
     }
 
-    /// Checks that block 0 was made from a network's genesis. Its state and receipts roots are left to execution.
+    /// Checks that block 0 was made from a network's genesis. Its state and receipts roots are only checked by
+    /// replaying it.
     pub(super) fn check_genesis(&self, block: &Block, genesis: &GenesisBlock) -> Result<(), StoreError> {
         let header = &block.header;
         let entries: Vec<Entry> = genesis.batches.iter().map(|batch| Entry::Batch(batch.share())).collect();
@@ -114,7 +115,7 @@ impl<'a> BlockCheck<'a> {
         }
     }
 
-    /// Completes the check after the block of the head.
+    /// Completes the check. Call it after the head block.
     pub(super) fn finish(self) -> Result<(), StoreError> {
         self.audit.finish()
     }

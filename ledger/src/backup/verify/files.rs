@@ -40,7 +40,6 @@ impl Files {
         Ok(Self { lineage, consensus, committed })
     }
 
-    /// One of the four.
     pub(in crate::backup) fn of(&self, kind: FileKind) -> &File {
         match kind {
             FileKind::Block => &self.committed.block,
@@ -70,7 +69,7 @@ fn open_file(path: &Path) -> Result<File, StoreError> {
 /// Checks the meta record of each file. `files` must be in the order of [`FileKind::ALL`].
 fn network_of(files: &[File], expected: Option<&Lineage>) -> Result<Lineage, LedgerError> {
     for file in files {
-        // An empty file would be taken for a new one and written to.
+        // An empty file would be mistaken for a new one and written to.
         if file.read()?.is_empty()? {
             return Err(StoreError::damaged(file.name(), "meta", "the file has no records").into());
         }

@@ -4,7 +4,8 @@ use std::path::Path;
 
 use crate::store::{FileKind, StoreError, pages};
 
-/// Checks the files one after the other and returns the number of pages. Calls `progress` with the bytes done and their total.
+/// Checks the files one after the other and returns the number of pages. Calls `progress` with the number of bytes
+/// checked and the total.
 pub(super) fn check(directory: &Path, progress: &mut dyn FnMut(u64, u64)) -> Result<u64, StoreError> {
     let paths = FileKind::ALL.map(|kind| directory.join(kind.file_name()));
     let sizes = paths.each_ref().map(|path| std::fs::metadata(path).map_or(0, |found| found.len()));

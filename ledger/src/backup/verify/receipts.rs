@@ -88,7 +88,7 @@ impl<'a> ReceiptCheck<'a> {
         self.audit.expect(&key, &expected.finish(), name)
     }
 
-    /// Completes the check after the block of the head.
+    /// Completes the check. Call it after the head block.
     pub(super) fn finish(self) -> Result<(), StoreError> {
         if let Some((batch, height)) = self.later.first_key_value() {
             let reason = format!("no block at height {height} rejects the batch");

@@ -1,5 +1,5 @@
-//! Executes every block again. Each block starts from the state that its parent left in the store, so blocks do not
-//! wait for each other.
+//! Replays every block. Each block starts from the state that its parent left in the store, so blocks do not wait for
+//! each other.
 //!
 //! The results must match the header, and the resulting records must be those in the stores. The check of all records
 //! has already shown that there are no others.
@@ -20,13 +20,13 @@ use crate::store::{File, Snapshot, StoreError, schema};
 
 /// The number of blocks between two calls of `progress`.
 const BLOCKS_AT_ONCE: u64 = 256;
-/// The maximum number of blocks above the state store that are executed on top of each other in memory. A
-/// crash leaves some tens at most.
+/// The maximum number of blocks above the state store that are executed on top of each other in memory. A crash leaves
+/// a few dozen at most.
 const MOST_LAYERS: usize = 1_000;
 
-/// Executes the blocks again and returns the height reached. This is the head, unless the state store ends too far
-/// below it. Blocks whose parent states are no longer kept are skipped. Calls `progress` with the blocks done and their
-/// total.
+/// Replays the blocks and returns the height reached. This is the head, unless the state store lags too far behind it.
+/// Blocks whose parent states are no longer kept are skipped. Calls `progress` with the number of blocks replayed and
+/// the total.
 pub(super) fn check(
     files: &Files,
     registry: Arc<dyn FamilyRegistry>,

@@ -24,7 +24,7 @@ pub struct VerifyOptions<'a> {
     pub genesis: Option<&'a GenesisBlock>,
     /// Checks finalizations. Without it, only the seals of the vote store are checked.
     pub certificates: Option<&'a dyn CertificateCheck>,
-    /// The transaction families, to execute all blocks again on all cores. Without them, nothing is executed.
+    /// The transaction families, used to replay all blocks on all cores. Without them, nothing is executed.
     pub registry: Option<Arc<dyn FamilyRegistry>>,
 }
 
@@ -34,7 +34,7 @@ pub enum VerifyStep {
     Pages,
     /// Compares every record with what the blocks produce. Progress is in blocks.
     Records,
-    /// Executes every block again. Progress is in blocks.
+    /// Replays every block. Progress is in blocks.
     Execution,
 }
 
@@ -52,24 +52,23 @@ pub struct Summary {
     pub rejections: u64,
     /// Addresses that have a value at the head of the state store.
     pub state_values: u64,
-    /// Heights with a finalization, which block 0 never has. `None` if certificates were not checked.
+    /// The number of heights with a finalization (block 0 never has one). `None` if certificates were not checked.
     pub finalizations: Option<u64>,
     /// Finalized heights above the head of the block store, which the next start writes.
     pub finalized_ahead: u64,
-    /// The head of the receipt store. If it is below that of the block store, or `None`, the next start executes blocks
-    /// again.
+    /// The head of the receipt store. If it is below that of the block store, or `None`, the next start replays
+    /// blocks.
     pub receipts_height: Option<u64>,
-    /// The head of the state store, likewise.
+    /// Like `receipts_height`, for the state store.
     pub state_height: Option<u64>,
-    /// The oldest height whose state is kept. If it is above 0, blocks up to this height are not executed again.
+    /// The oldest height whose state is kept. If it is above 0, blocks up to this height are not replayed.
     pub state_oldest: u64,
-    /// The highest block that was executed again. It is the head, unless the state store ends far below it. `None` if
-    /// no block was executed.
+    /// The highest block that was replayed, if any. It is the head, unless the state store lags far behind.
     pub executed_height: Option<u64>,
 }
 
 /// Verifies the files of a stopped node and returns the first error. Writes nothing but LMDB's lock files, which are
-/// removed again. Calls `progress` with the step, how much of it is done, and its total.
+/// removed afterwards. Calls `progress` with the step, how much of it is done, and its total.
 pub fn verify(
     options: &VerifyOptions<'_>,
     progress: &mut dyn FnMut(VerifyStep, u64, u64),

@@ -1,7 +1,7 @@
 //! Checks the state store: roots, tree nodes, values, presence records, and the lists of what became unreachable.
 //!
-//! Heights above the oldest kept one are compared with the previous height. At the oldest kept height the whole tree is
-//! checked. Of the heights below it, the store has only what that tree still reaches.
+//! Heights above the oldest kept one are compared with the previous height. At the oldest kept height the whole tree
+//! is checked. For lower heights, the store holds only the records still reachable from that tree.
 
 use std::collections::BTreeMap;
 
@@ -21,7 +21,7 @@ pub(super) struct StateCheck<'a> {
     oldest: u64,
     /// The number of leaves in the tree of the previous block.
     leaves: u64,
-    /// The number of values found so far that the oldest kept tree reaches.
+    /// The number of values found so far that are reachable from the oldest kept tree.
     old_values: u64,
 }
 
@@ -67,7 +67,7 @@ impl<'a> StateCheck<'a> {
         for (address, value) in changes {
             let expected = value.as_ref().map(|value| value_hash(value));
             let stored = values.get(address).copied();
-            // Of the heights below the oldest kept one, the store has only what the oldest kept tree reaches.
+            // Below the oldest kept height, the store holds only the records reachable from the oldest kept tree.
             if stored != expected && (is_compared || stored.is_some()) {
                 return Err(self.differs(address, height));
             }
@@ -146,8 +146,8 @@ impl<'a> StateCheck<'a> {
         Ok(())
     }
 
-    /// Checks what is left of a height that is not above the oldest kept one, and at the oldest kept height the whole
-    /// tree.
+    /// Checks the remaining records of a height at or below the oldest kept one. At the oldest kept height, also
+    /// checks the whole tree.
     fn check_old(
         &mut self,
         height: u64,
@@ -205,8 +205,8 @@ impl<'a> StateCheck<'a> {
         Ok(stale)
     }
 
-    /// Completes the check after the block of the head: the presence records must match the tree. Returns how many
-    /// addresses have a value.
+    /// Completes the check after the head block: the presence records must match the tree. Returns how many addresses
+    /// have a value.
     pub(super) fn finish(mut self) -> Result<u64, StoreError> {
         let Some(head) = self.audit.head() else { return self.audit.finish().map(|()| 0) };
         let (mut old, mut present) = (0, 0);

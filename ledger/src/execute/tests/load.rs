@@ -36,7 +36,7 @@ impl Random {
     }
 }
 
-/// A network setting that transactions of the load read and change.
+/// A network setting that transactions of the workload read and change.
 const SETTING: &str = "load.setting";
 
 /// Runs its payload: a list of steps of 37 bytes, each with an operation, an address and a number. Written values
@@ -103,11 +103,11 @@ struct Made {
     payload: Vec<u8>,
 }
 
-/// The number of addresses of a load. The first [`HOT`] are used more often.
+/// The number of addresses in a workload. The first [`HOT`] are used more often.
 const ADDRESSES: usize = 400;
 const HOT: usize = 8;
 
-/// An endless load on few addresses.
+/// An endless workload on a small set of addresses.
 pub(super) struct Load {
     pub(super) random: Random,
     addresses: Vec<Address>,
@@ -156,7 +156,7 @@ impl Load {
         self.made.extend(transactions.iter().cloned());
         let id = match self.batches.is_empty() || !self.random.once_in(64) {
             true => self.fresh_id(),
-            // One signature for two messages. A signer can make that.
+            // One signature for two messages, which a signer can craft.
             false => self.random.pick(&self.batches).id.to_string(),
         };
         batch(id, transactions)
@@ -224,7 +224,7 @@ impl Load {
         }
     }
 
-    /// One of the transactions so far, mostly of the same block.
+    /// A random earlier transaction, usually from the same block.
     fn an_earlier_one(&mut self) -> Made {
         let count = if self.random.once_in(4) { self.made.len() } else { self.made.len().min(6) };
         self.random.pick(&self.made[self.made.len() - count..]).clone()

@@ -1,4 +1,4 @@
-//! Parallel execution gives the same result as sequential execution, whatever the load.
+//! Parallel execution gives the same result as sequential execution, for any workload.
 
 mod load;
 mod plan;

@@ -1,4 +1,4 @@
-//! Executes loads both sequentially and in parallel. More than a third of their batches conflict.
+//! Executes workloads both sequentially and in parallel. More than a third of their batches conflict.
 
 use std::sync::Arc;
 
@@ -25,7 +25,7 @@ const BLOCKS: u64 = 200;
 
 type Plan = fn(&[&Batch]) -> Vec<Group>;
 
-/// Plans even where planning does not pay.
+/// Always plans, even when it is not worthwhile.
 fn planned(batches: &[&Batch]) -> Vec<Group> {
     Declared::of(batches).groups(batches.len())
 }

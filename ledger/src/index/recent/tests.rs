@@ -59,7 +59,7 @@ impl Chain {
         records
     }
 
-    /// Looks up everything of this chain in a ledger that has its first blocks.
+    /// Looks up all ids of this chain in a ledger that holds a prefix of it.
     fn check_found(&self, ledger: &Ledger) {
         let reader = ledger.reader();
         let head = ledger.head().height;
@@ -142,7 +142,7 @@ fn every_record_is_written_within_64_blocks() {
 fn the_index_is_complete_and_does_not_depend_on_how_the_chain_was_committed() {
     let chain = Chain::new();
     assert!(stored(chain.folder.path()) == chain.records(HEIGHT));
-    // In groups of different sizes, with and without restarts.
+    // Commit in groups of different sizes, with and without restarts.
     for (group, restarts_at) in [(1, vec![]), (7, vec![7, 63, 70]), (70, vec![140]), (170, vec![])] {
         let folder = tempfile::tempdir().unwrap();
         let mut ledger = open(folder.path());

@@ -126,7 +126,8 @@ proptest! {
         nodes.insert(key, record.into());
         let is_seen = !read_all(&nodes, history.head(), &changes).is_empty();
         if !is_seen && tree::root(&nodes, history.head()) == root {
-            // No hash covers the version of a leaf. With a wrong version, the value is missing or equal.
+            // No hash covers the version of a leaf. A wrong version must never yield a different value that passes the
+            // hash check.
             for address in ADDRESSES.iter() {
                 let leaf = tree::leaf(&nodes, history.head(), address).unwrap();
                 let value = leaf.and_then(|leaf| history.values.get(&(leaf.version, *address)));

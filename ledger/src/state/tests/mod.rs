@@ -122,7 +122,7 @@ fn naive_root(content: &Content) -> Hash {
     subtree(&leaves, 0)
 }
 
-/// The stored keys of all nodes that a version reaches.
+/// The stored keys of all nodes reachable from a version's root.
 fn reachable(nodes: &BTreeMap<Vec<u8>, Bytes>, version: u64) -> BTreeSet<Vec<u8>> {
     let mut keys = BTreeSet::new();
     let mut open = vec![NodeKey::root(version)];

@@ -90,7 +90,7 @@ proptest! {
             }
         }
         check_ranges(&history, &records, oldest);
-        // The records left at or below the oldest kept height are the addresses of that height, once each.
+        // At or below the oldest kept height, exactly one record remains for each address present at that height.
         let old = records.keys().map(|key| presence::parse_key(key).unwrap()).filter(|(_, version)| *version <= oldest);
         let old: Vec<_> = old.map(|(address, _)| address).collect();
         let content: Vec<_> = history.contents[oldest as usize].keys().copied().collect();

@@ -51,7 +51,8 @@ proptest! {
                     continue;
                 };
                 prop_assert_eq!(&*kept, branch);
-                // Some branches are also held here while the next versions arrive, and some only by the top.
+                // Keep extra references to some branches while later versions are committed; the rest are held only by
+                // the cache.
                 if numbers.next().is_some_and(|number| lost >> number & 1 == 0) {
                     held.push((kept, Branch::clone(branch)));
                 }

@@ -10,7 +10,7 @@ const DATA_VERSION: u32 = 1;
 const META: u16 = 0x08;
 /// The root of an empty tree.
 const NO_PAGE: u64 = u64::MAX;
-/// The bytes of a meta page that have a meaning.
+/// The number of meaningful bytes in a meta page.
 const BYTES: usize = 152;
 /// The page sizes that LMDB supports.
 const PAGE_SIZES: std::ops::RangeInclusive<u32> = 512..=0x8000;

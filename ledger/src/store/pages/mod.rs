@@ -39,7 +39,7 @@ pub struct PageCount {
     pub page_size: u64,
     /// All pages, including the meta pages. Free pages may lie beyond the end of the file.
     pub all: u64,
-    /// Branch pages, leaf pages, and pages of large values.
+    /// Branch pages, leaf pages, and overflow pages.
     pub records: u64,
     /// Pages that hold the free list.
     pub free_list: u64,
@@ -47,8 +47,8 @@ pub struct PageCount {
     pub entries: u64,
 }
 
-/// Checks the pages and seals of a file that nobody writes to. Calls `progress` with the size of each record. Returns
-/// the first error.
+/// Checks the pages and seals of a file that is not being written to. Calls `progress` with the size of each record.
+/// Returns the first error.
 pub fn check(path: &Path, progress: &mut dyn FnMut(u64)) -> Result<PageCount, StoreError> {
     let (name, file) = open(path)?;
     let mut check_seal = check_seals(&name);
@@ -58,7 +58,7 @@ pub fn check(path: &Path, progress: &mut dyn FnMut(u64)) -> Result<PageCount, St
     })
 }
 
-/// Checks the pages of a file that nobody writes to, but not the seals.
+/// Checks the pages of a file that is not being written to, but not the seals.
 pub fn check_structure(path: &Path) -> Result<PageCount, StoreError> {
     let (name, file) = open(path)?;
     Pages::of(&name, &file, None)?.walk(&mut |_, _, _| Ok(()))

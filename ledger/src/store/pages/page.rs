@@ -2,8 +2,8 @@
 
 /// The number of meta pages, which are the first pages of a file.
 pub(super) const META_PAGES: u64 = 2;
-/// Length of a page header: number u64, unused u16, flags u16, then `lower` u16 and `upper` u16, or in a page of large
-/// values the number of pages u32. The offsets of the nodes follow, up to `lower`.
+/// Length of a page header: number u64, unused u16, flags u16, then `lower` u16 and `upper` u16, or in an overflow
+/// page the number of pages u32. The offsets of the nodes follow, up to `lower`.
 pub(super) const HEADER: usize = 16;
 /// Length of a node header: the low and the high u16 of the data's length, flags u16, length of the key u16. In a
 /// branch, the first three fields are the number of the child page.
@@ -11,7 +11,7 @@ const NODE_HEADER: usize = 8;
 const BRANCH: u16 = 0x01;
 const LEAF: u16 = 0x02;
 const OVERFLOW: u16 = 0x04;
-/// A flag of a node: its data is the number of a page with a large value.
+/// Node flag: the node's data is the number of an overflow page.
 const LARGE: u16 = 0x01;
 /// The length of the longest key.
 const KEY_BYTES: usize = 511;
@@ -23,7 +23,7 @@ pub(super) struct RawPage(Vec<u8>);
 pub(super) enum Content<'a> {
     Child(u64),
     Value(&'a [u8]),
-    /// A value of `len` bytes that has its own pages.
+    /// A value of `len` bytes stored in overflow pages.
     Large {
         page: u64,
         len: u32,
@@ -99,7 +99,7 @@ impl RawPage {
             (true, LARGE) => (Content::Large { page: word64(rest.get(..8)?, 0), len }, 8),
             (true, _) => return None,
         };
-        // The first key of a branch page has no meaning and is often empty.
+        // The first key of a branch page is ignored and is often empty.
         let is_key = key.len() <= KEY_BYTES && !(is_leaf && key.is_empty());
         let len = (NODE_HEADER + key.len() + data_len).next_multiple_of(2);
         is_key.then_some(PageEntry { key, content, offset, len })
@@ -118,7 +118,7 @@ pub(super) fn word64(bytes: &[u8], at: usize) -> u64 {
     u64::from_le_bytes(array(bytes, at))
 }
 
-/// The bytes at an offset. Beyond the end, where no caller reads, they are zeros.
+/// The bytes at an offset, or zeros if it is out of bounds, which no caller should cause.
 fn array<const N: usize>(bytes: &[u8], at: usize) -> [u8; N] {
     bytes.get(at..).and_then(|rest| rest.first_chunk()).copied().unwrap_or([0; N])
 }

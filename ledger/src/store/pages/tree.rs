@@ -87,8 +87,7 @@ impl<'a> Tree<'a> {
         }
     }
 
-    /// Whether a page's keys ascend and are within its bounds. `first` is the index of the first key that has a
-    /// meaning.
+    /// Whether a page's keys ascend and are within its bounds. `first` is the index of the first significant key.
     fn is_in_order(&self, nodes: &[PageEntry<'_>], first: usize, bounds: Bounds<'_>) -> bool {
         let keys = nodes.get(first..).unwrap_or_default();
         let is_below = |a: &[u8], b: &[u8]| self.compare(a, b) == Ordering::Less;
@@ -136,8 +135,8 @@ impl PageWalk<'_, '_> {
         (self.visit)(page, key, value)
     }
 
-    /// Reads a value that has its own pages, of which only the first has a header. There may be more pages than the
-    /// value needs now.
+    /// Reads a value from overflow pages, of which only the first has a header. There may be more pages than the value
+    /// needs now.
     fn large(&mut self, number: u64, from: u64, len: u32) -> Result<Vec<u8>, StoreError> {
         let image = self.tree.image;
         self.used.take(image, number, from)?;

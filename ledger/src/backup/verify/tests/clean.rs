@@ -1,4 +1,4 @@
-//! Checks of intact ledgers, and of stores that a crash left behind the others.
+//! Checks of intact ledgers, and of stores that lag behind the others after a crash.
 
 use ledger_types::BlockId;
 

@@ -40,7 +40,7 @@ fn every_missing_or_changed_record_is_detected() {
                 assert_named(&sample, kind, &key, "a deleted record");
             }
             if !value.is_empty() {
-                // Changes another position in each record, so that every field of a table is changed at some time.
+                // Corrupt a different offset in each record, so that every field of a table is eventually covered.
                 step += 7;
                 let mut changed = value.clone();
                 changed[step % value.len()] ^= 1 << (step % 8);

@@ -29,13 +29,13 @@ impl Sample {
         Self::of(&history())
     }
 
-    /// The same with enough empty blocks on top that the index of all other blocks is written completely.
+    /// The same ledger with enough empty blocks on top that the index of all other blocks is written completely.
     pub(super) fn indexed() -> Self {
         let empty = std::iter::repeat_n(Vec::new(), SLICES as usize);
         Self::of(&history().into_iter().chain(empty).collect::<Vec<_>>())
     }
 
-    /// The same ledger, cut to the first heights.
+    /// The same ledger, truncated to the first heights.
     pub(super) fn of_heights(heights: usize) -> Self {
         Self::of(&history()[..heights - 1])
     }
@@ -67,7 +67,7 @@ impl Sample {
     }
 
     /// Changes a record directly in the file; `None` deletes it. The record gets a valid seal, so that its content is
-    /// tested. Only records of the vote store do not, since nothing but the seal protects votes.
+    /// tested. Vote store records are the exception, since only the seal protects votes.
     pub(super) fn write(&self, kind: FileKind, key: &[u8], value: Option<&[u8]>) {
         let file = self.open(kind);
         let mut writer = file.write().unwrap();
@@ -94,7 +94,7 @@ impl Sample {
         records
     }
 
-    /// The fewest checks.
+    /// Options with all optional checks disabled.
     pub(super) fn options(&self) -> VerifyOptions<'static> {
         VerifyOptions { directory: self.directory(), genesis: None, certificates: None, registry: None }
     }
