@@ -141,7 +141,8 @@ struct ConnectionLimiter {
 impl ConnectionLimiter {
     /// Accepts the next connection. The returned [`RequestCounter`] counts the requests on it.
     async fn accept(&mut self) -> (ClientSocket, RequestCounter) {
-        let slot = Arc::clone(&self.slots).acquire_owned().await.expect("invariant: never closed");
+        let slot =
+            Arc::clone(&self.slots).acquire_owned().await.expect("invariant: the semaphore is never closed");
         let (stream, _): (TcpStream, SocketAddr) = Listener::accept(&mut self.listener).await;
         if let Err(error) = stream.set_nodelay(true) {
             tracing::debug!(%error, "cannot set TCP_NODELAY: responses may be delayed");

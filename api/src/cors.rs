@@ -58,7 +58,7 @@ mod tests {
     use crate::limits::Cors;
 
     #[test]
-    fn own_pages_and_permitted_origins_may_open_web_sockets() {
+    fn same_origin_pages_and_permitted_origins_may_open_web_sockets() {
         let some = Cors::Origins(vec!["https://a.example".into()]);
         for (origin, off, listed) in [
             (None, true, true),
@@ -79,7 +79,7 @@ mod tests {
     }
 
     #[test]
-    fn own_pages_are_recognized_behind_a_proxy() {
+    fn same_origin_pages_are_recognized_behind_a_proxy() {
         for (name, value, expected) in [
             ("x-forwarded-host", "wallet.example", true),
             ("x-forwarded-host", "wallet.example:443", true),

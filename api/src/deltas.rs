@@ -118,7 +118,7 @@ impl BlockDelta {
 
 /// JSON on a single line.
 fn to_line(value: &impl Serialize) -> String {
-    serde_json::to_string(value).expect("invariant: shapes have string keys and total serialisers")
+    serde_json::to_string(value).expect("invariant: shapes have string keys and always serialize")
 }
 
 #[derive(Serialize)]

@@ -12,7 +12,7 @@ use serde_json::ser::{Formatter, PrettyFormatter, Serializer};
 
 /// A response with a value as its body.
 pub(crate) fn response(status: StatusCode, value: &impl Serialize) -> Response {
-    let text = to_text(value).expect("invariant: shapes have string keys and total serialisers");
+    let text = to_text(value).expect("invariant: shapes have string keys and always serialize");
     let content_type = HeaderValue::from_static("application/json; charset=utf-8");
     (status, [(CONTENT_TYPE, content_type)], text).into_response()
 }

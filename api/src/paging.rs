@@ -115,7 +115,7 @@ mod tests {
     }
 
     #[test]
-    fn a_page_ends_at_its_limit_at_its_size_or_with_the_list() {
+    fn a_page_ends_at_the_item_limit_the_size_limit_or_the_end_of_the_list() {
         assert_eq!(page(&[1, 2, 3], 3, 100), (vec![1, 2, 3], None));
         assert_eq!(page(&[1, 2, 3], 2, 100), (vec![1, 2], Some("3".into())));
         assert_eq!(page(&[1, 2, 3], 9, 3), (vec![1, 2], Some("3".into())));
@@ -125,7 +125,7 @@ mod tests {
     }
 
     #[test]
-    fn a_page_reads_only_one_item_more() {
+    fn a_page_reads_only_one_extra_item() {
         let source = [Ok(1), Ok(2), Err(ReadError::damaged("block", "3", "too far"))];
         assert_eq!(Page::collect(source, &request(1, 100)).unwrap().next.as_deref(), Some("2"));
         let source = [Ok(1), Err(ReadError::damaged("block", "2", "next"))];

@@ -69,7 +69,7 @@ mod tests {
     const ALL: u64 = 8_000_000 << 10;
 
     #[test]
-    fn the_smallest_limit_counts() {
+    fn the_smallest_limit_applies() {
         let unified = ("proc/self/cgroup", "0::/a.slice/b.service\n");
         assert_eq!(machine(&[]), None);
         assert_eq!(machine(&[MEMORY]), Some(ALL));
@@ -83,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn limits_of_cgroup_version_1_count() {
+    fn cgroup_v1_limits_apply() {
         let groups = ("proc/self/cgroup", "12:cpu,cpuacct:/x\n4:memory:/docker/1f\n0::/\n");
         let unlimited = ("sys/fs/cgroup/memory/memory.limit_in_bytes", "9223372036854771712\n");
         assert_eq!(machine(&[MEMORY, groups, unlimited]), Some(ALL));

@@ -448,7 +448,7 @@ mod tests {
         assert_eq!(
             candidate_ids(&pool),
             ids(&[&second, &first]),
-            "the block finds out that the order is wrong"
+            "building the block detects the wrong order"
         );
         assert_eq!(pool.missing_dependency(&second.id), None);
         pool.defer(&[second.id], &ledger.reader()).unwrap();
@@ -502,10 +502,16 @@ mod tests {
         let of_peers = (0..).take_while(|number| give(*number, BatchSource::Peer).is_ok()).count();
         let (_, bytes) = pool.size();
         let (_, most) = BatchSource::Peer.limits();
-        assert!(bytes <= most && bytes + limits::PAYLOAD_BYTES > most, "{of_peers} of peers, {bytes} bytes");
+        assert!(
+            bytes <= most && bytes + limits::PAYLOAD_BYTES > most,
+            "{of_peers} from peers, {bytes} bytes"
+        );
         let before = u32::try_from(of_peers).unwrap();
         let of_clients = (before..).take_while(|number| give(*number, BatchSource::Client).is_ok()).count();
-        assert!(of_clients >= of_peers / 4 && of_clients > 0, "{of_clients} beside {of_peers}");
+        assert!(
+            of_clients >= of_peers / 4 && of_clients > 0,
+            "{of_clients} from clients, {of_peers} from peers"
+        );
     }
 
     #[test]

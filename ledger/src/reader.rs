@@ -48,7 +48,7 @@ pub struct Reader(pub(crate) Arc<CommittedStores>);
 impl Reader {
     /// The newest committed block. Blocks, receipts and state are readable up to its height.
     pub fn head(&self) -> Head {
-        self.try_head().expect("invariant: a ledger is handed out only with its genesis block")
+        self.try_head().expect("invariant: an open ledger always has a genesis block")
     }
 
     pub(crate) fn try_head(&self) -> Option<Head> {

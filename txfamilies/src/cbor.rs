@@ -192,7 +192,11 @@ mod tests {
             Ok(vec![("a".into(), "Other".into())]),
             "[[true, false, null], {{}}]"
         );
-        assert_eq!(read("a161611801"), Ok(vec![("a".into(), "Unsigned(1)".into())]), "a longer form of 1");
+        assert_eq!(
+            read("a161611801"),
+            Ok(vec![("a".into(), "Unsigned(1)".into())]),
+            "an overlong encoding of 1"
+        );
     }
 
     #[test]

@@ -181,7 +181,7 @@ async fn bodies_have_limits_on_size_and_time() {
 }
 
 #[tokio::test]
-async fn all_bodies_together_have_a_limit() {
+async fn request_bodies_share_a_memory_budget() {
     let limits = ApiLimits { body_bytes: 1_000, bodies_bytes: 1_000, ..ApiLimits::default() };
     let node = Node::with_limits(limits).await;
     let mut first = TcpStream::connect(node.address).await.unwrap();

@@ -104,11 +104,11 @@ async fn streams_have_limits_on_their_number_and_their_prefixes() {
             tokio::task::yield_now().await;
         }
     };
-    tokio::time::timeout(Duration::from_secs(20), freed).await.expect("a free place");
+    tokio::time::timeout(Duration::from_secs(20), freed).await.expect("a free slot");
 }
 
 #[tokio::test]
-async fn the_messages_to_all_subscribers_together_have_a_limit() {
+async fn messages_to_subscribers_share_a_memory_budget() {
     let node = Node::with_limits(ApiLimits { stream_bytes: 1, ..ApiLimits::default() }).await;
     let (_, stuck) = Stream::open(node.address, "/events", "").await;
     // More data than the kernel and the connection can buffer for a client that is not reading.

@@ -335,7 +335,9 @@ impl Node {
                 tokio::task::yield_now().await;
             }
         };
-        tokio::time::timeout(Duration::from_secs(20), all_wait).await.expect("requests that wait");
+        tokio::time::timeout(Duration::from_secs(20), all_wait)
+            .await
+            .expect("the requests should start waiting");
     }
 
     /// Waits until no request is waiting for a new head.
@@ -345,7 +347,9 @@ impl Node {
                 tokio::task::yield_now().await;
             }
         };
-        tokio::time::timeout(Duration::from_secs(20), all_left).await.expect("requests that end");
+        tokio::time::timeout(Duration::from_secs(20), all_left)
+            .await
+            .expect("the waiting requests should end");
     }
 }
 

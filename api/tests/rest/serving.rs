@@ -101,7 +101,7 @@ async fn a_shutdown_drops_waiting_requests_after_the_grace_period() {
 }
 
 #[tokio::test]
-async fn unread_responses_of_all_clients_together_have_a_limit() {
+async fn unread_responses_share_a_memory_budget() {
     let node = Node::with_limits(ApiLimits { answers_bytes: 16 << 20, ..ApiLimits::default() }).await;
     // The response does not fit into the sockets' buffers, so the unread part stays in the node's memory.
     for number in 0..8 {

@@ -189,7 +189,7 @@ async fn a_subscriber_that_never_reads_is_dropped() {
     subscriber.subscribe(&[]).await;
     assert_eq!(subscriber.hear().await["block_num"], "0");
     let refused = upgrade(&node, "").await;
-    assert_eq!(refused.error(), (503, 109), "the only place is taken");
+    assert_eq!(refused.error(), (503, 109), "the only slot is taken");
     // More data than the kernel can buffer for the connection.
     for n in 0..24 {
         let value = "x".repeat(1_000_000);
@@ -200,7 +200,7 @@ async fn a_subscriber_that_never_reads_is_dropped() {
             tokio::task::yield_now().await;
         }
     };
-    timeout(Duration::from_secs(20), freed).await.expect("a free place");
+    timeout(Duration::from_secs(20), freed).await.expect("a free slot");
     drop(subscriber);
 }
 

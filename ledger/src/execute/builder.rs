@@ -255,5 +255,5 @@ impl<'a> BlockBuilder<'a> {
 }
 
 fn count(len: usize) -> u32 {
-    u32::try_from(len).expect("invariant: a block's bytes bound its entries and receipts")
+    u32::try_from(len).expect("invariant: the block size bounds entry and receipt counts")
 }

@@ -87,7 +87,7 @@ impl EncodedParts {
             None => Vec::with_capacity(PART_BYTES),
         };
         self.0.push(part);
-        let part = self.0.last_mut().expect("invariant: pushed just now");
+        let part = self.0.last_mut().expect("invariant: an element was just pushed");
         item.iter().for_each(|field| part.extend_from_slice(field));
     }
 }

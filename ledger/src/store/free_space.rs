@@ -59,7 +59,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_with_a_full_map_goes_on_with_a_larger_one() {
+    fn a_node_with_a_full_map_resumes_with_a_larger_one() {
         let folder = tempfile::tempdir().unwrap();
         let open = |map_bytes| Ledger::open(&OpenOptions { map_bytes, ..options(folder.path()) }).unwrap();
         let ledger = open(1 << 20);

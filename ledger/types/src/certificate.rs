@@ -403,7 +403,7 @@ mod tests {
         }
 
         #[test]
-        fn a_statement_reads_back(candidate in candidates(), from in any::<u64>(), kind in 0..3) {
+        fn a_statement_round_trips(candidate in candidates(), from in any::<u64>(), kind in 0..3) {
             let statement = match kind {
                 0 => Statement::Notarize(candidate),
                 1 => Statement::Finalize(candidate),

@@ -91,7 +91,7 @@ mod tests {
     use super::{ring, sha2, sha256, sha512, sha512_256, short};
 
     #[test]
-    fn hashes_are_those_of_another_implementation() {
+    fn hashes_match_an_independent_implementation() {
         let bytes: Vec<u8> = (0..700u32).map(|n| (n * n % 251) as u8).collect();
         for len in 0..bytes.len() {
             let whole = &bytes[..len];

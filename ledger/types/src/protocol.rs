@@ -90,7 +90,7 @@ mod tests {
     }
 
     #[test]
-    fn only_2_counts_without_the_previous_number() {
+    fn only_protocol_2_takes_effect_without_the_previous_number() {
         for value in ["", "0", "1", "02", "+2", " 2", "2 ", "2.0", "3", "7", "18446744073709551616", "two"] {
             assert_eq!(read(&[(PROTOCOL, value)]), Ok(Protocol::V1), "{value:?}");
         }

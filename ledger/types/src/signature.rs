@@ -194,7 +194,7 @@ impl PrivateKey {
     }
 
     fn secp256k1(&self) -> secp256k1::Keypair {
-        secp256k1::Keypair::from_secret_bytes(*self.secret).expect("invariant: checked when made")
+        secp256k1::Keypair::from_secret_bytes(*self.secret).expect("invariant: validated on construction")
     }
 
     fn ed25519(&self) -> ed25519_dalek::SigningKey {

@@ -260,7 +260,7 @@ fn transactions_are_accepted_up_to_each_limit() {
         Err(BatchError::Transaction { error: TransactionError::Limit { what, limit }, .. }) => {
             Some((what, limit))
         }
-        Err(other) => panic!("another error: {other}"),
+        Err(other) => panic!("unexpected error: {other}"),
     };
     type Fill = fn(&mut proto::TransactionHeader, usize);
     let cases: [(&str, usize, Fill); 8] = [

@@ -114,7 +114,7 @@ fn extra_keys_and_any_order_are_accepted() {
 }
 
 #[test]
-fn families_cannot_leave_the_declared_addresses() {
+fn families_cannot_access_undeclared_addresses() {
     let mut context = MemoryContext::new(0);
     let address = intkey::address("x");
     let mut blind = intkey(intkey::Verb::Set, "x", 1);

@@ -253,7 +253,7 @@ fn an_old_snapshot_finds_every_record_or_reports_that_it_is_too_old() {
 }
 
 #[test]
-fn verification_finds_a_transaction_that_a_chain_has_twice() {
+fn verification_detects_a_duplicate_transaction() {
     let folder = tempfile::tempdir().unwrap();
     let ledger = open(folder.path());
     let is_late = |batch: &Verified<Batch>| {

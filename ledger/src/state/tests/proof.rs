@@ -95,7 +95,7 @@ proptest! {
     }
 
     #[test]
-    fn a_cut_or_extended_proof_is_invalid(history in any_history(), address in any_address(), at: Index) {
+    fn a_truncated_or_extended_proof_is_invalid(history in any_history(), address in any_address(), at: Index) {
         let bytes = prove(&history, history.head(), &address).encode();
         prop_assert!(StateProof::decode(bytes[..at.index(bytes.len())].to_vec().into()).is_err());
         prop_assert!(StateProof::decode([bytes.as_slice(), &[0]].concat().into()).is_err());

@@ -162,7 +162,7 @@ fn a_changed_byte_is_detected_or_has_no_effect() {
         match read(&changed) {
             Err(_) => found += 1,
             Ok((_, records)) => {
-                assert!(records == sample.records, "byte {at} is not seen");
+                assert!(records == sample.records, "the change to byte {at} was not detected");
                 dead += 1;
                 if dead % 10 == 0 {
                     std::fs::write(&copy, &changed).unwrap();
@@ -203,7 +203,7 @@ fn swapped_zeroed_truncated_and_stale_pages_are_detected() {
                 Ok((_, records)) if records == sample.records => *unseen += 1,
                 // Without its new meta page a commit has not happened, and LMDB returns the previous state.
                 Ok((_, records)) => {
-                    assert!(page < 2 && records == older_records, "page {page}: another state");
+                    assert!(page < 2 && records == older_records, "page {page}: unexpected state");
                 }
             }
         }

@@ -62,7 +62,7 @@ fn the_files_of_a_running_node_are_refused() {
 }
 
 #[test]
-fn stores_that_a_crash_left_behind_are_valid() {
+fn stores_that_lag_after_a_crash_are_valid() {
     let (whole, short) = (Sample::new(), Sample::of_heights(3));
     for kinds in [&[FileKind::Merkle][..], &[FileKind::Merkle, FileKind::Receipts]] {
         for kind in kinds {
