@@ -31,7 +31,8 @@ pub(crate) fn submessages(
 /// Reads one field, and returns its content if it has the wanted number.
 fn next_field(message: &mut Bytes, wanted: u32) -> Result<Option<Bytes>, InvalidMessage> {
     let key = take_varint(message)?;
-    let (number, wire_type) = (key >> 3, key & 7);
+    let number = key >> 3;
+    let wire_type = key & 7;
     let len = match wire_type {
         0 => {
             take_varint(message)?;

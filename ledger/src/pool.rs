@@ -69,7 +69,8 @@ impl ReadyBatches {
 
     /// Alternates between the sources while both have batches.
     fn in_turn(&self) -> impl Iterator<Item = &BatchId> {
-        let (mut clients, mut peers) = (self.of_clients.values(), self.of_peers.values());
+        let mut clients = self.of_clients.values();
+        let mut peers = self.of_peers.values();
         let mut is_clients_turn = false;
         std::iter::from_fn(move || {
             is_clients_turn = !is_clients_turn;
@@ -278,7 +279,8 @@ impl Pool {
 
 impl Inner {
     fn insert(&mut self, batch: Verified<Batch>, source: BatchSource, missing: Option<String>, since: Since) {
-        let (id, bytes) = (batch.id, batch.encoded_len());
+        let id = batch.id;
+        let bytes = batch.encoded_len();
         let arrival = self.next_arrival;
         self.next_arrival += 1;
         self.bytes += bytes;
@@ -305,7 +307,8 @@ impl Inner {
     /// Sets or clears the missing dependency of a batch, and moves it between `ready` and `waiting`.
     fn set_missing(&mut self, id: &BatchId, missing: Option<String>) {
         let Some(pooled) = self.batches.get_mut(id) else { return };
-        let (arrival, source) = (pooled.arrival, pooled.source);
+        let arrival = pooled.arrival;
+        let source = pooled.source;
         if let Some(before) = std::mem::replace(&mut pooled.missing, missing.clone())
             && let Some(arrivals) = self.waiting_for.get_mut(&before)
         {

@@ -128,7 +128,8 @@ impl Ledger {
             None => self.write(&[Arc::new(executed)]),
             Some((found, _)) if found == executed.id() => Ok(()),
             Some((found, _)) => {
-                let (found, expected) = (Box::new(found), Box::new(executed.id()));
+                let found = Box::new(found);
+                let expected = Box::new(executed.id());
                 Err(LedgerError::OtherGenesis { found, expected })
             }
         }
@@ -144,7 +145,8 @@ impl Ledger {
         for (file, kind) in [(receipts, FileKind::Receipts), (merkle, FileKind::Merkle)] {
             match Head::of(file)? {
                 Some(ahead) if ahead.height > blocks.height => {
-                    let (height, blocks) = (ahead.height, blocks.height);
+                    let height = ahead.height;
+                    let blocks = blocks.height;
                     return Err(LedgerError::Ahead { file: kind.file_name(), height, blocks });
                 }
                 Some(head) if head != self.head_at(head.height)? => {
@@ -212,7 +214,8 @@ pub(crate) fn check_lineage(blocks: &File, expected: &Lineage) -> Result<(), Led
             Err(LedgerError::RolledBack { rollback: Box::new(rollback), network_id })
         }
         (false, false) => {
-            let (found, expected) = (stored.current(), expected.current());
+            let found = stored.current();
+            let expected = expected.current();
             Err(StoreError::OtherNetwork { file: blocks.name().to_owned(), found, expected }.into())
         }
     }

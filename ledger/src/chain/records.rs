@@ -17,7 +17,8 @@ pub(super) fn for_each_block_record<E>(
 ) -> Result<(), E> {
     let mut ids = Vec::with_capacity(blocks.len());
     for executed in blocks.iter().map(Borrow::borrow) {
-        let (id, height) = (executed.id(), executed.header().height);
+        let id = executed.id();
+        let height = executed.header().height;
         put(&schema::block_by_height(height), &[&id.0[..], executed.body()].concat())?;
         ids.push((id, height.to_be_bytes()));
     }

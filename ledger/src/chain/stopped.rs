@@ -38,7 +38,8 @@ impl Reader {
             match Head::of(file)? {
                 Some(found) if found == head => {}
                 Some(found) if found.height > head.height => {
-                    let (height, blocks) = (found.height, head.height);
+                    let height = found.height;
+                    let blocks = head.height;
                     return Err(LedgerError::Ahead { file: kind.file_name(), height, blocks });
                 }
                 Some(found) if found.height == head.height => {

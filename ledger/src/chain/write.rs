@@ -104,7 +104,8 @@ impl Ledger {
 
 /// How many of the blocks the next write takes; at least one.
 fn blocks_of_next_write(blocks: &[Arc<Executed>]) -> usize {
-    let (mut transactions, mut bytes) = (0, 0);
+    let mut transactions = 0;
+    let mut bytes = 0;
     let is_full = blocks.iter().take(BLOCKS_PER_WRITE).position(|executed| {
         transactions += u64::from(executed.header().receipt_count);
         bytes += executed.body().len();

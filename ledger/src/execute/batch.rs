@@ -83,7 +83,8 @@ impl Execution<'_> {
         self.check_new(transaction)?;
         self.check_dependencies(earlier, transaction)?;
         let header = &transaction.header;
-        let (name, version) = (header.family_name.as_str(), header.family_version.as_str());
+        let name = header.family_name.as_str();
+        let version = header.family_version.as_str();
         if !self.scope.rules.permits(name, version, &header.outputs) {
             let message = format!("The network's settings do not permit family {name} {version} here");
             return Err(Invalid::new(RejectionReason::FamilyNotPermitted, message).into());

@@ -36,7 +36,8 @@ impl<'a> TransactionContext<'a> {
         (batch, before): (&'a StateChanges, &'a Before<'a>),
         scope: &'a BlockScope<'a>,
     ) -> Result<Self, BadPrefix> {
-        let (inputs, outputs) = (&transaction.header.inputs, &transaction.header.outputs);
+        let inputs = &transaction.header.inputs;
+        let outputs = &transaction.header.outputs;
         let mut declared = Vec::with_capacity(inputs.len() + outputs.len());
         for text in inputs.iter().chain(outputs) {
             declared.push(text.parse().map_err(|_: ParseIdError| BadPrefix(text.clone()))?);
@@ -70,7 +71,8 @@ impl<'a> TransactionContext<'a> {
         let sets = self.changes.iter().filter(|(_, value)| value.is_some());
         let deletes = self.changes.iter().filter(|(_, value)| value.is_none());
         let state_changes = sets.chain(deletes).map(change).collect();
-        let (events, data) = (self.events, self.data);
+        let events = self.events;
+        let data = self.data;
         (self.changes, Receipt { transaction: transaction.id, state_changes, events, data })
     }
 

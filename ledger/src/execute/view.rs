@@ -41,7 +41,8 @@ impl ParentView {
         let committed = self.reader.committed();
         // Read before the snapshots are opened, so that they contain at least this block.
         let head = self.reader.try_head().map(|head| head.height);
-        let (block, merkle) = (committed.block.read()?, committed.merkle.read()?);
+        let block = committed.block.read()?;
+        let merkle = committed.merkle.read()?;
         Ok(Past { parent: self, head, block, merkle, branches: RefCell::default() })
     }
 }

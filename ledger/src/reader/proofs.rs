@@ -35,7 +35,8 @@ impl Reader {
     /// Proves that the batch of a committed transaction is an entry of its block.
     pub fn transaction_proof(&self, id: &TransactionId) -> Result<Option<Inclusion>, ReadError> {
         let Some(place) = self.transaction_place(id)? else { return Ok(None) };
-        let (height, index) = (place.batch.height, place.batch.entry as usize);
+        let height = place.batch.height;
+        let index = place.batch.entry as usize;
         let damaged = |reason: &str| self.damaged(format!("block {height}"), reason);
         let (_, body) = self.stored_block(height)?.ok_or_else(|| damaged("missing"))?;
         let entries = encoded_entries(body).map_err(|error| damaged(&error.to_string()))?;

@@ -156,7 +156,8 @@ impl Branch {
     pub(super) fn child(&self, nibble: u8) -> Option<Child> {
         let place = usize::from(nibble);
         let bit = 1 << nibble;
-        let (version, hash) = (self.versions[place], self.hashes[16 + place]);
+        let version = self.versions[place];
+        let hash = self.hashes[16 + place];
         if self.leaves & bit != 0 {
             let [key_hash, value_hash] = self.preimages[self.leaves_before(bit)];
             Some(Child::Leaf(Leaf { version, key_hash, value_hash }, hash))

@@ -162,7 +162,8 @@ impl Certified {
 
     fn decode(reader: &mut Decoder) -> Result<Self, CodecError> {
         let kind = reader.u8("vote kind")?;
-        let (view, height) = (reader.u64("view")?, reader.u64("height")?);
+        let view = reader.u64("view")?;
+        let height = reader.u64("height")?;
         let block = BlockId(reader.array("block")?);
         let candidate = Candidate { view, height, block };
         match kind {

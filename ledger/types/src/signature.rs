@@ -105,7 +105,8 @@ impl SignedMessage<'_> {
     /// Verifies the signature, except for the equation of an ed25519 signature, which it adds to `equations`.
     fn check(&self, number: usize, equations: &mut Strict) -> Result<(), SignatureError> {
         let curve = self.key.curve();
-        let (key_invalid, invalid) = (SignatureError::KeyInvalid(curve), SignatureError::Invalid(curve));
+        let key_invalid = SignatureError::KeyInvalid(curve);
+        let invalid = SignatureError::Invalid(curve);
         match self.key {
             PublicKey::Secp256k1(bytes) => {
                 let key = verifying::secp256k1_key(bytes).ok_or(key_invalid)?;

@@ -88,7 +88,8 @@ impl Topology {
             });
         }
         let total: usize = clusters.iter().map(|cluster| cluster.validators.len()).sum();
-        let (mut names, mut keys) = (BTreeSet::new(), BTreeSet::new());
+        let mut names = BTreeSet::new();
+        let mut keys = BTreeSet::new();
         for cluster in &clusters {
             check_name(&cluster.name, &mut names)?;
             if cluster.validators.is_empty() {

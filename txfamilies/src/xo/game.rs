@@ -99,7 +99,9 @@ pub(super) fn decode(bytes: &[u8]) -> Result<Games, ApplyError> {
 fn decode_one(text: &str) -> Option<(String, Game)> {
     let mut fields = text.split(',');
     let mut field = || fields.next().map(str::to_owned);
-    let (name, board, state) = (field()?, field()?, field()?);
+    let name = field()?;
+    let board = field()?;
+    let state = field()?;
     let state = GameState::ALL.into_iter().find(|known| known.as_str() == state)?;
     let game = Game { board, state, player1: field()?, player2: field()? };
     let sound = game.board.len() == 9 && game.board.bytes().all(|mark| b"-XO".contains(&mark));

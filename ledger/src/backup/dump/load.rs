@@ -64,7 +64,8 @@ pub fn load<R: BufRead>(
         }
         progress(dump.records());
     }
-    let (found, expected) = (file.read()?.len()?, dump.records());
+    let found = file.read()?.len()?;
+    let expected = dump.records();
     if found != expected {
         return Err(DumpError::Count { path: unfinished.path().to_owned(), expected, found });
     }

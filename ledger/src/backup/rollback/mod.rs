@@ -76,7 +76,8 @@ impl Rollbacks {
         let (of_blocks, block) = open(FileKind::Block)?;
         let stored = lineage::read(&block)?.unwrap_or_else(|| network.first().into());
         if of_blocks != stored.current() || !(stored.is_begin_of(network) || network.is_begin_of(&stored)) {
-            let (found, expected) = (of_blocks, network.current());
+            let found = of_blocks;
+            let expected = network.current();
             return Err(StoreError::OtherNetwork { file: block.name().to_owned(), found, expected }.into());
         }
         let head = Head::of(&block)?;

@@ -116,7 +116,8 @@ impl Document {
             return Err(format!("format {:?} is not supported; this dgt supports {FORMAT:?}", self.format));
         }
         if self.record_format != schema::FORMAT_VERSION {
-            let (found, known) = (self.record_format, schema::FORMAT_VERSION);
+            let found = self.record_format;
+            let known = schema::FORMAT_VERSION;
             return Err(format!("record format {found} is not supported; this dgt supports {known}"));
         }
         let mut files = Vec::new();

@@ -98,7 +98,8 @@ impl Staged {
             .and_then(|()| sync_folder(&self.data))
             .map_err(SetError::io(&old, "removing"))?;
         for kind in [FileKind::Consensus, FileKind::Receipts, FileKind::Merkle, FileKind::Block] {
-            let (from, to) = (self.folder().join(kind.file_name()), self.data.join(kind.file_name()));
+            let from = self.folder().join(kind.file_name());
+            let to = self.data.join(kind.file_name());
             // Sync each rename before the next, so that they reach the disk in order.
             rename(&from, &to).map_err(SetError::io(&to, "putting the new file in place"))?;
         }
@@ -109,7 +110,8 @@ impl Staged {
     fn check(&self) -> Result<(), SetError> {
         let lock = FileLock::take(&self.folder().join("node.lock"))?;
         let files = Files::open(lock, self.folder(), None)?;
-        let (found, expected) = (files.lineage.current(), self.manifest.network_id);
+        let found = files.lineage.current();
+        let expected = self.manifest.network_id;
         if found != expected {
             let file = FileKind::Block.file_name().to_owned();
             return Err(LedgerError::Store(StoreError::OtherNetwork { file, found, expected }).into());

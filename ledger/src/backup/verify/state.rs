@@ -137,8 +137,8 @@ impl<'a> StateCheck<'a> {
         let differing = |a: &BTreeMap<Hash, Leaf>, b: &BTreeMap<Hash, Leaf>| {
             a.keys().filter(|key| !b.contains_key(*key)).count()
         };
-        let (gained, went) =
-            (differing(&change.added, &change.removed), differing(&change.removed, &change.added));
+        let gained = differing(&change.added, &change.removed);
+        let went = differing(&change.removed, &change.added);
         if began.len() != gained + went || !stale.presence.is_sorted() {
             return Err(self.not_lost(height));
         }
@@ -209,7 +209,8 @@ impl<'a> StateCheck<'a> {
     /// have a value.
     pub(super) fn finish(mut self) -> Result<u64, StoreError> {
         let Some(head) = self.audit.head() else { return self.audit.finish().map(|()| 0) };
-        let (mut old, mut present) = (0, 0);
+        let mut old = 0;
+        let mut present = 0;
         let mut newest: Option<Address> = None;
         let view = StateView::new(self.audit.view());
         let in_tree = |address: &Address, height: u64| {
