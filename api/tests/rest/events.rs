@@ -82,7 +82,7 @@ async fn a_quiet_stream_is_kept_alive_until_its_time_limit() {
     block(&stream.next().await.unwrap());
     assert_eq!(stream.next().await.as_deref(), Some(":\n\n"));
     let end = async { while stream.next().await.is_some() {} };
-    tokio::time::timeout(Duration::from_secs(20), end).await.expect("the end");
+    tokio::time::timeout(Duration::from_secs(20), end).await.expect("the stream should end");
 }
 
 #[tokio::test]

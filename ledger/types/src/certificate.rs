@@ -391,7 +391,7 @@ mod tests {
         }
 
         #[test]
-        fn random_bytes_are_never_a_second_encoding(
+        fn random_bytes_decode_only_if_canonical(
             mut bytes in prop::collection::vec(any::<u8>(), 0..400),
             kind in 0..5u8,
         ) {

@@ -75,7 +75,7 @@ impl TransactionFamily for Steps {
                 b'i' => _ = context.get(&address).is_err() && context.delete(address).is_err(),
                 b'e' => context.add_event("read", Vec::new(), Bytes::copy_from_slice(&read.0))?,
                 b'r' if read.0[0] < step[36] => return Err(ApplyError::invalid(format!("read {read}"))),
-                b'p' if read.0[0] < step[36] => panic!("a valid test step"),
+                b'p' if read.0[0] < step[36] => panic!("a step of a test"),
                 _ => {}
             }
         }

@@ -171,7 +171,7 @@ fn a_changed_byte_is_detected_or_has_no_effect() {
             }
         }
     }
-    assert!(found > 300 && dead > 30, "{found} found, {dead} dead");
+    assert!(found > 300 && dead > 30, "{found} changes detected, {dead} harmless");
 }
 
 #[test]
