@@ -33,12 +33,12 @@ fn quorums_without_one(topology: &Topology) -> impl Iterator<Item = bool> {
     })
 }
 
-/// Whether the network has a node to spare: one without which the others are still a quorum.
+/// Whether some node can be down without the network losing its quorum.
 pub(crate) fn has_spare(topology: &Topology) -> bool {
     quorums_without_one(topology).any(|is_met| is_met)
 }
 
-/// A warning for those who plan a network that stops when a single node is down. A network of one gets none.
+/// A warning if a single node failure would halt the network. `None` for a network of one.
 pub(crate) fn advice(topology: &Topology) -> Option<String> {
     let is_alone = topology.validators().count() == 1;
     let is_fragile = !is_alone && quorums_without_one(topology).any(|is_met| !is_met);

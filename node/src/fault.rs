@@ -2,8 +2,8 @@
 
 use tokio::sync::watch;
 
-/// The first fault that made this node stop taking part. Reads continue, and writes are refused with its
-/// text.
+/// The first fault that stopped this node from participating. Reads continue, and writes are refused with the
+/// fault's message.
 pub(crate) struct Fault(watch::Sender<Option<Reason>>);
 
 #[derive(Clone, Debug)]

@@ -1,4 +1,4 @@
-//! Reads large files from end to end while the node runs, to find damage and to collect the chain's ids.
+//! Scans large files in the background to detect corruption and collect the chain's ids.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -9,7 +9,7 @@ use ledger::Ledger;
 use crate::fault::Fault;
 use crate::thread::Joined;
 
-/// A thread of low priority. Damage that it finds stops the node, which might otherwise serve wrong data.
+/// A low-priority thread. If it finds corruption, the node stops rather than risk serving wrong data.
 pub(crate) struct FileCheck {
     stopped: Arc<AtomicBool>,
     thread: Joined,
@@ -22,11 +22,11 @@ impl FileCheck {
         let seen = stopped.clone();
         let damage = fault.clone();
         let check = move || {
-            // On Linux, this lowers only the current thread. If it fails, the check takes more time from the
-            // other threads.
+            // On Linux, this lowers the priority of the current thread only. If it fails, the scan just takes
+            // more CPU time from other threads.
             let _ = rustix::process::nice(19);
             let go_on = || !seen.load(Ordering::Relaxed);
-            // Pages first, because LMDB would follow a damaged one anywhere.
+            // Check the pages first, because LMDB blindly follows the pointers in a corrupt page.
             let done = ledger.check_large_files(check_bytes, &go_on).and_then(|()| ledger.load_ids(&go_on));
             match done {
                 Err(error) if go_on() => damage.set_fatal(error.to_string()),

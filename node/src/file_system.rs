@@ -17,7 +17,7 @@ const REMOTE: [(u32, &str); 11] = [
     (0x7375_7245, "Coda"),
     (0x0bd0_0bd0, "Lustre"),
 ];
-/// Served by a program: sshfs and GlusterFS work over a network, others on this machine.
+/// A userspace file system. Some are remote, such as sshfs and GlusterFS; others are local.
 const FUSE: u32 = 0x6573_5546;
 const TMPFS: u32 = 0x0102_1994;
 
@@ -27,7 +27,7 @@ pub(crate) enum FileSystemKind {
     /// A local disk, or unknown.
     Disk,
     Remote(&'static str),
-    /// Served by a program, perhaps from another machine.
+    /// A userspace file system, possibly remote.
     Fuse,
     /// tmpfs.
     Memory,
@@ -35,7 +35,7 @@ pub(crate) enum FileSystemKind {
 
 impl FileSystemKind {
     pub(crate) fn of(folder: &Path) -> Self {
-        // The type of `f_type` differs between machines. Its lower half holds the magic number.
+        // The type of `f_type` depends on the platform. Its low 32 bits hold the magic number.
         rustix::fs::statfs(folder).map_or(Self::Disk, |found| Self::by_number(found.f_type as u32))
     }
 

@@ -1,4 +1,4 @@
-//! The layout and access rights of a node's folder: `<home>/{etc,keys,data,logs,backup}`.
+//! The layout and permissions of a node's folder: `<home>/{etc,keys,data,logs,backup}`.
 
 use std::io::ErrorKind;
 use std::os::unix::fs::MetadataExt as _;
@@ -31,7 +31,7 @@ impl Home {
         for folder in ["keys", "data", "etc", "logs", "backup"] {
             let path = self.root.join(folder);
             match std::fs::create_dir_all(&path) {
-                // A running node writes to two of them and works without the others.
+                // Only the two folders that a running node writes to are required.
                 Err(_) if !self.written().contains(&path) => {}
                 made => made.with_context(|| format!("creating {}", path.display()))?,
             }
@@ -71,8 +71,8 @@ impl Home {
         })
     }
 
-    /// The user and group that the node belongs to. The folder itself may belong to root if it only holds the
-    /// mount points of `keys` and `data`. Their owner counts then.
+    /// The user and group that own the node. The folder itself may be owned by root if it only holds the
+    /// mount points of `keys` and `data`; in that case, their owner is used.
     pub(crate) fn owner(&self) -> Option<(u32, u32)> {
         let of = |path: &Path| std::fs::metadata(path).ok().map(|found| (found.uid(), found.gid()));
         let [home, keys, data] = [of(&self.root), of(&self.keys()), of(&self.data())];
@@ -82,7 +82,7 @@ impl Home {
         }
     }
 
-    /// What to do about an error, if its cause is missing access rights.
+    /// A suggested fix, if the error is caused by missing permissions.
     pub(crate) fn fix_for_access(&self, error: &anyhow::Error) -> Option<String> {
         let home = self.root.display();
         let cause = error.chain().find_map(|cause| cause.downcast_ref::<std::io::Error>())?;

@@ -1,4 +1,4 @@
-//! The HTTP client's rules for proxies and TLS, shared by the command line and by followers.
+//! The HTTP client's proxy and TLS configuration, shared by the command line and by replicas.
 
 use std::net::IpAddr;
 use std::sync::{Arc, LazyLock};
@@ -9,7 +9,7 @@ use ureq::http::Uri;
 use ureq::tls::{Certificate, RootCerts, TlsConfig};
 use ureq::typestate::AgentScope;
 
-/// The authorities that the system trusts, or those in `SSL_CERT_FILE` and `SSL_CERT_DIR`.
+/// The system's root certificates, or those in `SSL_CERT_FILE` and `SSL_CERT_DIR`.
 static ROOTS: LazyLock<RootCerts> = LazyLock::new(|| {
     let found = rustls_native_certs::load_native_certs();
     found.errors.iter().for_each(|error| tracing::warn!(%error, "cannot read trusted certificates"));
@@ -18,7 +18,7 @@ static ROOTS: LazyLock<RootCerts> = LazyLock::new(|| {
 
 /// The configuration for requests to `url`. A response with any status counts as success.
 pub(crate) fn config(url: &str) -> ConfigBuilder<AgentScope> {
-    // Reading the certificates takes longer than most commands.
+    // Load the root certificates only for HTTPS: that takes longer than most commands do.
     let is_https = url.parse::<Uri>().is_ok_and(|url| url.scheme_str() == Some("https"));
     let roots = if is_https { ROOTS.clone() } else { RootCerts::new_with_certs(&[]) };
     let provider = Arc::new(rustls::crypto::ring::default_provider());
@@ -27,7 +27,7 @@ pub(crate) fn config(url: &str) -> ConfigBuilder<AgentScope> {
     if is_own_machine(url) { config.proxy(None) } else { config }
 }
 
-/// Whether a URL names this machine. Through a proxy, it would name the proxy's machine.
+/// Whether a URL refers to this machine. A proxy would resolve such a URL to its own machine.
 fn is_own_machine(url: &str) -> bool {
     let url: Option<Uri> = url.parse().ok();
     let Some(host) = url.as_ref().and_then(Uri::host) else { return false };

@@ -1,5 +1,4 @@
-//! A node's identity: its keys, its network, and its place there. `dgt start` and `dgt doctor` share this
-//! code.
+//! A node's identity: its keys, network and validator id. Shared by `dgt start` and `dgt doctor`.
 //!
 //! Nothing is written until everything is checked. A network of one is created only if nothing indicates that
 //! the folder belongs to a node of another network.
@@ -20,7 +19,7 @@ use crate::refusal::{Refusal, Subject};
 use crate::unused::{self, Stored};
 use crate::{clock, names, network};
 
-/// What to do about an invalid network file.
+/// The suggested fix for an invalid network file.
 const OTHER_FILE: &str = "ask a member whose node runs for the file, and check it with `dgt genesis show`";
 
 pub(crate) struct Identity {
@@ -35,9 +34,8 @@ pub(crate) struct Identity {
     is_ledger_stale: bool,
 }
 
-/// What makes a node a validator.
+/// The part of the identity that only a validator has.
 pub(crate) struct Seat {
-    /// This node's place in the network.
     pub(crate) own: ValidatorId,
     pub(crate) vote_key: PrivateKey,
     /// How to reach the other validators. `None` in a network of one.
@@ -56,7 +54,7 @@ impl Seat {
     }
 }
 
-/// What a start creates.
+/// What is created at startup.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Beginning {
     /// Nothing: the folder already belongs to a node.
@@ -67,7 +65,7 @@ pub(crate) enum Beginning {
     NetworkAndKeys,
 }
 
-/// The network file that a start uses.
+/// The network file used at startup.
 struct Told {
     file: NetworkFile,
     genesis: Genesis,
@@ -77,8 +75,8 @@ struct Told {
 }
 
 impl Identity {
-    /// Reads a node's folder and changes nothing. `given` is the network file of a first start. Without it, a
-    /// new folder becomes that of a network of one.
+    /// Reads a node's folder without changing it. `given` is the network file for a first start. Without it,
+    /// a new node forms a network of one.
     ///
     /// # Errors
     /// Names what is missing or does not match.
@@ -145,13 +143,13 @@ impl Identity {
     /// Writes the keys and the network file that the folder lacks.
     ///
     /// # Errors
-    /// Also if one of them has appeared in the meantime.
+    /// If a write fails, or if one of the files has been created in the meantime.
     pub(crate) fn settle(&self, home: &Home) -> Result<()> {
         if let Some(keys) = &self.new_node {
             keys.write(home)?;
         }
         let Some(file) = &self.new_file else { return Ok(()) };
-        // Before the file is replaced, so that the same command finishes the work after a crash.
+        // Do this before replacing the network file, so that rerunning the command after a crash finishes the job.
         if self.is_ledger_stale {
             unused::discard(&home.data())?;
         }

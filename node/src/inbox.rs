@@ -1,4 +1,4 @@
-//! Takes frames from peers, on the network's threads: messages go to the engine, batches to the pool.
+//! Dispatches peers' frames on the network threads: messages go to the engine, batches to the pool.
 
 mod signatures;
 
@@ -16,7 +16,7 @@ use crate::network::{Inbox, StreamKind};
 use crate::quota::PeerQuotas;
 use signatures::Remembering;
 
-/// Limits on the messages of one peer that wait for the driver, and on their bytes.
+/// Per-peer limits on the number and total size of messages queued for the driver.
 pub(crate) const WAITING_MESSAGES: usize = 256;
 pub(crate) const WAITING_BYTES: usize = 32 << 20;
 // The largest message must fit, or its sender would wait forever.
@@ -46,7 +46,7 @@ impl PeerInbox {
         if is_large != (way == StreamKind::Blocks) {
             return Err(format!("a message on the wrong stream: {way:?}"));
         }
-        // Before the signatures are verified: a peer could repeat old messages forever.
+        // Drop stale messages before verifying signatures: a peer could replay them forever.
         if self.engine.status().has_passed(&message) {
             return Ok(());
         }

@@ -15,7 +15,7 @@ use crate::text_file::read_text_file;
 /// The scheme of new admin keys: the one that Sawtooth's clients use.
 pub(crate) const ADMIN: Curve = Curve::Secp256k1;
 
-/// Creates a key from the operating system's random numbers.
+/// Generates a key with the operating system's random number generator.
 pub(crate) fn generate(curve: Curve) -> Result<PrivateKey> {
     loop {
         let mut secret = Zeroizing::new([0; 32]);
@@ -119,7 +119,7 @@ pub(crate) fn read_private(path: &Path, curve: Curve) -> Result<PrivateKey> {
     Ok(key)
 }
 
-/// Like [`read_private`], but prints nothing. The flag is true if the scheme is an assumption.
+/// Like [`read_private`], but prints nothing. The flag is true if the scheme had to be assumed.
 pub(crate) fn read_pair(path: &Path, curve: Curve) -> Result<(PrivateKey, bool)> {
     let name = path.display();
     if path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("pub")) {
@@ -158,7 +158,7 @@ pub(crate) fn read_public(path: &Path) -> Result<PublicKey> {
     text.parse().with_context(|| format!("{} does not hold a valid public key", path.display()))
 }
 
-/// Describes a key whose scheme is an assumption.
+/// The warning for a key whose scheme had to be assumed.
 fn assumed(path: &Path, key: &PrivateKey) -> String {
     let name = path.display();
     let beside = path.with_extension("pub");

@@ -26,10 +26,10 @@ use lines::LogQueue;
 
 /// The longest accepted filter, in bytes.
 const LEVEL_BYTES: usize = 1024;
-/// How long a start waits for its greeting to be read.
+/// How long to wait for the startup banner to be read.
 const GREETING: Duration = Duration::from_secs(1);
 
-/// The queue of log lines, once the process logs.
+/// The queue of log lines, set when logging starts.
 static LINES: OnceLock<LogQueue> = OnceLock::new();
 
 /// Parses a level, or levels by target: `warn`, `info,consensus=debug`.
@@ -94,7 +94,7 @@ fn log_panic(panic: &PanicHookInfo<'_>) {
     }
 }
 
-/// Prints the reason why the process ends on standard error, after the log lines that still wait.
+/// Prints the reason for exiting to standard error, after any queued log lines.
 pub(crate) fn last_words(text: &str) {
     match LINES.get() {
         Some(lines) => lines.put(format!("{text}\n").as_bytes()),
@@ -103,12 +103,12 @@ pub(crate) fn last_words(text: &str) {
     }
 }
 
-/// Waits until the log is written, but only briefly if nobody reads it.
+/// Flushes the log, with a short timeout in case the reader is stalled.
 pub(crate) fn flush() {
     LINES.get().into_iter().for_each(LogQueue::flush);
 }
 
-/// Prints the node's greeting on standard output, and waits briefly until it is read.
+/// Prints the startup banner to standard output, and waits briefly for it to be read.
 pub(crate) fn greet(greeting: Vec<u8>) -> io::Result<()> {
     let mut stdout = unlocked(io::stdout())?;
     let (tell, written) = channel();
@@ -120,7 +120,7 @@ pub(crate) fn greet(greeting: Vec<u8>) -> io::Result<()> {
     Ok(())
 }
 
-/// One of the standard outputs without its lock, which another writer may hold forever.
+/// A handle to stdout or stderr that bypasses its lock, which a blocked writer may hold forever.
 fn unlocked(output: impl AsFd) -> io::Result<File> {
     Ok(output.as_fd().try_clone_to_owned()?.into())
 }

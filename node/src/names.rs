@@ -1,8 +1,8 @@
-//! The two names of a validator: its place, such as `c1-2`, and its name in the network file.
+//! The two names of a validator: its id, such as `c1-2`, and its name in the network file.
 
 use ledger_types::{Topology, ValidatorId};
 
-/// Finds a validator by its place or its name. A place takes precedence over another validator's name.
+/// Finds a validator by id or name. An id takes precedence over another validator's name.
 pub(crate) fn find(topology: &Topology, name: &str) -> Option<ValidatorId> {
     let mut validators = topology.validators();
     let at = validators.find(|(id, _)| id.to_string() == name);

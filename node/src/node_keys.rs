@@ -14,7 +14,7 @@ use crate::unused;
 
 const PUT_BACK: &str = "put it back from your copy of the keys: with a new key this is another validator";
 
-/// All keys of a node that is new, or still may be.
+/// All keys of a node that may not have run yet.
 pub(crate) struct NewNode {
     pub(crate) vote: PrivateKey,
     pub(crate) net: PrivateKey,

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-/// From this number of missing final blocks on, the progress is reported.
+/// The lag, in final blocks, at which progress reporting starts.
 const LAG: u64 = 32;
 /// How often the log reports the progress.
 const EVERY: Duration = Duration::from_secs(2);
@@ -22,7 +22,7 @@ pub(crate) struct Watch {
 }
 
 impl Watch {
-    /// Takes the height after a commit. `None` if the node keeps up.
+    /// Records the height after a commit. Returns `None` if the node is keeping up.
     pub(crate) fn note(&mut self, height: u64, goal: u64, now: Instant) -> Option<CatchUpRate> {
         let lag = goal.saturating_sub(height);
         if self.began.is_none() && lag < LAG {

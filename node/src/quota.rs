@@ -1,5 +1,5 @@
-//! Limits what a peer may have waiting, so that it cannot fill this node's memory. Beyond its limits, the
-//! peer's link is not read.
+//! Per-peer quotas on queued frames, so that a peer cannot exhaust this node's memory. Reading from a peer
+//! pauses while its quota is used up.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -10,14 +10,14 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 /// The quotas of all validators for one kind of frame.
 pub(crate) struct PeerQuotas(BTreeMap<ValidatorId, InboxQuota>);
 
-/// A limit on the number of waiting frames, and one on their bytes.
+/// Limits on the number and total size of queued frames.
 pub(crate) struct InboxQuota {
     frames: Arc<Semaphore>,
     bytes: Arc<Semaphore>,
     most_bytes: usize,
 }
 
-/// A waiting frame's share of its peer's quota, returned when this is dropped.
+/// A queued frame's share of its peer's quota, released on drop.
 pub(crate) struct Permit {
     _frame: OwnedSemaphorePermit,
     _bytes: OwnedSemaphorePermit,

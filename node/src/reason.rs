@@ -1,4 +1,4 @@
-//! Formats errors for people.
+//! Formats errors for display.
 
 /// Joins an error and its causes in one line. Many errors already end with the text of their cause, which is
 /// then not repeated.

@@ -16,7 +16,7 @@ pub(crate) struct Refusal {
     pub(crate) subject: Subject,
     /// What is wrong.
     pub(crate) what: String,
-    /// What fixes it.
+    /// How to fix it.
     pub(crate) fix: String,
 }
 

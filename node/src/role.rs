@@ -19,7 +19,7 @@ pub(crate) trait RunningRole {
     /// Stops taking input from other nodes.
     fn disconnect(&self);
 
-    /// Ends the threads. What is committed is durable afterwards.
+    /// Stops the threads and syncs all committed blocks to disk.
     fn stop(self: Box<Self>);
 }
 

@@ -11,9 +11,9 @@ use tokio_util::sync::CancellationToken;
 
 use crate::config::Settings;
 
-/// Concurrent connections to the admin port.
+/// Maximum number of concurrent connections to the admin port.
 const ADMIN_CONNECTIONS: usize = 32;
-/// Connections that may wait to be accepted.
+/// The listen backlog.
 const ACCEPT_QUEUE: i32 = 4_096;
 
 pub(crate) fn listen(address: SocketAddr) -> Result<std::net::TcpListener> {
@@ -40,7 +40,7 @@ pub(crate) fn tls_of(settings: &Settings) -> Result<Option<Tls>> {
     }
 }
 
-/// The listeners and what serves them.
+/// The listeners and their servers.
 pub(crate) struct Servers {
     pub(crate) api: (TcpListener, axum::Router),
     pub(crate) tls: Option<Tls>,

@@ -54,7 +54,7 @@ impl StatusSource for EngineStatus {
             view: evidence.view().to_string(),
         };
         let peers: BTreeMap<_, _> = self.engine.peers().into_iter().collect();
-        // Views count from 1. With 0, votes of this peer were received, but no heartbeat.
+        // Views start at 1. View 0 means that the peer has sent votes but no heartbeat yet.
         let told = |link: &LinkState| peers.get(&link.peer).filter(|peer| link.is_up && peer.view > 0);
         let link = |link: LinkState| Link {
             heartbeat: told(&link).map(|peer| PeerReport {

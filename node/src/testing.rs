@@ -98,7 +98,7 @@ pub(crate) fn forged(batch: &Batch) -> Batch {
     Batch::from_proto(forged).unwrap()
 }
 
-/// Commits a block with this batch, proposed in the view of its height.
+/// Commits a block with this batch. Its view equals its height.
 pub(crate) fn commit(ledger: &Ledger, network: &Genesis, batch: Verified<Batch>) -> Arc<Executed> {
     commit_at(ledger, network, batch, network.time_ms + ledger.head().height + 1)
 }
@@ -134,7 +134,7 @@ fn finalization(committee: &Committee, header: &BlockHeader) -> Certificate {
     Certificate::new(0, Certified::Finalization(candidate), [vote]).unwrap()
 }
 
-/// Stores finalizations of the blocks at these ascending heights, each also for the blocks below it.
+/// Stores finalizations for these ascending heights. Each one also covers the blocks below it.
 pub(crate) fn finalize(ledger: &Ledger, committee: &Committee, heights: &[u64]) {
     let records = (1..).map_while(|height| {
         let by = heights.iter().find(|by| **by >= height)?;

@@ -1,5 +1,5 @@
-//! Reads the text files that people give to dgt: settings, network files, keys and saved answers. Editors and
-//! shells save them in several encodings, which only this module distinguishes.
+//! Reads user-supplied text files: settings, network files, keys and saved answers. Editors and shells save
+//! them in various encodings, and only this module deals with the differences.
 
 use std::io::{Error, ErrorKind, Read, Result};
 use std::path::Path;

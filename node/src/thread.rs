@@ -9,8 +9,8 @@ use std::thread::{Builder, JoinHandle};
 
 use futures_util::FutureExt as _;
 
-/// Starts a thread. If it panics, `on_panic` is called with the reason before `queue` is dropped. Otherwise a
-/// sender would first report that the receiver is gone.
+/// Starts a thread. If it panics, `on_panic` is called with the reason before `queue` is dropped, so that the
+/// panic is reported before any sender reports a closed channel.
 pub(crate) fn spawn<Q: Send + 'static>(
     name: &str,
     queue: Q,
@@ -38,8 +38,7 @@ pub(crate) fn spawn_task(
     });
 }
 
-/// Starts a thread that nothing waits for, even if it hangs when the process ends. Its panic must be
-/// harmless.
+/// Starts a detached thread, which cannot hold up process exit. A panic in it must be harmless.
 pub(crate) fn detach(name: &str, run: impl FnOnce() + Send + 'static) -> io::Result<()> {
     Builder::new().name(name.to_owned()).spawn(run).map(drop)
 }
@@ -50,7 +49,7 @@ pub(crate) fn message(panic: &(dyn Any + Send)) -> &str {
     text.or_else(|| panic.downcast_ref::<&str>().copied()).unwrap_or("no message")
 }
 
-/// A thread that is joined when this is dropped. Whatever keeps the thread running must be dropped before.
+/// A thread that is joined on drop. Whatever keeps the thread running must be dropped first.
 pub(crate) struct Joined(Option<JoinHandle<()>>);
 
 impl Joined {

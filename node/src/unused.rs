@@ -1,5 +1,4 @@
-//! Finds and discards the ledger of a network in which nothing has happened: what a start with the wrong
-//! network file, or with none, leaves behind.
+//! Finds and discards an unused ledger, as left behind by starting with a wrong or missing network file.
 
 use std::path::Path;
 
@@ -51,7 +50,7 @@ pub(crate) fn stored(data: &Path) -> Result<Stored> {
 /// Opens the vote store, whichever network it belongs to.
 pub(crate) fn votes(data: &Path) -> Result<(ConsensusFile, NetworkId)> {
     let path = data.join(FileKind::Consensus.file_name());
-    // LMDB would follow a damaged page anywhere.
+    // LMDB blindly follows the pointers in a corrupt page.
     pages::check_structure(&path)?;
     let open = || -> Result<File> {
         let file = File::open(&path, FileOptions::EXISTING)?;

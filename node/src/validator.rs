@@ -24,7 +24,7 @@ use crate::status::EngineStatus;
 
 pub(crate) struct RunningValidator {
     engine: Engine,
-    /// Ends the links. `None` in a network of one.
+    /// Shuts down the links. `None` in a network of one.
     network: Option<CancellationToken>,
 }
 

@@ -1,4 +1,4 @@
-//! The vote store on the consensus file.
+//! Implements the vote store on top of its LMDB file.
 
 use std::sync::Arc;
 

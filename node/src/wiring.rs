@@ -1,4 +1,4 @@
-//! Opens a node's folder, runs the node, and shuts it down in order.
+//! Opens a node's folder, runs the node, and shuts it down gracefully.
 
 use std::net::SocketAddr;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -35,7 +35,7 @@ use crate::status::Certificates;
 use crate::thread;
 use crate::validator::RunningValidator;
 
-/// How long an orderly stop after a fault may take.
+/// Timeout for a graceful shutdown after a fault.
 const STOPPING: Duration = Duration::from_secs(20);
 
 #[derive(Clone, Debug)]
@@ -79,10 +79,10 @@ pub(crate) struct Started<'a> {
     pub(crate) scheme: &'static str,
     pub(crate) height: u64,
     pub(crate) beginning: Beginning,
-    /// How many validators are heard, including this one.
+    /// The number of reachable validators, including this one.
     pub(crate) heard: usize,
     pub(crate) is_quorum_heard: bool,
-    /// Why the node is not taking part, if it is not.
+    /// The reason, if the node is not participating.
     pub(crate) refusal: Option<String>,
 }
 
@@ -100,7 +100,7 @@ impl Node {
             tracing::warn!("{trouble}");
         }
         let tls = tls_of(&settings.own)?;
-        // Before the ledger, which may take long to open: a port that is in use is reported at once.
+        // Bind before opening the ledger, which can be slow, so that a port conflict is reported immediately.
         let (listener, admin) = (listen(settings.own.api)?, listen(settings.own.admin)?);
         identity.settle(&home)?;
         let beginning = identity.beginning();
@@ -123,7 +123,7 @@ impl Node {
         })
     }
 
-    /// Runs until a signal or a fault, then stops in order. Calls `started` once the API listens.
+    /// Runs until a signal or a fault, then shuts down gracefully. Calls `started` once the API is listening.
     pub(crate) fn run(self, log_level: LogLevel, started: impl FnOnce(&Started<'_>)) -> Result<()> {
         let (mut node, service) = self.start()?;
         let serving = || node.serve(service, log_level, started);
@@ -201,7 +201,7 @@ struct Service {
     state: ApiState,
 }
 
-/// A node whose threads run. Only [`Self::stop`] ends them in the right order.
+/// A started node. Only [`Self::stop`] stops its threads in the right order.
 struct RunningNode {
     runtime: Runtime,
     check: Option<FileCheck>,
@@ -277,14 +277,13 @@ impl RunningNode {
         let fault = role.fault().get();
         role.stop();
         drop(ledger);
-        // Last: from now on, another process may vote with this key.
+        // Released last, because another process may then vote with this key.
         drop(key_lock);
         fault.map_or(Ok(()), |fault| Err(anyhow::anyhow!(fault)))
     }
 }
 
-/// Ends the process if an orderly stop takes too long: after a fault, a thread that has to be joined may
-/// hang.
+/// Exits the process if a graceful shutdown takes too long: after a fault, joining a thread may hang.
 fn end_soon() {
     let end = || {
         std::thread::sleep(STOPPING);

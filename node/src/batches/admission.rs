@@ -32,9 +32,9 @@ impl Admission {
         self.pool.admit(batches, source, &self.reader, self.clock.now().monotonic_ms)
     }
 
-    /// Whether a batch is committed, or was rejected a moment ago. In the second case, a peer's batch is a
-    /// late copy, which must not change the answer to its client. Later, it counts as the client's next
-    /// attempt.
+    /// Whether a batch is committed or was rejected recently. A peer's copy of a recently rejected batch is a
+    /// late duplicate and must not change the status that the client sees. After `LATE_MS`, it counts as a
+    /// retry by the client.
     pub(super) fn is_decided(&self, id: &BatchId) -> Result<bool, StoreError> {
         let wall_ms = self.clock.now().wall_ms;
         let rejected = self.reader.rejection_height(id)?;

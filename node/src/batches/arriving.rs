@@ -12,7 +12,7 @@ use crate::quota::Permit;
 /// A batch and its sender. Two peers may send the same id with different contents, and only one may be valid.
 pub(super) type Arrival = (BatchId, ValidatorId);
 
-/// The arriving batches, limited by the permits of the peers that sent them.
+/// Unverified batches from peers, bounded by each peer's quota.
 #[derive(Default)]
 pub(crate) struct Arriving {
     held: Mutex<ArrivingBatches>,
@@ -48,14 +48,14 @@ pub(super) struct VerifiedBatch {
     _permit: Arc<Permit>,
 }
 
-/// Ends an arrival when it is dropped.
+/// Removes a batch from the arriving set on drop.
 struct End {
     arriving: Arc<Arriving>,
     arrival: Arrival,
 }
 
 impl Arriving {
-    /// Stores the batches of a peer that are not here yet, and returns them with their sizes.
+    /// Stores a peer's batches, skipping duplicates. Returns the keys and sizes of the new ones.
     pub(super) fn hold(
         &self,
         from: ValidatorId,
@@ -74,7 +74,7 @@ impl Arriving {
         new
     }
 
-    /// Begins to verify a batch. `None` if another thread already has.
+    /// Claims a batch for verification. `None` if another thread already has.
     pub(super) fn begin(self: &Arc<Self>, arrival: Arrival) -> Option<Begun> {
         let mut held = self.held.lock();
         let stage = held.batches.get_mut(&arrival)?;
@@ -86,7 +86,7 @@ impl Arriving {
         }
     }
 
-    /// Begins to verify the given batches, skipping any that another thread is verifying.
+    /// Claims the given batches for verification, skipping any that another thread is verifying.
     pub(super) fn begin_all(self: &Arc<Self>, ids: &[BatchId]) -> Vec<Begun> {
         let arrivals: Vec<Arrival> = {
             let held = self.held.lock();

@@ -11,13 +11,12 @@ use parking_lot::Mutex;
 
 use crate::network::{Links, StreamKind};
 
-/// Bytes of batches in one frame. A larger batch gets a frame of its own.
+/// Maximum bytes of batches per frame. A larger batch gets a frame of its own.
 const FRAME_BYTES: usize = 1 << 20;
 
 /// How long a batch is pending before it is resent, and the interval between resends, in milliseconds.
 const REPEAT_MS: u64 = 2_000;
-/// Limit on the batches that are resent together. A single one is enough to tell a peer that a block is
-/// wanted.
+/// Maximum number of batches per resend. One is enough to tell a peer that a block is needed.
 const REPEATED: usize = 100;
 
 pub(crate) struct Broadcast {
@@ -34,8 +33,8 @@ impl Broadcast {
         Self { links, has_peers, pool, repeated_ms: Mutex::default() }
     }
 
-    /// Sends admitted batches to all linked peers. A peer without a link asks for them when a block names
-    /// them, or receives them through [`Self::repeat`].
+    /// Sends admitted batches to all connected peers. A disconnected peer requests them when a block refers
+    /// to them, or receives them through [`Self::repeat`].
     pub(crate) fn send(&self, batches: &[Verified<Batch>]) {
         if self.has_peers {
             for frame in frames(batches.iter().map(|batch| &**batch)) {

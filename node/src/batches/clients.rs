@@ -26,8 +26,8 @@ const PIECE_BYTES: usize = 16 << 10;
 /// Bytes of batches that are admitted together, unless a single submission is larger. The limit is low
 /// because the peers should receive a batch soon after it enters the pool.
 const GROUP_BYTES: usize = 64 << 10;
-/// Bytes of batches that are accepted from clients and not yet admitted. Further submissions wait. Each batch
-/// is charged its encoded size plus `BATCH_BYTES` of memory overhead.
+/// Maximum bytes of client batches accepted but not yet admitted; further submissions wait. Each batch is
+/// charged its encoded size plus `BATCH_BYTES` of memory overhead.
 pub(super) const TAKEN_BYTES: usize = 32 << 20;
 const BATCH_BYTES: usize = 1 << 10;
 
@@ -44,11 +44,11 @@ pub(crate) struct ClientIntake {
     engine: EngineHooks,
     room: Arc<Semaphore>,
     batches: Arc<ClientBatches>,
-    // After `batches`: dropping this waits for the thread, which ends only when `batches` is dropped.
+    // Declared after `batches`: dropping this joins the thread, which exits only once `batches` is dropped.
     _thread: Joined,
 }
 
-/// Batches that wait for a thread to verify them.
+/// Batches queued for verification.
 struct ClientBatches {
     verifiers: Arc<Verifiers>,
     /// Limit on concurrent jobs: one for each core.
@@ -61,11 +61,11 @@ struct ClientBatches {
 #[derive(Default)]
 struct Waiting {
     batches: VecDeque<Unverified>,
-    /// Scheduled jobs. Each takes more batches from here when it is done.
+    /// The number of scheduled jobs. Each takes more batches from this queue when it finishes.
     jobs: usize,
 }
 
-/// A batch, its submission, and its index there.
+/// A batch, its submission, and its index in that submission.
 struct Unverified {
     batch: Batch,
     of: Arc<Submitted>,
@@ -84,9 +84,9 @@ struct SubmissionProgress {
     verified: Vec<Option<Verified<Batch>>>,
     /// How many are not verified yet.
     left: usize,
-    /// Where the answer goes, until it is sent.
+    /// The reply channel. `None` once the reply is sent.
     answer: Option<AdmissionReply>,
-    /// The submission's share of [`TAKEN_BYTES`], until it is admitted or none of its batches waits any more.
+    /// The submission's share of [`TAKEN_BYTES`], held until it is admitted or has no queued batches left.
     room: Option<OwnedSemaphorePermit>,
 }
 
@@ -183,7 +183,7 @@ impl ClientBatches {
         if goes_on {
             self.spawn();
         }
-        // Resumed only now, so that the remaining batches already have their next job.
+        // Rethrow a panic only after the job for the remaining batches is scheduled.
         verified.unwrap_or_else(|panic| resume_unwind(panic));
     }
 
@@ -263,8 +263,7 @@ impl ClientAdmission {
         }
     }
 
-    /// Does not check whether the clients still wait: every batch in the pool must also reach the peers and a
-    /// block.
+    /// Admits even if a client has disconnected: every batch in the pool must also reach the peers and a block.
     fn admit(&self, group: Vec<VerifiedSubmission>) {
         let (mut admitted, mut answers) = (Vec::new(), Vec::new());
         for VerifiedSubmission { batches, answer, took, _room } in group {

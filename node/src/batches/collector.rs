@@ -1,4 +1,4 @@
-//! Finds the batches that a proposal names, at whatever stage they are.
+//! Finds the batches that a proposal refers to, at any stage of admission.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -36,9 +36,9 @@ impl Collector {
         Self { admission, pool_changed: Box::new(pool_changed) }
     }
 
-    /// Looks for batches in the pool, among the arriving ones, and in the batch list that a peer sent. Those
-    /// that are not in the pool yet are verified at once and enter it, if it has room: the proposal may lose
-    /// its view, and a peer that answers in parts must not be asked for the same part twice.
+    /// Looks for batches in the pool, among the arriving batches, and in the batch list that a peer sent. Any
+    /// that are not in the pool yet are verified immediately and added if there is room, because the
+    /// proposal's view may fail, and a peer that answers in parts must not be asked for the same part twice.
     pub(crate) fn collect(
         &self,
         wanted: Vec<BatchId>,
@@ -61,7 +61,7 @@ impl Collector {
         search.add(pooled);
     }
 
-    /// Verifies the arriving ones, and waits for those that another thread verifies.
+    /// Verifies the wanted batches that are still arriving, and waits for any that another thread is verifying.
     fn take_arriving(&self, search: &mut Search) -> Result<(), StoreError> {
         let begun = self.admission.arriving.begin_all(&search.wanted);
         let verified: Vec<VerifiedBatch> = begun.into_par_iter().filter_map(Begun::verify).collect();
@@ -69,7 +69,7 @@ impl Collector {
             self.admit(vec![batch.clone()])?;
         }
         search.add(verified.iter().map(|verified| Arc::new(verified.batch.clone())));
-        // Before the wait: these batches count as being verified until they are dropped.
+        // Drop before waiting: until then, these batches count as being verified.
         drop(verified);
         self.admission.arriving.wait_for(&search.wanted);
         Ok(())
@@ -79,7 +79,7 @@ impl Collector {
     fn take_sent(&self, search: &mut Search, sent: Bytes) -> Result<(), StoreError> {
         let mut wanted: HashSet<BatchId> = search.wanted.iter().copied().collect();
         let mut batches = batch_list::decode(sent).unwrap_or_default();
-        // Each id once, so that copies cost nothing.
+        // Deduplicate by id, so that copies are not verified.
         batches.retain(|batch| wanted.remove(&batch.id));
         let verified: Result<Vec<_>, _> = batches.into_par_iter().map(Batch::verify).collect();
         let verified = verified.unwrap_or_default();

@@ -7,7 +7,7 @@ use std::sync::Arc;
 pub(crate) struct EngineHooks {
     /// Reports that the pool has new batches.
     pub(crate) pool_changed: Arc<dyn Fn() + Send + Sync>,
-    /// Why the node refuses clients' batches now.
+    /// Returns the reason if the node is currently refusing client batches.
     pub(crate) not_ready: Arc<dyn Fn() -> Option<String> + Send + Sync>,
     /// Shuts the process down gracefully after a fatal error.
     pub(crate) fail: Arc<dyn Fn(String) + Send + Sync>,

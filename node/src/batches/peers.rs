@@ -1,5 +1,5 @@
-//! Takes batches from peers. They wait, within limits for each peer, until a low-priority thread has verified
-//! their signatures.
+//! Receives batches from peers and queues them, within a per-peer quota, until a low-priority thread has
+//! verified their signatures.
 
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, channel};
@@ -18,7 +18,7 @@ use super::verifiers::Verifiers;
 use crate::quota::{PeerQuotas, Permit};
 use crate::thread::Joined;
 
-/// Limits on the frames of one peer's batches that are not verified yet, and on their bytes.
+/// Per-peer limits on the number and total size of unverified frames.
 pub(super) const ARRIVING_FRAMES: usize = 512;
 const ARRIVING_BYTES: usize = 2 << 20;
 /// Bytes of batches that one job verifies, unless a single batch is larger.
@@ -29,11 +29,11 @@ pub(super) const SMALL_FRAME_BYTES: usize = 32 << 10;
 pub(crate) struct PeerIntake {
     quotas: PeerQuotas,
     batches: Arc<PeerBatches>,
-    // After `batches`: dropping this waits for the thread, which ends only when `batches` is dropped.
+    // Declared after `batches`: dropping this joins the thread, which exits only once `batches` is dropped.
     _admission: Joined,
 }
 
-/// Batches that wait for a thread to verify them.
+/// Batches queued for verification.
 struct PeerBatches {
     verifiers: Arc<Verifiers>,
     admission: Arc<Admission>,
@@ -65,7 +65,7 @@ impl PeerIntake {
     /// sender's next frame is refused.
     ///
     /// # Errors
-    /// If no honest peer sends such a frame.
+    /// If the frame violates the protocol.
     pub(crate) async fn take(&self, from: ValidatorId, frame: Bytes) -> Result<(), String> {
         let quota = self.quotas.of(from)?;
         if let Some(offence) = self.batches.admission.arriving.offence(from) {
@@ -84,12 +84,11 @@ impl PeerIntake {
 }
 
 impl PeerBatches {
-    /// Holds the batches of a frame that are new here, if the pool has room, and schedules their
-    /// verification. Both happen in one step: if the link goes down in between, batches without a scheduled
-    /// verification would be held forever.
+    /// Queues a frame's new batches, if the pool has room, and schedules their verification. This is one
+    /// step: if the link could go down in between, batches would stay queued forever.
     fn hold(self: &Arc<Self>, from: ValidatorId, frame: Bytes, permit: Permit) -> Result<(), String> {
         let batches = unknown(frame, &self.admission)?;
-        // Before the signatures are verified: while the pool is full, a peer's batches cost almost nothing.
+        // Checked before the signatures, so that a peer's batches cost almost nothing while the pool is full.
         if !has_room(self.admission.pool.size(), &batches) {
             return Ok(());
         }
@@ -109,7 +108,7 @@ impl PeerBatches {
         Ok(())
     }
 
-    /// Verifies the batches that no other thread verifies.
+    /// Verifies the batches that no other thread has claimed.
     fn verify(&self, arrivals: &[Arrival]) {
         let begun = arrivals.iter().filter_map(|arrival| self.admission.arriving.begin(*arrival));
         let checked: Vec<VerifiedBatch> = begun.filter_map(Begun::verify).collect();
@@ -160,8 +159,8 @@ fn unknown(frame: Bytes, admission: &Admission) -> Result<Vec<Batch>, String> {
     Ok(batches)
 }
 
-/// Whether a pool of this size has room for these batches of a peer. If a proposal names a batch that is
-/// dropped here, its proposer has it and can be asked.
+/// Whether a pool that holds `count` batches totalling `bytes` has room for these peer batches. A batch that
+/// is dropped here can be fetched from the proposer if a proposal refers to it.
 pub(super) fn has_room((count, bytes): (usize, usize), batches: &[Batch]) -> bool {
     let more: usize = batches.iter().map(Batch::encoded_len).sum();
     let (most, most_bytes) = BatchSource::Peer.limits();

@@ -25,12 +25,12 @@ struct SharedJobs {
     changed: Condvar,
 }
 
-/// Jobs by source, in the order in which they were given.
+/// A FIFO queue of jobs for each source.
 #[derive(Default)]
 struct Queues {
     of_clients: VecDeque<Job>,
     of_peers: VecDeque<Job>,
-    /// How much more time than peers the clients have had since both last had jobs waiting, nanoseconds.
+    /// How much more time clients have used than peers since both last had jobs queued, in nanoseconds.
     lead_of_clients: i64,
     is_stopped: bool,
 }
@@ -58,8 +58,7 @@ impl Verifiers {
 }
 
 impl Drop for Verifiers {
-    /// Each thread ends after its current job. This does not wait for them, because one of them may be
-    /// running it.
+    /// Each thread exits after its current job. They are not joined, because `drop` may run on one of them.
     fn drop(&mut self) {
         let mut queues = self.0.queues.lock();
         queues.is_stopped = true;
@@ -109,7 +108,7 @@ impl Queues {
             (false, false) if self.lead_of_clients <= 0 => BatchSource::Client,
             (false, false) => BatchSource::Peer,
             (is_empty, _) => {
-                // A side collects no credit while the other one has nothing to do.
+                // Neither side accumulates credit while one of them is idle.
                 self.lead_of_clients = 0;
                 if is_empty { BatchSource::Peer } else { BatchSource::Client }
             }

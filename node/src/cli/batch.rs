@@ -101,7 +101,7 @@ impl Batch {
     }
 }
 
-/// The statuses of any number of batches. `wait` limits the time for all of them together.
+/// Fetches the statuses of any number of batches. `wait` limits the total time.
 pub(super) fn statuses(connection: &Connection, ids: &[String], wait: Duration) -> Result<Vec<Value>> {
     let start = Instant::now();
     let mut statuses = Vec::with_capacity(ids.len());

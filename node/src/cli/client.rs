@@ -57,7 +57,7 @@ impl Connection {
         }
     }
 
-    /// Gets a document to check that the node answers: within `patience`, and never through a proxy.
+    /// Gets a document as a health check, with `patience` as the timeout and never through a proxy.
     pub(super) fn probe(&self, path: &str, patience: Duration) -> Result<Value> {
         let url = self.url(path);
         let agent: Agent = http::config(&url).timeout_global(Some(patience)).proxy(None).build().into();
@@ -97,7 +97,7 @@ impl Connection {
         format!("{scheme}{}{path}", self.url.trim_end_matches('/'))
     }
 
-    /// Explains a 404 without an error document: the URL is not that of a REST interface.
+    /// The error for a 404 without an error document, which means that the URL is not a node's REST interface.
     fn misled(&self, url: &str) -> anyhow::Error {
         let base = self.url("");
         if base.parse::<Uri>().is_ok_and(|base| !["", "/"].contains(&base.path())) {

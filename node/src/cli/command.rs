@@ -1,3 +1,5 @@
+//! Defines the subcommands, dispatches them, and maps their results to exit codes.
+
 use std::io::Write;
 use std::process::ExitCode;
 

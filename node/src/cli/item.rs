@@ -31,7 +31,7 @@ pub(super) fn count_of(item: &Value, name: &str) -> u64 {
     item[name].as_array().map_or(0, |items| items.len() as u64)
 }
 
-/// The value of a key in a document or in its header, or the whole document without a key.
+/// The value of `key` in a document or its header, or the whole document if `key` is `None`.
 pub(super) fn part(document: &Value, key: Option<&str>) -> Result<Value> {
     let Some(key) = key else { return Ok(document.clone()) };
     match document.get(key).or_else(|| document["header"].get(key)) {

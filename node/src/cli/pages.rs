@@ -53,7 +53,7 @@ impl Window {
 }
 
 pub(super) struct End {
-    /// The block as of which the list was read.
+    /// The block at which the list was read.
     pub(super) head: Option<String>,
     /// The value of `--start` that continues the list.
     next: Option<String>,

@@ -1,4 +1,4 @@
-//! Completes shortened ids, as tables in a terminal show them.
+//! Expands the abbreviated ids that tables show in a terminal.
 
 use anyhow::{Result, bail};
 use serde_json::Value;
@@ -10,7 +10,7 @@ use super::pages::{Window, read_list};
 /// The length of a full id of a block, batch or transaction.
 const ID_CHARS: usize = 128;
 const ADDRESS_CHARS: usize = 70;
-/// A shorter text is more likely a typing error than a shortened id.
+/// Anything shorter is more likely a typo than an abbreviated id.
 const FEWEST_CHARS: usize = 4;
 /// How many of the newest items are searched.
 const SEARCHED: u64 = 10_000;
@@ -34,7 +34,7 @@ impl Kind {
     }
 }
 
-/// Completes the id of a committed item. Any text that is not a shortened id is returned unchanged.
+/// Expands the abbreviated id of a committed item. Any other text is returned unchanged.
 ///
 /// # Errors
 /// If none or several of the newest items match.
@@ -50,7 +50,7 @@ pub(super) fn whole_id(connection: &Connection, kind: Kind, given: &str) -> Resu
     the_one(found, name, given, &format!(" among the newest {SEARCHED}"))
 }
 
-/// Completes an address in the state as of the block `head`, or the newest one.
+/// Expands an abbreviated address, using the state at block `head` or at the newest block.
 ///
 /// # Errors
 /// If none or several addresses match.

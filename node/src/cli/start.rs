@@ -51,7 +51,7 @@ impl Start {
         let settings = NodeSettings { home: self.node.home, network, rebuild, operator, own };
         Node::open(&settings)?.run(log_level, |started| {
             let mut greeting = Vec::new();
-            // The node keeps running even if nobody reads its greeting.
+            // The node keeps running even if the startup banner cannot be written.
             let _ = greet(&mut greeting, started).and_then(|()| log::greet(greeting));
         })
     }

@@ -26,7 +26,8 @@ pub(super) fn run(out: &mut dyn Write, connection: &Connection, file: &Path, wai
     if ids.is_empty() {
         bail!("{}: the file contains no batches", file.display());
     }
-    // Without a wait, still report which batches were committed earlier. If this fails, submitting reports why.
+    // Even when not waiting, report the batches that are already committed. If this lookup fails, the
+    // submission will report the cause.
     let known =
         if wait.is_zero() { statuses(connection, &ids, wait).unwrap_or_default() } else { Vec::new() };
     let mut accepted = 0;
@@ -47,7 +48,7 @@ pub(super) fn run(out: &mut dyn Write, connection: &Connection, file: &Path, wai
     report(out, connection, &ids, wait)
 }
 
-/// A random text that makes otherwise equal transactions distinct.
+/// A random string that makes otherwise identical transactions distinct.
 pub(super) fn nonce() -> Result<String> {
     let mut nonce = [0; 16];
     getrandom::fill(&mut nonce)

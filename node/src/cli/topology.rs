@@ -55,7 +55,7 @@ impl Topology {
     }
 }
 
-/// The name of each validator in the network file, by its place.
+/// The name of each validator in the network file, by validator id.
 pub(super) fn names(network: &Value) -> BTreeMap<String, String> {
     let children = |node: &Value| node["children"].as_object().cloned().unwrap_or_default();
     let validators = children(network).into_iter().flat_map(|(_, cluster)| children(&cluster));

@@ -1,3 +1,5 @@
+//! Errors from reading and validating settings.
+
 use std::path::PathBuf;
 
 use thiserror::Error;

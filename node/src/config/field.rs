@@ -1,3 +1,5 @@
+//! Parses and formats setting values by type.
+
 use std::net::SocketAddr;
 use std::ops::RangeInclusive;
 use std::path::PathBuf;
@@ -11,7 +13,7 @@ use crate::log;
 use crate::network::Transport;
 use crate::runs::ChainSource;
 
-/// A reference to the value of a setting, by its type.
+/// A typed reference to the value of a setting.
 pub(crate) enum Field<'a> {
     Address(&'a mut SocketAddr),
     OptionalAddress(&'a mut Option<SocketAddr>),

@@ -11,7 +11,7 @@ use super::settings::Settings;
 use super::source::SettingSource;
 use crate::text_file::read_text;
 
-/// Far more than any settings file, bytes.
+/// Size limit of a settings file, in bytes. Real files are far smaller.
 const LARGEST: u64 = 1 << 20;
 
 pub(super) struct FileValue {

@@ -1,3 +1,5 @@
+//! The table of all settings, with their names, descriptions and valid ranges.
+
 use std::ops::RangeInclusive;
 
 use super::field::Field;
@@ -11,7 +13,7 @@ pub(crate) struct SettingKey {
     pub(crate) name: &'static str,
     /// What the setting does, in one sentence.
     pub(crate) about: &'static str,
-    /// The range of a number.
+    /// The valid range of a numeric setting.
     pub(super) range: RangeInclusive<u64>,
     field: fn(&mut Settings) -> Field<'_>,
 }

@@ -1,3 +1,5 @@
+//! Merges settings from defaults, the settings file, the environment and flags.
+
 use std::collections::BTreeMap;
 use std::path::Path;
 
@@ -60,7 +62,7 @@ impl ResolvedSettings {
     }
 }
 
-/// Merges the layers, from the weakest to the strongest: defaults, file, environment, flags.
+/// Merges the layers in order of increasing precedence: defaults, file, environment, flags.
 ///
 /// # Errors
 /// Names the first invalid value, or two settings that contradict each other.
@@ -95,7 +97,7 @@ pub(crate) fn resolve(
     Ok(resolved)
 }
 
-/// Variables that start like settings but are none, most likely because they are misspelt.
+/// Variables that have the `DGT_` prefix but match no setting, most likely because they are misspelt.
 pub(crate) fn unknown_variables(environment: impl IntoIterator<Item = (String, String)>) -> Vec<String> {
     let is_known =
         |name: &str| OTHER_VARIABLES.contains(&name) || KEYS.iter().any(|key| key.variable() == name);

@@ -1,9 +1,9 @@
-//! A node's own settings. Those of the network are in the ledger.
+//! A node's local settings. Network-wide settings are stored in the ledger.
 //!
-//! Every setting is one of [`KEYS`] and has a dotted name such as `api.limits.body_bytes`. Its value comes
-//! from the strongest layer that has one: a flag, then the environment (`DGT_API_LIMITS_BODY_BYTES`), then
-//! the TOML file, then the default. [`resolve`] merges the layers into checked [`Settings`] and records the
-//! source of each value. Unknown names are refused, so that a misspelt setting is never silently ignored.
+//! Every setting is one of [`KEYS`] and has a dotted name such as `api.limits.body_bytes`. In order of
+//! precedence, its value comes from a flag, the environment (`DGT_API_LIMITS_BODY_BYTES`), the TOML file, or
+//! the default. [`resolve`] merges these layers into validated [`Settings`] and records the source of each
+//! value. Unknown names are refused, so that a misspelt setting is never silently ignored.
 
 mod error;
 mod field;

@@ -1,3 +1,5 @@
+//! A node's typed settings and their defaults.
+
 use std::fmt;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
@@ -10,10 +12,10 @@ use crate::runs::ChainSource;
 
 /// The API's port on the first node of the first cluster.
 const API_PORT: u16 = 8108;
-/// How far a node's admin port is above its API port.
+/// The offset of a node's admin port from its API port.
 const ADMIN_PORT_DISTANCE: u16 = 7;
 
-/// Checked settings of one node.
+/// The validated settings of one node.
 #[derive(Clone, Debug)]
 pub(crate) struct Settings {
     /// The address on which the REST interface listens.
@@ -21,20 +23,20 @@ pub(crate) struct Settings {
     pub(crate) tls_certificate: Option<PathBuf>,
     pub(crate) tls_key: Option<PathBuf>,
     pub(crate) limits: ApiLimits,
-    /// The address of the operator's routes.
+    /// The address of the admin port.
     pub(crate) admin: SocketAddr,
     /// The address on which this node listens for other validators. `None` in a network of one.
     pub(crate) network: Option<SocketAddr>,
     pub(crate) transport: Transport,
     /// The other validators by name, each with its `HOST:PORT`.
     pub(crate) peers: Vec<(String, String)>,
-    /// The `HOST:PORT` shown to others instead of `network`.
+    /// The `HOST:PORT` advertised instead of `network`.
     pub(crate) advertise: Option<String>,
-    /// The sources of a replica. Empty for a validator.
+    /// The sources from which a replica copies the chain. Empty for a validator.
     pub(crate) follow: Vec<ChainSource>,
-    /// The largest size of each LMDB file, GiB. 0 for no limit but the size of the disk.
+    /// Maximum size of each LMDB file, in GiB. With 0, only the disk limits it.
     pub(crate) map_gib: usize,
-    /// Files up to this size, MiB, are checked before the node serves, larger ones while it runs.
+    /// Files up to this size in MiB are checked at startup, larger ones in the background.
     pub(crate) check_mib: usize,
     pub(crate) log: LogSettings,
 }
@@ -81,8 +83,8 @@ impl Settings {
     }
 }
 
-/// The default address of the operator's routes: on loopback, above the API's port. If the system chooses the
-/// API's port, it chooses this one, too.
+/// The default admin address: on loopback, at a fixed offset from the API port. If the system assigns the API
+/// port, it assigns this one, too.
 pub(super) fn admin_beside(api: SocketAddr) -> SocketAddr {
     let port = match api.port() {
         0 => 0,

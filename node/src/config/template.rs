@@ -1,3 +1,5 @@
+//! Generates the default settings file.
+
 use super::keys::KEYS;
 use super::settings::Settings;
 

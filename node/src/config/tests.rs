@@ -1,3 +1,5 @@
+//! Tests of parsing, merging and validating settings.
+
 use std::path::PathBuf;
 
 use api::ApiLimits;
@@ -42,7 +44,7 @@ fn others(key: &SettingKey) -> [String; 3] {
         "log.format" => ["json", "json", "json"],
         "network.transport" => ["quic", "quic", "quic"],
         "log.level" => ["warn", "off", "info,api=trace"],
-        // The limits that must not be above another one are low, the others are high.
+        // Limits that must not exceed another limit get low values; the rest get high ones.
         "api.limits.body_bytes" | "api.limits.page_default" => ["1", "2", "3"],
         "api.limits.bodies_bytes" => ["200000001", "200000002", "200000003"],
         "store.map_gib" => ["1", "2", "3"],
@@ -114,7 +116,7 @@ fn the_template_shows_the_defaults() {
     }
 }
 
-/// `DGT_BLESS=1` updates the table. Read the difference before you commit it.
+/// `DGT_BLESS=1` updates the table. Review the diff before committing.
 #[test]
 fn the_settings_page_matches_the_keys() {
     const HEAD: &str = "| setting | default | range | meaning |\n|---|---|---|---|\n";

@@ -16,7 +16,7 @@ use parking_lot::Mutex;
 use crate::network::Links;
 use crate::runs::range;
 
-/// Limit on the waiting requests of one peer. A peer repeats a request that was dropped.
+/// Maximum number of queued requests per peer. A peer retries a dropped request.
 const WAITING_PER_PEER: usize = 8;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -27,7 +27,7 @@ pub(super) enum Question {
     Run { from_height: u64 },
 }
 
-/// The queue of requests. Each peer has few places in it, so that none can delay the others.
+/// The request queue. Each peer has only a few slots, so that it cannot delay the others.
 pub(super) struct Questions {
     queue: Sender<(ValidatorId, Question)>,
     pub(super) waiting: Arc<Mutex<BTreeMap<ValidatorId, usize>>>,
@@ -44,7 +44,7 @@ pub(super) struct Answerer {
 }
 
 impl Questions {
-    /// Queues a request, unless too many of this peer wait already.
+    /// Queues a request, unless the peer has reached its limit.
     pub(super) fn ask(&self, from: ValidatorId, question: Question) {
         {
             let mut waiting = self.waiting.lock();
@@ -54,7 +54,7 @@ impl Questions {
             }
             *count += 1;
         }
-        // A stopped thread answers nothing.
+        // Fails only if the thread has stopped.
         let _ = self.queue.send((from, question));
     }
 }
@@ -81,7 +81,7 @@ impl Answerer {
             match self.answer(question) {
                 Ok(Some(message)) => self.links.send(Recipients::One(peer), &message),
                 Ok(None) => {}
-                // The peer asks another one. The next reader of the damaged record reports it, too.
+                // The peer will ask another node. The next reader of the damaged record will report it, too.
                 Err(error) => tracing::error!(%peer, %error, "cannot answer a peer's request"),
             }
         }
@@ -100,7 +100,7 @@ impl Answerer {
     /// The batches at these indices of a block, as many as fit into one message. A rejected batch is not part
     /// of the block, so it is available only while it is in the pool.
     fn entries(&self, id: BlockId, indices: &[u32]) -> Result<Option<Entries>, StoreError> {
-        // Executed blocks first: a commit publishes its head before it drops them.
+        // Check the executed blocks first: a commit publishes the new head before it drops them.
         let executed = self.ledger.executed(&id);
         let committed = match &executed {
             Some(_) => None,

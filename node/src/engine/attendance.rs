@@ -1,5 +1,5 @@
-//! Finds validators that miss votes. Every vote goes to every validator, so a validator that is not heard in
-//! a view with a quorum has missed its vote.
+//! Detects missed votes. Votes are broadcast to all validators, so if a view reached a quorum and no vote
+//! arrived from some validator, that validator missed its vote.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -10,11 +10,11 @@ use ledger_types::ValidatorId;
 /// How many views late a vote may be.
 const GRACE: u64 = 8;
 
-/// The votes heard in the last views: at most one entry for each validator and view.
+/// The votes received in recent views: at most one entry per validator and view.
 pub(super) struct Attendance {
     committee: Arc<Committee>,
     own: ValidatorId,
-    /// The views that this node has entered or that are near, with the validators that voted in them.
+    /// The voters in each view that this node has entered or that is close to its current view.
     views: BTreeMap<u64, Heard>,
     newest: u64,
 }
@@ -33,7 +33,7 @@ impl Attendance {
     /// Counts a vote of any kind. Votes in distant views are ignored.
     pub(super) fn voted(&mut self, vote: &Vote) {
         let near = self.newest.saturating_sub(GRACE)..=self.newest.saturating_add(GRACE);
-        // Only the near part of a NULLIFY's range counts, so an endless range costs nothing.
+        // Clamp a NULLIFY's range to nearby views, so that a huge range costs nothing extra.
         let first = vote.statement.from_view().max(*near.start());
         for view in first..=vote.statement.view().min(*near.end()) {
             self.views.entry(view).or_default().by.insert(vote.signer);

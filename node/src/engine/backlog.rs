@@ -1,5 +1,5 @@
-//! Limits the final blocks that wait to be written. They stay in memory until then, so execution waits if it
-//! is faster than the disk. Otherwise a node that catches up would hold the whole chain in memory.
+//! Backpressure from the disk on execution. Final blocks stay in memory until they are written, so without a
+//! limit, a node that is catching up would hold the whole chain in memory.
 
 use std::time::Duration;
 
@@ -7,7 +7,7 @@ use parking_lot::{Condvar, Mutex};
 
 use crate::fault::Fault;
 
-/// Final blocks that may wait for the disk before execution waits, too.
+/// The number of unwritten final blocks at which execution pauses.
 const BLOCKS: usize = 128;
 /// How often a waiting executor checks whether the committer still runs.
 const LOOK: Duration = Duration::from_millis(200);

@@ -20,9 +20,9 @@ use crate::clock::Clock;
 use crate::fault::Fault;
 use crate::progress::Watch;
 
-/// Blocks after which the files are synced. Until then, the vote store keeps the bodies.
+/// The number of blocks between syncs. The vote store keeps their bodies until the sync.
 const BLOCKS_PER_SYNC: u64 = 32;
-/// How long after the last block the files are synced.
+/// The idle time after which the files are synced.
 const QUIET: Duration = Duration::from_millis(200);
 
 /// A block whose finalization is durable.
@@ -39,7 +39,7 @@ pub(super) struct Committer {
     pub(super) clock: Clock,
     pub(super) shown: watch::Sender<u64>,
     pub(super) broadcast: Arc<Broadcast>,
-    /// Has the height up to which the chain is known to be final.
+    /// Provides the highest height known to be final.
     pub(super) consensus: Arc<Mutex<Shown>>,
     pub(super) going: Going,
     pub(super) answers: Sender<EngineEvent>,
@@ -95,12 +95,12 @@ impl Committer {
         blocks.iter().for_each(|executed| self.pool.remove_decided(executed.block()));
         self.shown.send_replace(self.ledger.head().height);
         self.answer(EngineEvent::PoolChanged);
-        // An error here means that the next blocks need a newer program. These ones are committed and
-        // readable.
+        // An error here means that later blocks need a newer version of dgt. These blocks are already
+        // committed and readable.
         Ok(self.ledger.check_rules()?)
     }
 
-    /// Counts a readable block, and measures how long its batches waited for it.
+    /// Records metrics for a committed block, including the latency of its batches.
     fn count(&self, block: &Block) {
         let waited_ms = self.pool.waited_ms(block, self.clock.now().monotonic_ms);
         waited_ms.into_iter().for_each(|ms| self.pipeline.decision(Duration::from_millis(ms)));
@@ -137,7 +137,7 @@ impl Committer {
     }
 
     fn answer(&self, event: EngineEvent) {
-        // A stopped driver needs no answer.
+        // Fails only if the driver has stopped.
         let _ = self.answers.send(event);
     }
 }

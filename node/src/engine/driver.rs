@@ -1,5 +1,5 @@
-//! The consensus thread. Each turn feeds inputs to the replica, performs its effects, and syncs its records
-//! in one transaction.
+//! The consensus thread. Each turn feeds inputs to the core, performs its effects, and syncs its records in
+//! one transaction.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -28,7 +28,7 @@ use crate::quota::Permit;
 use crate::reason::reason;
 use crate::votes::LedgerVotes;
 
-/// Limit on the inputs of one turn, so that a flood of them cannot delay the sync that answers wait for.
+/// Maximum number of inputs per turn, so that a flood cannot delay the sync that responses wait for.
 const INPUTS_PER_TURN: usize = 256;
 
 pub(super) struct Driver {
@@ -54,7 +54,7 @@ struct Turn {
     persists: Vec<PersistId>,
     changes: Vec<Change>,
     inputs: VecDeque<Input>,
-    /// The permits of the peers' messages among the inputs.
+    /// The quota permits of this turn's peer messages.
     permits: Vec<Permit>,
 }
 
@@ -65,7 +65,7 @@ impl Driver {
         turn.inputs.push_back(self.pending());
         let ended = self.perform(&mut turn, restored).and_then(|()| self.finish(turn));
         let ended = ended.and_then(|()| self.turns(events));
-        // After a fault, the other threads are gone. That is not a second fault.
+        // The other threads exit after a fault. Do not report that as a second fault.
         if let Some(error) = ended.err().filter(|_| self.fault.get().is_none()) {
             // Nothing from the failed write has left the node, so it can continue after a restart with free
             // space.
@@ -87,7 +87,7 @@ impl Driver {
         Ok(())
     }
 
-    /// Waits for events or the replica's deadline. `None` when the node stops.
+    /// Waits for events or the core's deadline. `None` when the node stops.
     fn next_turn(&self, events: &Receiver<EngineEvent>) -> Option<Turn> {
         let first = match self.replica.next_deadline() {
             None => events.recv().map_err(|_| RecvTimeoutError::Disconnected),
@@ -128,7 +128,7 @@ impl Driver {
         Input::Pending { since_ms: self.pool.pending_since_ms() }
     }
 
-    /// Feeds the replica and writes its records, all those of a turn with one sync.
+    /// Feeds the turn's inputs to the core and writes the resulting records with a single sync.
     fn finish(&mut self, mut turn: Turn) -> Result<()> {
         loop {
             while let Some(input) = turn.inputs.pop_front() {

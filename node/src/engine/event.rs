@@ -1,4 +1,4 @@
-//! What the driver is told.
+//! Events that other threads send to the driver.
 
 use consensus::{Input, VerifiedMessage};
 use ledger_types::ValidatorId;
@@ -11,7 +11,7 @@ pub(super) enum EngineEvent {
         /// The peer that sent the message over its link.
         from: ValidatorId,
         message: Box<VerifiedMessage>,
-        /// Counts the message as waiting until it is handled.
+        /// Counts the message against the peer's quota until it is handled.
         permit: Permit,
     },
     /// The pool may have a batch to propose.

@@ -18,13 +18,13 @@ use crate::batches::Collector;
 use crate::clock::Clock;
 use crate::fault::Fault;
 
-/// Limit on the transactions of a block: keeps its execution well within a view.
+/// Maximum number of transactions per block, chosen so that execution fits well within a view.
 const TRANSACTIONS_PER_BLOCK: usize = 2_000;
-/// Limit on the batches of the pool that are considered for a block.
+/// Maximum number of pending batches considered for a block.
 const CANDIDATES_PER_BLOCK: usize = 4_000;
 
 pub(super) enum Task {
-    /// Build a proposal of this node.
+    /// Build this node's proposal.
     Build { view: u64, parent: BlockId, time_ms: u64, allow_empty: bool },
     /// Assemble and check another validator's proposal, with entries that a peer sent.
     Check { header: BlockHeader, refs: Bytes, entries: Bytes },
@@ -55,7 +55,7 @@ pub(super) struct ExecutionThread {
 impl ExecutionThread {
     pub(super) fn run(self, tasks: &Receiver<Task>) {
         while let Some(queued) = take_all(tasks) {
-            // A newer request to build replaces an older one.
+            // A newer build request supersedes an older one.
             let newest = queued.iter().rposition(|task| matches!(task, Task::Build { .. }));
             for (index, task) in queued.into_iter().enumerate() {
                 if matches!(task, Task::Build { .. }) && Some(index) != newest {
@@ -101,13 +101,12 @@ impl ExecutionThread {
         let candidates = self.pool.candidates(CANDIDATES_PER_BLOCK);
         let built = self.ledger.build(&parent, &slot, &candidates, TRANSACTIONS_PER_BLOCK);
         if let Err(LedgerError::UnknownParent { .. }) = built {
-            // The other validators gave up this view while the task was queued, and the replica dropped the
-            // parent.
+            // The other validators abandoned this view while the task was queued, and the core dropped the parent.
             return Ok(Input::NothingToPropose { view });
         }
         if built.as_ref().is_err_and(LedgerError::is_unknown_protocol) {
-            // This program does not know the rules of the next block. The committer stops the node once the
-            // parent is final.
+            // This version does not support the next block's execution rules. The committer stops the node
+            // once the parent is final.
             return Ok(Input::NothingToPropose { view });
         }
         let (executed, deferred) = built?;
@@ -217,7 +216,7 @@ impl ExecutionThread {
     }
 
     fn answer(&self, input: Input) {
-        // A stopped driver needs no answer.
+        // Fails only if the driver has stopped.
         let _ = self.answers.send(input.into());
     }
 }

@@ -1,5 +1,5 @@
-//! The proof that made this node halt, in a file beside its keys. While it is there, the node does not vote
-//! in the forked network again, even if it is restarted.
+//! Persists the proof of the fork that halted this node, in a file next to its keys. While the file exists,
+//! the node does not vote in the forked network, even after a restart.
 
 use std::path::{Path, PathBuf};
 
@@ -13,8 +13,8 @@ use serde::{Deserialize, Serialize};
 use crate::clock;
 use crate::keys::write_line;
 
-/// The file, and the network id that it must match to apply. `dgt rollback` changes the id, so older proofs
-/// no longer apply.
+/// The halt file, which applies only if its network id matches. `dgt rollback` changes the id, which
+/// invalidates older proofs.
 pub(super) struct HaltFile {
     path: PathBuf,
     network_id: NetworkId,

@@ -1,4 +1,4 @@
-//! What other threads know of the engine and may ask of it.
+//! The engine's interface for other threads.
 
 use std::sync::Arc;
 use std::sync::mpsc::Sender;
@@ -15,11 +15,11 @@ use crate::fault::Fault;
 use crate::progress::CatchUpRate;
 use crate::quota::Permit;
 
-/// The replica's state after its last turn, for other threads to read.
+/// The core's state after its last turn, for other threads to read.
 #[derive(Clone, Debug)]
 pub(super) struct Shown {
     pub(super) status: ReplicaStatus,
-    /// Validators that are heard, including this one.
+    /// The reachable validators, including this one.
     pub(super) heard: Vec<ValidatorId>,
     pub(super) evidence: Vec<Evidence>,
     /// Validators that lost their vote history.
@@ -28,7 +28,7 @@ pub(super) struct Shown {
     pub(super) peers: Vec<(ValidatorId, PeerStatus)>,
 }
 
-/// The progress of catching up, if this node lags.
+/// Catch-up progress, if this node is behind.
 pub(super) type Going = Arc<Mutex<Option<CatchUpRate>>>;
 
 impl Shown {
@@ -56,7 +56,7 @@ pub(crate) struct EngineHandle {
 }
 
 impl EngineHandle {
-    /// The calls that the way of a batch needs.
+    /// The callbacks for batch admission.
     pub(crate) fn hooks(&self) -> EngineHooks {
         let (changed, refusing, failing) = (self.clone(), self.clone(), self.clone());
         EngineHooks {
@@ -70,15 +70,15 @@ impl EngineHandle {
         &self.committee
     }
 
-    /// Takes a message of a peer. `permit` counts it as waiting until it is handled.
+    /// Queues a peer's message. `permit` counts it against the peer's quota until it is handled.
     pub(crate) fn take(&self, from: ValidatorId, message: VerifiedMessage, permit: Permit) {
-        // A stopped driver takes no messages.
+        // Fails only if the driver has stopped.
         let _ = self.inputs.send(EngineEvent::Message { from, message: Box::new(message), permit });
     }
 
     /// Tells the driver that the pool has new batches.
     pub(crate) fn pool_changed(&self) {
-        // A stopped driver does not need to know.
+        // Fails only if the driver has stopped.
         let _ = self.inputs.send(EngineEvent::PoolChanged);
     }
 
@@ -86,7 +86,7 @@ impl EngineHandle {
         self.shown.lock().status
     }
 
-    /// The progress of catching up, if this node lags.
+    /// Catch-up progress, if this node is behind.
     pub(crate) fn progress(&self) -> Option<CatchUpRate> {
         *self.going.lock()
     }
@@ -101,20 +101,20 @@ impl EngineHandle {
         self.shown.lock().evidence.clone()
     }
 
-    /// Stops the process in order, because it must not continue.
+    /// Shuts the process down gracefully after a fatal error.
     pub(crate) fn fail(&self, reason: String) {
         self.fault.set_fatal(reason);
         // Wakes the driver, which then looks for faults.
         self.pool_changed();
     }
 
-    /// Why the node had to stop taking part, if it had to.
+    /// The fault that took the node out of consensus, if any.
     #[cfg(test)]
     pub(crate) fn fault(&self) -> Option<String> {
         self.fault.get()
     }
 
-    /// Why the node is not taking part now: a fault, or a vote store that it cannot trust.
+    /// Why the node is not participating in consensus: a fault, or a vote store that it cannot trust.
     pub(crate) fn refusal(&self) -> Option<String> {
         let doubt = || match self.status().duty {
             Duty::Observes | Duty::Forgot => {
@@ -139,15 +139,16 @@ impl EngineHandle {
         self.fault.get().or_else(doubt)
     }
 
-    /// Why nothing can become final although a quorum is heard: too many validators lost their vote history.
+    /// An explanation if a quorum is reachable but cannot finalize blocks, because too many validators lost
+    /// their vote history.
     pub(crate) fn too_many_forgot(&self) -> Option<String> {
         let shown = self.shown.lock();
         let is_so = shown.status.is_quorum_heard && !shown.status.is_quorum_voting;
         is_so.then(|| too_few_vote(&shown.doubtful, &self.committee))
     }
 
-    /// Why other nodes cannot rely on this one now: it refuses batches, or it does not vote yet. Whoever
-    /// restores or restarts nodes one after the other waits until this is `None`.
+    /// Why the node is not ready: it refuses batches, or is not voting yet. A rolling restart or restore
+    /// waits for `None` before it moves on to the next node.
     pub(crate) fn not_ready(&self) -> Option<String> {
         let is_alone = self.committee.topology().validators().nth(1).is_none();
         self.takes_no_batches().or_else(|| match self.status().duty {
@@ -163,7 +164,7 @@ impl EngineHandle {
         })
     }
 
-    /// Why the node refuses batches now: it is not taking part, or no quorum could decide on them.
+    /// Why the node is refusing batches: it is not participating in consensus, or no quorum is available.
     pub(crate) fn takes_no_batches(&self) -> Option<String> {
         self.refusal().or_else(|| {
             let unheard = {
@@ -175,7 +176,7 @@ impl EngineHandle {
     }
 }
 
-/// The reason given when a quorum is heard but too few validators may vote.
+/// The reason given when a quorum is reachable but too few validators may vote.
 fn too_few_vote(doubtful: &[ValidatorId], committee: &Committee) -> String {
     let names: Vec<String> = doubtful.iter().map(ValidatorId::to_string).collect();
     format!(
@@ -188,8 +189,8 @@ fn too_few_vote(doubtful: &[ValidatorId], committee: &Committee) -> String {
     )
 }
 
-/// How many validators are heard and how many must vote. With several clusters, also names those that lack
-/// votes.
+/// Reports how many validators are reachable and how many a quorum needs. With several clusters, also names
+/// those that are short of votes.
 pub(super) fn below_quorum(heard: &[ValidatorId], committee: &Committee) -> String {
     let quorum = committee.quorum();
     let topology = committee.topology();

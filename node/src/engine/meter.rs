@@ -11,7 +11,7 @@ use ledger_types::{BlockId, ValidatorId};
 
 use super::attendance::Attendance;
 
-/// Limit on the undecided blocks that are timed. Beyond it, the oldest are dropped.
+/// Maximum number of undecided blocks being timed. The oldest are evicted first.
 const BLOCKS: usize = 64;
 
 pub(super) struct BlockTimer {
@@ -32,7 +32,7 @@ impl BlockTimer {
         Self { pipeline, blocks: VecDeque::new(), attendance: Attendance::new(committee, own) }
     }
 
-    /// Called before the replica takes an input.
+    /// Called before the core handles an input.
     pub(super) fn input(&mut self, input: &Input) {
         match input {
             Input::ProposalBuilt { header, .. } => self.proposed(header.id()),

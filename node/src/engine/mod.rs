@@ -1,8 +1,8 @@
-//! Runs the consensus replica and performs its effects in order. Nothing else touches the replica.
+//! Runs the consensus core and performs its effects in order. Nothing else accesses the core.
 //!
-//! There are four threads. The *driver* (thread `consensus`) feeds the replica and syncs the vote store. The
+//! There are four threads. The *driver* (thread `consensus`) feeds the core and syncs the vote store. The
 //! *executor* (`execute`) builds and checks blocks. The *committer* (`commit`) writes final blocks and
-//! publishes the new head. The *answerer* (`answer`) reads what peers request. The driver never waits for the
+//! publishes the new head. The *answerer* (`answer`) serves peers' requests. The driver never waits for the
 //! others. Code outside the engine uses an [`EngineHandle`].
 
 mod answers;
@@ -51,7 +51,7 @@ use handle::{Going, Shown};
 pub(crate) struct Parts {
     pub(crate) ledger: Arc<Ledger>,
     pub(crate) pool: Arc<Pool>,
-    /// The ids that the network has had. Votes are signed under the last one.
+    /// The network's past and current ids. Votes are signed under the current one.
     pub(crate) lineage: Lineage,
     pub(crate) topology: Topology,
     pub(crate) own: ValidatorId,
@@ -87,7 +87,7 @@ pub(crate) fn foresee(votes: &ConsensusFile, home: &Home, genesis: &Genesis) -> 
 }
 
 impl Engine {
-    /// Restores the replica from the vote store and starts the threads.
+    /// Restores the core from the vote store and starts the threads.
     pub(crate) fn start(parts: Parts) -> Result<Self> {
         let Parts { ledger, pool, topology, own, vote_key, timing, clock, links, broadcast, .. } = parts;
         let Parts { vote_generation, operator, lineage, pipeline, admission, .. } = parts;
@@ -139,7 +139,7 @@ impl Engine {
         };
         let collector = {
             let inputs = inputs.clone();
-            // A stopped driver does not need to know.
+            // Sending fails only if the driver has stopped.
             Collector::new(admission, move || _ = inputs.send(EngineEvent::PoolChanged))
         };
         let executor = executor::ExecutionThread {

@@ -1,5 +1,5 @@
-//! Finds how far a restarted node gets with its vote store: final blocks that the block store lost or never
-//! had.
+//! Finds the final blocks that a restarted node can recover from its vote store, if the block store lost them
+//! or never had them.
 
 use std::collections::BTreeMap;
 
@@ -7,8 +7,8 @@ use consensus::{Record, Tip};
 use ledger_types::BlockId;
 use ledger_types::certificate::VoteKind;
 
-/// The height that the node reaches from its own files: that of the highest final block whose body is stored
-/// together with those of all blocks between it and the tip. Without such a block, the tip's height.
+/// The highest final height reachable from `tip` through an unbroken chain of stored bodies, or the height of
+/// `tip` if there is none.
 pub(super) fn height_of(records: &[Record], tip: &Tip) -> u64 {
     let mut headers = BTreeMap::new();
     let mut finalised: Vec<BlockId> = Vec::new();

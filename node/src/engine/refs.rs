@@ -54,7 +54,7 @@ mod tests {
 
     use super::{EntryRef, decode};
 
-    /// The expected encoding of a batch and a rejection, written by hand.
+    /// The expected encoding of a batch and a rejection, built without the encoder.
     fn encoded() -> (Vec<u8>, Vec<EntryRef>) {
         let rejection = Rejection {
             batch: BatchId([2; 64]),

@@ -1,4 +1,4 @@
-//! Starts the core from the vote store, and explains why it may not vote at once.
+//! Loads the vote store at startup, and explains why the node may be unable to vote immediately.
 
 use std::path::Path;
 
@@ -14,7 +14,7 @@ use crate::clusters;
 use crate::keys::write_line;
 use crate::votes::{LedgerVotes, load};
 
-/// The vote store of a stopped node, as its next start will find it. Writes nothing.
+/// A stopped node's vote store that discards writes, for a dry run of the next start.
 struct Untouched<'a>(&'a ConsensusFile);
 
 impl VoteStore for Untouched<'_> {
@@ -29,7 +29,7 @@ impl VoteStore for Untouched<'_> {
     }
 }
 
-/// Begins a run of this node. Its incarnation is durable in the vote store and in `file`, beside the keys,
+/// Starts a new incarnation of this node. It is persisted in the vote store and in `file`, next to the keys,
 /// before anything is signed.
 pub(super) fn start(
     votes: &mut LedgerVotes,
@@ -55,7 +55,7 @@ pub(super) fn foresee(
 ) -> Result<Option<String>> {
     let host = host(votes, (file, network_id), has_peers(topology))?;
     let (start, loaded) = begin(&mut Untouched(votes), &host, Operator::Silent).context("the vote store")?;
-    // The folder of a replica is guarded although it has never run as a validator.
+    // A replica's folder triggers the guard, although the node has never run as a validator.
     let is_replica = start.previous.is_none() && loaded.damaged.is_empty() && host.file.is_none();
     Ok(doubt(&start, &loaded, topology).filter(|_| !is_replica))
 }
@@ -72,7 +72,7 @@ fn has_peers(topology: &Topology) -> bool {
     topology.validators().nth(1).is_some()
 }
 
-/// Why a node does not vote right after this start, if so. The text is for its operator.
+/// An explanation for the operator if the node cannot vote right after this start.
 pub(super) fn doubt(start: &Start, loaded: &LoadedRecords, topology: &Topology) -> Option<String> {
     let is_guarded = |record: &Record| matches!(record, Record::Guard { bound: None, .. });
     match start.standing {
@@ -113,8 +113,8 @@ pub(super) fn doubt(start: &Start, loaded: &LoadedRecords, topology: &Topology) 
     }
 }
 
-/// The last run under a network's id. A run under an older id, before a rollback, does not count: either
-/// there are no votes in this network yet, or the vote store has them.
+/// Reads the last incarnation under this network id. One from before a rollback has an older id and is
+/// ignored: either there are no votes in this network yet, or the vote store has them.
 fn read(file: &Path, network_id: NetworkId) -> Result<Option<Incarnation>> {
     let text = match std::fs::read_to_string(file) {
         Ok(text) => text,

@@ -1,5 +1,5 @@
-//! Remembers valid signatures, so that each is verified only once. A vote arrives by itself and again in
-//! every peer's certificates, and a faulty validator may keep repeating valid messages.
+//! Caches valid signatures, so that each is verified only once. A vote arrives on its own and again in every
+//! peer's certificates, and a faulty validator may keep replaying valid messages.
 
 use std::collections::{BTreeMap, HashSet};
 
@@ -8,12 +8,11 @@ use ledger_types::hash::sha512_256;
 use ledger_types::{Hash, Signature, VoteKey};
 use parking_lot::Mutex;
 
-/// Valid signatures that are remembered for each signer, at least. An honest signer makes fewer in the open
-/// views.
+/// Minimum cache capacity per signer. An honest signer produces fewer signatures in the open views.
 const REMEMBERED: usize = 256;
 
-/// A verifier that remembers valid signatures. Each signer has its own memory, so a faulty one that signs a
-/// lot makes only its own signatures expensive to verify.
+/// A verifier that caches valid signatures. Each signer has its own cache, so a faulty one that signs a lot
+/// evicts only its own entries.
 pub(super) struct Remembering<V> {
     verifier: V,
     good: BTreeMap<VoteKey, Mutex<Good>>,
@@ -40,7 +39,7 @@ impl Good {
 }
 
 impl<V> Remembering<V> {
-    /// Only signatures of the committee's members are remembered.
+    /// Only signatures of validators in the committee are cached.
     pub(super) fn new(verifier: V, committee: &Committee) -> Self {
         let keys = committee.topology().validators().map(|(_, validator)| validator.vote_key);
         Self { verifier, good: keys.map(|key| (key, Mutex::default())).collect() }
@@ -103,7 +102,7 @@ mod tests {
             assert!(remembering.verify(&vote_key(1), b"a", &good));
         }
         assert_eq!(checks(), 1);
-        // Only the exact combination of key, message and signature is remembered.
+        // Only the exact combination of key, message and signature is cached.
         for (number, message, signature) in
             [(1, &b"b"[..], good), (2, b"a", good), (1, b"a", key(2).sign(b"a")), (1, b"a", Signature::ZERO)]
         {
@@ -113,7 +112,7 @@ mod tests {
                 assert_eq!(checks(), before + times);
             }
         }
-        // Signatures from outside the committee are verified and not remembered.
+        // Signatures from outside the committee are verified but not cached.
         let before = checks();
         (0..2).for_each(|_| assert!(remembering.verify(&vote_key(9), b"a", &key(9).sign(b"a"))));
         assert_eq!(checks(), before + 2);

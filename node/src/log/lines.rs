@@ -1,4 +1,4 @@
-//! A queue of lines for a terminal, pipe or file that may stop accepting them. Writers never wait.
+//! A non-blocking queue of lines for a terminal, pipe or file that may stall.
 
 use std::fs::File;
 use std::io::{self, Write};
@@ -10,9 +10,9 @@ use parking_lot::{Condvar, Mutex};
 
 use crate::thread;
 
-/// Limit on the bytes of waiting lines. Further lines are dropped and counted.
+/// Maximum bytes of queued lines. Further lines are dropped and counted.
 const WAITING_BYTES: usize = 1 << 20;
-/// How long the end of the process waits for the log to be read.
+/// Timeout for flushing the log at exit.
 const PATIENCE: Duration = Duration::from_secs(1);
 
 /// The queue of the thread that writes the log. Cheap to clone.
@@ -86,7 +86,7 @@ impl SharedQueue {
             let piece = self.next();
             lost += piece.dropped;
             if is_taken && lost > 0 {
-                // The queue is empty now, so this line follows the piece after which the lines are missing.
+                // The queue is empty now, so this message appears exactly where the dropped lines would have been.
                 tracing::error!(
                     lines = std::mem::take(&mut lost),
                     "log lines were dropped: nobody read them"

@@ -1,4 +1,4 @@
-//! A rate limit: an allowance that grows with time, up to a burst.
+//! A token-bucket rate limiter.
 
 use tokio::time::{Duration, Instant};
 
@@ -11,13 +11,13 @@ pub(super) struct Budget {
 }
 
 impl Budget {
-    /// Starts full. At most `seconds` worth of the rate can be taken at once.
+    /// Creates a full bucket that holds `seconds` worth of tokens.
     pub(super) fn new(per_second: f64, seconds: f64) -> Self {
         let burst = per_second * seconds;
         Self { per_second, burst, left: burst, counted: Instant::now() }
     }
 
-    /// Takes an amount, even if that exceeds the allowance. Returns how long to wait until the debt is paid.
+    /// Takes tokens, going into debt if necessary. Returns how long to wait until the debt is repaid.
     pub(super) fn take(&mut self, amount: f64, now: Instant) -> Duration {
         let passed = now.saturating_duration_since(self.counted).as_secs_f64();
         self.counted = now;
@@ -25,7 +25,7 @@ impl Budget {
         Duration::from_secs_f64((-self.left / self.per_second).max(0.0))
     }
 
-    /// Takes an amount if it is available.
+    /// Takes tokens only if enough are available.
     pub(super) fn try_take(&mut self, amount: f64, now: Instant) -> bool {
         let is_there = self.take(amount, now).is_zero();
         if !is_there {

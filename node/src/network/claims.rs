@@ -25,7 +25,7 @@ struct Claim {
 }
 
 impl Claims {
-    /// Accepts a process for a peer, unless another one is linked and not silent.
+    /// Accepts a process for a peer, unless another one is connected and has been active recently.
     pub(super) fn claim(
         &self,
         peer: ValidatorId,
@@ -62,7 +62,7 @@ impl Claims {
         self.0.lock().get(&peer).is_some_and(|claim| claim.connections.contains(&connection))
     }
 
-    /// Removes a connection. With the last one, the claim of its process ends.
+    /// Removes a connection. A process loses its claim when its last connection is removed.
     pub(super) fn release(&self, peer: ValidatorId, connection: ConnectionId) {
         let mut claims = self.0.lock();
         if let Some(claim) = claims.get_mut(&peer) {

@@ -16,11 +16,9 @@ use super::traffic::{RateLimiter, Traffic};
 pub(super) const SILENCE: Duration = Duration::from_secs(5);
 /// How often a keep-alive is sent when there is nothing else to send.
 const LIFE: Duration = Duration::from_secs(1);
-/// How much memory is allocated at a time. The length that a frame claims costs nothing until its data
-/// arrives.
+/// The allocation step. Memory is allocated as data arrives, not up front for a frame's declared length.
 const CHUNK: usize = 64 << 10;
-/// How much is read at a time. The stream clears the buffer that it is given, so a larger one would take
-/// longer.
+/// Maximum bytes per read. The stream zeroes the buffer that it is given, so a larger one would be slower.
 const PIECE: usize = 16 << 10;
 const LENGTH: usize = 4;
 
@@ -39,22 +37,22 @@ pub(super) enum StreamError {
 }
 
 impl StreamError {
-    /// Whether the peer, or the network on the way to it, seems to be down.
+    /// Whether the peer seems to be down or unreachable.
     pub(super) fn is_silence(&self) -> bool {
         matches!(self, Self::Silent | Self::Stuck)
     }
 
-    /// Whether only a faulty validator sends this.
+    /// Whether this is a protocol violation.
     pub(super) fn is_fault(&self) -> bool {
         matches!(self, Self::TooLarge(_) | Self::Junk(_))
     }
 }
 
-/// Reads the frames of a stream, no faster than its meter allows.
+/// Reads frames from a stream, subject to its rate limit.
 pub(super) struct FrameReader<'a, S> {
     stream: S,
     meter: &'a RateLimiter,
-    /// The part of a length or frame that has arrived.
+    /// The bytes received so far of the current length prefix or frame.
     buffer: BytesMut,
 }
 
@@ -63,7 +61,7 @@ impl<'a, S: AsyncRead + Unpin> FrameReader<'a, S> {
         Self { stream, meter, buffer: BytesMut::new() }
     }
 
-    /// The next frame that is not empty, in memory of its own. `heard` is called for every frame.
+    /// Returns the next non-empty frame in its own allocation. `heard` is called for every frame.
     pub(super) async fn next(&mut self, mut heard: impl FnMut()) -> Result<Bytes, StreamError> {
         loop {
             let length = usize::try_from(self.read(LENGTH).await?.get_u32()).unwrap_or(usize::MAX);
@@ -122,7 +120,7 @@ pub(super) async fn send_all<S: AsyncWrite + Unpin>(
     }
 }
 
-/// Writes a frame piece by piece. The time limit applies to each piece.
+/// Writes a frame in chunks. The timeout applies to each chunk.
 async fn send<S: AsyncWrite + Unpin>(stream: &mut S, frame: &Bytes) -> Result<(), StreamError> {
     let length = u32::try_from(frame.len()).map_err(|_| StreamError::TooLarge(frame.len()))?;
     let head = length.to_be_bytes();

@@ -73,7 +73,7 @@ fn written(frames: &[Vec<u8>]) -> Vec<u8> {
     frames.iter().flat_map(|frame| head(frame).into_iter().chain(frame.iter().copied())).collect()
 }
 
-/// Reads until the end. Returns the frames, the error that ended the stream, and the most memory held.
+/// Reads to the end. Returns the frames, the error that ended the stream, and the peak memory use.
 fn read(pieces: Vec<Vec<u8>>) -> (Vec<Vec<u8>>, StreamError, usize) {
     let meter = RateLimiter::new(StreamKind::Batches);
     let mut reader =
@@ -93,13 +93,13 @@ fn runtime() -> tokio::runtime::Runtime {
     tokio::runtime::Builder::new_current_thread().enable_time().build().unwrap()
 }
 
-/// Lengths that matter: small ones, those around the limit, and arbitrary ones.
+/// Interesting lengths: small, near the limit, and arbitrary.
 fn length() -> impl Strategy<Value = u32> {
     let limit = u32::try_from(MESSAGE_BYTES).unwrap();
     prop_oneof![0..40_u32, limit - 2..limit + 3, any::<u32>()]
 }
 
-/// Frames, followed by bytes that may be no frame.
+/// Valid frames, followed by bytes that may not form a frame.
 fn stream() -> impl Strategy<Value = (Vec<Vec<u8>>, Vec<u8>)> {
     let bytes = |most| prop::collection::vec(any::<u8>(), 0..most);
     let claimed =
@@ -117,7 +117,7 @@ proptest! {
         let bytes = [written(&sent), rest].concat();
         let (frames, error, most) = read(bytes.chunks(step).map(<[u8]>::to_vec).collect());
         prop_assert!(most <= bytes.len() + SLACK, "{most} bytes held of {}", bytes.len());
-        // Encoded again, the frames are equal to the input, except for the keep-alives.
+        // Re-encoding the frames reproduces the input, except for keep-alives.
         let spoken: Vec<Vec<u8>> = sent.into_iter().filter(|frame| !frame.is_empty()).collect();
         prop_assert!(frames.starts_with(&spoken), "{frames:?}");
         let mut left = &bytes[..];

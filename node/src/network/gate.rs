@@ -22,7 +22,7 @@ use super::streams::{Names, Open, StreamKind, StreamOutcome, Streams};
 /// Limits on concurrent handshakes with unknown addresses, in total and for each address.
 const STRANGERS: usize = 16;
 const STRANGERS_PER_ADDRESS: usize = 2;
-/// The same for each known address of a peer. Others cannot use up these places.
+/// Limit on concurrent handshakes with each known peer address. These slots are reserved for that address.
 const PER_KNOWN_ADDRESS: usize = 64;
 /// Handshakes per second, for all unknown addresses together and for each known one. Up to [`BURST`] seconds'
 /// worth may come at once. Each handshake costs about a millisecond.
@@ -47,11 +47,11 @@ impl From<ConnectionRefusal> for ConnectionDenied {
     }
 }
 
-/// What happened on a connection.
+/// An event on a connection.
 #[derive(Debug)]
 pub(super) enum Brought {
     Ready(OpenStream),
-    /// The peer does not know the streams of this network.
+    /// The peer does not support this network's stream protocols.
     Foreign(ConnectionId),
 }
 
@@ -71,7 +71,7 @@ pub(super) struct ConnectionGate {
     names: Names,
     /// The addresses of each peer, newest last.
     known: BTreeMap<PeerId, VecDeque<IpAddr>>,
-    /// The handshake rates of all unknown addresses together, and of each known one.
+    /// Handshake rate limits: one shared by all unknown addresses, and one for each known address.
     strangers: Budget,
     of_known: BTreeMap<IpAddr, Budget>,
     shut_out: BTreeSet<PeerId>,

@@ -15,11 +15,11 @@ pub(super) enum Overflow {
     Refuse,
 }
 
-/// Bytes that are taken from a lane together, and flushed once.
+/// How many bytes are dequeued and written per flush.
 const TAKEN_BYTES: usize = 256 << 10;
 
-/// A queue of frames with a limit in bytes. Adding a frame never waits, and a peer that does not read cannot
-/// use more memory.
+/// A queue of frames, bounded in bytes. Pushing never blocks, and a peer that stops reading cannot make it
+/// grow beyond the limit.
 #[derive(Debug)]
 pub(super) struct Lane {
     frames: Mutex<Frames>,
@@ -54,7 +54,7 @@ impl Lane {
         Self { frames: Mutex::default(), filled: Notify::new(), overflow, limit_bytes }
     }
 
-    /// Adds a frame, as far as the lane's limit allows.
+    /// Queues a frame, applying the overflow policy if the lane is full.
     pub(super) fn push(&self, frame: Bytes) {
         let mut frames = self.frames.lock();
         if self.overflow == Overflow::Refuse && frames.bytes + frame.len() > self.limit_bytes {
@@ -119,7 +119,7 @@ mod tests {
         assert_eq!(newest.take().await, [frame(2), frame(3), frame(4)]);
         assert_eq!(oldest.take().await, [frame(0), frame(1), frame(2)]);
         assert_eq!((newest.dropped(), oldest.dropped()), (2, 2));
-        // Taken frames make room.
+        // Dequeuing frees space.
         oldest.push(frame(9));
         assert_eq!(oldest.take().await, [frame(9)]);
     }

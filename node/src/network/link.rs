@@ -18,13 +18,12 @@ use super::hello::{self, Answer};
 use super::links::Links;
 use super::streams::StreamKind;
 
-/// Takes frames from peers. A future that does not end holds up only the same kind of frames of the same
-/// peer.
+/// Receives frames from peers. A stalled future blocks only frames of the same kind from the same peer.
 pub(crate) trait Inbox: Send + Sync + 'static {
     /// Takes a frame as the peer sent it. Frames of one kind arrive in order, one at a time.
     ///
     /// # Errors
-    /// If no honest peer sends such a frame. The link is dropped then.
+    /// If the frame violates the protocol. The link is then dropped.
     fn take(
         &self,
         from: ValidatorId,
@@ -32,12 +31,12 @@ pub(crate) trait Inbox: Send + Sync + 'static {
         frame: Bytes,
     ) -> impl Future<Output = Result<(), String>> + Send;
 
-    /// These peers are linked to another process with this node's keys. They are too many to be all faulty,
-    /// so this process must stop.
+    /// Reports that these peers are connected to another process with this node's keys. They cannot all be
+    /// faulty, so this process must stop.
     fn displaced(&self, by: &[ValidatorId]);
 }
 
-/// What all links of a node share.
+/// State shared by all links of a node.
 pub(super) struct LinkContext<I> {
     pub(super) links: Links,
     pub(super) inbox: I,
@@ -63,7 +62,7 @@ pub(super) enum News {
     Up { peer: ValidatorId },
     /// The peer is linked to another process with this node's key.
     Busy { peer: ValidatorId, connection: ConnectionId },
-    /// A stream has ended, so its connection is of no more use.
+    /// A stream has ended, which makes its connection unusable.
     Ended { peer: ValidatorId, connection: ConnectionId, error: StreamError },
 }
 

@@ -1,4 +1,4 @@
-//! The near end of the links: senders put frames there and never wait.
+//! The node's handle to its links, through which senders queue frames without blocking.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -31,7 +31,7 @@ pub(crate) struct Totals {
     pub(crate) dropped_frames: u64,
 }
 
-/// The near end of the links to all peers. Cheap to clone.
+/// A handle to the links to all peers. Cheap to clone.
 #[derive(Clone, Debug)]
 pub(crate) struct Links {
     pub(super) peers: Arc<BTreeMap<ValidatorId, Peer>>,
@@ -43,7 +43,7 @@ impl Links {
         Self { peers: Arc::default() }
     }
 
-    /// Links that are up but lead nowhere.
+    /// Links that report being up but have no connection.
     #[cfg(test)]
     pub(crate) fn to(peers: impl IntoIterator<Item = ValidatorId>) -> Self {
         let peers = peers.into_iter().map(|id| (id, Peer::new(String::new())));
@@ -106,8 +106,8 @@ impl Links {
         self.peers.iter().map(state).collect()
     }
 
-    /// Records why there is no link to a peer, and logs it if that is news. Refusals do not go away by
-    /// themselves, so if more peers refuse than can be faulty, the log names them together.
+    /// Records why there is no link to a peer, and logs the reason if it changed. Refusals do not resolve
+    /// themselves, so if more peers refuse than can be faulty, one error lists them all.
     pub(super) fn note(&self, peer: ValidatorId, trouble: LinkProblem, believed: usize) {
         let text = trouble.to_string();
         let is_refusal = trouble.is_refusal();

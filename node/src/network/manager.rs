@@ -48,7 +48,7 @@ pub(super) struct ConnectionManager<I> {
     looking_up: BTreeSet<ValidatorId>,
     news: mpsc::Receiver<News>,
     transport: Transport,
-    /// This many peers cannot all be faulty.
+    /// The smallest number of peers that cannot all be faulty.
     believed: usize,
 }
 
@@ -110,8 +110,8 @@ impl<I: Inbox> ConnectionManager<I> {
                 let _ = resolved.try_send((peer, Ok(vec![address])));
                 continue;
             }
-            // Host names are resolved at each attempt, because their addresses may have changed. The system's
-            // resolver may take any time, so nothing waits for this thread when the node stops.
+            // Resolve host names on every attempt, because their addresses may change. The system resolver
+            // can block indefinitely, so this thread is not joined at shutdown.
             let look_up = move || {
                 let found = address.to_socket_addrs().map(Iterator::collect);
                 let _ = resolved.blocking_send((peer, found));
@@ -141,8 +141,8 @@ impl<I: Inbox> ConnectionManager<I> {
         let options = DialOpts::peer_id(remote.id).addresses(addresses);
         let mut options = options.condition(PeerCondition::DisconnectedAndNotDialing);
         if self.transport == Transport::Tcp {
-            // From the listening port, this dial could meet the peer's own halfway. Both sides would then
-            // begin the same connection, and its handshake would fail like one with another network.
+            // Dialling from the listening port could cause a TCP simultaneous open. Both sides would act as
+            // the initiator, and the handshake would fail as if the peer were in another network.
             options = options.allocate_new_port();
         }
         if let Err(error) = self.swarm.dial(options.build()) {
@@ -230,7 +230,7 @@ impl<I: Inbox> ConnectionManager<I> {
         self.on_closed(connection);
     }
 
-    /// Opens the streams to send on the oldest connection, unless another one is in use.
+    /// Opens the outbound streams on the oldest connection, unless another one is in use.
     fn choose(&mut self, peer: ValidatorId) {
         let Some(remote) = self.remotes.get_mut(&peer) else { return };
         if let Some(connection) = remote.choose() {
@@ -252,7 +252,7 @@ impl<I: Inbox> ConnectionManager<I> {
         self.choose(peer);
     }
 
-    /// Handles a connection that the peer closed, not this node.
+    /// Handles a connection closed by the peer.
     fn on_hung_up(&mut self, id: ConnectionId) {
         let Some(peer) = self.connections.get(&id).map(|held| held.peer) else { return };
         if self.remotes.get_mut(&peer).is_some_and(|remote| remote.hung_up(id)) {
@@ -260,7 +260,7 @@ impl<I: Inbox> ConnectionManager<I> {
         }
     }
 
-    /// The peer has a known key, but does not know the streams of this network.
+    /// Handles a peer that has a known key but does not support this network's stream protocols.
     fn on_foreign(&mut self, id: ConnectionId) {
         if let Some(peer) = self.connections.get(&id).map(|held| held.peer) {
             self.note(peer, LinkProblem::Foreign);
@@ -344,7 +344,8 @@ impl<I: Inbox> ConnectionManager<I> {
         stuck.into_iter().for_each(|id| self.close(id));
     }
 
-    /// If more peers than can be faulty say so for long enough, another process uses this node's keys.
+    /// Reports a second process with this node's keys, once more peers than can be faulty have answered
+    /// "busy" for long enough.
     fn look_for_a_second_process(&self) {
         let busy = self.remotes.iter().filter(|(_, remote)| remote.is_long_busy());
         let busy: Vec<ValidatorId> = busy.map(|(peer, _)| *peer).collect();

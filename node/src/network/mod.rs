@@ -1,7 +1,7 @@
 //! Links to the other validators: libp2p over TCP with Noise and Yamux, or over QUIC.
 //!
-//! [`Links`] is the near end: senders put frames there and never wait. [`open()`] returns the far end: a task
-//! that keeps a link to every peer, and those that read and write its streams. Frames from peers go to an
+//! Senders queue frames in [`Links`] without blocking. [`open()`] also returns the I/O side: a task that
+//! maintains a link to every peer, and the tasks that read and write the streams. Frames from peers go to an
 //! [`Inbox`].
 
 mod budget;

@@ -20,7 +20,7 @@ use super::peer::Peer;
 use super::transport::Transport;
 use crate::thread;
 
-/// Limit on the streams of one connection that are being negotiated. Further ones are dropped.
+/// Maximum number of streams under negotiation per connection. Further ones are dropped.
 const NEGOTIATING: usize = 8;
 
 #[derive(Clone, Debug)]
@@ -33,19 +33,19 @@ pub(crate) struct Config {
     pub(crate) address: SocketAddr,
     /// All other validators.
     pub(crate) peers: BTreeMap<ValidatorId, PeerConfig>,
-    /// This many peers cannot all be faulty.
+    /// The smallest number of peers that cannot all be faulty.
     pub(crate) believed: usize,
 }
 
 #[derive(Clone, Debug)]
 pub(crate) struct PeerConfig {
-    /// The key that the peer must show.
+    /// The key that the peer must authenticate with.
     pub(crate) net_key: NetKey,
     /// `HOST:PORT`. A host name is resolved at each attempt.
     pub(crate) address: String,
 }
 
-/// The far end of the links, bound to its port but not started.
+/// The I/O side of the links, bound to its port but not started.
 pub(crate) struct Network {
     swarm: Swarm<ConnectionGate>,
     links: Links,
@@ -97,15 +97,15 @@ fn keypair(key: &PrivateKey) -> Result<Keypair> {
 }
 
 impl Network {
-    /// Starts to keep links, until the returned token is cancelled. Must be called within a tokio runtime. If
-    /// the task panics, `on_panic` is called with the reason.
+    /// Starts the connection manager, which runs until the returned token is cancelled. Must be called within
+    /// a tokio runtime. If the task panics, `on_panic` is called with the reason.
     pub(crate) fn start(
         self,
         inbox: impl Inbox,
         on_panic: impl FnOnce(String) + Send + 'static,
     ) -> CancellationToken {
         let mut process = [0; 16];
-        // Opening the port needs random numbers, too, and would have failed before.
+        // Unlikely to fail: opening the port also needs random numbers and would have failed first.
         if let Err(error) = getrandom::fill(&mut process) {
             tracing::error!(%error, "the system's random number generator failed");
         }

@@ -1,4 +1,4 @@
-//! The near end of the link to one peer, with a track for each kind of frame.
+//! The shared state of the link to one peer, with a `Track` for each kind of frame.
 
 use bytes::Bytes;
 use parking_lot::Mutex;
@@ -9,7 +9,7 @@ use super::streams::StreamKind;
 use super::traffic::{RateLimiter, Traffic};
 use super::trouble::LinkProblem;
 
-/// Limits on the bytes that wait for one peer, by kind of frame.
+/// Limits on the bytes queued for one peer, by kind of frame.
 const CONSENSUS_BYTES: usize = 16 << 20;
 const BLOCKS_BYTES: usize = 32 << 20;
 const BATCHES_BYTES: usize = 32 << 20;
@@ -19,15 +19,15 @@ pub(super) struct Peer {
     /// `tcp://HOST:PORT` or `quic://HOST:PORT`.
     pub(super) endpoint: String,
     is_up: watch::Sender<bool>,
-    /// Why the link is down, if known. A wrong address stays here even while the link is up, because only the
-    /// peer can dial then.
+    /// Why the link is down, if known. A wrong address is reported even while the link is up, because this
+    /// node still cannot dial the peer.
     trouble: Mutex<Option<LinkProblem>>,
     consensus: Track,
     blocks: Track,
     batches: Track,
 }
 
-/// One kind of frame, in both directions.
+/// The send and receive state for one kind of frame.
 #[derive(Debug)]
 pub(super) struct Track {
     pub(super) lane: Lane,
@@ -82,18 +82,18 @@ impl Peer {
         *self.is_up.borrow()
     }
 
-    /// The peer accepts this node's messages.
+    /// Marks the link as up: the peer accepts this node's messages.
     pub(super) fn set_up(&self) {
         self.trouble.lock().take_if(|trouble| !trouble.is_wrong_address());
         self.is_up.send_replace(true);
     }
 
-    /// The peer itself has answered at its address.
+    /// Records that the expected peer answered at its configured address.
     pub(super) fn set_reached(&self) {
         self.trouble.lock().take_if(|trouble| trouble.is_wrong_address());
     }
 
-    /// The link is down. Drops the frames that wait for it.
+    /// Marks the link as down and drops its queued frames.
     pub(super) fn set_down(&self) {
         self.is_up.send_replace(false);
         self.tracks().into_iter().for_each(|track| track.lane.clear());
@@ -103,10 +103,10 @@ impl Peer {
         self.trouble.lock().clone()
     }
 
-    /// Records what is wrong with the link. Returns whether that is news.
+    /// Records what is wrong with the link. Returns whether the recorded problem changed.
     pub(super) fn set_trouble(&self, trouble: LinkProblem) -> bool {
         let mut held = self.trouble.lock();
-        // The known reason says more than that the peer hangs up.
+        // Do not overwrite `Foreign` with the less specific `HangsUp`.
         let is_less = trouble == LinkProblem::HangsUp && *held == Some(LinkProblem::Foreign);
         (trouble.is_wrong_address() || !self.is_up())
             && !is_less

@@ -1,4 +1,4 @@
-//! The connection manager's state of one peer: its connections, and when the next action is due.
+//! The connection manager's per-peer state: connections and timers.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -10,14 +10,14 @@ use tokio::time::Instant;
 
 use super::transport::HANDSHAKE;
 
-/// The wait after a failed dial. It doubles each time, up to `RETRY_MOST`.
+/// The backoff after a failed dial. It doubles each time, up to `RETRY_MOST`.
 const RETRY: Duration = Duration::from_millis(250);
 const RETRY_MOST: Duration = Duration::from_secs(2);
 /// The length of a ban after a protocol violation. It doubles each time, up to `SHUT_OUT_MOST`.
 const SHUT_OUT: Duration = Duration::from_secs(1);
 const SHUT_OUT_MOST: Duration = Duration::from_secs(60);
-/// How long peers must say that another process uses this node's key before this one believes them. This is
-/// longer than they keep the claim of a process that is gone.
+/// How long peers must report another process with this node's key before this node believes them. It exceeds
+/// the time that a dead process's claim takes to expire.
 const DISPLACED: Duration = Duration::from_secs(7);
 /// How long a link must be unchanged for its next change to be logged at level info.
 const TOLD: Duration = Duration::from_secs(1);
@@ -38,7 +38,7 @@ pub(super) struct Remote {
     closing: BTreeSet<ConnectionId>,
     /// The connection that this node sends on.
     pub(super) sending: Option<ConnectionId>,
-    /// When `sending` must be up.
+    /// The deadline for `sending` to come up.
     up_by: Option<Instant>,
     /// How many connections in a row the peer closed before the link was up.
     hang_ups: u32,
@@ -73,7 +73,7 @@ impl Remote {
         }
     }
 
-    /// Logs a change of the link, at level debug if the link changes often.
+    /// Logs a change of the link's state, at debug level if the link is flapping.
     pub(super) fn tell(&mut self, peer: ValidatorId, what: &str) {
         match self.told.is_none_or(|told| told.elapsed() > TOLD) {
             true => tracing::info!(%peer, "{what}"),
@@ -87,7 +87,7 @@ impl Remote {
         [self.dial_at, self.out_until, self.up_by].into_iter().flatten().min()
     }
 
-    /// Whether to dial now. If so, the next attempt is already planned, in case this one does not succeed.
+    /// Whether to dial now. If so, also schedules a retry in case this attempt fails.
     pub(super) fn begin_dial(&mut self, now: Instant) -> bool {
         let is_due = self.dial_at.is_some_and(|due| due <= now);
         if is_due {
@@ -105,7 +105,7 @@ impl Remote {
         is_wanted
     }
 
-    /// Plans the next attempt, if there is no connection.
+    /// Schedules the next dial, if there is no connection.
     pub(super) fn retry(&mut self) {
         if self.connections.is_empty() {
             let wait = (RETRY * 2_u32.pow(self.failures.min(8))).min(RETRY_MOST);
@@ -133,12 +133,12 @@ impl Remote {
         Some(chosen)
     }
 
-    /// The peer accepts this node's messages.
+    /// Records that the peer accepts this node's messages.
     pub(super) fn up(&mut self) {
         (self.failures, self.hang_ups, self.busy_since, self.up_by) = (0, 0, None, None);
     }
 
-    /// The peer closed a connection. Returns whether it keeps doing so before the link is up.
+    /// Records that the peer closed a connection. Returns whether it keeps doing so before the link is up.
     pub(super) fn hung_up(&mut self, connection: ConnectionId) -> bool {
         if self.sending == Some(connection) && self.up_by.is_some() {
             self.hang_ups = self.hang_ups.saturating_add(1);
@@ -151,12 +151,12 @@ impl Remote {
         self.sending.filter(|_| self.up_by.is_some_and(|due| due <= now))
     }
 
-    /// The connection is about to be closed.
+    /// Records that the connection is about to be closed.
     pub(super) fn closing(&mut self, connection: ConnectionId) {
         self.closing.insert(connection);
     }
 
-    /// The connection's socket is gone.
+    /// Records that the connection's socket has been released.
     pub(super) fn closed(&mut self, connection: ConnectionId) {
         self.closing.remove(&connection);
     }
@@ -171,24 +171,24 @@ impl Remote {
         was_sending
     }
 
-    /// Bans the peer from now on.
+    /// Starts a ban, whose length grows with each violation.
     pub(super) fn shut_out(&mut self) {
         let wait = (SHUT_OUT * 2_u32.pow(self.faults.min(8))).min(SHUT_OUT_MOST);
         self.faults = self.faults.saturating_add(1);
         self.out_until = Some(Instant::now() + wait);
     }
 
-    /// Whether the peer's ban has just ended.
+    /// Lifts the ban if it has expired, and returns whether it did so.
     pub(super) fn let_in(&mut self, now: Instant) -> bool {
         self.out_until.take_if(|until| *until <= now).is_some()
     }
 
-    /// The peer is linked to another process with this node's key.
+    /// Records that the peer is connected to another process with this node's key.
     pub(super) fn busy(&mut self) {
         self.busy_since.get_or_insert_with(Instant::now);
     }
 
-    /// Whether that has lasted longer than [`DISPLACED`].
+    /// Whether the peer has been answering "busy" for longer than [`DISPLACED`].
     pub(super) fn is_long_busy(&self) -> bool {
         self.busy_since.is_some_and(|since| since.elapsed() > DISPLACED)
     }

@@ -1,4 +1,4 @@
-//! A socket that fails if the other end does not read. Otherwise, closing a connection could wait forever.
+//! A socket with a write timeout. Without it, closing a connection could hang if the peer stops reading.
 
 use std::io;
 use std::pin::Pin;
@@ -13,7 +13,7 @@ use super::frames::SILENCE;
 #[derive(Debug)]
 pub(super) struct PeerSocket<S> {
     inner: S,
-    /// Runs while a write waits.
+    /// The timeout, armed while a write is blocked.
     due: Option<Pin<Box<Sleep>>>,
 }
 

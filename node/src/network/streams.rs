@@ -33,7 +33,7 @@ const NAMES: [(StreamKind, &str); 3] = [
     (StreamKind::Blocks, "/dgt/blocks/1"),
     (StreamKind::Batches, "/dgt/batches/1"),
 ];
-/// Limit on the streams that wait to be handled. No honest peer opens more, so further ones are closed.
+/// Maximum number of streams waiting to be handled. No honest peer opens more, so further ones are closed.
 const MOST_WAITING: usize = 8;
 
 /// The protocol names of the streams in a network. Cheap to clone.
@@ -150,7 +150,7 @@ impl ConnectionHandler for Streams {
     }
 
     fn connection_keep_alive(&self) -> bool {
-        // The connection manager closes connections. An idle one is still useful.
+        // Keep idle connections alive: the connection manager decides when to close them.
         true
     }
 

@@ -93,7 +93,7 @@ async fn nodes_with_another_network_or_an_unknown_key_are_refused(transport: Tra
     let stranger = start(thief).await;
     a.links_to(1).await;
     b.links_to(0).await;
-    // They dial every quarter of a second at first, so they have had enough time.
+    // The two outsiders initially redial every 250 ms, so they have had enough time to connect.
     for node in [0, 1] {
         let node = place(node);
         let is_up = |from: &Node| from.links.states().iter().any(|it| it.peer == node && it.is_up);
@@ -101,7 +101,7 @@ async fn nodes_with_another_network_or_an_unknown_key_are_refused(transport: Tra
     }
     let is_third_up = |node: &Node| node.links.states().iter().any(|it| it.peer == place(2) && it.is_up);
     assert!(!is_third_up(&a) && !is_third_up(&b));
-    // Each of them knows the reason.
+    // Each node reports why the link is down.
     for (node, peer, trouble) in [
         (&foreign, 0, LinkProblem::Foreign),
         (&foreign, 1, LinkProblem::Foreign),
@@ -197,7 +197,7 @@ async fn half_open_connections_do_not_keep_a_peer_out() {
     let town = Town::over(Transport::Tcp, 2);
     let a = town.start(0).await;
     let address = town.addresses[0];
-    // Half of them are silent and half send garbage. There are more of them than places.
+    // Open more connections than there are handshake slots. Half stay silent and half send garbage.
     let mut strangers = Vec::new();
     for index in 0..200 {
         let mut stranger = tokio::net::TcpStream::connect(address).await.unwrap();

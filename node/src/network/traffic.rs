@@ -11,10 +11,9 @@ use super::streams::StreamKind;
 
 /// How many seconds' worth of frames may arrive at once.
 const BURST: f64 = 4.0;
-/// The least number of bytes for each signature in a certificate. A unit of work is about one verified
-/// signature.
+/// The minimum size of a signature in a certificate, in bytes. One unit of work is about one signature verification.
 const UNIT_BYTES: usize = 72;
-/// Limit on the units of one frame. A large consensus frame is a proposal, which consists of batch ids.
+/// Maximum units of work charged per frame. A large consensus frame is a proposal, which consists of batch ids.
 const FRAME_UNITS: usize = 64;
 
 /// Limits what a peer may send on one kind of stream, over all of its connections.
@@ -49,7 +48,7 @@ impl RateLimiter {
     }
 }
 
-/// A number of frames, and their bytes.
+/// Frame and byte counters.
 #[derive(Debug, Default)]
 pub(super) struct Traffic {
     frames: AtomicU64,

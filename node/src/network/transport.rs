@@ -17,11 +17,10 @@ use libp2p::{Multiaddr, PeerId, Transport as _, noise, tcp, yamux};
 use super::socket::PeerSocket;
 use super::streams::Names;
 
-/// Time limit for a connection and its handshake, and after that for its streams and the peer's welcome.
+/// Timeout for connecting and the handshake, and again for opening the streams and receiving the peer's welcome.
 pub(super) const HANDSHAKE: Duration = Duration::from_secs(3);
-/// Yamux divides a gigabyte among the streams of a connection. With this many allowed, each has 256 KiB and
-/// never gets more, whatever round-trip time the peer simulates. At 50 ms, that is 5 MB per second and
-/// stream.
+/// Yamux divides a 1 GiB receive window among a connection's streams. Allowing this many pins each window at
+/// 256 KiB, whatever round-trip time the peer fakes. At 50 ms, that is 5 MB/s per stream.
 const STREAMS: usize = 4_096;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -33,16 +32,16 @@ pub(crate) enum Transport {
     Quic,
 }
 
-/// Connections with authenticated keys and with streams.
+/// Authenticated, multiplexed connections.
 pub(super) type Connections = Boxed<(PeerId, StreamMuxerBox)>;
 
 impl Transport {
-    /// Whether this program was built with it.
+    /// Whether this build supports the transport.
     pub(crate) fn is_built(self) -> bool {
         self == Self::Tcp || cfg!(feature = "quic")
     }
 
-    /// How an address is shown to people: the transport, then `HOST:PORT`.
+    /// Formats an address for display: the transport, then `HOST:PORT`.
     pub(crate) fn endpoint(self, address: &str) -> String {
         format!("{self}://{address}")
     }
@@ -55,8 +54,8 @@ impl Transport {
         }
     }
 
-    /// Binds the port and releases it. libp2p shares its TCP ports, so another node on the same port would
-    /// take half of this one's connections.
+    /// Checks that the port is free by binding and releasing it. libp2p enables TCP port reuse, so another
+    /// node on the same port would take half of this node's connections.
     pub(super) fn probe(self, address: SocketAddr) -> io::Result<()> {
         match self {
             Self::Tcp => TcpListener::bind(address).map(drop),

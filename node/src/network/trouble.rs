@@ -8,7 +8,7 @@ use libp2p::{PeerId, TransportError, noise};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum LinkProblem {
-    /// Its host name cannot be resolved.
+    /// The peer's host name cannot be resolved.
     NoName(String),
     /// Nothing answers at its address, or nothing that behaves like a node.
     NotReached(String),
@@ -18,11 +18,11 @@ pub(crate) enum LinkProblem {
     OtherKey(PeerId),
     /// This node itself answers.
     Own,
-    /// It closes connections after the handshake.
+    /// The peer closes connections after the handshake.
     HangsUp,
-    /// It is linked to another process with this node's keys.
+    /// The peer is connected to another process with this node's keys.
     Busy,
-    /// It is banned after a protocol violation.
+    /// The peer is banned after a protocol violation.
     ShutOut(String),
 }
 
@@ -46,8 +46,7 @@ impl LinkProblem {
         }
     }
 
-    /// Whether one of the two nodes takes the other for a member of another network. Waiting does not fix
-    /// that.
+    /// Whether either node considers the other to be in a different network. Retrying does not fix that.
     pub(super) fn is_refusal(&self) -> bool {
         matches!(self, Self::Foreign | Self::HangsUp) || self.is_wrong_address()
     }

@@ -1,4 +1,4 @@
-//! Many submissions at once.
+//! Tests of concurrent client submissions.
 
 use std::sync::Arc;
 

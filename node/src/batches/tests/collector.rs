@@ -1,4 +1,4 @@
-//! Batches that a proposal names before they are in the pool.
+//! Tests of proposals that refer to batches not yet in the pool.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! Batches on their way to the pool, on a real ledger and without an engine.
+//! Tests of the admission pipeline, with a real ledger but no engine.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "tests")]
 
 mod clients;
@@ -26,7 +26,7 @@ struct Bench {
     admission: Arc<Admission>,
     verifiers: Arc<Verifiers>,
     changed: Sender<()>,
-    /// Receives a message each time that the engine would learn of new batches.
+    /// Receives a message whenever the engine would be notified of new batches.
     changes: Receiver<()>,
 }
 
@@ -42,7 +42,7 @@ impl Bench {
         Self { _directory: directory, network, ledger, pool, admission, verifiers, changed, changes }
     }
 
-    /// An engine that is ready.
+    /// Hooks that simulate a ready engine.
     fn hooks(&self) -> EngineHooks {
         let changed = self.changed.clone();
         EngineHooks {
@@ -64,7 +64,7 @@ fn occupy(verifiers: &Verifiers, source: BatchSource) -> Sender<()> {
     release
 }
 
-/// Drops something that must not wait for unfinished verification jobs when the node stops.
+/// Drops a value and asserts that this does not block on unfinished verification jobs.
 fn stops(what: impl Send + 'static) {
     let (tell, stopped) = channel();
     std::thread::spawn(move || {

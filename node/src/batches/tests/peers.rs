@@ -1,4 +1,4 @@
-//! What is accepted from peers, and its limits.
+//! Tests of the validation and limits of peer batches.
 
 use std::sync::Arc;
 use std::sync::mpsc::channel;
@@ -36,7 +36,7 @@ async fn frames_that_no_honest_peer_sends_are_errors() {
         assert!(refused.contains(reason), "{refused}");
     }
     assert!(intake.take(validator(5), Bytes::new()).await.is_err(), "not a member");
-    // A forgery is found later. It costs its sender the next frame, and does not affect the other batches.
+    // A forgery is detected asynchronously: the sender's next frame is refused, and other batches are unaffected.
     let refused = intake.take(validator(3), Bytes::new()).await.unwrap_err();
     assert!(refused.contains("signature") && refused.contains(&batch(2).id.to_string()), "{refused}");
     intake.take(validator(3), Bytes::new()).await.expect("reported only once");

@@ -1,3 +1,5 @@
+//! `dgt backup list`.
+
 use std::io::Write;
 use std::path::{Path, PathBuf};
 

@@ -105,7 +105,7 @@ impl Restore {
         progress.clear();
         let staged = staged?;
         if !self.no_verify {
-            // Before any file is replaced, so that an invalid set changes nothing.
+            // Verify before replacing any file, so that an invalid set changes nothing.
             let verify = Verify::of(staged.folder().to_owned(), network_file);
             verify.run(out).with_context(|| format!("{}: nothing was restored", self.set.display()))?;
         }

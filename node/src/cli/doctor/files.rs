@@ -14,10 +14,10 @@ use crate::cli::place::next_start;
 use crate::home::Home;
 use crate::reason::reason;
 
-/// More blocks than the state store can lack after a crash.
+/// An upper bound on how many blocks the state store can be behind after a crash.
 const BEHIND: u64 = 128;
 
-/// Checks that the files of a stopped node are complete, readable and of its network.
+/// Checks that a stopped node's files are complete and readable, and belong to its network.
 pub(super) fn files(home: &Home, genesis: &Genesis) -> Vec<Finding> {
     let data = home.data();
     let is_there = |kind: &FileKind| data.join(kind.file_name()).exists();
@@ -53,7 +53,7 @@ pub(super) fn files(home: &Home, genesis: &Genesis) -> Vec<Finding> {
     }
 }
 
-/// Checks whether the next start will be refused because of the votes, or the node will not vote at once.
+/// Checks whether the vote store will make the next start fail, or keep the node from voting immediately.
 fn votes(data: &Path, genesis: &Genesis) -> Option<Finding> {
     match next_start(data, genesis) {
         Ok(None) => None,

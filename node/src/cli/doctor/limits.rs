@@ -13,10 +13,11 @@ use crate::home::Home;
 const LEAST_FILES: u64 = 64;
 /// Files that a node opens besides client connections: ledger, links and logs.
 const OTHER_FILES: u64 = 256;
-/// Threads of a node whose number does not depend on the number of processors.
+/// The threads that a node starts regardless of the number of processors.
 const OTHER_THREADS: usize = 16;
 
-/// Checks the limits of open files, file size and address space, of the running process or else of this one.
+/// Checks the limits on open files, file size and address space: the node's if it is running, otherwise this
+/// process's.
 pub(super) fn limits(settings: &Settings, running: Option<Pid>) -> Vec<Finding> {
     let limit = |resource, name| match running {
         None => getrlimit(resource).current,
@@ -88,7 +89,7 @@ fn limit_of(pid: Pid, name: &str) -> Option<u64> {
     line.split_whitespace().next()?.parse().ok()
 }
 
-/// Checks that a node's threads can be started. It starts them, since several limits of the system apply.
+/// Checks that a node's threads can be started. Several system limits apply, so this simply tries it.
 pub(super) fn threads() -> Vec<Finding> {
     let needed = OTHER_THREADS + 3 * std::thread::available_parallelism().map_or(1, usize::from);
     let started = start_threads(needed);

@@ -13,7 +13,7 @@ use crate::file_system::FileSystemKind;
 use crate::home::Home;
 use crate::network::Transport;
 
-/// The largest difference between the clocks of a network that needs no warning, in milliseconds.
+/// The clock skew between nodes above which a warning is reported, in milliseconds.
 pub(super) const CLOCK_MS: u64 = 500;
 
 /// Checks that the node can listen on its addresses. Only for a stopped node.

@@ -131,7 +131,7 @@ impl Doctor {
     }
 }
 
-/// Checks a running node by its own status.
+/// Checks a running node using the status that it reports.
 fn examine_running(report: &mut Report, settings: &Settings, genesis: &Genesis, process: Pid) {
     if settings.tls_certificate.is_some() {
         let subject = format!("process {}, not checked further: it uses https", process.as_raw_nonzero());
@@ -157,7 +157,7 @@ fn examine_stopped(
     }
 }
 
-/// Finds problems in settings that can be read.
+/// Finds problems in settings that parsed successfully.
 fn of_settings(settings: &Settings) -> Vec<Finding> {
     let unknown = unknown_variables(environment()).into_iter().map(|variable| {
         Finding::warning(

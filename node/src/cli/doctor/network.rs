@@ -33,8 +33,8 @@ pub(super) fn unreachable(genesis: &Genesis, settings: &Settings, own: Validator
     Some(Finding::warning(what, fix))
 }
 
-/// Checks that the peers accept connections. Their identity is only checked by a running node. If this node has not
-/// been started before (`has_begun`), its peers may not run yet either.
+/// Checks that the peers accept connections; only a running node can verify their identity. If this node has
+/// never been started (`has_begun` is false), its peers may not be running yet either.
 pub(super) fn reach(
     genesis: &Genesis,
     settings: &Settings,

@@ -11,7 +11,7 @@ use crate::refusal::Refusal;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub(super) enum Severity {
-    /// The node runs, but not well, or not for long.
+    /// The node runs, but is degraded or will fail soon.
     Warning,
     /// The node does not start, does not take part in its network, or exposes its keys.
     Error,
@@ -22,7 +22,7 @@ pub(super) enum Severity {
 pub(super) struct Finding {
     pub(super) severity: Severity,
     pub(super) what: String,
-    // Programs read the JSON report.
+    // The key keeps this name because programs read the JSON report.
     #[serde(rename = "mend")]
     pub(super) fix: String,
 }
@@ -38,7 +38,7 @@ impl Finding {
 }
 
 impl From<Refusal> for Finding {
-    /// A reason for `dgt start` to refuse.
+    /// Converts a reason why `dgt start` would fail.
     fn from(refusal: Refusal) -> Self {
         Self::error(refusal.what, refusal.fix)
     }

@@ -1,3 +1,5 @@
+//! `dgt dump`.
+
 use std::io::Write;
 use std::path::PathBuf;
 

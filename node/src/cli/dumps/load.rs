@@ -1,3 +1,5 @@
+//! `dgt load`.
+
 use std::io::Write;
 use std::path::{Path, PathBuf};
 

@@ -1,4 +1,4 @@
-//! `dgt dump` and `dgt load`: one LMDB file as text, and back.
+//! `dgt dump` and `dgt load`: convert an LMDB file to and from text.
 
 mod dump;
 mod load;
@@ -12,7 +12,7 @@ use ledger::store::{FileLock, LockError};
 pub(super) use dump::Dump;
 pub(super) use load::Load;
 
-/// Writes an output file. It appears only when it is complete.
+/// Writes an output file atomically.
 pub(super) fn write_output<T>(path: &Path, write: impl FnOnce(&mut TempFile) -> Result<T>) -> Result<T> {
     let context = || format!("writing {}", path.display());
     let mut file = TempFile::create(path, 0o666).with_context(context)?;

@@ -1,4 +1,4 @@
-//! The columns and rows of CSV.
+//! The columns and rows of a CSV export.
 
 use anyhow::Result;
 use serde_json::Value;
@@ -55,7 +55,7 @@ pub(super) fn block(block: &Value) -> Result<Row> {
     ])
 }
 
-/// A text that may be missing: older nodes report no times, and not every payload has a summary.
+/// An optional text field: older nodes report no times, and not every payload has a summary.
 fn text_of(item: &Value, name: &str) -> Cell {
     Cell::Text(item[name].as_str().unwrap_or_default().to_owned())
 }

@@ -1,3 +1,5 @@
+//! Writes exported items as JSON lines or CSV.
+
 use std::io::Write;
 
 use anyhow::Result;

@@ -21,7 +21,7 @@ type Take<'a> = &'a mut dyn FnMut(Value) -> Result<()>;
 pub(super) trait Source {
     /// The height of the newest block when the export began.
     fn newest(&self) -> u64;
-    /// Reads the blocks between two heights, both included.
+    /// Reads the blocks in an inclusive range of heights.
     fn blocks(&self, from: u64, to: u64, take: Take<'_>) -> Result<()>;
     /// The receipts of committed transactions, in the order of `ids`.
     fn receipts(&self, ids: &[String]) -> Result<Vec<Value>>;

@@ -99,7 +99,7 @@ impl New {
             name: member.name.clone(),
             vote_key: member.vote_key,
             net_key: member.net_key,
-            // One delegate more than nodes that may fail.
+            // f + 1 delegates, where f nodes of the cluster may fail.
             delegate: index <= faulty(size),
         };
         let cluster = |(number, members): (usize, &[Member])| Cluster {

@@ -1,3 +1,5 @@
+//! `mdb_copy`: copies an LMDB file.
+
 use std::fs::{File, OpenOptions};
 use std::io::Write;
 use std::os::fd::AsFd as _;

@@ -1,3 +1,5 @@
+//! `mdb_dump`: writes the records of an LMDB file as text.
+
 use std::fs::File;
 use std::io::Write;
 

@@ -1,3 +1,5 @@
+//! `mdb_load`: adds the records of a dump to an LMDB file.
+
 use std::io::Write;
 use std::path::Path;
 

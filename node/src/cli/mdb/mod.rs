@@ -42,7 +42,7 @@ pub(super) struct Words {
 }
 
 impl Mdb {
-    /// The tool to run if the binary was called by the name of one.
+    /// The tool to run if the binary was invoked under that tool's name.
     pub(super) fn named(program: &OsStr, words: Vec<OsString>) -> Option<Self> {
         let words = Words { words };
         match Path::new(program).file_name()?.to_str()? {

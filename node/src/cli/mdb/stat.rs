@@ -1,3 +1,5 @@
+//! `mdb_stat`: prints statistics of an LMDB file.
+
 use std::io::Write;
 
 use anyhow::{Result, bail};

@@ -1,3 +1,5 @@
+//! The columns and cells of a list, and how each format renders them.
+
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use serde_json::Value;

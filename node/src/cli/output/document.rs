@@ -1,3 +1,5 @@
+//! Prints a single document as YAML or JSON.
+
 use std::io::Write;
 
 use anyhow::Result;

@@ -1,3 +1,5 @@
+//! The `--format` flags and their values.
+
 use clap::{Args, ValueEnum};
 
 /// The output format of a list.

@@ -1,3 +1,5 @@
+//! Prints a list as a table, CSV, JSON or YAML.
+
 use std::io::Write;
 
 use anyhow::Result;
@@ -9,14 +11,14 @@ use super::table::{Table, terminal_width};
 use super::text::printable;
 use super::yaml;
 
-/// Prints a list row by row, so that its length costs no memory.
+/// Streams a list row by row, so that memory use does not grow with its length.
 pub(in crate::cli) struct List<'a> {
     out: &'a mut dyn Write,
     format: Format,
     columns: &'static [Column],
     /// Whether JSON and YAML have the list in `data`, next to the `head`.
     has_head: bool,
-    /// The width of the terminal; `None` for other outputs, where values are never cut.
+    /// The width of the terminal; `None` for other outputs, where values are never truncated.
     terminal: Option<usize>,
     table: Option<Table>,
     count: u64,
@@ -27,7 +29,7 @@ impl<'a> List<'a> {
         Self { out, format, columns, has_head: false, terminal: terminal_width(), table: None, count: 0 }
     }
 
-    /// Also prints the block as of which the list was read.
+    /// Also prints the block at which the list was read.
     #[must_use]
     pub(in crate::cli) fn with_head(self) -> Self {
         Self { has_head: true, ..self }

@@ -1,3 +1,5 @@
+//! Detects a broken pipe on standard output.
+
 use std::io::{self, ErrorKind, Write};
 
 /// Standard output that remembers whether its reader closed it, as `head` does.
@@ -11,7 +13,7 @@ impl Stdout {
         Self { stdout: io::stdout(), is_closed: false }
     }
 
-    /// Whether the reader closed the output. Write errors are not failures of the command then.
+    /// Whether the reader closed the output. If so, a write error does not fail the command.
     pub(in crate::cli) fn is_closed(&self) -> bool {
         self.is_closed
     }

@@ -4,15 +4,15 @@ use std::io::{IsTerminal as _, Write};
 
 use anyhow::Result;
 
-/// The end of a cell that was cut.
+/// The suffix of a truncated cell.
 const MORE: &str = "...";
 
-/// A table whose column widths come from its first rows. Wider cells in later rows are not cut.
+/// A table whose column widths come from its first rows. Wider cells in later rows are not truncated.
 pub(super) struct Table {
     widths: Vec<usize>,
     /// Spaces between columns.
     gutter: usize,
-    /// The width of the terminal; `None` for other outputs, where values are never cut.
+    /// The width of the terminal; `None` for other outputs, where values are never truncated.
     terminal: Option<usize>,
 }
 
@@ -24,7 +24,7 @@ impl Table {
             cells.filter_map(|row| row.get(at)).map(|cell| cell.chars().count()).max().unwrap_or(0)
         };
         let widths: Vec<usize> = (0..heading.len()).map(width).collect();
-        // The last column may be cut, but its heading should be complete.
+        // The last column may be truncated, but its heading should fit.
         let last = heading.last().map_or(0, |last| last.chars().count());
         let narrowest = widths.iter().rev().skip(1).map(|width| width + 2).sum::<usize>() + last;
         let gutter = if terminal.is_some_and(|columns| narrowest > columns) { 1 } else { 2 };
@@ -43,7 +43,7 @@ impl Table {
         Ok(())
     }
 
-    /// The last cell, cut at the end of the terminal's line.
+    /// The last cell, truncated to the width of the terminal.
     fn last_cell(&self, cell: &str, before: usize) -> String {
         let Some(terminal) = self.terminal else { return cell.to_owned() };
         let room = terminal.saturating_sub(before).max(MORE.len() + 1);

@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use super::text::is_printable;
 
-/// Words that YAML does not read as text.
+/// Words that YAML does not parse as strings.
 const WORDS: [&str; 9] = ["true", "false", "yes", "no", "on", "off", "null", "y", "n"];
 
 /// A document, with a newline at the end.
@@ -95,7 +95,7 @@ fn scalar(string: &str) -> String {
     text
 }
 
-/// Whether YAML reads the unquoted text as text.
+/// Whether YAML parses this as a string without quotes.
 fn is_plain(string: &str) -> bool {
     // An id or a key. With `e` as its only letter it could be a number, and so could `0b` with digits.
     let is_hex = string.bytes().all(|byte| byte.is_ascii_hexdigit()) && string.contains(['a', 'c', 'd', 'f']);

@@ -1,4 +1,4 @@
-//! Verifies proofs by their specification, without code of the ledger.
+//! Verifies proofs from their specification, independently of the ledger's code.
 //!
 //! **State.** A binary tree over SHA-256. The bits of a value's key hash, SHA-256 of its address, are the path to its
 //! leaf, highest bit first. A leaf is SHA-256(`"JMT::LeafNode"` || key hash || SHA-256 of the value), an inner node is

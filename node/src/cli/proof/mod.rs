@@ -1,8 +1,9 @@
 //! `dgt verify-certificate` and `dgt verify-proof`: verify a node's answers offline.
 //!
-//! Only the network file is trusted. It has the validators' keys and defines block 0. From there, the verification goes
-//! through the certificate, the headers down to the block in question and a root in its header to the proof. [`check`]
-//! is the last step. It shares no code with the trees that create proofs, so that an error there cannot hide itself.
+//! Only the network file is trusted: it lists the validators' keys and defines block 0. The chain of trust
+//! runs from there to the certificate, down the headers to the block in question, and from a root in that
+//! block's header to the proof. [`check`] is the last step. It shares no code with the trees that create
+//! proofs, so a bug in them cannot mask itself.
 
 mod anchor;
 mod certificate;

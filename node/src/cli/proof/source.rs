@@ -16,9 +16,9 @@ use crate::wiring::read_network;
 /// Size limit of an answer.
 const ANSWER_BYTES: u64 = 64 << 20;
 
-/// The field of a document with the network file.
+/// The field that holds the network file.
 pub(in crate::cli) const NETWORK: &str = "network";
-/// The field in a transaction's proof with the proof of its receipt.
+/// The field of a transaction's proof that holds the proof of its receipt.
 pub(in crate::cli) const RECEIPT: &str = "receipt";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

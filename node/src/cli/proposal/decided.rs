@@ -1,5 +1,4 @@
-//! Reads the effect of a settings transaction from its receipt, which is not mixed up with other votes at the same
-//! time.
+//! Reads the effect of a settings transaction from its receipt, which isolates it from concurrent votes.
 
 use std::time::Duration;
 

@@ -66,7 +66,7 @@ impl Create {
         }
         let parent = target.parent().with_context(|| format!("{} cannot be created", target.display()))?;
         std::fs::create_dir_all(parent).with_context(|| format!("creating {}", parent.display()))?;
-        // Created in a temporary folder and then moved, so that it is complete or does not exist.
+        // Build in a temporary folder and rename it, so that the network appears atomically.
         let beside = tempfile::Builder::new().prefix(".dgt-testnet-").tempdir_in(parent);
         let beside = beside.with_context(|| format!("creating a folder in {}", parent.display()))?;
         let made = beside.path().join("network");
@@ -121,7 +121,7 @@ pub(super) fn make_keys(root: &Path, name: &str, plan: Plan) -> Result<NetworkFi
     Ok(NetworkFile::new(name, clock::wall_ms(), settings, clusters)?)
 }
 
-/// A cluster's first nodes are delegates, one more than may fail.
+/// The first f + 1 nodes of a cluster are delegates, where f nodes may fail.
 fn is_delegate(plan: Plan, validator: ValidatorId) -> bool {
     validator.node <= (plan.nodes() - 1) / 3
 }

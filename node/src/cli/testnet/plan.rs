@@ -10,7 +10,7 @@ const PLANNED_CLUSTERS: u16 = 9;
 const PLANNED_NODES: u16 = 6;
 const PLANNED_FIRST: u16 = 8_000;
 const PLANNED_CLUSTER: u16 = 100;
-/// The ports of a cluster's first node, relative to the cluster's hundred.
+/// The ports of a cluster's first node, as offsets into the cluster's range of 100 ports.
 const PLANNED_NETWORK: u16 = 1;
 const PLANNED_API: u16 = 8;
 const PLANNED_ADMIN: u16 = 15;
@@ -33,7 +33,7 @@ pub(super) struct NodePorts {
 pub(super) struct Plan {
     clusters: u16,
     nodes: u16,
-    /// The first of consecutive ports; `None` for the fixed plan.
+    /// The start of a consecutive port range; `None` for the fixed plan.
     port_base: Option<u16>,
 }
 
@@ -80,7 +80,7 @@ impl Plan {
         self.nodes
     }
 
-    /// The first of consecutive ports; `None` for the fixed plan.
+    /// The start of a consecutive port range; `None` for the fixed plan.
     pub(super) fn port_base(self) -> Option<u16> {
         self.port_base
     }

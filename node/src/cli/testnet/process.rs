@@ -18,8 +18,8 @@ pub(in crate::cli) use rustix::process::Pid;
 /// Interval between checks while waiting.
 const LOOK_EVERY: Duration = Duration::from_millis(50);
 
-/// The process that holds a lock file: the one whose id is in the file, if it has the file open. The id alone is not
-/// enough, since the system may have given it to another process.
+/// The process that holds a lock file: its PID is in the file, and it has the file open. The PID alone is not
+/// enough, since it may have been reused.
 pub(in crate::cli) fn holder(lock: &Path) -> Option<Pid> {
     let pid = Pid::from_raw(std::fs::read_to_string(lock).ok()?.trim().parse().ok()?)?;
     let lock = lock.canonicalize().ok()?;
@@ -29,7 +29,7 @@ pub(in crate::cli) fn holder(lock: &Path) -> Option<Pid> {
     has_lock.then_some(pid)
 }
 
-/// Whether certainly no process holds a lock file: it does not exist, or names a process that has ended.
+/// Whether a lock is definitely free: the file does not exist, or names a process that has exited.
 pub(in crate::cli) fn is_free(lock: &Path) -> bool {
     match std::fs::read_to_string(lock) {
         Ok(text) => {
@@ -72,7 +72,7 @@ pub(super) fn start(member: &Member) -> Result<Child> {
     command.spawn().with_context(|| format!("starting {}", program.display()))
 }
 
-/// Checks repeatedly until `is_over` returns true or the deadline has passed. Returns whether it was in time.
+/// Polls until `is_over` returns true. Returns false if the deadline passes first.
 pub(super) fn wait_until(deadline: Instant, mut is_over: impl FnMut() -> Result<bool>) -> Result<bool> {
     while !is_over()? {
         let left = deadline.saturating_duration_since(Instant::now());

@@ -61,7 +61,7 @@ impl Up {
         }
         let deadline = Instant::now() + Duration::from_secs(self.timeout);
         process::wait_until(deadline, || {
-            // Checks all nodes each time, so that every one has a current reason in the end.
+            // Poll every node in each round, so that the reasons in the final report are up to date.
             nodes.iter_mut().for_each(|node| node.look(probed));
             Ok(nodes.iter_mut().all(|node| node.missing.is_none() || node.has_ended()))
         })?;

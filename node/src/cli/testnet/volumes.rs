@@ -35,7 +35,7 @@ pub(super) fn fill(out: &mut dyn Write, root: &Path, name: &str, plan: Plan, use
     Ok(())
 }
 
-/// Gives a folder and its contents to a user and to the group with the same number.
+/// Recursively changes a folder's owner to `user`, which is both the user id and the group id.
 fn give(path: &Path, user: u32) -> Result<()> {
     let context = || format!("changing the owner of {} to user {user}", path.display());
     lchown(path, Some(user), Some(user)).with_context(context)?;

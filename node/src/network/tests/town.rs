@@ -1,4 +1,4 @@
-//! A small network of links, without the rest of the nodes.
+//! A test network whose nodes run only the link layer.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -16,7 +16,7 @@ use tokio_util::sync::CancellationToken;
 use super::super::trouble::LinkProblem;
 use super::super::{Config, Inbox, Links, PeerConfig, StreamKind, Transport, open};
 
-/// Time limit for everything that a test waits for.
+/// Timeout for every wait in a test.
 pub(super) const PATIENCE: Duration = Duration::from_secs(30);
 
 /// What an inbox received.

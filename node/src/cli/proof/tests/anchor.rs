@@ -1,3 +1,5 @@
+//! Tests of the finality check against a network file.
+
 use ledger_types::certificate::{Candidate, Certified};
 use ledger_types::{BlockHeader, BlockId, NetworkId};
 use proptest::prelude::*;
@@ -9,7 +11,7 @@ fn candidate(header: &BlockHeader) -> Candidate {
     Candidate { view: header.view, height: header.height, block: header.id() }
 }
 
-/// Three blocks, one on top of the other.
+/// A chain of three blocks.
 fn chain() -> Vec<BlockHeader> {
     let mut headers = vec![header(7, BlockId([9; 64]))];
     for height in 8..10 {

@@ -12,7 +12,7 @@ use proptest::sample::Index;
 
 use super::super::check::{Digest, Place, Refusal, check_inclusion, check_state};
 
-/// Addresses of which some have key hashes with the same first bits.
+/// Test addresses, some of whose key hashes share a prefix.
 fn address(n: u8) -> Address {
     Address([n; Address::LEN])
 }
@@ -54,7 +54,7 @@ proptest! {
         let own = content.get(&address(n)).map(|value| &value[..]);
         let claimed = check_state(&proof, &root.0, &address(m).0, own);
         match content.get(&address(m)).map(|value| &value[..]) {
-            // An empty subtree, or a leaf alone in one, proves for many addresses that they have no value.
+            // An empty or single-leaf subtree proves absence for many addresses.
             None if own.is_none() => {}
             truth if n == m => prop_assert_eq!(truth, own),
             _ => prop_assert!(claimed.is_err()),
@@ -73,7 +73,7 @@ proptest! {
         prop_assert!(check_state(&proof, &root.0, &address.0, value).is_err());
     }
 
-    /// Both agree on any bytes, including those that no tree creates.
+    /// The two checkers agree on arbitrary bytes, including proofs that no tree creates.
     #[test]
     fn both_checkers_agree(
         content in any_content(),

@@ -1,3 +1,5 @@
+//! Tests of the claims that `dgt verify-proof` derives from a node's answers.
+
 use std::collections::BTreeMap;
 
 use base64::Engine as _;
@@ -17,7 +19,7 @@ fn base64(bytes: &[u8]) -> Value {
     BASE64_STANDARD.encode(bytes).into()
 }
 
-/// A final block as answers contain it.
+/// A final block as it appears in a node's answer.
 fn block(header: &BlockHeader) -> Value {
     let candidate = Candidate { view: header.view, height: header.height, block: header.id() };
     let certificate = certificate(Certified::Finalization(candidate), &QUORUM);

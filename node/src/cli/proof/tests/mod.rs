@@ -1,3 +1,5 @@
+//! Tests of offline verification.
+
 mod anchor;
 mod check;
 mod claim;

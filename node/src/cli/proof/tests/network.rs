@@ -11,7 +11,7 @@ use ledger_types::{BlockHeader, BlockId, Hash, PrivateKey, ValidatorId};
 
 use super::super::anchor::Anchor;
 
-/// A smallest quorum: three validators of each cluster.
+/// A minimal quorum: three validators from each cluster.
 pub(super) const QUORUM: [usize; 6] = [0, 1, 2, 4, 5, 6];
 
 pub(super) static GENESIS: LazyLock<Genesis> = LazyLock::new(genesis);
@@ -22,7 +22,7 @@ fn genesis() -> Genesis {
     NetworkFile::parse(text).unwrap().genesis().unwrap()
 }
 
-/// A header of the network on top of another block.
+/// A header in this network with the given parent.
 pub(super) fn header(height: u64, parent: BlockId) -> BlockHeader {
     BlockHeader {
         network_id: GENESIS.lineage.current(),
@@ -42,7 +42,7 @@ pub(super) fn header(height: u64, parent: BlockId) -> BlockHeader {
     }
 }
 
-/// A certificate with the votes of some validators, numbered through both clusters.
+/// A certificate signed by the given validators, which are numbered consecutively across both clusters.
 pub(super) fn certificate(certified: Certified, signers: &[usize]) -> Vec<u8> {
     let committee = Committee::new(GENESIS.lineage.clone(), 0, GENESIS.topology.clone(), &BlockId::ZERO);
     let all: Vec<_> = GENESIS.topology.validators().collect();
