@@ -79,7 +79,7 @@ mod tests {
     }
 
     #[test]
-    fn every_marked_encoding_gives_the_same_text() {
+    fn every_encoding_with_a_byte_order_mark_gives_the_same_text() {
         let with_mark = [b"\xef\xbb\xbf", TEXT.as_bytes()].concat();
         let wide = [utf16(TEXT, u16::to_le_bytes), utf16(TEXT, u16::to_be_bytes)];
         for bytes in [TEXT.as_bytes().to_vec(), with_mark].into_iter().chain(wide) {

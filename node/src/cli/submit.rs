@@ -141,7 +141,7 @@ mod tests {
     }
 
     #[test]
-    fn requests_keep_to_count_and_size() {
+    fn requests_respect_the_count_and_size_limits() {
         let sizes = |batches| requests(batches).iter().map(Vec::len).collect::<Vec<_>>();
         assert_eq!(sizes(vec![batch(1); 2 * BATCHES_PER_LIST + 1]), [BATCHES_PER_LIST, BATCHES_PER_LIST, 1]);
         assert_eq!(sizes(vec![batch(REQUEST_BYTES / 2); 3]), [1, 1, 1]);

@@ -61,7 +61,7 @@ fn line(key: &SettingKey, text: &str) -> String {
 }
 
 #[test]
-fn the_strongest_layer_with_a_value_wins() {
+fn the_layer_with_the_highest_precedence_wins() {
     for key in KEYS {
         let [in_file, in_environment, on_line] = others(key);
         let file = file(format!("\n{}", line(key, &in_file)));

@@ -98,7 +98,7 @@ mod tests {
             // Late, but still in time.
             attendance.voted(&notarize(validator(3), view.saturating_sub(GRACE - 1)));
         }
-        assert_eq!(missed, [validator(4); 11], "of views 1 to 11; 12 to 20 are not over");
+        assert_eq!(missed, [validator(4); 11], "only views 1 to 11 count; 12 to 20 are not over");
     }
 
     #[test]
@@ -115,7 +115,7 @@ mod tests {
             (1_000..1_010).for_each(|view| attendance.voted(&notarize(validator(other), view)));
         }
         missed.extend(attendance.entered(1_005));
-        assert_eq!(missed, [], "views that this node skipped");
+        assert_eq!(missed, [], "skipped views do not count");
     }
 
     #[test]

@@ -60,10 +60,10 @@ mod tests {
         let told = waits();
         assert_eq!(told.recv_timeout(2 * LOOK), Err(RecvTimeoutError::Timeout));
         backlog.remove(1);
-        told.recv_timeout(Duration::from_secs(20)).expect("there is room");
+        told.recv_timeout(Duration::from_secs(20)).expect("the wait should end once there is room");
         backlog.add();
         let told = waits();
         fault.set("no room".to_owned());
-        told.recv_timeout(Duration::from_secs(20)).expect("nothing will be written");
+        told.recv_timeout(Duration::from_secs(20)).expect("the wait should end after a fault");
     }
 }

@@ -119,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn a_busy_signer_displaces_only_its_own_signatures() {
+    fn a_busy_signer_evicts_only_its_own_signatures() {
         let directory = tempfile::tempdir().unwrap();
         let network = network(4);
         let committee = committee(&ledger(directory.path(), &network), &network);

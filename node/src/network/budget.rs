@@ -40,10 +40,10 @@ mod tests {
     use super::{Budget, Duration, Instant};
 
     #[test]
-    fn a_debt_has_to_be_waited_for() {
+    fn exceeding_the_budget_requires_a_wait() {
         let mut budget = Budget::new(10.0, 2.0);
         let now = Instant::now();
-        assert_eq!(budget.take(20.0, now), Duration::ZERO, "the burst");
+        assert_eq!(budget.take(20.0, now), Duration::ZERO, "a full burst needs no wait");
         assert!(!budget.try_take(1.0, now));
         assert_eq!(budget.take(5.0, now), Duration::from_millis(500));
         let later = now + Duration::from_secs(1);

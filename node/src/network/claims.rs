@@ -92,17 +92,17 @@ mod tests {
         let begin = Instant::now();
         let moment = Duration::from_millis(1);
         assert!(claims.claim(peer, [1; 16], a, begin));
-        assert!(claims.claim(peer, [1; 16], b, begin), "its second connection");
+        assert!(claims.claim(peer, [1; 16], b, begin), "the same process may connect twice");
         assert!(!claims.claim(peer, [2; 16], c, begin));
         assert!(!claims.holds(peer, c));
         claims.release(peer, a);
         assert!(!claims.claim(peer, [2; 16], c, begin), "one connection is left");
         claims.release(peer, b);
-        assert!(claims.claim(peer, [2; 16], c, begin), "all are gone");
+        assert!(claims.claim(peer, [2; 16], c, begin), "the first process has no connections left");
         let later = begin + SILENCE - moment;
         claims.heard(peer, later);
         assert!(!claims.claim(peer, [3; 16], a, later + SILENCE - moment));
-        assert!(claims.claim(peer, [3; 16], a, later + SILENCE), "it was silent for too long");
-        assert!(!claims.holds(peer, c), "and is no longer accepted");
+        assert!(claims.claim(peer, [3; 16], a, later + SILENCE), "a silent process loses its claim");
+        assert!(!claims.holds(peer, c), "the silent process is no longer accepted");
     }
 }

@@ -23,7 +23,8 @@ use super::traffic::{RateLimiter, Traffic};
 const SLACK: usize = 256 << 10;
 
 fn cases() -> u32 {
-    std::env::var("DGT_FUZZ_CASES").map_or(1_000, |text| text.parse().expect("a number"))
+    std::env::var("DGT_FUZZ_CASES")
+        .map_or(1_000, |text| text.parse().expect("DGT_FUZZ_CASES must be a number"))
 }
 
 /// Bytes that arrive piece by piece, followed by the end of the stream.

@@ -244,7 +244,7 @@ mod tests {
     };
 
     fn gate() -> ConnectionGate {
-        ConnectionGate::new([].into(), Names::new(None).expect("names"))
+        ConnectionGate::new([].into(), Names::new(None).expect("the protocol names are valid"))
     }
 
     fn ip(last: u8) -> Option<IpAddr> {
@@ -252,7 +252,7 @@ mod tests {
     }
 
     #[test]
-    fn unknown_addresses_cannot_use_up_the_places_of_known_ones() {
+    fn unknown_addresses_cannot_use_up_the_slots_of_known_ones() {
         let mut gate = gate();
         gate.know(PeerId::random(), ip(1).unwrap());
         let mut next = 0;
@@ -268,7 +268,7 @@ mod tests {
         assert_eq!(strangers, STRANGERS);
         assert_eq!(gate.pending.values().filter(|it| **it == ip(2)).count(), STRANGERS_PER_ADDRESS);
         assert_eq!(gate.admit(ip(200)), Err(ConnectionRefusal::Crowded));
-        assert_eq!(fill(&mut gate, ip(1)), PER_KNOWN_ADDRESS, "known addresses have their own places");
+        assert_eq!(fill(&mut gate, ip(1)), PER_KNOWN_ADDRESS, "known addresses have reserved slots");
     }
 
     #[test]

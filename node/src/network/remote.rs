@@ -207,14 +207,14 @@ mod tests {
     }
 
     #[test]
-    fn attempts_become_rarer_until_the_link_is_up() {
+    fn dialling_backs_off_until_the_link_is_up() {
         let mut remote = remote();
-        assert!(remote.begin_dial(Instant::now()), "at once");
-        assert!(!remote.begin_dial(Instant::now()), "one at a time");
+        assert!(remote.begin_dial(Instant::now()), "the first dial is immediate");
+        assert!(!remote.begin_dial(Instant::now()), "only one dial at a time");
         let waits = |remote: &mut Remote| {
             remote.retry();
             let due = remote.due().map(|due| due.saturating_duration_since(Instant::now()));
-            due.expect("it is planned").as_millis().next_multiple_of(50)
+            due.expect("a retry is scheduled").as_millis().next_multiple_of(50)
         };
         let first = RETRY.as_millis();
         let planned = [(); 5].map(|()| waits(&mut remote));
@@ -224,7 +224,7 @@ mod tests {
         let connection = ConnectionId::new_unchecked(1);
         assert!(remote.connected(connection) && remote.due().is_none());
         remote.retry();
-        assert_eq!(remote.due(), None, "it has a connection");
+        assert_eq!(remote.due(), None, "a connected peer is not dialled");
     }
 
     #[test]
@@ -234,10 +234,10 @@ mod tests {
         let taken: Vec<bool> = ids.iter().map(|id| remote.connected(*id)).collect();
         assert_eq!(taken.iter().filter(|taken| **taken).count(), CONNECTIONS);
         assert_eq!(remote.choose(), Some(ids[0]));
-        assert_eq!(remote.choose(), None, "it is chosen");
+        assert_eq!(remote.choose(), None, "a connection is already chosen");
         assert!(remote.stuck(Instant::now()).is_none());
         remote.closing(ids[0]);
-        assert!(remote.forget(ids[0]), "it was sent on");
+        assert!(remote.forget(ids[0]), "this was the sending connection");
         assert_eq!(remote.choose(), Some(ids[1]));
         let next = ConnectionId::new_unchecked(99);
         assert!(!remote.connected(next), "the closed one and the refused one hold their sockets");
@@ -256,9 +256,9 @@ mod tests {
             assert!(!remote.let_in(begun + wait - RETRY));
             begun = Instant::now();
             assert!(remote.let_in(begun + wait) && remote.wants_dial());
-            assert!(!remote.let_in(begun + wait), "once");
+            assert!(!remote.let_in(begun + wait), "a ban is lifted only once");
         }
         (0..20).for_each(|_| remote.shut_out());
-        assert!(remote.let_in(Instant::now() + SHUT_OUT_MOST), "at most a minute");
+        assert!(remote.let_in(Instant::now() + SHUT_OUT_MOST), "a ban lasts at most a minute");
     }
 }

@@ -135,7 +135,9 @@ async fn the_reason_for_a_missing_link_is_reported(transport: Transport) {
         }
         states().trouble.unwrap().to_string()
     };
-    let told = timeout(PATIENCE, async { (told(2).await, told(3).await) }).await.expect("in time");
+    let told = timeout(PATIENCE, async { (told(2).await, told(3).await) })
+        .await
+        .expect("timed out waiting for the link problems");
     assert!(told.0.contains("another net key"), "{told:?}");
     assert!(told.1.starts_with("no node answers at its address: "), "{told:?}");
     a.links_to(1).await;

@@ -33,7 +33,7 @@ fn unverified(batch: &Verified<Batch>) -> Batch {
 }
 
 #[tokio::test]
-async fn small_batches_that_wait_together_move_on_together() {
+async fn small_queued_batches_are_processed_together() {
     let (bench, links) = (Bench::new(), Links::to([validator(2)]));
     let intake = intake(&bench, &links);
     let release = occupy(&bench.verifiers, BatchSource::Client);

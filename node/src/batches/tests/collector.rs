@@ -37,7 +37,7 @@ fn an_arriving_batch_is_verified_at_once() {
     hold(3, other.into_inner());
     assert_eq!(collect(&bench, &wanted, Bytes::new()), wanted);
     assert_eq!(bench.pool.size().0, 2);
-    assert!(bench.changes.try_iter().count() > 0, "the engine is told");
+    assert!(bench.changes.try_iter().count() > 0, "the engine is notified");
     bench.admission.arriving.settle();
 }
 

@@ -71,5 +71,5 @@ fn stops(what: impl Send + 'static) {
         drop(what);
         tell.send(())
     });
-    stopped.recv_timeout(Duration::from_secs(20)).expect("it stops while a batch still waits");
+    stopped.recv_timeout(Duration::from_secs(20)).expect("shutdown should not wait for queued batches");
 }

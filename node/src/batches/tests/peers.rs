@@ -98,7 +98,7 @@ fn batches_are_admitted_even_if_their_link_goes_down() {
     let frame = batch_list::encode([&*large]);
     assert!(frame.len() > SMALL_FRAME_BYTES, "{} bytes", frame.len());
     let taken = intake.take(validator(2), frame).now_or_never();
-    assert_eq!(taken, None, "it is decoded on another thread, which nothing waits for any more");
+    assert_eq!(taken, None, "the call is cancelled while another thread decodes the frame");
     drop(go_on);
     bench.changes.recv().expect("the pool changes");
     assert!(bench.pool.contains(&large.id));
@@ -153,7 +153,7 @@ fn a_late_copy_of_a_decided_batch_is_not_tried_again() {
     let intake = intake(&bench);
     assert_eq!(intake.take(validator(2), frame).now_or_never(), Some(Ok(())));
     bench.admission.arriving.settle();
-    assert!(bench.pool.contains(&rejected_batch(1).id), "a new attempt");
+    assert!(bench.pool.contains(&rejected_batch(1).id), "a later copy counts as a retry");
     assert!(bench.pool.contains(&batch(2).id));
     assert_eq!(bench.pool.size().0, 2);
 }

@@ -84,13 +84,13 @@ mod tests {
     }
 
     #[test]
-    fn only_a_terminal_cuts_the_last_column() {
+    fn the_last_column_is_truncated_only_in_a_terminal() {
         assert_eq!(printed(Some(18)), "NUM  ID    SIGNER\n0    abcd  0123...\n10   e\n");
         assert_eq!(printed(Some(1)), "NUM ID   S...\n0   abcd 0...\n10  e\n");
     }
 
     #[test]
-    fn columns_move_closer_before_a_heading_is_cut() {
+    fn the_gutter_shrinks_before_a_heading_is_truncated() {
         assert_eq!(printed(Some(17)), "NUM  ID    SIGNER\n0    abcd  012...\n10   e\n");
         assert_eq!(printed(Some(16)), "NUM ID   SIGNER\n0   abcd 0123...\n10  e\n");
     }

@@ -139,14 +139,17 @@ pub(super) async fn start(config: Config) -> Node {
             }
         }
     };
-    let (links, network) = timeout(PATIENCE, opened).await.expect("the port is free in time");
+    let (links, network) = timeout(PATIENCE, opened).await.expect("timed out waiting for the port");
     let (tell, told) = mpsc::unbounded_channel();
     Node { links, told, stop: network.start(Recorder(tell), |reason| panic!("{reason}")) }
 }
 
 impl Node {
     pub(super) async fn next(&mut self) -> Told {
-        timeout(PATIENCE, self.told.recv()).await.expect("nothing arrived in time").expect("it runs")
+        timeout(PATIENCE, self.told.recv())
+            .await
+            .expect("nothing arrived in time")
+            .expect("the node should be running")
     }
 
     /// Waits until the inbox has received this.
@@ -167,7 +170,10 @@ impl Node {
 
     pub(super) async fn sees(&self, peer: u16, is_up: bool) {
         let mut link = self.links.watch(place(peer)).unwrap();
-        timeout(PATIENCE, link.wait_for(|is| *is == is_up)).await.expect("not in time").unwrap();
+        timeout(PATIENCE, link.wait_for(|is| *is == is_up))
+            .await
+            .expect("timed out waiting for the link to change")
+            .unwrap();
     }
 
     /// Waits until the reason for a missing link is known.

@@ -94,7 +94,7 @@ proptest! {
     }
 
     #[test]
-    fn every_leaf_of_a_list_is_proven_at_its_place_only(
+    fn every_leaf_of_a_list_is_proven_at_its_index_only(
         count in 1..70usize, index in any::<Index>(), other in any::<Index>(),
         at in any::<Index>(), bit in 0..8u8,
     ) {
