@@ -38,7 +38,7 @@ enum ConnectionRefusal {
     #[error("not a validator of this network")]
     Stranger,
     #[error("banned after a protocol violation")]
-    ShutOut,
+    Banned,
 }
 
 impl From<ConnectionRefusal> for ConnectionDenied {
@@ -74,7 +74,7 @@ pub(super) struct ConnectionGate {
     /// Handshake rate limits: one shared by all unknown addresses, and one for each known address.
     strangers: Budget,
     of_known: BTreeMap<IpAddr, Budget>,
-    shut_out: BTreeSet<PeerId>,
+    banned: BTreeSet<PeerId>,
     /// Inbound connections that are still in their handshake.
     pending: BTreeMap<ConnectionId, Option<IpAddr>>,
     events: VecDeque<ToSwarm<Brought, Open>>,
@@ -89,7 +89,7 @@ impl ConnectionGate {
             known: BTreeMap::new(),
             strangers: Budget::new(HANDSHAKES, BURST),
             of_known: BTreeMap::new(),
-            shut_out: BTreeSet::new(),
+            banned: BTreeSet::new(),
             pending: BTreeMap::new(),
             events: VecDeque::new(),
             waker: None,
@@ -112,10 +112,10 @@ impl ConnectionGate {
     }
 
     /// Bans a peer, or lifts its ban.
-    pub(super) fn shut_out(&mut self, peer: PeerId, is_out: bool) {
-        match is_out {
-            true => self.shut_out.insert(peer),
-            false => self.shut_out.remove(&peer),
+    pub(super) fn set_banned(&mut self, peer: PeerId, is_banned: bool) {
+        match is_banned {
+            true => self.banned.insert(peer),
+            false => self.banned.remove(&peer),
         };
     }
 
@@ -144,9 +144,9 @@ impl ConnectionGate {
     }
 
     fn check(&self, peer: &PeerId) -> Result<(), ConnectionRefusal> {
-        match (self.peers.contains(peer), self.shut_out.contains(peer)) {
+        match (self.peers.contains(peer), self.banned.contains(peer)) {
             (false, _) => Err(ConnectionRefusal::Stranger),
-            (true, true) => Err(ConnectionRefusal::ShutOut),
+            (true, true) => Err(ConnectionRefusal::Banned),
             (true, false) => Ok(()),
         }
     }

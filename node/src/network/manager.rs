@@ -98,8 +98,8 @@ impl<I: Inbox> ConnectionManager<I> {
         let now = Instant::now();
         self.close_stuck(now);
         for (peer, remote) in &mut self.remotes {
-            if remote.let_in(now) {
-                self.swarm.behaviour_mut().shut_out(remote.id, false);
+            if remote.lift_expired_ban(now) {
+                self.swarm.behaviour_mut().set_banned(remote.id, false);
             }
             if !remote.begin_dial(now) || self.looking_up.contains(peer) {
                 continue;
@@ -311,8 +311,8 @@ impl<I: Inbox> ConnectionManager<I> {
                 let is_open = self.connections.contains_key(&connection);
                 if error.is_fault() {
                     tracing::warn!(%peer, %error, "protocol violation: peer banned for a while");
-                    self.shut_out(peer);
-                    self.note(peer, LinkProblem::ShutOut(error.to_string()));
+                    self.ban(peer);
+                    self.note(peer, LinkProblem::Banned(error.to_string()));
                 } else if is_open {
                     tracing::debug!(%peer, %error, "a stream ended");
                 }
@@ -326,10 +326,10 @@ impl<I: Inbox> ConnectionManager<I> {
         }
     }
 
-    fn shut_out(&mut self, peer: ValidatorId) {
+    fn ban(&mut self, peer: ValidatorId) {
         let Some(remote) = self.remotes.get_mut(&peer) else { return };
-        remote.shut_out();
-        self.swarm.behaviour_mut().shut_out(remote.id, true);
+        remote.ban();
+        self.swarm.behaviour_mut().set_banned(remote.id, true);
         self.close_all(peer);
     }
 

@@ -13,9 +13,9 @@ use super::transport::HANDSHAKE;
 /// The backoff after a failed dial. It doubles each time, up to `RETRY_MOST`.
 const RETRY: Duration = Duration::from_millis(250);
 const RETRY_MOST: Duration = Duration::from_secs(2);
-/// The length of a ban after a protocol violation. It doubles each time, up to `SHUT_OUT_MOST`.
-const SHUT_OUT: Duration = Duration::from_secs(1);
-const SHUT_OUT_MOST: Duration = Duration::from_secs(60);
+/// The length of a ban after a protocol violation. It doubles each time, up to `BAN_MOST`.
+const BAN: Duration = Duration::from_secs(1);
+const BAN_MOST: Duration = Duration::from_secs(60);
 /// How long peers must report another process with this node's key before this node believes them. It exceeds
 /// the time that a dead process's claim takes to expire.
 const DISPLACED: Duration = Duration::from_secs(7);
@@ -46,7 +46,7 @@ pub(super) struct Remote {
     dial_at: Option<Instant>,
     faults: u32,
     /// When the peer's ban ends.
-    out_until: Option<Instant>,
+    banned_until: Option<Instant>,
     /// When the last change of the link was logged.
     told: Option<Instant>,
     /// Since when the peer has been linked to another process with this node's key.
@@ -67,7 +67,7 @@ impl Remote {
             failures: 0,
             dial_at: Some(Instant::now()),
             faults: 0,
-            out_until: None,
+            banned_until: None,
             told: None,
             busy_since: None,
         }
@@ -84,7 +84,7 @@ impl Remote {
 
     /// When the next action is due.
     pub(super) fn due(&self) -> Option<Instant> {
-        [self.dial_at, self.out_until, self.up_by].into_iter().flatten().min()
+        [self.dial_at, self.banned_until, self.up_by].into_iter().flatten().min()
     }
 
     /// Whether to dial now. If so, also schedules a retry in case this attempt fails.
@@ -98,7 +98,7 @@ impl Remote {
 
     /// Whether a prepared dial is still wanted.
     pub(super) fn wants_dial(&mut self) -> bool {
-        let is_wanted = self.connections.is_empty() && self.out_until.is_none();
+        let is_wanted = self.connections.is_empty() && self.banned_until.is_none();
         if !is_wanted {
             self.dial_at = None;
         }
@@ -111,7 +111,7 @@ impl Remote {
             let wait = (RETRY * 2_u32.pow(self.failures.min(8))).min(RETRY_MOST);
             self.failures = self.failures.saturating_add(1);
             let at = Instant::now() + wait;
-            self.dial_at = Some(self.out_until.map_or(at, |until| until.max(at)));
+            self.dial_at = Some(self.banned_until.map_or(at, |until| until.max(at)));
         }
     }
 
@@ -172,15 +172,15 @@ impl Remote {
     }
 
     /// Starts a ban, whose length grows with each violation.
-    pub(super) fn shut_out(&mut self) {
-        let wait = (SHUT_OUT * 2_u32.pow(self.faults.min(8))).min(SHUT_OUT_MOST);
+    pub(super) fn ban(&mut self) {
+        let wait = (BAN * 2_u32.pow(self.faults.min(8))).min(BAN_MOST);
         self.faults = self.faults.saturating_add(1);
-        self.out_until = Some(Instant::now() + wait);
+        self.banned_until = Some(Instant::now() + wait);
     }
 
     /// Lifts the ban if it has expired, and returns whether it did so.
-    pub(super) fn let_in(&mut self, now: Instant) -> bool {
-        self.out_until.take_if(|until| *until <= now).is_some()
+    pub(super) fn lift_expired_ban(&mut self, now: Instant) -> bool {
+        self.banned_until.take_if(|until| *until <= now).is_some()
     }
 
     /// Records that the peer is connected to another process with this node's key.
@@ -200,7 +200,7 @@ mod tests {
     use libp2p::swarm::ConnectionId;
     use tokio::time::Instant;
 
-    use super::{CONNECTIONS, RETRY, RETRY_MOST, Remote, SHUT_OUT, SHUT_OUT_MOST};
+    use super::{BAN, BAN_MOST, CONNECTIONS, RETRY, RETRY_MOST, Remote};
 
     fn remote() -> Remote {
         Remote::new(PeerId::random(), String::new())
@@ -250,15 +250,15 @@ mod tests {
         let mut remote = remote();
         remote.begin_dial(Instant::now());
         let mut begun = Instant::now();
-        for wait in [SHUT_OUT, SHUT_OUT * 2, SHUT_OUT * 4] {
-            remote.shut_out();
+        for wait in [BAN, BAN * 2, BAN * 4] {
+            remote.ban();
             assert!(!remote.wants_dial());
-            assert!(!remote.let_in(begun + wait - RETRY));
+            assert!(!remote.lift_expired_ban(begun + wait - RETRY));
             begun = Instant::now();
-            assert!(remote.let_in(begun + wait) && remote.wants_dial());
-            assert!(!remote.let_in(begun + wait), "a ban is lifted only once");
+            assert!(remote.lift_expired_ban(begun + wait) && remote.wants_dial());
+            assert!(!remote.lift_expired_ban(begun + wait), "a ban is lifted only once");
         }
-        (0..20).for_each(|_| remote.shut_out());
-        assert!(remote.let_in(Instant::now() + SHUT_OUT_MOST), "a ban lasts at most a minute");
+        (0..20).for_each(|_| remote.ban());
+        assert!(remote.lift_expired_ban(Instant::now() + BAN_MOST), "a ban lasts at most a minute");
     }
 }

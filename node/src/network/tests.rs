@@ -167,7 +167,7 @@ async fn a_frame_that_causes_a_panic_counts_as_a_protocol_violation(transport: T
     a.links_to(1).await;
     b.links_to(0).await;
     b.says(StreamKind::Batches, b"panic");
-    a.is_told(1, &LinkProblem::ShutOut("this node panicked while handling it".to_owned())).await;
+    a.is_told(1, &LinkProblem::Banned("this node panicked while handling it".to_owned())).await;
     b.links_again_to(0).await;
     b.says(StreamKind::Batches, b"good");
     a.hears(&Told::Frame(place(1), StreamKind::Batches, Bytes::from_static(b"good"))).await;

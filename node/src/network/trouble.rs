@@ -23,7 +23,7 @@ pub(crate) enum LinkProblem {
     /// The peer is connected to another process with this node's keys.
     Busy,
     /// The peer is banned after a protocol violation.
-    ShutOut(String),
+    Banned(String),
 }
 
 impl LinkProblem {
@@ -106,7 +106,7 @@ impl fmt::Display for LinkProblem {
             Self::Busy => {
                 f.write_str("it is linked to another process with this node's keys: stop one of the two")
             }
-            Self::ShutOut(reason) => {
+            Self::Banned(reason) => {
                 write!(f, "it is banned for a while after a protocol violation: {reason}")
             }
         }
