@@ -44,8 +44,9 @@ pub(crate) struct Seat {
 
 impl Seat {
     fn read(home: &Home, settings: &Settings, genesis: &Genesis) -> Result<Self, Refusal> {
-        let (vote_key, net_key) = (read_needed(home, "vote")?, read_needed(home, "net")?);
-        let own = place(&genesis.topology, home, [&vote_key, &net_key])?;
+        let vote_key = read_needed(home, "vote")?;
+        let net_key = read_needed(home, "net")?;
+        let own = place(&genesis.topology, home, &vote_key, &net_key)?;
         let links = network_config(settings, genesis, own, net_key).map_err(|error| {
             let fix = "correct etc/dgt.toml, or put the right net key into keys (docs/network.md, Addresses)";
             Refusal::new(Subject::Network, reason(&error), fix)
@@ -240,8 +241,14 @@ fn ids(network: &Lineage) -> impl Iterator<Item = NetworkId> + '_ {
 }
 
 /// Finds this node's validator by its keys.
-fn place(topology: &Topology, home: &Home, [vote, net]: [&PrivateKey; 2]) -> Result<ValidatorId, Refusal> {
-    let (vote_key, net_key) = (ed25519(vote)?, ed25519(net)?);
+fn place(
+    topology: &Topology,
+    home: &Home,
+    vote: &PrivateKey,
+    net: &PrivateKey,
+) -> Result<ValidatorId, Refusal> {
+    let vote_key = ed25519(vote)?;
+    let net_key = ed25519(net)?;
     if let Some(own) = topology.find(&VoteKey(vote_key)) {
         return Ok(own);
     }

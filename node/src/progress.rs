@@ -40,7 +40,8 @@ impl Watch {
         let is_time = self.told.is_none_or(|told| now.duration_since(told) >= EVERY);
         if is_time {
             self.told = Some(now);
-            let (blocks_per_s, remaining) = (rate.round(), remaining_s.map(f64::round));
+            let blocks_per_s = rate.round();
+            let remaining = remaining_s.map(f64::round);
             tracing::info!(height, goal, blocks_per_s, remaining_s = ?remaining, "catching up");
         }
         Some(CatchUpRate { blocks_per_s: rate, remaining_s })

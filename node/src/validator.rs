@@ -72,7 +72,8 @@ impl RunningValidator {
             None => None,
             Some(network) => {
                 let peers = topology.validators().map(|(id, _)| id);
-                let (verifiers, admission) = (verifiers.clone(), admission.clone());
+                let verifiers = verifiers.clone();
+                let admission = admission.clone();
                 let batches = PeerIntake::start(peers, verifiers, admission, hooks.clone())?;
                 Some(network.start(PeerInbox::new(handle.clone(), batches), on_panic))
             }

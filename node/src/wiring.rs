@@ -101,7 +101,8 @@ impl Node {
         }
         let tls = tls_of(&settings.own)?;
         // Bind before opening the ledger, which can be slow, so that a port conflict is reported immediately.
-        let (listener, admin) = (listen(settings.own.api)?, listen(settings.own.admin)?);
+        let listener = listen(settings.own.api)?;
+        let admin = listen(settings.own.admin)?;
         identity.settle(&home)?;
         let beginning = identity.beginning();
         let Identity { genesis, seat, .. } = identity;

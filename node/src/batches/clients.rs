@@ -265,7 +265,8 @@ impl ClientAdmission {
 
     /// Admits even if a client has disconnected: every batch in the pool must also reach the peers and a block.
     fn admit(&self, group: Vec<VerifiedSubmission>) {
-        let (mut admitted, mut answers) = (Vec::new(), Vec::new());
+        let mut admitted = Vec::new();
+        let mut answers = Vec::new();
         for VerifiedSubmission { batches, answer, took, _room } in group {
             self.pipeline.stage(Stage::Verify, took);
             match self.admission.admit(batches.clone(), BatchSource::Client) {

@@ -89,7 +89,8 @@ impl PeerBatches {
     fn hold(self: &Arc<Self>, from: ValidatorId, frame: Bytes, permit: Permit) -> Result<(), String> {
         let batches = unknown(frame, &self.admission)?;
         // Checked before the signatures, so that a peer's batches cost almost nothing while the pool is full.
-        if !has_room(self.admission.pool.size(), &batches) {
+        let (count, bytes) = self.admission.pool.size();
+        if !has_room(count, bytes, &batches) {
             return Ok(());
         }
         let mut arrivals =
@@ -161,7 +162,7 @@ fn unknown(frame: Bytes, admission: &Admission) -> Result<Vec<Batch>, String> {
 
 /// Whether a pool that holds `count` batches totalling `bytes` has room for these peer batches. A batch that
 /// is dropped here can be fetched from the proposer if a proposal refers to it.
-pub(super) fn has_room((count, bytes): (usize, usize), batches: &[Batch]) -> bool {
+pub(super) fn has_room(count: usize, bytes: usize, batches: &[Batch]) -> bool {
     let more: usize = batches.iter().map(Batch::encoded_len).sum();
     let (most, most_bytes) = BatchSource::Peer.limits();
     count + batches.len() <= most && bytes + more <= most_bytes

@@ -144,7 +144,8 @@ impl Answer {
         if self.status.is_success() {
             return self.json.with_context(|| format!("{}: the answer is not JSON", self.url));
         }
-        let (Self { url, status, .. }, error) = (&self, self.error());
+        let Self { url, status, .. } = &self;
+        let error = self.error();
         match (error["title"].as_str(), error["message"].as_str()) {
             (Some(title), Some(message)) => Err(anyhow!(explain(error["code"].as_u64(), title, message))),
             _ if *status == StatusCode::NOT_FOUND => Err(asked.misled(url)),

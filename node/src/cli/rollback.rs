@@ -60,14 +60,14 @@ impl Rollback {
         let after = files.stored().clone().then(rollback).current();
         let undone = files.check(&rollback)?;
         if self.dry_run {
-            return report(out, "would roll", &undone, [before, after]);
+            return report(out, "would roll", &undone, before, after);
         }
         // This comes first: from here on, a node does not start until the rollback is complete.
         if step == Step::Whole {
             tell(&network, &rollback)?;
         }
         files.run(&rollback, &VoidVotes)?;
-        report(out, "rolled", &undone, [before, after])?;
+        report(out, "rolled", &undone, before, after)?;
         writeln!(out, "Run this on every other node. Start them when all have printed the same network.")?;
         Ok(())
     }
@@ -116,7 +116,13 @@ fn tell(path: &Path, rollback: &ledger_types::Rollback) -> Result<()> {
     write_whole(path, &text)
 }
 
-fn report(out: &mut dyn Write, verb: &str, undone: &Undone, [before, after]: [NetworkId; 2]) -> Result<()> {
+fn report(
+    out: &mut dyn Write,
+    verb: &str,
+    undone: &Undone,
+    before: NetworkId,
+    after: NetworkId,
+) -> Result<()> {
     let Undone { to, blocks, batches, transactions } = undone;
     writeln!(out, "{verb} back to height {}, block {}", to.height, to.id())?;
     writeln!(out, "undone          {blocks} blocks, {batches} batches, {transactions} transactions")?;

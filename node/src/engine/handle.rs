@@ -58,7 +58,9 @@ pub(crate) struct EngineHandle {
 impl EngineHandle {
     /// The callbacks for batch admission.
     pub(crate) fn hooks(&self) -> EngineHooks {
-        let (changed, refusing, failing) = (self.clone(), self.clone(), self.clone());
+        let changed = self.clone();
+        let refusing = self.clone();
+        let failing = self.clone();
         EngineHooks {
             pool_changed: Arc::new(move || changed.pool_changed()),
             not_ready: Arc::new(move || refusing.takes_no_batches()),

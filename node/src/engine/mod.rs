@@ -83,7 +83,7 @@ pub(crate) struct Engine {
 pub(crate) fn foresee(votes: &ConsensusFile, home: &Home, genesis: &Genesis) -> Result<Option<String>> {
     let network_id = genesis.lineage.current();
     halt::HaltFile::new(&home.keys(), network_id).check()?;
-    vote_store::foresee(votes, (&home.vote_generation_file(), network_id), &genesis.topology)
+    vote_store::foresee(votes, &home.vote_generation_file(), network_id, &genesis.topology)
 }
 
 impl Engine {
@@ -104,7 +104,7 @@ impl Engine {
         halt_file.check()?;
         let signer = Ed25519Signer::new(vote_key).context("the vote key is not an ed25519 key")?;
         let mut votes = LedgerVotes(ledger.clone());
-        let (start, loaded) = vote_store::start(&mut votes, (&vote_generation, &committee), operator)?;
+        let (start, loaded) = vote_store::start(&mut votes, &vote_generation, &committee, operator)?;
         let doubt = vote_store::doubt(&start, &loaded, committee.topology());
         if let Some(doubt) = &doubt {
             tracing::error!(doubt, "this node does not vote");
@@ -117,7 +117,9 @@ impl Engine {
         let replica_shown = Arc::new(Mutex::new(Shown::of(&replica)));
 
         let (questions, answerer) = {
-            let (ledger, pool, links) = (ledger.clone(), pool.clone(), links.clone());
+            let ledger = ledger.clone();
+            let pool = pool.clone();
+            let links = links.clone();
             answers::Answerer::new(ledger, pool, links, committee.origin())
         };
         let backlog = Arc::new(backlog::Backlog::default());

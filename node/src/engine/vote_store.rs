@@ -33,11 +33,12 @@ impl VoteStore for Untouched<'_> {
 /// before anything is signed.
 pub(super) fn start(
     votes: &mut LedgerVotes,
-    (file, committee): (&Path, &Committee),
+    file: &Path,
+    committee: &Committee,
     operator: Operator,
 ) -> Result<(Start, LoadedRecords)> {
     let network_id = committee.network_id();
-    let host = host(votes.0.consensus(), (file, network_id), has_peers(committee.topology()))?;
+    let host = host(votes.0.consensus(), file, network_id, has_peers(committee.topology()))?;
     let (start, loaded) = begin(votes, &host, operator).context("the vote store")?;
     let line = format!("{} {network_id}", HEXLOWER.encode(&start.current.to_bytes()));
     write_line(file, &line, 0o644)?;
@@ -50,17 +51,18 @@ pub(super) fn start(
 /// If the next start will be refused.
 pub(super) fn foresee(
     votes: &ConsensusFile,
-    (file, network_id): (&Path, NetworkId),
+    file: &Path,
+    network_id: NetworkId,
     topology: &Topology,
 ) -> Result<Option<String>> {
-    let host = host(votes, (file, network_id), has_peers(topology))?;
+    let host = host(votes, file, network_id, has_peers(topology))?;
     let (start, loaded) = begin(&mut Untouched(votes), &host, Operator::Silent).context("the vote store")?;
     // A replica's folder triggers the guard, although the node has never run as a validator.
     let is_replica = start.previous.is_none() && loaded.damaged.is_empty() && host.file.is_none();
     Ok(doubt(&start, &loaded, topology).filter(|_| !is_replica))
 }
 
-fn host(votes: &ConsensusFile, (file, network_id): (&Path, NetworkId), has_peers: bool) -> Result<Host> {
+fn host(votes: &ConsensusFile, file: &Path, network_id: NetworkId, has_peers: bool) -> Result<Host> {
     let mut random = [0; 8];
     getrandom::fill(&mut random)
         .map_err(|error| anyhow::anyhow!("the system's random number generator failed: {error}"))?;

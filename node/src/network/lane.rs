@@ -37,7 +37,8 @@ struct Frames {
 
 impl Frames {
     fn take(&mut self) -> Vec<Bytes> {
-        let (mut taken, mut bytes) = (Vec::new(), 0);
+        let mut taken = Vec::new();
+        let mut bytes = 0;
         while bytes < TAKEN_BYTES
             && let Some(frame) = self.queue.pop_front()
         {

@@ -84,8 +84,8 @@ impl Links {
     pub(crate) fn totals(&self) -> Totals {
         let mut totals = Totals::default();
         for track in self.peers.values().flat_map(Peer::tracks) {
-            let ((sent_frames, sent_bytes), (received_frames, received_bytes)) =
-                (track.sent.read(), track.received.read());
+            let (sent_frames, sent_bytes) = track.sent.read();
+            let (received_frames, received_bytes) = track.received.read();
             totals.sent_frames += sent_frames;
             totals.sent_bytes += sent_bytes;
             totals.received_frames += received_frames;
@@ -123,7 +123,8 @@ impl Links {
             let peers = self.peers.iter().filter(|(_, end)| end.trouble().as_ref().is_some_and(is_it));
             peers.map(|(peer, _)| peer.to_string()).collect()
         };
-        let (elsewhere, refusing) = (named(LinkProblem::is_wrong_address), named(LinkProblem::is_refusal));
+        let elsewhere = named(LinkProblem::is_wrong_address);
+        let refusing = named(LinkProblem::is_refusal);
         if elsewhere.len() > 1 && elsewhere == refusing {
             tracing::error!(
                 "other nodes answer at the addresses of {}: correct these addresses in network.peers, which \

@@ -104,7 +104,9 @@ impl<I: Inbox> ConnectionManager<I> {
             if !remote.begin_dial(now) || self.looking_up.contains(peer) {
                 continue;
             }
-            let (peer, address, resolved) = (*peer, remote.address.clone(), resolved.clone());
+            let peer = *peer;
+            let address = remote.address.clone();
+            let resolved = resolved.clone();
             if let Ok(address) = address.parse() {
                 // If the queue is full, the next attempt follows soon.
                 let _ = resolved.try_send((peer, Ok(vec![address])));

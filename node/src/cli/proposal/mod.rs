@@ -149,7 +149,7 @@ fn create(
         return Ok(());
     };
     for ((key, value), (id, decided)) in settings.iter().zip(ids.iter().zip(&decided)) {
-        tell(out, (key, value), decided, id, &voters)?;
+        tell(out, key, value, decided, id, &voters)?;
     }
     Ok(())
 }
@@ -175,7 +175,7 @@ fn answer(
     let voters = Voters::read(connection)?;
     let transaction = vote(key, id, answer == Answer::Accept).with_nonce(nonce()?);
     match how.decide(connection, &voters, &[transaction])? {
-        Some(decided) => decided.iter().try_for_each(|one| tell(out, (key, value), one, id, &voters)),
+        Some(decided) => decided.iter().try_for_each(|one| tell(out, key, value, one, id, &voters)),
         None => Ok(writeln!(out, "sent; check the votes with `dgt proposal list`")?),
     }
 }
@@ -183,7 +183,8 @@ fn answer(
 /// Prints the result for a proposal.
 fn tell(
     out: &mut dyn Write,
-    (key, value): (&str, &str),
+    key: &str,
+    value: &str,
     decided: &Decided,
     id: &str,
     voters: &Voters,
