@@ -6,7 +6,7 @@ use consensus::{Input, RecordKey};
 use ledger_types::BlockId;
 
 use super::{Bench, EngineEvent, Task};
-use crate::engine::vote_store::LedgerVotes;
+use crate::votes::LedgerVotes;
 
 /// The other validators gave up the view while the task was queued, and finalized a sibling of the parent.
 #[test]
