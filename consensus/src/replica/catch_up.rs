@@ -86,7 +86,7 @@ impl Replica {
         let is_missing = || match self.blocks.path(candidate) {
             Path::Missing(_) => true,
             // If no peer sends the missing entries of a final block, a run brings the whole block.
-            Path::Complete(path) => path.first().is_some_and(|next| self.gathers.contains_key(next)),
+            Path::Complete(path) => path.first().is_some_and(|next| self.gathers.contains(next)),
             Path::Conflict => false,
         };
         (is_above && is_missing()).then(|| goal.clone())
@@ -124,7 +124,7 @@ impl Replica {
         }
         for (header, body) in headers.into_iter().zip(bodies) {
             // The run contains the entries that were requested for this block.
-            let is_gathered = self.gathers.remove(&header.id()).is_some();
+            let is_gathered = self.gathers.remove(&header.id());
             if is_gathered && let Some(block) = self.blocks.get_mut(&header.id()) {
                 block.check = Check::Waiting(None);
             }

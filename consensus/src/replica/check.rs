@@ -1,8 +1,6 @@
 //! Checks the blocks of peers. The shell assembles and executes them; peers send missing entries, and the proposals
 //! of blocks that are known only from a certificate.
 
-use std::collections::BTreeSet;
-
 use bytes::Bytes;
 use ledger_types::certificate::{Candidate, Certificate};
 use ledger_types::{BlockId, ValidatorId};
@@ -13,32 +11,6 @@ use crate::effect::{Effect, Recipients};
 use crate::ignored::Ignored;
 use crate::message::{Entries, Message, Wanted};
 use crate::record::Record;
-
-/// A request for the proposal of a certified block.
-#[derive(Debug)]
-pub(super) struct Fetch {
-    /// How many signers of the certificate were asked.
-    asked: usize,
-    /// The peers that have not answered yet.
-    peers: BTreeSet<ValidatorId>,
-    /// Whether only requested proposals are accepted, because the proposer signed invalid refs.
-    is_strict: bool,
-    /// When to ask the next signer.
-    due_ms: u64,
-}
-
-/// A request for missing entries, at most one per undecided block.
-#[derive(Debug)]
-pub(super) struct Gather {
-    /// The indices of the missing entries.
-    missing: Vec<u32>,
-    /// The peers that have not answered yet. No other peer may send entries.
-    peers: BTreeSet<ValidatorId>,
-    /// How many peers were asked.
-    count: usize,
-    /// When to ask the next peer.
-    due_ms: u64,
-}
 
 impl Replica {
     /// Checks every block whose parent is executed, if the block's view has begun or the block is certified.
@@ -119,10 +91,7 @@ impl Replica {
             self.is_refused |= block.header().view == self.view;
             self.fetch_anew(id);
         } else {
-            let (peers, due_ms) = (BTreeSet::new(), self.now.monotonic_ms);
-            let gather =
-                self.gathers.entry(id).or_insert(Gather { missing: Vec::new(), peers, count: 0, due_ms });
-            gather.missing = missing;
+            self.gathers.set_missing(id, missing, self.now.monotonic_ms);
         }
         Ok(())
     }
@@ -132,29 +101,19 @@ impl Replica {
     pub(super) fn gather(&mut self) -> bool {
         let is_open =
             |id: &BlockId| self.blocks.get(id).is_some_and(|block| matches!(block.check, Check::Assembling));
-        self.gathers.retain(|id, _| is_open(id));
+        self.gathers.retain(is_open);
         let now_ms = self.now.monotonic_ms;
-        let due_ms = now_ms.saturating_add(2 * self.timers.delta_ms().max(1));
-        let due: Vec<BlockId> =
-            self.gathers.iter().filter(|(_, gather)| gather.due_ms <= now_ms).map(|(id, _)| *id).collect();
-        for block in due {
+        let retry_at_ms = now_ms.saturating_add(2 * self.timers.delta_ms().max(1));
+        for block in self.gathers.due(now_ms) {
             let sources = self.sources(&block);
             let is_certified =
                 self.blocks.get(&block).is_some_and(|known| self.is_certified(known.candidate()));
-            let Some(gather) = self.gathers.get_mut(&block) else { continue };
-            if is_certified && gather.count >= sources.len() {
+            if is_certified && self.gathers.attempts(&block) >= sources.len() {
                 // Nobody has these entries, yet a quorum accepted the block, so the proposer must have signed other
                 // refs for that quorum. Ask the next signer for them.
                 self.fetch_anew(block);
-                continue;
-            }
-            let peer = sources.get(gather.count % sources.len().max(1)).copied();
-            (gather.count, gather.due_ms) = (gather.count + 1, due_ms);
-            if let Some(peer) = peer {
-                gather.peers.insert(peer);
-                let indices = gather.missing.clone();
-                let request = self.safety.request(Wanted::Entries { block, indices });
-                self.send(Recipients::One(peer), Message::Request(request));
+            } else if let Some((peer, wanted)) = self.gathers.next_request(block, &sources, retry_at_ms) {
+                self.request_from(peer, wanted);
             }
         }
         false
@@ -165,10 +124,12 @@ impl Replica {
     fn fetch_anew(&mut self, id: BlockId) {
         self.gathers.remove(&id);
         self.blocks.forget(&id);
-        let due_ms = self.now.monotonic_ms;
-        let fetch = Fetch { asked: 0, peers: BTreeSet::new(), is_strict: true, due_ms };
-        let fetch = self.fetches.entry(id).or_insert(fetch);
-        (fetch.is_strict, fetch.due_ms) = (true, due_ms);
+        self.fetches.retry_strictly(id, self.now.monotonic_ms);
+    }
+
+    fn request_from(&mut self, peer: ValidatorId, wanted: Wanted) {
+        let request = self.safety.request(wanted);
+        self.send(Recipients::One(peer), Message::Request(request));
     }
 
     /// Whether to accept a proposal from this peer. Where only requested proposals count, it must answer a request.
@@ -176,8 +137,7 @@ impl Replica {
         if candidate.view <= self.safety.floor() && self.is_run_asked() {
             return false;
         }
-        let fetch = self.fetches.get_mut(&candidate.block);
-        fetch.is_none_or(|fetch| !fetch.is_strict || fetch.peers.remove(&from))
+        self.fetches.accept(&candidate.block, from)
     }
 
     /// The validators that claim to have all entries of a block.
@@ -200,19 +160,13 @@ impl Replica {
 
     pub(super) fn on_entries(&mut self, from: ValidatorId, entries: Entries) -> Result<(), Ignored> {
         let Entries { block: id, entries } = entries;
-        let gather = self.gathers.get_mut(&id).ok_or(Ignored::Unasked)?;
-        if !gather.peers.remove(&from) {
+        if !self.gathers.accept(&id, from) {
             return Err(Ignored::Unasked);
         }
         let propose = self.blocks.get(&id).and_then(TrackedBlock::proposal).ok_or(Ignored::Stale)?;
         let (header, refs) = (propose.header.clone(), propose.refs.clone());
         self.effects.push(Effect::CheckProposal { header, refs, entries });
         Ok(())
-    }
-
-    /// When to request missing entries.
-    pub(super) fn gather_deadline(&self) -> Option<u64> {
-        self.gathers.values().map(|gather| gather.due_ms).min()
     }
 
     pub(super) fn on_checked(&mut self, id: BlockId, valid: bool) -> Result<(), Ignored> {
@@ -249,29 +203,18 @@ impl Replica {
     /// Requests the proposals of notarized blocks from the signers, one after the other.
     fn fetch_certified(&mut self) {
         let now_ms = self.now.monotonic_ms;
-        let wanted = self.missing_proposals();
+        let missing = self.missing_proposals();
         // Remember the peers that were asked until the block proves valid: its proposer may have signed invalid refs.
         let is_open = |id: &BlockId| {
             let block = self.blocks.get(id);
             block.is_some_and(|block| matches!(block.check, Check::Waiting(_)) || block.check.is_running())
         };
-        self.fetches.retain(|id, _| is_open(id) || wanted.iter().any(|(block, _)| block == id));
-        for (block, certificate) in wanted {
-            let delta_ms = self.timers.delta_ms().max(1);
-            // Votes often overtake the proposal, so the first request waits a little.
-            let due_ms = now_ms.saturating_add(delta_ms);
-            let first = Fetch { asked: 0, peers: BTreeSet::new(), is_strict: false, due_ms };
-            let fetch = self.fetches.entry(block).or_insert(first);
-            if fetch.due_ms > now_ms {
-                continue;
-            }
-            let signers: Vec<_> = certificate.signers().filter(|signer| *signer != self.own).collect();
-            let source = signers.get(fetch.asked % signers.len().max(1)).copied();
-            (fetch.asked, fetch.due_ms) = (fetch.asked + 1, now_ms.saturating_add(2 * delta_ms));
-            fetch.peers.extend(source);
-            if let Some(source) = source {
-                let request = self.safety.request(Wanted::Proposal { block });
-                self.send(Recipients::One(source), Message::Request(request));
+        self.fetches.retain(|id| is_open(id) || missing.iter().any(|(block, _)| block == id));
+        let delta_ms = self.timers.delta_ms().max(1);
+        for (block, certificate) in missing {
+            let signers = certificate.signers().filter(|signer| *signer != self.own);
+            if let Some((peer, wanted)) = self.fetches.next_request(block, signers, now_ms, delta_ms) {
+                self.request_from(peer, wanted);
             }
         }
     }
@@ -289,8 +232,6 @@ impl Replica {
 
     /// When to request a missing proposal.
     pub(super) fn fetch_deadline(&self) -> Option<u64> {
-        let is_missing = |id: &BlockId| self.blocks.get(id).is_none();
-        let fetches = self.fetches.iter().filter(|(id, _)| is_missing(id));
-        fetches.map(|(_, fetch)| fetch.due_ms).min()
+        self.fetches.deadline(|id| self.blocks.get(id).is_none())
     }
 }

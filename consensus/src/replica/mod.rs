@@ -19,6 +19,8 @@ mod catch_up;
 mod check;
 mod decide;
 mod enter;
+mod fetch;
+mod gather;
 mod guard;
 mod origin;
 mod passed;

@@ -5,6 +5,8 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use ledger_types::BlockId;
 use ledger_types::certificate::Certified;
 
+use super::fetch::Fetches;
+use super::gather::Gathers;
 use super::guard::Guard;
 use super::peers::Peers;
 use super::propose::Building;
@@ -94,8 +96,8 @@ impl Replica {
             building: Building::Idle,
             is_refused: false,
             outdated: BTreeSet::new(),
-            fetches: BTreeMap::new(),
-            gathers: BTreeMap::new(),
+            fetches: Fetches::default(),
+            gathers: Gathers::default(),
             asked: None,
             guard: Guard::new(start),
             peers: Peers::new(now.monotonic_ms),

@@ -7,11 +7,12 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
+use ledger_types::ValidatorId;
 use ledger_types::certificate::Certificate;
-use ledger_types::{BlockId, ValidatorId};
 
 use super::catch_up::Asked;
-use super::check::{Fetch, Gather};
+use super::fetch::Fetches;
+use super::gather::Gathers;
 use super::guard::Guard;
 use super::peers::Peers;
 use super::propose::Building;
@@ -56,9 +57,9 @@ pub struct Replica {
     /// Leaders whose last proposal was too old by this node's clock.
     pub(super) outdated: BTreeSet<ValidatorId>,
     /// Requests for the proposals of certified blocks.
-    pub(super) fetches: BTreeMap<BlockId, Fetch>,
+    pub(super) fetches: Fetches,
     /// Requests for missing entries.
-    pub(super) gathers: BTreeMap<BlockId, Gather>,
+    pub(super) gathers: Gathers,
     /// Requests for runs of final blocks.
     pub(super) asked: Option<Asked>,
     pub(super) guard: Guard,
@@ -98,7 +99,7 @@ impl Replica {
             self.timers.repeat_deadline(),
             self.fetch_deadline(),
             self.proposal_hold_deadline(),
-            self.gather_deadline(),
+            self.gathers.deadline(),
             self.catch_up_deadline(),
             self.guard_deadline_above_origin(),
             self.heartbeat_deadline(),

@@ -54,22 +54,19 @@ pub(super) const MUTANTS: &[Mutant] = &[
         name: "proposals-not-fetched",
         breaks: "a missed proposal of a notarized block is never requested",
         patches: &[Patch {
-            file: "replica/check.rs",
-            find: "if let Some(source) = source {",
-            replace: "if let Some(source) = source.filter(|_| !MUTANT) {",
+            file: "replica/fetch.rs",
+            find: "Some((peer, Wanted::Proposal { block }))",
+            replace: "(!MUTANT).then_some((peer, Wanted::Proposal { block }))",
         }],
     },
     Mutant {
         name: "entries-not-gathered",
         breaks: "missing entries of a block are never requested",
         patches: &[Patch {
-            file: "replica/check.rs",
-            find: "let Some(gather) = self.gathers.get_mut(&block) else { continue };",
-            replace: "let Some(gather) = self.gathers.get_mut(&block) else { continue };
-                if MUTANT {
-                gather.due_ms = due_ms;
-                continue;
-                }",
+            file: "replica/gather.rs",
+            find: "gather.due_ms = retry_at_ms;",
+            replace: "gather.due_ms = retry_at_ms;
+                if MUTANT { return None; }",
         }],
     },
     Mutant {

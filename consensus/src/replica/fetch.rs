@@ -1,0 +1,69 @@
+//! Schedules the requests for the proposals of blocks that are known only from a certificate.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use ledger_types::{BlockId, ValidatorId};
+
+use crate::message::Wanted;
+
+/// The blocks whose proposals are needed, and the peers that were asked for them.
+#[derive(Debug, Default)]
+pub(super) struct Fetches(BTreeMap<BlockId, Fetch>);
+
+#[derive(Debug, Default)]
+struct Fetch {
+    attempts: usize,
+    /// The peers that have not answered yet.
+    awaited: BTreeSet<ValidatorId>,
+    /// Whether only requested proposals are accepted, because the proposer signed invalid refs.
+    is_strict: bool,
+    /// When to ask the next signer.
+    due_ms: u64,
+}
+
+impl Fetches {
+    /// Records that the proposal of a block is missing. If a request is due, returns the next of `signers` in turn and
+    /// what to request from it.
+    pub(super) fn next_request(
+        &mut self,
+        block: BlockId,
+        signers: impl Iterator<Item = ValidatorId>,
+        now_ms: u64,
+        delta_ms: u64,
+    ) -> Option<(ValidatorId, Wanted)> {
+        // Votes often overtake the proposal, so the first request waits a little.
+        let first = Fetch { due_ms: now_ms.saturating_add(delta_ms), ..Fetch::default() };
+        let fetch = self.0.entry(block).or_insert(first);
+        if fetch.due_ms > now_ms {
+            return None;
+        }
+        fetch.due_ms = now_ms.saturating_add(2 * delta_ms);
+        let signers: Vec<ValidatorId> = signers.collect();
+        let turn = fetch.attempts % signers.len().max(1);
+        fetch.attempts += 1;
+        let peer = *signers.get(turn)?;
+        fetch.awaited.insert(peer);
+        Some((peer, Wanted::Proposal { block }))
+    }
+
+    /// Makes the next request for a block due at once, and from now on accepts only requested proposals for it.
+    pub(super) fn retry_strictly(&mut self, block: BlockId, now_ms: u64) {
+        let fetch = self.0.entry(block).or_default();
+        fetch.is_strict = true;
+        fetch.due_ms = now_ms;
+    }
+
+    /// Whether to accept a proposal from this peer. After [`Self::retry_strictly`], each request admits one answer.
+    pub(super) fn accept(&mut self, block: &BlockId, from: ValidatorId) -> bool {
+        self.0.get_mut(block).is_none_or(|fetch| !fetch.is_strict || fetch.awaited.remove(&from))
+    }
+
+    pub(super) fn retain(&mut self, keep: impl Fn(&BlockId) -> bool) {
+        self.0.retain(|block, _| keep(block));
+    }
+
+    /// When the next request for a block that is still missing is due.
+    pub(super) fn deadline(&self, is_missing: impl Fn(&BlockId) -> bool) -> Option<u64> {
+        self.0.iter().filter(|(block, _)| is_missing(block)).map(|(_, fetch)| fetch.due_ms).min()
+    }
+}
