@@ -12,7 +12,7 @@ use crate::message::Propose;
 /// An undecided block.
 #[derive(Debug)]
 pub(crate) struct TrackedBlock {
-    pub(crate) origin: Origin,
+    pub(crate) source: BlockSource,
     pub(crate) check: Check,
     /// Whether it came in a run, which proved it final.
     pub(crate) is_final: bool,
@@ -20,7 +20,7 @@ pub(crate) struct TrackedBlock {
 
 /// What is known about the proposal of a block.
 #[derive(Debug)]
-pub(crate) enum Origin {
+pub(crate) enum BlockSource {
     /// The PROPOSE, which peers may see.
     Proposed(Box<Propose>),
     /// Only the header. The block came in a run, or this node built it and its own PROPOSE is not durable yet.
@@ -54,7 +54,11 @@ pub(crate) struct KnownBody {
 impl TrackedBlock {
     /// A block of which only the proposal is known.
     pub(crate) fn proposed(propose: Propose) -> Self {
-        Self { origin: Origin::Proposed(Box::new(propose)), check: Check::Waiting(None), is_final: false }
+        Self {
+            source: BlockSource::Proposed(Box::new(propose)),
+            check: Check::Waiting(None),
+            is_final: false,
+        }
     }
 
     /// A block from the vote store.
@@ -66,16 +70,16 @@ impl TrackedBlock {
     /// A block that this node built and executed. Its PROPOSE is recorded with the body, but not durable yet.
     pub(crate) fn built(header: BlockHeader) -> Self {
         Self {
-            origin: Origin::HeaderOnly(Box::new(header)),
+            source: BlockSource::HeaderOnly(Box::new(header)),
             check: Check::Valid { is_stored: true },
             is_final: false,
         }
     }
 
     pub(crate) fn header(&self) -> &BlockHeader {
-        match &self.origin {
-            Origin::Proposed(propose) => &propose.header,
-            Origin::HeaderOnly(header) => header,
+        match &self.source {
+            BlockSource::Proposed(propose) => &propose.header,
+            BlockSource::HeaderOnly(header) => header,
         }
     }
 
@@ -86,9 +90,9 @@ impl TrackedBlock {
 
     /// The proposal, if peers may see it.
     pub(crate) fn proposal(&self) -> Option<&Propose> {
-        match &self.origin {
-            Origin::Proposed(propose) => Some(propose),
-            Origin::HeaderOnly(_) => None,
+        match &self.source {
+            BlockSource::Proposed(propose) => Some(propose),
+            BlockSource::HeaderOnly(_) => None,
         }
     }
 }
@@ -173,7 +177,7 @@ impl BlockTree {
         let Candidate { height, block: id, .. } = block.candidate();
         if height > self.head.header.height {
             self.by_id.insert(id, block);
-        } else if let Origin::Proposed(propose) = block.origin {
+        } else if let BlockSource::Proposed(propose) = block.source {
             self.decided.insert((height, id), *propose);
         }
     }
@@ -184,7 +188,7 @@ impl BlockTree {
         match self.by_id.entry(header.id()) {
             Entry::Vacant(free) => {
                 free.insert(TrackedBlock {
-                    origin: Origin::HeaderOnly(Box::new(header)),
+                    source: BlockSource::HeaderOnly(Box::new(header)),
                     check,
                     is_final: true,
                 });
@@ -284,7 +288,7 @@ impl BlockTree {
     pub(crate) fn advance(&mut self, id: BlockId) -> Vec<(BlockId, bool)> {
         let Some(block) = self.by_id.remove(&id) else { return Vec::new() };
         let header = block.header().clone();
-        if let Origin::Proposed(propose) = block.origin {
+        if let BlockSource::Proposed(propose) = block.source {
             self.decided.insert((header.height, id), *propose);
         }
         self.head = DecidedHead { id, header };

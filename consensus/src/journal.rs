@@ -28,7 +28,7 @@ impl<T> Unsynced<T> {
         kind(&self.value)
     }
 
-    /// Another value that needs the same.
+    /// Transforms the value. The result waits for the same `Persist`.
     pub(crate) fn map<U>(self, change: impl FnOnce(T) -> U) -> Unsynced<U> {
         Unsynced { value: change(self.value), needs: self.needs }
     }

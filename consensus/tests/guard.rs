@@ -471,7 +471,11 @@ fn a_lone_node_has_nobody_to_ask() {
         assert_eq!((node.replica.status().duty, node.question), (Duty::Votes, None));
     }
     let node = Subject::starting(&[1], |_, _| true, Standing::Old, Store::new());
-    assert_eq!(node.replica.status().duty, Duty::Forgot, "no peer can report how far it voted");
+    assert_eq!(
+        node.replica.status().duty,
+        Duty::Forgot,
+        "no peer can report the last view in which it voted"
+    );
 }
 
 #[test]

@@ -45,7 +45,7 @@ fn has_lost_votes(node: &Subject) -> bool {
 }
 
 #[test]
-fn an_own_vote_missing_from_the_store_means_lost_vote_history() {
+fn a_node_is_guarded_when_shown_its_vote_that_the_store_lacks() {
     let block = |node: &Subject| candidate(&node.child_of_genesis(3));
     for kind in [VoteKind::Notarize, VoteKind::Finalize, VoteKind::Nullify] {
         let mut node = leader();
@@ -85,7 +85,7 @@ fn with_body(header: &BlockHeader, body: &[u8]) -> BlockHeader {
 }
 
 #[test]
-fn an_own_vote_in_a_certificate_can_reveal_lost_vote_history() {
+fn a_certificate_with_the_nodes_vote_can_reveal_lost_vote_history() {
     let certified = |node: &Subject| {
         let block = candidate(&node.child_of_genesis(2));
         [Certified::Notarization(block), Certified::Finalization(block), Certified::Nullification { view: 2 }]
@@ -104,7 +104,7 @@ fn an_own_vote_in_a_certificate_can_reveal_lost_vote_history() {
 }
 
 #[test]
-fn an_own_proposal_missing_from_the_store_means_lost_vote_history() {
+fn a_node_is_guarded_when_shown_its_proposal_that_the_store_lacks() {
     let mut node = leader();
     let header = node.child_of_genesis(1);
     assert_eq!(header.proposer, node.own);

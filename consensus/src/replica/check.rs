@@ -6,7 +6,7 @@ use ledger_types::certificate::{Candidate, Certificate};
 use ledger_types::{BlockId, ValidatorId};
 
 use super::state::Replica;
-use crate::blocks::{Check, KnownBody, Origin, TrackedBlock};
+use crate::blocks::{BlockSource, Check, KnownBody, TrackedBlock};
 use crate::effect::{Effect, Recipients};
 use crate::ignored::Ignored;
 use crate::message::{Entries, Message, Wanted};
@@ -34,12 +34,12 @@ impl Replica {
     fn check(&mut self, id: &BlockId) -> bool {
         let Some(block) = self.blocks.get_mut(id) else { return false };
         let header = block.header().clone();
-        let (check, effect) = match (&block.check, &block.origin) {
+        let (check, effect) = match (&block.check, &block.source) {
             (Check::Waiting(Some(KnownBody { body, is_stored })), _) => {
                 let effect = Effect::CheckStored { header, body: body.clone() };
                 (Check::ExecutingKnown { is_stored: *is_stored }, effect)
             }
-            (Check::Waiting(None), Origin::Proposed(propose)) => {
+            (Check::Waiting(None), BlockSource::Proposed(propose)) => {
                 let refs = propose.refs.clone();
                 (Check::Assembling, Effect::CheckProposal { header, refs, entries: Bytes::new() })
             }
@@ -53,7 +53,7 @@ impl Replica {
     pub(super) fn on_assembled(&mut self, id: BlockId, body: Bytes) -> Result<(), Ignored> {
         let block = self.blocks.get_mut(&id).ok_or(Ignored::Stale)?;
         // Without a proposal, the body came in a run, and the block store will contain it.
-        let Origin::Proposed(propose) = &block.origin else { return Err(Ignored::Unasked) };
+        let BlockSource::Proposed(propose) = &block.source else { return Err(Ignored::Unasked) };
         match &mut block.check {
             Check::Waiting(_) => return Err(Ignored::Unasked),
             Check::Assembling => block.check = Check::ExecutingAssembled,

@@ -7,7 +7,7 @@ use ledger_types::certificate::{Certificate, Certified, VoteKind};
 
 use super::state::Replica;
 use crate::arbitration;
-use crate::blocks::{Origin, TrackedBlock};
+use crate::blocks::{BlockSource, TrackedBlock};
 use crate::effect::{Effect, Recipients};
 use crate::evidence::Evidence;
 use crate::ignored::Ignored;
@@ -119,14 +119,14 @@ impl Replica {
         }
         let candidate = propose.candidate();
         if let Some(known) = self.blocks.get_mut(&candidate.block) {
-            if let Origin::Proposed(first) = &known.origin {
+            if let BlockSource::Proposed(first) = &known.source {
                 // The same block with other refs is a second proposal.
                 let evidence = Evidence::proposals(first, &propose);
                 self.note_evidence(evidence);
                 return Err(Ignored::Duplicate);
             }
             // This node's own proposal, now durable, or that of a block which came in a run.
-            known.origin = Origin::Proposed(Box::new(propose));
+            known.source = BlockSource::Proposed(Box::new(propose));
             return Ok(());
         }
         if candidate.height <= self.blocks.head().header.height {

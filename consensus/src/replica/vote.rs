@@ -13,7 +13,7 @@ use crate::message::{Message, Vote};
 use crate::views::ViewState;
 
 /// How much longer than a view a proposal may take to arrive, in milliseconds.
-const WAY_MS: u64 = 10_000;
+const TRANSIT_MS: u64 = 10_000;
 
 /// The result of checking the current view's proposal against V2.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -96,8 +96,8 @@ impl Replica {
     /// Whether a block has a timestamp too old to be explained by network delay. Batches that expire by block
     /// time would become valid again in such a block.
     fn is_outdated(&self, header: &BlockHeader) -> bool {
-        let way_ms = WAY_MS.saturating_add(self.timers.longest_view_ms());
-        let oldest_ms = self.now.wall_ms.saturating_sub(self.timing.drift_ms).saturating_sub(way_ms);
+        let delay_ms = TRANSIT_MS.saturating_add(self.timers.longest_view_ms());
+        let oldest_ms = self.now.wall_ms.saturating_sub(self.timing.drift_ms).saturating_sub(delay_ms);
         header.time_ms < oldest_ms
     }
 

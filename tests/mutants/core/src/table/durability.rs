@@ -8,12 +8,12 @@ use super::{Mutant, Patch};
 
 pub(super) const SUPPORT: &[Patch] = &[Patch {
     file: "journal.rs",
-    find: "/// Another value that needs the same.",
-    replace: "/// The same, or if a mutant is on, one that needs nothing.
+    find: "impl<T> Unsynced<T> {",
+    replace: "impl<T> Unsynced<T> {
+                /// Removes the wait for the `Persist` if a mutant is on.
                 pub(crate) fn unless(self, is_on: bool) -> Self {
                 if is_on { Self { needs: PersistId(0), ..self } } else { self }
-                }
-                /// Another value that needs the same.",
+                }",
 }];
 
 pub(super) const MUTANTS: &[Mutant] = &[
