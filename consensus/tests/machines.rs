@@ -108,9 +108,10 @@ fn an_idle_network_reports_when_too_few_nodes_may_vote() {
         world.run_for(100);
     }
     world.run_for(30_000);
-    let is_voting = |world: &World| world.statuses().into_iter().all(|it| it.expect("up").is_quorum_voting);
+    let reports: Vec<bool> =
+        world.statuses().into_iter().map(|it| it.expect("up").is_quorum_voting).collect();
     let all_vote = duties(&world).iter().all(|duty| *duty == Some(Duty::Votes));
-    assert!(all_vote || !is_voting(&world), "{:?}, but no node reports it", duties(&world));
+    assert_eq!(reports, [all_vote; 4], "every node reports whether a quorum votes: {:?}", duties(&world));
     world.assert_safe();
 }
 

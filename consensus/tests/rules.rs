@@ -170,3 +170,38 @@ fn a_faulty_node_that_shortens_every_range_does_not_stop_the_leaders() {
     });
     assert_eq!(proposed, Some(1), "one nullification covers all views");
 }
+
+/// Late votes are enough to cause this: views 1 and 2 are both notarized and nullified.
+#[test]
+fn a_leader_keeps_voting_if_the_parent_is_abandoned_before_its_block_is_built() {
+    let mut node = Subject::new(&[4], |committee, place| committee.leader(3) == place);
+    let first = node.child_of_genesis(1);
+    let second = node.child_of_genesis(2);
+    node.hear_block(&first);
+    node.hear(node.certificate(Certified::Notarization(candidate(&first))));
+    node.hear(node.certificate(Certified::Nullification { view: 1 }));
+    node.hear_block(&second);
+    node.hear(node.certificate(Certified::Nullification { view: 2 }));
+    node.take_effects();
+    node.feed(Input::Pending { since_ms: Some(0) });
+    let builds_on_first =
+        |effect: &Effect| matches!(effect, Effect::BuildProposal { parent, .. } if *parent == first.id());
+    assert!(node.take_effects().iter().any(builds_on_first));
+
+    // While the executor is busy, the others nullify view 3 and finalize a child of the second block.
+    node.hear(node.certificate(Certified::Nullification { view: 3 }));
+    let third = node.child(&second, 4);
+    let parent = node.certificate(Certified::Notarization(candidate(&second)));
+    node.hear(node.propose_with(&third, Bytes::from_static(b"refs"), Some(parent)));
+    node.hear(node.certificate(Certified::Finalization(candidate(&third))));
+    let abandons_first =
+        |effect: &Effect| matches!(effect, Effect::Abandon { block } if *block == first.id());
+    assert!(node.take_effects().iter().any(abandons_first));
+
+    // The executor no longer finds the parent.
+    assert_eq!(node.feed(Input::NothingToPropose { view: 3 }), []);
+    node.assemble(&third);
+    assert_eq!(node.replica.status().decided_height, 2);
+    let fourth = node.child(&third, 5);
+    assert_eq!(node.hear_block(&fourth), [(VoteKind::Notarize, 5)]);
+}
