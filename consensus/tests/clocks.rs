@@ -90,3 +90,20 @@ fn clocks_an_hour_apart_do_not_stop_a_network() {
         world.assert_safe();
     }
 }
+
+#[test]
+fn a_backdated_block_ends_the_view() {
+    for is_backdated in [true, false] {
+        let mut node = Subject::new(&[4], |committee, place| committee.leader(1) != place);
+        // The network was idle for an hour. Batches that expired since would become valid again in a block dated
+        // right after its parent.
+        node.now.monotonic_ms += HOUR_MS;
+        node.now.wall_ms += HOUR_MS;
+        let mut header = node.child_of_genesis(1);
+        if is_backdated {
+            header = BlockHeader { time_ms: node.tip.time_ms + 1, ..header };
+        }
+        let vote = if is_backdated { VoteKind::Nullify } else { VoteKind::Notarize };
+        assert_eq!(node.hear_block(&header), [(vote, 1)]);
+    }
+}

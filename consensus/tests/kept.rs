@@ -1,4 +1,4 @@
-//! Rules that only a single replica can show: what must be kept, what must not be resent, and what comes too late.
+//! Rules that only a single replica can show: what must be kept, and what must not be resent.
 //! The crate `mutants` breaks each rule and runs these tests against it.
 #![allow(unreachable_pub, reason = "called by the crate `mutants`")]
 
@@ -7,8 +7,7 @@ mod common;
 use common::{Answer, Store, Subject, candidate};
 use consensus::guard::Standing;
 use consensus::{Duty, Input, RecordKey};
-use ledger_types::BlockHeader;
-use ledger_types::certificate::{Certified, Statement, VoteKind};
+use ledger_types::certificate::{Certified, Statement};
 
 #[test]
 pub fn the_body_of_a_decided_block_stays_until_the_block_file_has_it() {
@@ -53,21 +52,4 @@ pub fn lost_votes_up_to_the_bound_do_not_guard_the_node_again() {
     let lost = node.vote(node.own, Statement::Nullify { from_view: 9, view: 9 });
     node.hear(lost);
     assert_eq!(node.replica.status().duty, Duty::SilentUpTo(10));
-}
-
-#[test]
-pub fn a_backdated_block_ends_the_view() {
-    for is_backdated in [true, false] {
-        let mut node = Subject::new(&[4], |committee, place| committee.leader(1) != place);
-        // The network was idle for an hour. Batches that expired since would become valid again in a block dated
-        // right after its parent.
-        node.now.monotonic_ms += 3_600_000;
-        node.now.wall_ms += 3_600_000;
-        let mut header = node.child_of_genesis(1);
-        if is_backdated {
-            header = BlockHeader { time_ms: node.tip.time_ms + 1, ..header };
-        }
-        let vote = if is_backdated { VoteKind::Nullify } else { VoteKind::Notarize };
-        assert_eq!(node.hear_block(&header), [(vote, 1)]);
-    }
 }

@@ -46,7 +46,11 @@ fn assert_reach(summary: &Summary) {
         assert!(summary.get(model) * 5 >= seeds, "fewer than a fifth of all seeds have {model}");
     }
     let wanted = [
+        "drill: damage",
+        "drill: restore",
+        "drill: rollback",
         "fault: bit flipped",
+        "fault: block backdated",
         "fault: cut off",
         "fault: delayed more than a second",
         "fault: duplicated",

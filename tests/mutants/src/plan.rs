@@ -12,6 +12,7 @@ pub fn plan(name: &str) -> Option<Plan> {
         "v2-parent-not-notarized" => violation(&[attack::FORKING_LEADERS]),
         "v2-views-skipped" => violation(&[attack::ROUGH]),
         "v2-height-unchecked" | "v2-time-unbounded" => violation(&[attack::WRONG_ROOT]),
+        "v2-outdated-accepted" => violation(&[attack::BACKDATING]),
         "v2-cluster-not-awaited" => violation(&[attack::ROUGH_CLUSTERS]),
         "v2-body-not-recorded" => violation(&[attack::CALM]),
         "v3-without-notarization" | "v3-after-nullify" => violation(&[attack::ROUGH]),
@@ -52,7 +53,9 @@ pub fn plan(name: &str) -> Option<Plan> {
         "guard-hides-bound" => violation(&[attack::LIAR_ABOUT_ITS_PAST, attack::RESTORES]),
         "guard-blind-to-own-votes" => Some(Plan { attacks: &[attack::TWO_ROLLED_BACK], sign: Sign::Fork }),
         "guard-trusts-copies" => violation(&[attack::TWO_NEW_MACHINES]),
-        "guard-stuck-in-idle-view" => violation(&[attack::DRILL]),
+        "guard-stuck-in-idle-view" | "guard-keeps-low-counter" | "guard-keeps-damage" => {
+            violation(&[attack::DRILL])
+        }
         "guard-lost-at-crash" => violation(&[attack::FORGETS_AND_DIES]),
         "proposes-twice" => violation(&[attack::ROUGH]),
         "conflict-ignored" => Some(Plan { attacks: &[attack::TWO_OF_FOUR], sign: Sign::NoHalt }),

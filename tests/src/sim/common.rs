@@ -14,7 +14,7 @@ use super::network::{Fate, Network};
 use super::oracle::{Oracle, Terms};
 use super::queue::{Event, Queue};
 use super::record::{Recorder, Verbosity};
-use super::scenario::{Model, Scenario};
+use super::scenario::{Drill, Model, Scenario};
 use crate::random::Random;
 
 /// The first commit of a batch submitted after the faults ended.
@@ -82,6 +82,19 @@ impl Common {
     pub(super) fn clocks(&self, node: usize) -> Now {
         let clock = &self.scenario.clocks[node];
         Now { monotonic_ms: clock.monotonic_ms(self.now_ms), wall_ms: clock.wall_ms(self.now_ms) }
+    }
+
+    /// The oldest block time that any honest node may accept now (SPEC 3.5, V2). Known only in a backdating drill:
+    /// elsewhere clocks jump, and long delays can make a node distrust its clock.
+    pub(super) fn oldest_block_ms(&self) -> Option<u64> {
+        const TRANSIT_MS: u64 = 10_000;
+        if self.scenario.drill != Some(Drill::Backdating) {
+            return None;
+        }
+        let timing = self.scenario.timing;
+        let longest_view_ms = 8 * timing.delta_max_ms + 2 * timing.execution_ms;
+        let slowest_ms = self.scenario.clocks.iter().map(|clock| clock.wall_ms(self.now_ms)).min()?;
+        slowest_ms.checked_sub(timing.drift_ms + longest_view_ms + TRANSIT_MS)
     }
 
     pub(super) fn index(&self, place: ValidatorId) -> Option<usize> {

@@ -118,6 +118,8 @@ pub(super) struct Disk {
     pub(super) file: Option<Incarnation>,
     /// Distinguishes the vote store from its copies.
     pub(super) store_id: u64,
+    /// Whether a bit of the vote store flipped since the operator last started the node as restored.
+    pub(super) has_new_damage: bool,
     /// The block store, beginning with genesis.
     pub(super) chain: Vec<Arc<Committed>>,
     /// The number of blocks that survive a power loss.
@@ -127,7 +129,14 @@ pub(super) struct Disk {
 impl Disk {
     /// Contains only genesis.
     pub(super) fn new(genesis: Arc<Committed>) -> Self {
-        Self { store: Store::default(), file: None, store_id: 0, chain: vec![genesis], synced: 1 }
+        Self {
+            store: Store::default(),
+            file: None,
+            store_id: 0,
+            has_new_damage: false,
+            chain: vec![genesis],
+            synced: 1,
+        }
     }
 
     pub(super) fn head(&self) -> &Arc<Committed> {

@@ -1,6 +1,7 @@
 //! Draws a scenario from a seed, within the limits of a family.
 
 mod clocks;
+mod drills;
 mod mishaps;
 
 use consensus::Timing;
@@ -58,7 +59,7 @@ pub struct Family {
     pub restores: Share,
     /// Whole machines rolled back, which no start can detect. Such a node counts as faulty.
     pub rollbacks: Share,
-    /// Drills: the nodes of an idle network are restored one after the other, without any other faults.
+    /// Fixed sequences of faults in an idle network: see [`super::Drill`].
     pub drills: Share,
     pub signatures: Option<Signatures>,
 }
@@ -133,13 +134,13 @@ impl Scenario {
             load: draw_load(random),
             heal_ms: draw_duration(size, random),
             least_blocks: LEAST_BLOCKS + random.below(0..10),
-            is_drill: false,
+            drill: None,
             signatures: family.signatures.unwrap_or(signatures),
             shape,
         };
         scenario.clocks = (0..size).map(|_| clocks::draw_good(random)).collect();
-        if scenario.suits_drill() && family.drills.draw(random, 8) {
-            scenario.draw_drill(random);
+        if let Some(drill) = scenario.choose_drill(family, random) {
+            scenario.draw_drill(drill, random);
             return scenario;
         }
         scenario.draw_mishaps(family, random);

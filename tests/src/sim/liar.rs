@@ -74,6 +74,12 @@ impl Liar {
             common.recorder.tell(|| format!("{} ({name}): {act}", common.places[self.node]));
         }
         for (to, bytes) in outbox {
+            if common
+                .oldest_block_ms()
+                .is_some_and(|oldest_ms| common.oracle.note_backdated(&bytes, oldest_ms))
+            {
+                common.recorder.count("fault: block backdated");
+            }
             common.oracle.on_lie(&bytes);
             if let Some(to) = common.index(to).filter(|to| *to != self.node) {
                 common.transmit(self.node, to, &bytes);

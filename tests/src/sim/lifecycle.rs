@@ -57,6 +57,7 @@ impl Shell {
                 self.lose_power(common);
                 self.is_restored = true;
                 if let Some(tag) = self.disk.store.flip(&mut self.random) {
+                    self.disk.has_new_damage = true;
                     common.recorder.count("fault: bit flipped");
                     common.recorder.tell(|| format!("{}: a bit flips in a record {tag:#04x}", self.place));
                 }
@@ -77,7 +78,7 @@ impl Shell {
         self.stop(common, None, mishap.down_ms);
         self.disk.restore(copy, to);
         self.is_restored = true;
-        self.is_watched &= to != Return::Snapshot;
+        self.is_watched &= to != Return::Snapshot || common.scenario.drill.is_some();
         common.recorder.tell(|| format!("{}: files restored at height {}", self.place, self.height()));
     }
 
@@ -138,6 +139,12 @@ impl Shell {
             Ok(begun) => begun,
             Err(error) => return common.oracle.violate(format!("{} cannot start: {error}", self.place)),
         };
+        if operator == Operator::Restored {
+            self.disk.has_new_damage = false;
+        }
+        if start.standing == Standing::Observer && !self.disk.has_new_damage {
+            common.oracle.violate(format!("{} starts as an observer without new damage", self.place));
+        }
         // A crash between the two writes leaves `vote-generation` one behind. Nothing was signed in between.
         if self.random.once_in(20) {
             common.recorder.count("fault: crash while starting");

@@ -41,7 +41,7 @@ pub use network::{Cut, Delay, NetworkPlan};
 pub use outcome::{LEAST_BLOCKS, Outcome, Violation};
 pub use record::{Acts, Counters, Verbosity};
 pub use runner::play;
-pub use scenario::{Load, Mishap, Model, Role, Scenario, Slowness, Trouble};
+pub use scenario::{Drill, Load, Mishap, Model, Role, Scenario, Slowness, Trouble};
 pub use shrink::{Shrunk, shrink};
 pub use summary::{Summary, shape_name};
 

@@ -36,6 +36,35 @@ impl Model {
     }
 }
 
+/// A fixed sequence of faults in an idle network that has no other faults. Its outcome is predictable, so the checks
+/// are stricter than in other scenarios.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Drill {
+    /// All nodes are restored from backups, one after the other.
+    Restore,
+    /// A machine is rolled back by several starts and recovers. Later it restarts while another node is down.
+    Rollback,
+    /// A record is damaged, and the operator starts the node as restored. Later the node restarts normally.
+    Damage,
+    /// A validator becomes faulty after a long pause. As leader it dates its block 1 ms after the parent.
+    Backdating,
+}
+
+impl Drill {
+    /// How long a node may take to recover from a fault.
+    pub(super) const RECOVERY_MS: u64 = 10_000;
+
+    /// The name in reports.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Restore => "restore",
+            Self::Rollback => "rollback",
+            Self::Damage => "damage",
+            Self::Backdating => "backdating",
+        }
+    }
+}
+
 /// A faulty validator.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -82,7 +111,7 @@ pub enum Trouble {
     /// The copy is restored on a new machine, with the keys but without `vote-generation`.
     RestoredElsewhere,
     /// The copy is restored together with `vote-generation`. No start can detect that, so the node counts as faulty
-    /// from now on.
+    /// from now on, except in a drill.
     MachineRolledBack,
     /// `vote-generation` is lost and the process is killed. The vote history stays complete.
     FileLost,
@@ -147,9 +176,7 @@ pub struct Scenario {
     pub slowness: Slowness,
     /// Ordered by time.
     pub mishaps: Vec<Mishap>,
-    /// Whether this is a drill: the nodes of an idle network are restored from backups one after the other, without any
-    /// other faults.
-    pub is_drill: bool,
+    pub drill: Option<Drill>,
     pub load: Load,
     /// When all faults end for good: no loss, partitions or crashes, and accurate clocks except for a few.
     pub heal_ms: u64,
@@ -166,6 +193,8 @@ impl Scenario {
     /// The nodes that are faulty at any time, including those whose machine is rolled back, one bit per node.
     pub fn liars(&self) -> u64 {
         let rolled_back = self.mishaps.iter().filter(|it| it.trouble == Trouble::MachineRolledBack);
+        // In a drill every peer has seen the lost starts, so the node learns of the rollback before it signs.
+        let rolled_back = rolled_back.filter(|_| self.drill.is_none());
         let nodes = self.cast.iter().map(|role| role.node).chain(rolled_back.map(|it| it.node));
         nodes.fold(0, |set, node| set | 1 << node)
     }
@@ -177,7 +206,7 @@ impl Scenario {
             matches!(it.trouble, Trouble::BitFlips | Trouble::Restored | Trouble::RestoredElsewhere)
         };
         // In a drill all restored nodes vote again.
-        let lost = self.mishaps.iter().filter(is_lost).filter(|_| !self.is_drill);
+        let lost = self.mishaps.iter().filter(is_lost).filter(|_| self.drill.is_none());
         let set = lost.fold(0, |set, it| set | 1u64 << it.node);
         let limit = i64::try_from(self.timing.drift_ms / 2).unwrap_or(i64::MAX);
         let is_wrong =

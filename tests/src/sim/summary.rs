@@ -33,6 +33,9 @@ impl Summary {
         self.sum("seeds", 1);
         self.sum(&format!("shape: {}", shape_name(&scenario.shape)), 1);
         self.sum(&format!("model: {}", scenario.model.name()), 1);
+        if let Some(drill) = scenario.drill {
+            self.sum(&format!("drill: {}", drill.name()), 1);
+        }
         self.sum("events", outcome.events);
         self.sum("virtual ms", outcome.virtual_ms);
         self.sum("blocks", outcome.blocks);

@@ -25,6 +25,9 @@ impl Scenario {
         if self.model != Model::Beyond && !self.is_safe() {
             return Err(format!("more faulty validators than {} allows", self.model.name()));
         }
+        if self.drill.is_some() && !self.suits_drill() {
+            return Err("a drill needs at most 8 nodes, and a quorum while any one of them is down".into());
+        }
         // No start can detect that such a copy is old.
         let is_hot = |node| self.mishaps.iter().any(|it| it.node == node && it.trouble == Trouble::Copied);
         if (0..size).any(|node| is_hot(node) && self.liars() >> node & 1 == 0) {

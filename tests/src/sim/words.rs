@@ -13,7 +13,7 @@ impl fmt::Display for Scenario {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (shape, model) = (shape_name(&self.shape), self.model.name());
         let (seed, delta_ms) = (self.seed, self.timing.delta_ms);
-        let drill = if self.is_drill { ", restore drill" } else { "" };
+        let drill = self.drill.map_or(String::new(), |drill| format!(", {} drill", drill.name()));
         writeln!(f, "seed {seed}: network {shape}, model {model}, expected delay {delta_ms} ms{drill}")?;
         let mut events = self.events();
         events.sort_by_key(|(at_ms, _)| *at_ms);

@@ -1,6 +1,6 @@
 //! The simulated world: honest nodes, faulty validators, and the loop that handles one event after the other.
 
-use consensus::{Input, Message};
+use consensus::{Duty, Input, Message};
 
 use super::common::Common;
 use super::liar::Liar;
@@ -8,7 +8,7 @@ use super::mixing;
 use super::outcome::{Outcome, Violation};
 use super::queue::Event;
 use super::record::Verbosity;
-use super::scenario::Scenario;
+use super::scenario::{Drill, Scenario};
 use super::shell::Shell;
 use crate::random::Random;
 
@@ -189,7 +189,25 @@ impl World {
         self.actors[role.node] = Actor::Liar(Box::new(liar));
     }
 
+    /// At the end of a rollback or damage drill, no running node may still wait for its peers or its operator.
+    fn check_recovery(&mut self) {
+        let scenario = &self.common.scenario;
+        // A shrunk scenario may end too soon after its last fault.
+        let had_time = scenario.mishaps.iter().all(|it| it.at_ms + Drill::RECOVERY_MS <= scenario.heal_ms);
+        if !had_time || !matches!(scenario.drill, Some(Drill::Rollback | Drill::Damage)) {
+            return;
+        }
+        let stuck = self.live().find_map(|shell| {
+            let duty = shell.replica.as_ref()?.status().duty;
+            matches!(duty, Duty::Forgot | Duty::Observes).then_some(shell.place)
+        });
+        if let Some(place) = stuck {
+            self.common.oracle.violate(format!("guard: {place} does not vote at the end of the drill"));
+        }
+    }
+
     fn heal(&mut self) {
+        self.check_recovery();
         self.common.late_batch = Some(self.next_batch);
         // The highest view ever entered, because a node may be down at this moment.
         self.healed_in = self.common.oracle.entered();

@@ -30,10 +30,18 @@ pub const RESTORES: Attack = Attack {
     draw: |seed| Scenario::draw(seed, &Family { restores: Share::Always, ..rough(&[4]) }),
 };
 
-/// Nodes of an idle network are restored from their backups one after the other.
+/// Nodes of an idle network recover from a restore, a rollback or a damaged record.
 pub const DRILL: Attack = Attack {
-    name: "restore drill, 1x4",
+    name: "drills, 1x4",
     draw: |seed| Scenario::draw(seed, &Family { drills: Share::Always, ..calm(&[4]) }),
+};
+
+/// After a long pause, a faulty leader dates its block 1 ms after the parent.
+pub const BACKDATING: Attack = Attack {
+    name: "backdating drill, 1x4",
+    draw: |seed| {
+        Scenario::draw(seed, &Family { model: Some(Model::M1), drills: Share::Always, ..calm(&[4]) })
+    },
 };
 
 /// Five of sixteen are faulty, as many as M1 allows. Each shows different votes to different peers.

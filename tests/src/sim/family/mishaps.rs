@@ -1,8 +1,6 @@
 //! Draws node faults: crashes, failing disks and restored old files.
 
-use super::super::network::NetworkPlan;
-use super::super::oracle::Arithmetic;
-use super::super::scenario::{Load, Mishap, Model, Scenario, Trouble};
+use super::super::scenario::{Mishap, Model, Scenario, Trouble};
 use super::{Family, index};
 use crate::random::Random;
 
@@ -64,38 +62,6 @@ impl Scenario {
             let trouble = if random.once_in(2) { Trouble::Restored } else { Trouble::RestoredElsewhere };
             self.add_return(node, trouble, random);
         }
-    }
-
-    /// Whether the network makes progress while any single node is down.
-    pub(super) fn suits_drill(&self) -> bool {
-        let (arithmetic, size) = (Arithmetic::new(&self.shape), self.size());
-        let goes_on = |node: usize| arithmetic.is_quorum(((1 << size) - 1) & !(1 << node));
-        self.model == Model::Honest && size <= 8 && (0..size).all(goes_on)
-    }
-
-    /// Restores the nodes of an idle network from their backups, one after the other. Each node must vote again before
-    /// the next is restored, and in the end the network must work.
-    pub(super) fn draw_drill(&mut self, random: &mut Random) {
-        const BACKUPS_MS: u64 = 2_000;
-        const IDLE_MS: u64 = 12_000;
-        self.is_drill = true;
-        let calm = self.network.calm;
-        self.network =
-            NetworkPlan { bad: calm, loss_permille: 0, duplicate_permille: 0, ..self.network.clone() };
-        self.slowness.slow_permille = 0;
-        self.load = Load { batches: 12, every_ms: 500, reach_permille: 1_000, is_gossiped: true };
-        self.mishaps.clear();
-        let mut at_ms = IDLE_MS;
-        for node in 0..self.size() {
-            let copied_ms = BACKUPS_MS + 300 * node as u64;
-            let down_ms = random.below(1..100);
-            self.mishaps.push(Mishap { at_ms: copied_ms, node, trouble: Trouble::CopiedAtRest, down_ms });
-            let trouble = if random.once_in(3) { Trouble::Restored } else { Trouble::RestoredElsewhere };
-            self.mishaps.push(Mishap { at_ms, node, trouble, down_ms: random.below(1..2_000) });
-            at_ms += random.below(10_000..15_000);
-        }
-        self.mishaps.sort_by_key(|mishap| mishap.at_ms);
-        self.heal_ms = at_ms;
     }
 
     /// Rolls a machine back. It counts as faulty, so this applies only where the model allows one more faulty node.

@@ -43,6 +43,7 @@ impl Oracle {
             height: header.height,
             parent: header.parent,
             proposer: (header.proposer.cluster, header.proposer.node),
+            time_ms: header.time_ms,
         };
         self.headers.entry(id).or_insert(read);
         let archived = [&[0x20][..], &header.height.to_be_bytes()].concat();

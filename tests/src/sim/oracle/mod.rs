@@ -42,6 +42,8 @@ pub(super) struct Oracle {
     pasts: Vec<Past>,
     /// Every proposed block.
     headers: BTreeMap<BlockId, Header>,
+    /// The blocks that were already too old for a vote when they were first proposed.
+    backdated: BTreeSet<BlockId>,
     /// The leader whose block honest nodes notarized in a view.
     leaders: BTreeMap<u64, Place>,
     entered: u64,
@@ -66,7 +68,8 @@ impl Oracle {
     pub(super) fn new(terms: Terms) -> Self {
         let Terms { shape, places, keys, verifier, genesis, liars, is_beyond } = terms;
         let (id, header) = (genesis.id(), &genesis);
-        let header = Header { view: 0, height: 0, parent: header.parent, proposer: (0, 0) };
+        let header =
+            Header { view: 0, height: 0, parent: header.parent, proposer: (0, 0), time_ms: header.time_ms };
         Self {
             arithmetic: Arithmetic::new(&shape),
             places: places.iter().map(|place| (place.cluster, place.node)).collect(),
@@ -78,6 +81,7 @@ impl Oracle {
             is_beyond,
             pasts: places.iter().map(|_| Past::default()).collect(),
             headers: BTreeMap::from([(id, header)]),
+            backdated: BTreeSet::new(),
             leaders: BTreeMap::new(),
             entered: 0,
             notarized: BTreeMap::new(),

@@ -146,6 +146,13 @@ impl Oracle {
         }
     }
 
+    /// Returns whether a message proposes a new block dated before `oldest_ms`. No honest node may vote for such a
+    /// block. Must be called before [`Self::on_lie`].
+    pub(in crate::sim) fn note_backdated(&mut self, bytes: &[u8], oldest_ms: u64) -> bool {
+        let Some(Wire::Propose { block, header, .. }) = wire::read(bytes) else { return false };
+        header.time_ms < oldest_ms && !self.headers.contains_key(&block) && self.backdated.insert(block)
+    }
+
     fn on_proposal(&mut self, node: usize, block: BlockId, header: Header, refs: &[u8], disk: &Disk) {
         let (view, refs) = (header.view, mixing::hash(0, refs));
         match self.pasts[node].proposed.insert(view, (block, refs)) {
@@ -198,6 +205,9 @@ impl Oracle {
             self.violate(format!("V3: {name} sent kind {kind} of view {view} before the body was durable"));
         }
         match kind {
+            NOTARIZE if self.backdated.contains(&block) => {
+                self.violate(format!("V2: {name} notarized a backdated block in view {view}"));
+            }
             NOTARIZE => {
                 self.check_parent(&name, &said);
                 self.check_proposer(node, &name, &said);

@@ -32,6 +32,7 @@ pub(super) struct Header {
     pub(super) height: u64,
     pub(super) parent: BlockId,
     pub(super) proposer: Place,
+    pub(super) time_ms: u64,
 }
 
 pub(super) struct Signer {
@@ -112,12 +113,12 @@ pub(super) fn block_id(header: &[u8]) -> BlockId {
     BlockId(sha512(&[b"dgt-block", header]))
 }
 
-/// Decodes a header: version, network id (32), epoch, view, height, parent (64), proposer. The rest is not needed.
+/// Decodes a header: version, network id (32), epoch, view, height, parent (64), proposer, time. Ignores the rest.
 pub(super) fn read_header(bytes: &[u8]) -> Option<Header> {
     let mut cursor = Cursor(bytes);
     cursor.take(1 + 32 + 8)?;
     let (view, height, parent) = (cursor.u64()?, cursor.u64()?, BlockId(cursor.array()?));
-    Some(Header { view, height, parent, proposer: cursor.place()? })
+    Some(Header { view, height, parent, proposer: cursor.place()?, time_ms: cursor.u64()? })
 }
 
 /// Decodes a certificate into its statement, with `from_view` set to 0, and its signers.

@@ -129,4 +129,22 @@ pub(super) const MUTANTS: &[Mutant] = &[
             replace: "is_quiet && !is_proposed && is_near && !MUTANT",
         }],
     },
+    Mutant {
+        name: "guard-keeps-low-counter",
+        breaks: "a machine that recovered from a rollback is guarded again at its next start",
+        patches: &[Patch {
+            file: "replica/guard.rs",
+            find: "life.counter >= start.current.counter",
+            replace: "life.counter >= start.current.counter && !MUTANT",
+        }],
+    },
+    Mutant {
+        name: "guard-keeps-damage",
+        breaks: "a damaged record survives `--restored`, so the node is an observer again at its next start",
+        patches: &[Patch {
+            file: "store.rs",
+            find: "if operator != Operator::Silent {",
+            replace: "if operator != Operator::Silent && !MUTANT {",
+        }],
+    },
 ];

@@ -30,13 +30,4 @@ pub(super) const MUTANTS: &[Mutant] = &[
             replace: "self.safety.set_silence(silence, if MUTANT { 0 } else { self.guard.bound });",
         }],
     },
-    Mutant {
-        name: "v2-outdated-accepted",
-        breaks: "V2: a block dated an hour into the past gets a vote",
-        patches: &[Patch {
-            file: "replica/vote.rs",
-            find: "header.time_ms < oldest_ms",
-            replace: "header.time_ms < oldest_ms && !MUTANT",
-        }],
-    },
 ];

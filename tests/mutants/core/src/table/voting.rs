@@ -112,6 +112,15 @@ pub(super) const MUTANTS: &[Mutant] = &[
         }],
     },
     Mutant {
+        name: "v2-outdated-accepted",
+        breaks: "V2: a block dated far into the past gets a vote",
+        patches: &[Patch {
+            file: "replica/vote.rs",
+            find: "header.time_ms < oldest_ms",
+            replace: "header.time_ms < oldest_ms && !MUTANT",
+        }],
+    },
+    Mutant {
         name: "v2-cluster-not-awaited",
         breaks: "V2: other clusters do not wait for the certificate of the proposer's cluster",
         patches: &[Patch {
