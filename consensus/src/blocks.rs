@@ -27,7 +27,7 @@ pub(crate) enum BlockSource {
     HeaderOnly(Box<BlockHeader>),
 }
 
-/// How far the check of a block has come, and where its body is. `is_stored` tells whether the vote store has the body.
+/// The progress of a block's check. `is_stored` tells whether the vote store has the body.
 #[derive(Debug)]
 pub(crate) enum Check {
     /// Its parent is not checked yet, or its view has not begun. Without a body, the shell must assemble one.
@@ -182,7 +182,8 @@ impl BlockTree {
         }
     }
 
-    /// Adds a block of a run. A known block takes the run's body, unless its check has begun or it has a recorded body.
+    /// Adds a block from a run. If the block is already known, the run's body is used only if the check has not begun
+    /// and no body is stored.
     pub(crate) fn insert_final(&mut self, header: BlockHeader, body: Bytes) {
         let check = Check::Waiting(Some(KnownBody { body, is_stored: false }));
         match self.by_id.entry(header.id()) {
@@ -214,9 +215,9 @@ impl BlockTree {
         self.by_id.iter().find(|(_, block)| follows(block)).map(|(id, _)| *id)
     }
 
-    /// Forgets the blocks of a run that are not executed; they can be requested again. Recorded blocks stay because
-    /// this node may have voted for them, unless the recorded body itself is invalid. Returns the same as
-    /// [`BlockTree::advance`].
+    /// Drops the unexecuted blocks of a run; they can be requested again. Blocks in the vote store are kept because
+    /// this node may have voted for them, unless the stored body is invalid. Returns the dropped blocks, and whether
+    /// each has a stored body.
     pub(crate) fn drop_run(&mut self) -> Vec<(BlockId, bool)> {
         let mut dropped = Vec::new();
         for (id, block) in self.by_id.iter_mut().filter(|(_, block)| block.is_final) {

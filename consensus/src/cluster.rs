@@ -9,7 +9,7 @@ use crate::ignored::Ignored;
 use crate::message::Vote;
 use crate::quorum::Quorum;
 
-/// At most one vote per signer, so the committee bounds its size.
+/// Holds at most one vote per signer, so it never grows beyond the size of the committee.
 #[derive(Debug, Default)]
 pub(crate) struct Ballot(BTreeMap<ValidatorId, Vote>);
 

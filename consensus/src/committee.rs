@@ -81,7 +81,7 @@ impl Committee {
         self.statement_bytes_of(self.network_id(), statement)
     }
 
-    /// The same under one of the network's earlier ids.
+    /// Like [`Self::statement_bytes`], but for a given network id, such as one from before a rollback.
     pub(crate) fn statement_bytes_of(&self, network_id: NetworkId, statement: &Statement) -> Vec<u8> {
         let mut writer = self.begin(network_id, statement.kind() as u8);
         statement.encode_fields(&mut writer);

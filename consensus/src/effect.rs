@@ -16,7 +16,8 @@ pub enum Recipients {
     One(ValidatorId),
 }
 
-/// One action. The shell starts effects in the given order. None waits for another unless its description says so.
+/// One action. The shell starts effects in the given order, and need not wait for one to finish unless its
+/// description says so.
 #[derive(Clone, Debug)]
 pub enum Effect {
     /// This node leads the view: build a block on the parent, execute it, and answer with `ProposalBuilt` or

@@ -45,7 +45,8 @@ impl Incarnation {
 /// How far a node can trust its vote store before it asks any peer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Standing {
-    /// Store and file agree. The store has all votes, unless both are old; only peers can tell.
+    /// The store and `vote-generation` agree. The store has all votes unless both were rolled back together, which
+    /// only peers can detect.
     Current,
     /// The file is missing or behind the store, and the store is not a copy. Nothing shows whether the store is old.
     Unproven,

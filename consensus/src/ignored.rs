@@ -1,4 +1,4 @@
-//! Why an input had no effect. This happens in every run, so it is a value and a trace event, never an error.
+//! Why an input had no effect. Ignoring inputs is routine, so it is traced and never treated as an error.
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ignored {

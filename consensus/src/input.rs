@@ -21,8 +21,8 @@ pub struct Now {
 pub enum Input {
     /// The pool changed. Send it again whenever a batch arrives that the last proposal did not include.
     Pending {
-        /// When the oldest batch arrived that is valid on the committed head and not final yet, on the monotonic
-        /// clock; `None` if there is none.
+        /// The monotonic arrival time of the oldest pending batch, or `None` if there is none. A batch is pending if
+        /// it is valid on the committed head and not final yet.
         since_ms: Option<u64>,
     },
     /// Answers `BuildProposal`: the block is built and executed.

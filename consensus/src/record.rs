@@ -17,14 +17,14 @@ use crate::message::{Propose, Vote};
 pub const ARCHIVE_TAG: u8 = 0x20;
 
 const PROPOSED: u8 = 0x01;
-/// Plus the kind of the vote: 0x02 to 0x04.
+/// The base tag of votes. Adding the vote's kind gives 0x02 to 0x04.
 const VOTED: u8 = 0x01;
 const BODY: u8 = 0x05;
 const FLOOR: u8 = 0x06;
 const INCARNATION: u8 = 0x07;
 const GUARD: u8 = 0x08;
 const EVIDENCE: u8 = 0x09;
-/// Plus the kind of the votes in the certificate: 0x11 to 0x13.
+/// The base tag of certificates. Adding the kind of their votes gives 0x11 to 0x13.
 const CERTIFICATE: u8 = 0x10;
 const FINALIZED_AT: u8 = 0x20;
 
@@ -120,8 +120,8 @@ pub enum Record {
     /// This node lost vote history of the epoch.
     Guard {
         epoch: u64,
-        /// The node signs nothing in this view or below. `None` means nothing at all, until its peers have reported
-        /// how far it may have voted.
+        /// The node signs nothing in this view or below. With `None` it signs nothing at all, until its peers have
+        /// reported the last view in which it may have voted.
         bound: Option<u64>,
     },
     /// Proof that a validator is faulty. Only the first one is kept.
@@ -222,7 +222,7 @@ impl Record {
             _ => return keys.bad("record tag"),
         };
         values.finish()?;
-        // A value under the key of another record is as invalid as an unreadable one.
+        // Reject a well-formed value that is stored under the wrong key.
         if record.key().encode() != key {
             return keys.bad("record key");
         }

@@ -27,9 +27,8 @@ pub(crate) enum Silence {
     UpTo(u64),
 }
 
-/// What this node signed in earlier runs. All of it is durable, so it may be read and resent, but this type signs
-/// nothing. It then becomes a [`Safety`], which signs, but no longer returns stored votes: new ones may not be durable
-/// yet.
+/// What this node signed before its last start. All of it is durable, so it may be read and resent. To sign anything
+/// new, convert this into a [`Safety`]. That type does not expose its votes, because new ones may not be durable yet.
 pub(crate) struct RestoredSafety(Safety);
 
 /// The vote key, and everything that this node signed above the floor.
@@ -39,8 +38,8 @@ pub(crate) struct Safety {
     signer: Box<dyn Signer>,
     floor: u64,
     silence: Silence,
-    /// This node knows that it may have lost votes up to this view, and never signs there again. So a peer that shows
-    /// it such a vote tells it nothing new.
+    /// Votes up to this view may have been lost, and this node never signs there again. Seeing such a vote therefore
+    /// does not trigger the rollback guard again.
     forgiven: u64,
     proposed: BTreeMap<u64, BlockId>,
     notarized: BTreeMap<u64, Vote>,
@@ -113,7 +112,7 @@ impl From<RestoredSafety> for Safety {
 }
 
 impl Safety {
-    /// The view up to which this node signs nothing, because it holds its finalization.
+    /// The highest view known to be final. This node signs nothing in it or below.
     pub(crate) fn floor(&self) -> u64 {
         self.floor
     }
@@ -171,8 +170,8 @@ impl Safety {
         self.votes(kind).contains_key(&view)
     }
 
-    /// A NULLIFY of `view` may cover only views above this one. It is the highest of the floor, the views in which the
-    /// rollback guard forbids signing, and the views up to `view` in which this node signed FINALIZE.
+    /// The highest view that a NULLIFY of `view` must not cover: the maximum of the floor, the rollback guard's
+    /// bound, and the last view up to `view` in which this node signed FINALIZE.
     pub(crate) fn locked_up_to(&self, view: u64) -> u64 {
         let locked = self.finalized.range(..=view).next_back().map_or(0, |(view, _)| *view);
         let bound = match self.silence {

@@ -67,7 +67,7 @@ pub fn begin<S: VoteStore>(
     let counter = start.current.counter.saturating_add(ahead);
     let mut changes = Vec::new();
     if operator != Operator::Silent {
-        // The operator has vouched for the damaged records, so later starts must not find them again.
+        // The operator has acknowledged the damage. Delete these records, or later starts would report it again.
         changes.extend(loaded.damaged.iter().cloned().map(Change::Discard));
     }
     // Must come after the removals: the damaged record may be the incarnation itself.

@@ -70,8 +70,8 @@ impl Timers {
         self.repeat_ms
     }
 
-    /// Whether it is time to resend, and if so sets the next time. The first call that needs a resend only starts the
-    /// timer.
+    /// Returns whether a resend is due, and if so schedules the next one. The first call with `is_needed` set only
+    /// starts the timer.
     pub(crate) fn is_time_to_repeat(&mut self, now_ms: u64, is_needed: bool) -> bool {
         if !is_needed {
             self.repeat_ms = None;

@@ -12,9 +12,9 @@ use crate::journal::Journal;
 use crate::message::Vote;
 use crate::record::{Record, RecordKey};
 
-/// How many views ahead of the current one votes are kept.
+/// Votes more than this many views ahead of the current one are dropped.
 pub(crate) const VOTE_WINDOW: u64 = 64;
-/// How many views ahead proposals are kept. They are larger than votes.
+/// The same limit for proposals. It is lower because they are larger than votes.
 pub(crate) const PROPOSAL_WINDOW: u64 = 8;
 
 #[derive(Debug, Default)]
@@ -140,8 +140,8 @@ impl Views {
         slot.notarize.votes_for(Certified::Notarization(candidate)).map(|vote| vote.signer).collect()
     }
 
-    /// Forgets the views below the floor. At the floor itself only the votes stay: they tell a repeated vote from a
-    /// late one.
+    /// Drops the views below the floor. The floor's own view keeps only its votes, which are needed to distinguish a
+    /// repeated vote from a late one.
     pub(crate) fn drop_to_floor(&mut self, floor: u64, epoch: u64, journal: &mut Journal) {
         let kept = self.slots.split_off(&floor);
         let mut dropped = std::mem::replace(&mut self.slots, kept);

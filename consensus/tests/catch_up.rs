@@ -70,7 +70,7 @@ fn execute_all(node: &mut Subject) -> Vec<u64> {
     }
 }
 
-/// A node that knows the finalization of the last of five blocks, and the blocks.
+/// Returns a node and five blocks. The node knows the finalization of the last one.
 fn behind() -> (Subject, Vec<BlockHeader>) {
     let mut node = node();
     let chain = node.chain(&node.tip, 1, 5);

@@ -27,7 +27,7 @@ fn hear_answers(node: &mut Subject, answer: &Answer, count: usize) -> Votes {
     others.iter().take(count).flat_map(|peer| node.hear(node.guard_answer(*peer, answer.clone()))).collect()
 }
 
-/// An old node whose peers have reached view 9, so that it must not sign up to view 10.
+/// A node with an old vote store. Its peers have reached view 9, so it must not sign up to view 10.
 fn recovered() -> Subject {
     let mut node = node(Standing::Old);
     let answer = reached(&node, 9);

@@ -14,8 +14,8 @@ use crate::certificates::NULLIFICATIONS_PER_PROPOSAL;
 use crate::guard::Incarnation;
 
 const MESSAGE_VERSION: u8 = 1;
-/// The size of the longest message: a PROPOSE with nine certificates of 4096 signers. A RUN has one certificate, and
-/// headers.
+/// The size of the longest message: a PROPOSE with nine certificates of 4096 signers. A RUN adds headers, but has
+/// only one certificate.
 pub const MESSAGE_BYTES: usize = BLOCK_BYTES + 9 * 64 * (64 * 72 + 10) + 4096;
 
 /// The longest reference to one entry: a rejection with two ids and its message.

@@ -118,7 +118,7 @@ pub struct BlockRange {
 
 /// The maximum number of headers in one [`BlockRange`].
 pub const RUN_HEADERS: usize = 1_024;
-/// The maximum number of bodies in one [`BlockRange`]. A sender stops earlier if the bodies are large, but always sends one.
+/// The maximum number of bodies in one [`BlockRange`]. If they are large, fewer are sent, but at least one.
 pub const RUN_BODIES: usize = 64;
 
 /// Sent by every validator once a second, to detect unreachable and lagging validators and for monitoring. It never
@@ -136,8 +136,8 @@ pub struct Heartbeat {
     pub signature: Signature,
 }
 
-/// A node's question before it votes (SPEC 3.10): have its peers seen statements of it that its store lacks, and how
-/// far have they signed themselves?
+/// Sent by a node before it votes (SPEC 3.10). It asks each peer for the sender's latest signed statements, which the
+/// sender's store may lack, and for the highest view in which the peer has signed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct GuardRequest {
     pub signer: ValidatorId,
@@ -162,7 +162,7 @@ pub struct GuardAnswer {
     pub standing: AnswerStanding,
     /// The highest view in which the signer has signed or is forbidden to sign, or whose finalization it holds.
     pub mark: u64,
-    /// A certificate of a view from `mark - 2` on. Not needed for a mark up to 2.
+    /// Supports `mark` with a certificate of view `mark - 2` or later. Not needed if `mark` is at most 2.
     pub proof: Option<Certificate>,
     /// The asker's request with the highest incarnation that the signer saw.
     pub seen_request: Option<GuardRequest>,
@@ -176,7 +176,7 @@ pub struct GuardAnswer {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub enum AnswerStanding {
-    /// It has started, and its peers have not answered enough yet.
+    /// It has just started and is still waiting for answers from its peers.
     Asking = 1,
     /// It lost vote history, or must assume so.
     Guarded = 2,

@@ -17,8 +17,8 @@ use crate::record::Record;
 /// The minimum time that a peer gets to send a run, in milliseconds.
 const RUN_MS: u64 = 400;
 
-/// How many proposals of decided views may wait for their parents. Beyond that this node lags, and runs bring the
-/// blocks.
+/// The limit for proposals of decided views that wait for their parents. With more, this node is lagging and fetches
+/// the blocks in runs instead.
 const WAITING_PROPOSALS: usize = 64;
 
 /// The pending requests for runs.
@@ -26,7 +26,7 @@ const WAITING_PROPOSALS: usize = 64;
 pub(super) struct Asked {
     /// The peers that have not answered yet. No other peer may send a run.
     peers: BTreeSet<ValidatorId>,
-    /// Selects the next peer. Starts at a value of this node's own and grows with each request.
+    /// Selects the next peer. Starts at a value derived from this node's id and grows with each request.
     count: usize,
     /// Whether any request was sent for the current goal.
     is_sent: bool,
@@ -92,8 +92,8 @@ impl Replica {
         (is_above && is_missing()).then(|| goal.clone())
     }
 
-    /// Forgets proposals of decided views if this node lags. Runs bring these blocks again, with their bodies, and
-    /// memory must not grow with the lag.
+    /// Drops proposals of decided views if this node lags, so that memory does not grow with the lag. The blocks
+    /// arrive again in runs.
     fn forget_overtaken(&mut self) {
         let overtaken: Vec<BlockId> = self.blocks.untouched_up_to(self.safety.floor()).collect();
         if overtaken.len() > WAITING_PROPOSALS || (self.is_run_asked() && !self.blocks.has_run()) {

@@ -204,7 +204,7 @@ impl Replica {
     fn fetch_certified(&mut self) {
         let now_ms = self.now.monotonic_ms;
         let missing = self.missing_proposals();
-        // Remember the peers that were asked until the block proves valid: its proposer may have signed invalid refs.
+        // Keep the request until the block proves valid: if its refs are invalid, the next signer must be asked.
         let is_open = |id: &BlockId| {
             let block = self.blocks.get(id);
             block.is_some_and(|block| matches!(block.check, Check::Waiting(_)) || block.check.is_running())

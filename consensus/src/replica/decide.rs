@@ -61,8 +61,9 @@ impl Replica {
         }
     }
 
-    /// The path from the head to the highest finalized block that known blocks lead to. Must not wait for higher
-    /// finalized blocks: a restarted node knows only the blocks in its own files until it has committed them.
+    /// The path from the head to the highest finalized block that is reachable through known blocks. Higher
+    /// finalizations must not delay it: a restarted node has to commit the blocks in its own files before it can get
+    /// any others.
     pub(super) fn decided_path(&self) -> Option<Path> {
         let head = self.blocks.head().header.height;
         let above = self.finalizations.range(head..).rev();

@@ -45,7 +45,7 @@ impl Replica {
         self.views.newest_notarized(self.safety.floor())
     }
 
-    /// When the open tip will have waited too long, so that the network must move on even without batches.
+    /// The deadline for the open tip to become final. After it, the network moves on even without batches.
     pub(super) fn tip_deadline(&self) -> Option<u64> {
         let due = self.timers.tip_deadline();
         (self.open_tip().is_some() && due > self.now.monotonic_ms).then_some(due)
@@ -66,8 +66,8 @@ impl Replica {
         if is_proposed { self.timers.view_deadline() } else { self.timers.proposal_deadline() }
     }
 
-    /// This node's vote, if it may be resent. A vote reaches the ballots when it is durable (SPEC 3.5 V5), or when a
-    /// peer shows a lost one. Lost votes are not resent.
+    /// This node's vote, if it may be resent. Its votes enter the ballots once they are durable (SPEC 3.5 V5), but so
+    /// do votes that it lost and a peer sent back. Those are not resent.
     fn own_durable_vote(&self, kind: VoteKind, view: u64) -> Option<Vote> {
         let vote = self.views.get(view)?.ballot(kind).get(self.own)?;
         (!self.safety.has_forgotten(&vote.statement) && !self.safety.is_silent(view)).then_some(vote)

@@ -46,7 +46,7 @@ struct PeerAnswer {
     mark: u64,
 }
 
-/// What this node saw of a peer, to show it when the peer asks.
+/// A peer's latest signed messages, which are sent back to it in guard answers.
 #[derive(Clone, Copy, Debug, Default)]
 struct Seen {
     request: Option<GuardRequest>,
@@ -59,13 +59,14 @@ pub(super) struct Guard {
     phase: Phase,
     /// The durable bound. Votes up to this view are known to be lost, so nothing is signed there.
     bound: u64,
-    /// The bound of a node that may have lost votes. It is lifted if the others do not leave a view.
+    /// The provisional bound after an unproven start. It is lifted if the others cannot leave a view without this
+    /// node.
     quiet: u64,
     /// The highest incarnation under which another process ran with this node's key, as shown by a peer.
     foreign: Option<Incarnation>,
     /// The value of `foreign` when the bound was set. The bound covers all incarnations up to this one.
     forgiven: Option<Incarnation>,
-    /// The highest view of a signature of this node that a peer showed and the store lacks.
+    /// The highest view for which a peer has shown a signature that this node made but has no record of.
     shown: u64,
     /// The current question and its hash.
     question: Option<(GuardRequest, Hash)>,
@@ -111,8 +112,8 @@ impl Guard {
         }
     }
 
-    /// Called when the records are older than the block store. The block store is written after them, so vote
-    /// history is lost. Returns whether that is new.
+    /// Called when the records are older than the block store. The block store is written after them, so vote history
+    /// is lost. Returns whether this activates the guard.
     pub(super) fn restore_older_records(&mut self) -> bool {
         let is_news = matches!(self.phase, Phase::Asking) || self.phase == Phase::Voting;
         let is_answered_for = self.start.standing == Standing::Trusted;
@@ -397,7 +398,7 @@ impl Replica {
         if answer.asker != self.own || answer.signer == self.own {
             return Err(Ignored::Unasked);
         }
-        // This node's own signatures are proof, whenever they are shown.
+        // This node's own signatures can prove lost history even if the answer is stale.
         if answer.seen_request.is_some_and(|request| self.guard.is_foreign(&request)) {
             self.on_forgotten();
         }

@@ -42,8 +42,8 @@ impl Replica {
         self.keep_finalization(certificate);
     }
 
-    /// Raises the floor to the view of a block up to the origin, and leaves that view. The view after the origin's is
-    /// the first of this network, so no certificate opens it.
+    /// Raises the floor to the view of a block at or below the origin, and enters the next view. That needs no
+    /// certificate: the view after the origin's is the first one under the new network id.
     pub(super) fn rise_to_origin(&mut self, header: &BlockHeader) {
         let (view, epoch) = (header.view, self.committee.epoch());
         self.former.retain(|height, _| *height > header.height);

@@ -4,14 +4,14 @@ use super::status::ReplicaStatus;
 use crate::message::Message;
 
 impl ReplicaStatus {
-    /// Whether a replica with this status ignores a message, now and later, whatever its signatures say. That holds
-    /// for certificates and proposals below the floor, which never falls, and for runs that begin at or below the
-    /// head. Callers should drop these unverified; otherwise a peer could repeat old messages to waste time on their
-    /// signatures. Two things are lost: a second PROPOSE of a decided block as evidence, and the note that a peer
-    /// answered a request which no longer matters.
+    /// Whether a message is obsolete: a replica with this status will always ignore it, even if its signatures are
+    /// valid. This applies to certificates and proposals below the floor, which never falls, and to runs that begin
+    /// at or below the head. Callers should drop these unverified, or a peer could waste CPU time by replaying old
+    /// messages. The cost is small: a second PROPOSE of a decided block is not kept as evidence, and a late answer is
+    /// not marked as received.
     ///
-    /// Votes never pass. An old one shows that its signer lags (SPEC 3.5), or reveals lost vote history (G1, G3).
-    /// Guard answers never pass either.
+    /// Votes and guard answers are never obsolete. An old vote shows that its signer lags (SPEC 3.5), or reveals lost
+    /// vote history (G1, G3).
     pub fn has_passed(&self, message: &Message) -> bool {
         match message {
             Message::Certificate(certificate) => certificate.view() < self.final_view,

@@ -15,15 +15,15 @@ use crate::message::{Heartbeat, Message, Wanted};
 const HEARTBEAT_MS: u64 = 1_000;
 /// A peer that sends nothing for this long counts as unreachable, in milliseconds.
 const SILENCE_MS: u64 = 5_000;
-/// A peer that still asks for its vote bound after this long may never learn it, in milliseconds. Longer than the
-/// nodes of a busy machine need to start together.
+/// How long a peer may keep asking for its vote bound before it counts as stuck, in milliseconds. Leaves enough time
+/// for several nodes to start together on a busy machine.
 const DOUBT_MS: u64 = 15_000;
-/// A peer that has not asked for this long knows its vote bound, in milliseconds.
+/// After this many milliseconds without a request, a peer is assumed to know its vote bound.
 const ASKED_MS: u64 = 3_000;
 /// A peer this many views behind gets help even while the network is busy.
 const FAR_BEHIND: u64 = 8;
-/// How many views above the last final one an idle network leaves on request. Past views take memory, so one member
-/// must not be able to create them without limit.
+/// An idle network skips views on request, but at most this many above the last final one. Past views take memory, so
+/// one member must not be able to create them without limit.
 const VIEWS_LEFT_IDLE: u64 = 64;
 
 /// What is known about a peer, for operators and metrics.
@@ -46,7 +46,7 @@ pub(super) struct Peers {
     heartbeat_at_ms: u64,
     /// At most one entry per validator.
     known: BTreeMap<ValidatorId, PeerStatus>,
-    /// The peers that say that they are not voting: since when, and when they last said so. At most one entry per
+    /// For each peer that reports not voting, the times of its first and latest report. At most one entry per
     /// validator.
     asking: BTreeMap<ValidatorId, (u64, u64)>,
     /// Whether a quorum was reachable at the last check.

@@ -19,9 +19,9 @@ use crate::views::{PROPOSAL_WINDOW, VOTE_WINDOW};
 const ANSWER_CERTIFICATES: usize = 16;
 /// How many requests of one peer are answered within a delta.
 const QUESTIONS_PER_DELTA: u32 = 16;
-/// The cost of a request for entries or blocks, in requests. The answer may have megabytes.
+/// A request for entries or blocks counts as this many requests, because the answer may be megabytes long.
 const LARGE_ANSWER: u32 = 4;
-/// A request for a proposal costs one more for each of these many bytes of refs.
+/// A request for a proposal counts as one extra request per this many bytes of refs.
 const BYTES_PER_QUESTION: usize = 256 * 1024;
 
 impl Replica {
@@ -114,7 +114,7 @@ impl Replica {
 
     fn on_propose(&mut self, propose: Propose) -> Result<(), Ignored> {
         for certificate in propose.parent.iter().chain(&propose.nullifications) {
-            // The proposal is judged the same whether these are new or not.
+            // It does not matter to the proposal whether its certificates were already known.
             let _ignored = self.on_certificate(certificate.clone());
         }
         let candidate = propose.candidate();

@@ -140,8 +140,8 @@ impl Replica {
         }
     }
 
-    /// Drops records below the floor. Transactions are atomic, so there are only any if the block store is
-    /// newer than the records.
+    /// Drops records below the floor. Since transactions are atomic, such records exist only if the block store is
+    /// newer than the vote store.
     fn forget_below_floor(&mut self) {
         let (floor, epoch) = (self.safety.floor(), self.committee.epoch());
         self.views.drop_to_floor(floor, epoch, &mut self.journal);

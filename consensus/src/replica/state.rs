@@ -70,7 +70,7 @@ pub struct Replica {
     pub(super) questions: BTreeMap<ValidatorId, (u64, u32)>,
     /// When each lagging peer last got help. At most one entry per validator.
     pub(super) answered_ms: BTreeMap<ValidatorId, u64>,
-    /// What waits until its records are durable, oldest first.
+    /// Messages and commits that wait for their records to become durable, oldest first.
     pub(super) held: VecDeque<Unsynced<Held>>,
     pub(super) effects: Vec<Effect>,
     pub(super) is_halted: bool,

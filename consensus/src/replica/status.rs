@@ -46,7 +46,7 @@ pub struct ReplicaStatus {
     pub role: Role,
     /// The highest view whose finalization is held. The finalized block itself may still be missing.
     pub final_view: u64,
-    /// The height of the newest decided block. Its `Commit` waits for a `Persisted` at most.
+    /// The height of the newest decided block. Its `Commit` may still be waiting for a `Persisted`.
     pub decided_height: u64,
     /// The height of the highest known finalization. If it exceeds `decided_height`, this node lags.
     pub final_height: u64,

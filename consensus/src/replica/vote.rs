@@ -148,7 +148,7 @@ impl Replica {
         let is_needed = self.pending_since_ms.is_some() || is_proposed || self.is_tip_overdue();
         self.timers.arm(self.now.monotonic_ms, is_needed);
         let deadline = self.view_deadline();
-        // A proposal whose time comes after the end of this view cannot get a vote in it.
+        // Do not wait for a future-dated proposal that becomes acceptable only after the view's deadline.
         let is_late = deadline.is_some_and(|due| {
             due <= self.now.monotonic_ms || self.proposal_hold_deadline().is_some_and(|held| held > due)
         });

@@ -94,7 +94,7 @@ impl World {
         Input::ProposalBuilt { view, header, refs: body.clone().into(), body: body.into() }
     }
 
-    /// Sends all entries of a block, whichever were requested.
+    /// Sends all entries of a block, regardless of which were requested.
     pub(super) fn send_entries(&mut self, node: usize, to: ValidatorId, block: BlockId) {
         if let Some((_, batches)) = self.nodes[node].executed.get(&block) {
             let entries = batches.iter().flat_map(|batch| batch.to_be_bytes()).collect::<Vec<u8>>().into();

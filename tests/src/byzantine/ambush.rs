@@ -1,4 +1,4 @@
-//! Two blocks for one view, and the right moment to send their certificates.
+//! Proposes two blocks in one view, and times their certificates so that both can become final.
 //!
 //! Honest nodes forward notarizations, so if one half notarizes its block first, the other block has no chance. The
 //! faulty validators therefore withhold their own NOTARIZE votes until they have enough honest votes for both blocks.

@@ -43,7 +43,8 @@ impl Twist for EquivocatingLeader {
             {
                 self.propose(stage, propose);
             }
-            // Both halves already have its votes. Another one, which fits only one half, would reveal the equivocation.
+            // Both halves already have this leader's votes. The replica votes for only one of the blocks, which would
+            // reveal the equivocation to the other half.
             Word::Say(_, Message::Vote(vote))
                 if leads(vote.statement.view()) && vote.statement.kind() != VoteKind::Nullify =>
             {

@@ -33,7 +33,7 @@ pub(super) enum Word {
 pub(super) enum Clock {
     /// As early as the rules allow.
     Behind,
-    /// By the time that honest nodes seem to have.
+    /// With an estimate of the honest nodes' current time.
     Right,
 }
 

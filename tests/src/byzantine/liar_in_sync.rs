@@ -18,7 +18,7 @@ use super::proposals::Proposals;
 use super::twist::{Twist, say};
 use super::wrong_root::answer_with_garbage;
 
-/// How rarely, in ticks, it sends an answer without a request.
+/// On average, it sends an unrequested answer once in this many ticks.
 const VOLUNTEERS_ONCE_IN: u64 = 24;
 
 pub(super) struct LiarInSync {

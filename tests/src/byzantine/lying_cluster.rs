@@ -59,7 +59,7 @@ impl Twist for LyingCluster {
                 self.ambush = Some(Ambush::lay(stage, halves, propose).0);
                 stage.send(&accomplices, &Message::Propose(propose.clone()));
             }
-            // The faulty leader votes for all.
+            // The faulty leader sends the votes of all faulty validators.
             Word::Say(_, Message::Vote(vote))
                 if stage.is_liar(stage.committee.leader(vote.statement.view()))
                     && vote.statement.kind() != VoteKind::Nullify =>

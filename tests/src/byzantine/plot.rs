@@ -122,9 +122,9 @@ fn part(honest: &[ValidatorId], stream: &mut Random) -> Halves {
     let mut halves = Halves::default();
     for id in honest {
         let is_second = match style {
-            // Shares from one to seven eighths.
+            // Split along cluster boundaries.
             0 => order >> (id.cluster % 64) & 1 == 1,
-            // Uneven by an eighth up to seven.
+            // One half gets between one and seven eighths of the nodes.
             1 => stream.below(0..8) < share,
             _ => stream.once_in(2),
         };

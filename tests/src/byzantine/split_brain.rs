@@ -19,8 +19,7 @@ use super::plot::{Halves, Plot};
 use super::twist::say;
 use super::{Character, Stage};
 
-/// The first byte of a message between faces of the same half, which identifies the half. No regular message begins
-/// with these bytes. The message follows.
+/// Prefixes for messages between faces, one for each half. No regular message begins with these bytes.
 const MARKS: [u8; 2] = [0xa0, 0xb0];
 
 /// How often the halves change, which gives the split another chance.
@@ -62,7 +61,7 @@ impl SplitBrain {
                 {
                     self.propose(stage, faces, face, propose);
                 }
-                // The faulty leader votes for all.
+                // The faulty leader sends the votes of all faulty validators.
                 Message::Vote(vote)
                     if leader_lies(vote.statement.view()) && vote.statement.kind() != VoteKind::Nullify =>
                 {

@@ -21,7 +21,7 @@ use crate::sim::mixing;
 
 const SECONDS: u64 = 1_000;
 
-/// Signs with a public key hash. The characters are trusted not to forge it.
+/// Signs with a hash keyed by the public key. Anyone could forge that, but the characters do not.
 #[derive(Clone)]
 struct Toy(VoteKey);
 

@@ -137,7 +137,7 @@ impl Shell {
         self.send(common, Recipients::One(to), &Message::Entries(Entries { block, entries }));
     }
 
-    /// Sends the committed blocks from a height up to the one named by the finalization stored for that height.
+    /// Sends the committed blocks from a height up to the block whose finalization proves that height.
     pub(super) fn send_run(&mut self, common: &mut Common, to: ValidatorId, from_height: u64) {
         let key = RecordKey::FinalizedAt { height: from_height }.encode();
         let record = self.disk.store.get(&key).and_then(|value| Record::decode(&key, value.clone()).ok());

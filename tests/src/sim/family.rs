@@ -151,7 +151,8 @@ impl Scenario {
         scenario
     }
 
-    /// Draws when faults begin. A scenario that need not make progress after the faults gets time to make some before.
+    /// Draws when faults begin. If they may stop the network for good, they begin late enough for some blocks to be
+    /// committed first.
     fn draw_beginning(&mut self, random: &mut Random) {
         let calm_ms = match self.must_progress() {
             true if random.once_in(2) => 0,

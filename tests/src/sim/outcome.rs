@@ -37,7 +37,7 @@ pub struct Outcome {
     pub halted: u64,
     /// Whether the scenario requires progress after the faults end.
     pub must_progress: bool,
-    /// Views from the end of the faults to the block with the first batch submitted after it.
+    /// The number of views from the end of the faults to the first block with a batch submitted afterwards.
     pub views_to_progress: Option<u64>,
     /// Milliseconds from the end of the faults to the first commit of that block.
     pub progress_ms: Option<u64>,

@@ -178,7 +178,8 @@ pub struct Scenario {
     pub mishaps: Vec<Mishap>,
     pub drill: Option<Drill>,
     pub load: Load,
-    /// When all faults end for good: no loss, partitions or crashes, and accurate clocks except for a few.
+    /// When all faults end for good. From then on there are no losses, partitions or crashes, and only a few clocks
+    /// may stay wrong.
     pub heal_ms: u64,
     /// How many blocks must be committed before the run may end.
     pub least_blocks: u64,

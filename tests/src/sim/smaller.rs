@@ -1,4 +1,4 @@
-//! Takes parts out of a scenario, and adapts what refers to them.
+//! Removes parts of a scenario, and updates the references to them.
 
 use std::ops::Range;
 
@@ -24,7 +24,7 @@ impl Scenario {
         self.remove_nodes(first..first + count);
     }
 
-    /// Removes nodes with all that is planned for them. The following nodes take their numbers.
+    /// Removes nodes and their planned faults, and renumbers the remaining nodes.
     pub(super) fn remove_nodes(&mut self, range: Range<usize>) {
         range.rev().for_each(|node| self.remove_node(node));
     }

@@ -8,7 +8,7 @@ use super::outcome::Outcome;
 use super::scenario::Scenario;
 use super::shrink::{Shrunk, shrink};
 
-/// How many of the seeds that did not run are listed.
+/// The length limit of [`Summary::not_run`].
 const NAMED: usize = 20;
 /// How many of the seeds with a violation are shrunk. A broken rule shows in many seeds, and a few explain it.
 const SHRUNK: usize = 3;
@@ -22,7 +22,7 @@ pub struct Summary {
     pub distributions: BTreeMap<String, BTreeMap<u64, u64>>,
     /// The violation of each seed that had one.
     pub violations: BTreeMap<u64, String>,
-    /// Some of the seeds that did not run.
+    /// Some of the seeds that committed too few blocks to count.
     pub not_run: Vec<u64>,
     /// The largest number of views to progress after the faults ended, and its seed.
     pub slowest: (u64, u64),

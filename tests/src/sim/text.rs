@@ -1,4 +1,4 @@
-//! The text from which a scenario can be run again, whatever a seed means by then.
+//! Serializes scenarios, so that they can be replayed even after the meaning of seeds has changed.
 
 use std::str::FromStr;
 

@@ -22,7 +22,7 @@ impl fmt::Display for Scenario {
 }
 
 impl Scenario {
-    /// All that is planned, with times.
+    /// The planned events with their times.
     fn events(&self) -> Vec<(u64, String)> {
         let topology = topology(self).expect("scenarios have valid shapes");
         let names: Vec<String> = topology.validators().map(|(place, _)| place.to_string()).collect();

@@ -14,7 +14,7 @@ use crate::random::Random;
 
 /// How many views may pass after the faults end before a new block is committed.
 const VIEWS_TO_PROGRESS: u64 = 20;
-/// How long that may take, and how long it may then take until every live node has the block.
+/// The time limit for that commit, and again for the block to reach every live node.
 const PATIENCE_MS: u64 = 400_000;
 /// How long a run continues after the faults end if it need not make progress.
 const EPILOGUE_MS: u64 = 6_000;
@@ -37,7 +37,7 @@ pub(super) struct World {
     next_batch: u64,
     /// Whether the scenario requires progress after the faults end.
     must_progress: bool,
-    /// The nodes that must make it, one bit per node.
+    /// The nodes that must make progress, one bit per node.
     live: u64,
     /// The highest view that any node had entered when the faults ended.
     healed_in: u64,

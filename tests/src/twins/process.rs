@@ -198,7 +198,7 @@ impl Process {
         self.answers.push_back(Input::ProposalChecked { block, valid });
     }
 
-    /// The committed blocks from a height up to the one named by the finalization stored with the first.
+    /// The committed blocks from a height up to the block whose finalization proves that height.
     fn run_from(&self, from_height: u64) -> Option<BlockRange> {
         let first = usize::try_from(from_height.checked_sub(1)?).ok()?;
         let certificate = self.chain.get(first)?.2.clone();

@@ -1,11 +1,11 @@
 //! The enumeration of scenarios: which validator runs twice, and which processes hear each other in each view.
 
-/// One process for each validator, and the second one of the twin.
+/// One process per validator, plus a second one for the twin.
 pub(crate) const PROCESSES: usize = 5;
 pub(crate) const VALIDATORS: usize = 4;
 /// The number of views with groups. Each validator leads one.
 pub(crate) const ROUNDS: u64 = 4;
-/// The number of ways to split five processes into at most two groups, as a number of bits.
+/// The number of bits that encode a split of five processes into at most two groups.
 const GROUP_BITS: u32 = 4;
 /// The number of scenarios: every split in every view, for every position of the twin.
 pub const SCENARIOS: u64 = VALIDATORS as u64 * (1 << (GROUP_BITS * ROUNDS as u32));
@@ -43,7 +43,7 @@ impl Scenario {
         self.side(view, one) == self.side(view, other)
     }
 
-    /// Whether a process is in the other group than process 0.
+    /// Whether a process is separated from process 0.
     fn side(&self, view: u64, process: usize) -> bool {
         if view == 0 || view > ROUNDS || process == 0 {
             return false;

@@ -40,7 +40,7 @@ pub(crate) struct World<'a> {
     moved_ms: u64,
     /// NULLIFYs and nullifications of views up to this one reach all processes.
     released: u64,
-    /// Whether the groups have ended.
+    /// Whether the partitions have healed.
     is_healed: bool,
     history: History,
     counts: Counts,

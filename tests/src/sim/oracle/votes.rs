@@ -112,9 +112,9 @@ impl Oracle {
         self.entered = self.entered.max(view);
     }
 
-    /// Checks the records that a node writes. A guard's bound must be close to the views that were entered. Faulty
-    /// validators may show a certificate of the newest view before any honest node enters the next one. It proves marks
-    /// up to two above, and the bound is one more.
+    /// Checks that a guard's bound is at most three views above the highest one entered. Faulty validators may show a
+    /// certificate of that view before any honest node leaves it. The certificate supports marks up to two views
+    /// higher, and the bound is the highest mark plus one.
     pub(in crate::sim) fn on_write(&mut self, node: usize, changes: &[Change]) {
         let bound = changes.iter().find_map(|change| match change {
             Change::Put(Record::Guard { bound, .. }) => *bound,
