@@ -68,8 +68,10 @@ fn two_restored_nodes_cannot_replace_decided_blocks() {
             "seed {seed}: blocks reported to clients must not be replaced"
         );
         assert_eq!(duties(&world)[..2], [Some(Duty::Forgot); 2]);
-        let status = world.statuses()[3].expect("up");
-        assert!(!status.is_quorum_voting, "every node reports that no quorum votes");
+        for node in [0, 1, 3] {
+            let status = world.statuses()[node].expect("up");
+            assert!(!status.is_quorum_voting, "node {node} must report that no quorum votes");
+        }
         // Node 2 has the blocks that were reported to clients as committed.
         world.start(2);
         world.run_for(30_000);
@@ -110,8 +112,7 @@ fn an_idle_network_reports_when_too_few_nodes_may_vote() {
     world.run_for(30_000);
     let reports: Vec<bool> =
         world.statuses().into_iter().map(|it| it.expect("up").is_quorum_voting).collect();
-    let all_vote = duties(&world).iter().all(|duty| *duty == Some(Duty::Votes));
-    assert_eq!(reports, [all_vote; 4], "every node reports whether a quorum votes: {:?}", duties(&world));
+    assert_eq!(reports, [false; 4], "every node must report the lost quorum: {:?}", duties(&world));
     world.assert_safe();
 }
 
