@@ -12,7 +12,7 @@ pub enum Ignored {
     Conflicting,
     /// Answers a request that this node did not send.
     Unasked,
-    /// A claim without the certificate that it needs.
+    /// A peer reports a higher mark than its certificate or this node's floor supports.
     Unproven,
     /// The peer exceeded its limit of requests.
     TooMany,

@@ -34,7 +34,8 @@ impl Schedule {
 }
 
 fn pick(order: &[u16], turn: u64) -> u16 {
-    let index = usize::try_from(turn % order.len() as u64).expect("invariant: less than a length");
+    let index =
+        usize::try_from(turn % order.len() as u64).expect("invariant: the index is below a usize length");
     order[index]
 }
 

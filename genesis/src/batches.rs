@@ -65,7 +65,8 @@ impl NetworkFile {
     }
 
     fn steps(&self, keys: &[PrivateKey]) -> Vec<GenesisTransaction> {
-        let topology = serde_json::to_string(&self.topology).expect("invariant: strings and booleans only");
+        let topology =
+            serde_json::to_string(&self.topology).expect("invariant: a topology always serializes");
         let derived: Vec<String> = keys.iter().map(|key| key.public_key().to_string()).collect();
         let mut values = vec![(AUTHORIZED_KEYS.to_owned(), derived.join(","))];
         values.extend(self.settings.on_ledger());

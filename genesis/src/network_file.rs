@@ -127,7 +127,7 @@ impl NetworkFile {
             clusters: self.topology.clusters().to_vec(),
             rollbacks: self.rollbacks.clone(),
         };
-        toml::to_string(&layout).expect("invariant: strings, booleans and integers below 2^63 in tables")
+        toml::to_string(&layout).expect("invariant: all values are strings, booleans or integers below 2^63")
     }
 
     /// A human-readable name. Networks are identified by [`Self::network_id`].

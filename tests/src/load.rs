@@ -79,7 +79,7 @@ impl Load {
             set(&format!("{}-{}", self.prefix, self.names.end - 1), 1_000_000)
         } else {
             let name = format!("{}-{}", self.prefix, self.random.below(self.names.clone()));
-            let value = u32::try_from(self.random.below(1..10)).expect("invariant: below 10");
+            let value = u32::try_from(self.random.below(1..10)).expect("invariant: the value is below 10");
             if self.random.once_in(2) { inc(&name, value) } else { dec(&name, value) }
         };
         transaction.with_nonce(format!("{}-{}", self.batches, self.random.draw()))

@@ -121,7 +121,12 @@ impl Namespaces {
 
     /// An address from the range reserved for tests of network devices (RFC 2544).
     fn host(&self, host: u8) -> Ipv4Addr {
-        Ipv4Addr::new(198, 18, u8::try_from(self.pid % 256).expect("invariant: below 256"), host)
+        Ipv4Addr::new(
+            198,
+            18,
+            u8::try_from(self.pid % 256).expect("invariant: the remainder fits in u8"),
+            host,
+        )
     }
 
     /// Drops all packets from the first to the second node of each pair.

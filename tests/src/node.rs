@@ -143,8 +143,8 @@ impl Start {
     /// Starts the process without waiting until it serves requests.
     pub fn spawn(mut self) -> Process {
         let mut child = self.command.spawn().unwrap_or_else(|error| panic!("{:?}: {error}", self.command));
-        let stdout = lines(child.stdout.take().expect("invariant: piped"));
-        let stderr = lines(child.stderr.take().expect("invariant: piped"));
+        let stdout = lines(child.stdout.take().expect("invariant: the stream is piped"));
+        let stderr = lines(child.stderr.take().expect("invariant: the stream is piped"));
         Process { child, stdout, stderr, seen: String::new(), home: self.home }
     }
 

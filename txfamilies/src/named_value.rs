@@ -13,7 +13,8 @@ const NAME_CHARACTERS: usize = 20;
 /// The address of a name: the last 64 hex characters of its SHA-512 under the namespace.
 pub(crate) fn address(namespace: &str, name: &str) -> Address {
     let key = HEXLOWER.encode(&sha512(&[name.as_bytes()])[32..]);
-    Address::from_parts(namespace, &key).expect("invariant: 6 and 64 lower-case hex characters")
+    Address::from_parts(namespace, &key)
+        .expect("invariant: namespace and key are 6 and 64 lower-case hex digits")
 }
 
 /// A field that a payload must have.

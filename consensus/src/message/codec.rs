@@ -79,7 +79,8 @@ impl Propose {
     pub(crate) fn encode(&self, writer: &mut Encoder) {
         writer.bytes(&self.header.encode()).bytes(&self.refs);
         encode_optional(self.parent.as_ref(), writer, Certificate::encode);
-        let count = u8::try_from(self.nullifications.len()).expect("invariant: at most 8 are chosen or read");
+        let count = u8::try_from(self.nullifications.len())
+            .expect("invariant: a message has at most 8 nullifications");
         writer.u8(count);
         for certificate in &self.nullifications {
             certificate.encode(writer);
@@ -148,7 +149,8 @@ impl Wanted {
             Self::Proposal { block } => writer.u8(1).raw(&block.0),
             Self::Range { from_view, to_view } => writer.u8(2).u64(*from_view).u64(*to_view),
             Self::Entries { block, indices } => {
-                let count = u32::try_from(indices.len()).expect("invariant: at most the entries of a block");
+                let count =
+                    u32::try_from(indices.len()).expect("invariant: a block's entry count fits in u32");
                 writer.u8(3).raw(&block.0).u32(count);
                 indices.iter().fold(writer, |writer, index| writer.u32(*index))
             }
@@ -204,7 +206,7 @@ impl Entries {
 
 impl BlockRange {
     fn encode(&self, writer: &mut Encoder) {
-        let count = |count: usize| u16::try_from(count).expect("invariant: at most 1024 are made or read");
+        let count = |count: usize| u16::try_from(count).expect("invariant: each list has at most 1024 items");
         writer.u16(count(self.headers.len()));
         for header in &self.headers {
             writer.bytes(&header.encode());

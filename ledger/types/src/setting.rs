@@ -52,7 +52,7 @@ pub fn address(key: &str) -> Address {
     let mut parts = key.splitn(4, '.');
     let key: String =
         (0..4).map(|_| HEXLOWER.encode(&sha256(&[parts.next().unwrap_or("").as_bytes()]).0[..8])).collect();
-    Address::from_parts(NAMESPACE, &key).expect("invariant: 4 x 16 hex characters")
+    Address::from_parts(NAMESPACE, &key).expect("invariant: the key has 64 hex characters")
 }
 
 /// Finds a key in the state value at its address, which several keys may share. A value that is not a `Setting`

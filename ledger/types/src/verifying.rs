@@ -102,7 +102,8 @@ impl Strict {
         signature: &[u8; 64],
     ) -> bool {
         let (r, s) = signature.split_at(32);
-        let [r, s]: [[u8; 32]; 2] = [r, s].map(|half| half.try_into().expect("invariant: half of 64 bytes"));
+        let [r, s]: [[u8; 32]; 2] =
+            [r, s].map(|half| half.try_into().expect("invariant: each half has 32 bytes"));
         let Some(s) = Scalar::from_canonical_bytes(s).into_option() else { return false };
         if SMALL_ORDER.contains(&r) || key.has_small_order {
             return false;

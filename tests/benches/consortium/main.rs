@@ -191,7 +191,8 @@ impl Kind {
         let run = |_| {
             stand.begin();
             let mut figures = stand.measure(&words, per_second);
-            let committed = figures.get("committed_per_second").expect("invariant: every run has it");
+            let committed =
+                figures.get("committed_per_second").expect("invariant: every run reports this figure");
             figures.add("share_of_ceiling", committed / ceiling);
             figures
         };

@@ -27,7 +27,8 @@ pub(crate) fn measure(growth: &mut Growth) {
     loop {
         let before = stand.transactions();
         let mut figures = growth.run(shape, &mut stand, LOAD);
-        let committed = figures.get("committed_per_second").expect("invariant: every run has it");
+        let committed =
+            figures.get("committed_per_second").expect("invariant: every run reports this figure");
         figures.add("to_new", committed / *new.get_or_insert(committed));
         growth.show("history", &format!("{shape}, {before} transactions on the chain"), &[figures]);
         if before >= long {

@@ -124,7 +124,7 @@ impl Growth {
     fn run(&self, shape: Shape, stand: &mut Stand, load: &str) -> Figures {
         let ceiling = ceiling(self.verifications, shape.all_nodes(), 100);
         let mut figures = stand.measure(load, at_most(ceiling, shape.all_nodes(), 100));
-        let get = |name| figures.get(name).expect("invariant: every run has it");
+        let get = |name| figures.get(name).expect("invariant: every run reports this figure");
         let (committed, cpu) = (get("committed_per_second"), get("cpu_us_per_tx"));
         figures.add("share_of_ceiling", committed / ceiling);
         figures.add("cpu_us_per_tx_and_node", cpu / shape.all_nodes() as f64);

@@ -13,7 +13,8 @@ const SHARE: f64 = 0.25;
 pub(crate) fn measure(growth: &mut Growth) {
     let shape = Shape { clusters: 1, nodes: 4 };
     let mut stand = filled(shape);
-    let figure = |figures: Figures, name| figures.get(name).expect("invariant: every run has it");
+    let figure =
+        |figures: Figures, name| figures.get(name).expect("invariant: every run reports this figure");
     let made_at = figure(growth.run(shape, &mut stand, LOAD), "committed_per_second");
     let home = Home::new();
     let began = Instant::now();

@@ -39,7 +39,7 @@ fn fetch_and_start(stand: &mut Stand, made: &Figures) -> Figures {
     network.wipe(last);
     let fetched = timed(network, last, |network| await_height(network, last, height));
     let rate = transactions / fetched.as_secs_f64();
-    let made_at = made.get("committed_per_second").expect("invariant: every run has it");
+    let made_at = made.get("committed_per_second").expect("invariant: every run reports this figure");
     let size = |name| std::fs::metadata(network.home(last).file(name)).expect("a node's file").len();
     let mut figures = Figures::from([
         ("chain_blocks", height as f64),

@@ -77,7 +77,7 @@ pub fn read(path: &Path) -> Vec<Event> {
     let mut rest = &log[..];
     while let Some((head, behind)) = rest.split_first_chunk::<HEAD_LEN>() {
         let [kind, place, _, _, len @ .., _, _, _, _, _, _, _, _] = *head;
-        let offset = u64::from_ne_bytes(*head.last_chunk().expect("invariant: 16 bytes"));
+        let offset = u64::from_ne_bytes(*head.last_chunk().expect("invariant: the head has 16 bytes"));
         let len = u32::from_ne_bytes(len) as usize;
         let (bytes, behind) = behind.split_at_checked(len).expect("the record is complete");
         let place = || *Place::ALL.get(usize::from(place)).expect("a known file");

@@ -125,7 +125,7 @@ impl Liar {
     }
 
     fn signer(&self) -> Box<dyn Signer> {
-        Box::new(Ed25519Signer::new(self.vote_key.clone()).expect("invariant: an ed25519 key"))
+        Box::new(Ed25519Signer::new(self.vote_key.clone()).expect("invariant: vote keys are ed25519"))
     }
 
     /// Runs one step of a strategy.

@@ -70,7 +70,8 @@ impl Answer {
 async fn observe(node: Arc<Node>, mut awaited: mpsc::UnboundedReceiver<Awaited>) {
     let questions = Arc::new(Semaphore::new(QUESTIONS));
     loop {
-        let turn = Arc::clone(&questions).acquire_owned().await.expect("invariant: never closed");
+        let turn =
+            Arc::clone(&questions).acquire_owned().await.expect("invariant: the semaphore is never closed");
         let mut group = Vec::new();
         if awaited.recv_many(&mut group, IDS_PER_QUESTION).await == 0 {
             return;

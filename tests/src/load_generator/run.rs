@@ -135,7 +135,7 @@ async fn mark<S: Send + 'static>(
 fn cpu_time() -> Duration {
     let time = clock_gettime(ClockId::ProcessCPUTime);
     let seconds = u64::try_from(time.tv_sec).expect("invariant: CPU time is not negative");
-    Duration::new(seconds, u32::try_from(time.tv_nsec).expect("invariant: below a second"))
+    Duration::new(seconds, u32::try_from(time.tv_nsec).expect("invariant: tv_nsec is below one second"))
 }
 
 fn measured<S>(walk: &Walk, driver: &Driver, span: &Span<S>) -> Measured {

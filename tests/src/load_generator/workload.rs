@@ -64,7 +64,7 @@ impl Workload {
     pub(super) fn sign_accounts(&self, accounts: Range<u32>) -> Vec<Prepared> {
         let count = (accounts.end - accounts.start).div_ceil(ACCOUNTS_PER_BATCH);
         in_parallel(count.into(), |batch| {
-            let batches = u32::try_from(batch).expect("invariant: below the count");
+            let batches = u32::try_from(batch).expect("invariant: the index is below a u32 count");
             let first = accounts.start + batches * ACCOUNTS_PER_BATCH;
             let accounts = first..accounts.end.min(first + ACCOUNTS_PER_BATCH);
             let openings: Vec<_> = accounts.map(|account| (account, self.opening(account))).collect();
@@ -88,7 +88,8 @@ impl Workload {
         if random.below(0..100) < self.hot_share.into() {
             return 0;
         }
-        u32::try_from(random.below(0..self.accounts.into())).expect("invariant: below the number of accounts")
+        u32::try_from(random.below(0..self.accounts.into()))
+            .expect("invariant: the account count fits in u32")
     }
 
     /// The name of an account. It depends on the seed, so runs do not share accounts by accident.
@@ -126,7 +127,7 @@ impl Workload {
 
 impl Prepared {
     fn of(batch: proto::Batch) -> Self {
-        let ours = "invariant: made from a signature";
+        let ours = "invariant: the id is a valid signature";
         let ids = batch.transactions.iter().map(|it| it.header_signature.parse().expect(ours));
         let (id, transactions) = (batch.header_signature.parse().expect(ours), ids.collect());
         let list = proto::BatchList { batches: vec![batch], ..proto::BatchList::default() };
@@ -154,7 +155,7 @@ fn in_parallel(count: u64, make: impl Fn(u64) -> Prepared + Sync) -> Vec<Prepare
     let share = count.div_ceil(threads).max(1);
     std::thread::scope(|scope| {
         let make = &make;
-        let parts = (0..count).step_by(usize::try_from(share).expect("invariant: fits in memory"));
+        let parts = (0..count).step_by(usize::try_from(share).expect("invariant: a share fits in usize"));
         let parts = parts
             .map(|from| scope.spawn(move || (from..count.min(from + share)).map(make).collect::<Vec<_>>()));
         let parts: Vec<_> = parts.collect();

@@ -158,7 +158,7 @@ fn fdatasync_ms(folder: &Path) -> f64 {
         file.sync_data().expect("syncing the file");
         start.elapsed().as_secs_f64() * 1e3
     };
-    Spread::of((0..SYNCS).map(|_| sync()).collect()).expect("invariant: there were syncs").median
+    Spread::of((0..SYNCS).map(|_| sync()).collect()).expect("invariant: SYNCS is not zero").median
 }
 
 /// The highest possible throughput of a network whose nodes share the cores of this machine and verify every signature:

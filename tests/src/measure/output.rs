@@ -50,7 +50,7 @@ impl Output {
         let summary = Summary::of(&[&named, setting].concat(), runs);
         println!("  {title}\n{summary}");
         if let Some((path, file)) = &mut self.file {
-            let line = serde_json::to_string(&summary).expect("invariant: plain data");
+            let line = serde_json::to_string(&summary).expect("invariant: a summary always serializes");
             writeln!(file, "{line}").unwrap_or_else(|error| panic!("{}: {error}", path.display()));
         }
         summary

@@ -9,9 +9,9 @@ use crate::random::Random;
 #[serde(deny_unknown_fields)]
 pub struct Delay {
     pub least_ms: u64,
-    /// The longest delay of a usual message.
+    /// The maximum delay of a message, except for slow ones.
     pub usual_ms: u64,
-    /// How many of a thousand messages are slow.
+    /// The share of slow messages, per mille.
     pub slow_permille: u64,
     /// The longest delay of a slow message.
     pub most_ms: u64,
@@ -43,9 +43,9 @@ pub struct Cut {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct NetworkPlan {
-    /// How many of a thousand messages are lost during the faulty phase.
+    /// The share of messages lost during the faulty phase, per mille.
     pub loss_permille: u64,
-    /// How many of a thousand messages arrive twice, in all phases.
+    /// The share of messages that arrive twice, per mille. Applies in all phases.
     pub duplicate_permille: u64,
     /// Delays during the faulty phase.
     pub bad: Delay,

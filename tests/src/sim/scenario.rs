@@ -121,11 +121,11 @@ pub enum Trouble {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Slowness {
-    /// The longest usual sync of the vote store.
+    /// The maximum duration of a vote store sync, except for slow ones.
     pub sync_ms: u64,
-    /// How many of a thousand syncs are slow.
+    /// The share of slow syncs and executions, per mille.
     pub slow_permille: u64,
-    /// The longest slow sync.
+    /// The maximum duration of a slow sync or execution.
     pub slow_sync_ms: u64,
     /// The longest execution of a block.
     pub execution_ms: u64,
@@ -141,7 +141,7 @@ pub struct Load {
     pub batches: u64,
     /// The longest time between two batches.
     pub every_ms: u64,
-    /// How many of a thousand nodes get a batch directly from the client.
+    /// The share of nodes that get a batch directly from the client, per mille.
     pub reach_permille: u64,
     /// Whether pools forward batches to each other. If not, some nodes must request missing entries.
     pub is_gossiped: bool,

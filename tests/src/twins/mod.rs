@@ -50,7 +50,7 @@ pub fn run(range: Range<u64>, jobs: u64) -> Report {
     std::thread::scope(|scope| {
         let threads: Vec<_> = (0..jobs).map(|job| scope.spawn(move || part(job))).collect();
         for thread in threads {
-            report.merge(thread.join().expect("invariant: violations are returned, not panics"));
+            report.merge(thread.join().expect("invariant: workers return violations and never panic"));
         }
     });
     report
@@ -63,7 +63,7 @@ pub fn describe(number: u64) -> String {
 fn run_every(range: Range<u64>, step: u64) -> Report {
     let network = network();
     let mut report = Report::default();
-    for number in range.step_by(usize::try_from(step).expect("invariant: few jobs")) {
+    for number in range.step_by(usize::try_from(step).expect("invariant: the job count fits in usize")) {
         report.add(number, World::run(&network, Scenario::new(number)));
     }
     report

@@ -24,7 +24,7 @@ pub(crate) fn network() -> Network {
         delegate: true,
     });
     let cluster = Cluster { name: "c".into(), validators: validators.collect() };
-    let topology = Topology::new(vec![cluster]).expect("invariant: a valid shape");
+    let topology = Topology::new(vec![cluster]).expect("invariant: the topology is valid");
     let network_id = NetworkId([1; 32]);
     let header = BlockHeader {
         network_id,

@@ -73,8 +73,8 @@ impl Process {
         committee: Arc<Committee>,
         genesis: &(BlockId, BlockHeader),
     ) -> (Self, Vec<Act>) {
-        let key = *committee.vote_key(place).expect("invariant: a member");
-        let nonce = [u8::try_from(number).expect("invariant: few processes"); 16];
+        let key = *committee.vote_key(place).expect("invariant: the validator is in the committee");
+        let nonce = [u8::try_from(number).expect("invariant: process numbers fit in u8"); 16];
         // It votes at once and ignores signatures of its twin: a faulty validator has no rollback guard.
         let start =
             Start { previous: None, current: Incarnation { counter: 1, nonce }, standing: Standing::Trusted };
@@ -173,7 +173,7 @@ impl Process {
 
     /// Builds a block that is unique to this process, so that twins propose different ones.
     fn build(&mut self, view: u64, parent: BlockId, height: u64, time_ms: u64) -> Option<Input> {
-        let mut batch = vec![u8::try_from(self.number).expect("invariant: few processes")];
+        let mut batch = vec![u8::try_from(self.number).expect("invariant: process numbers fit in u8")];
         batch.extend(view.to_be_bytes());
         let body = Bytes::from(batch);
         let parent_root = self.executed.get(&parent)?.0.state_root;

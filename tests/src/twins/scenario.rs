@@ -25,7 +25,7 @@ impl Scenario {
     pub(crate) fn new(number: u64) -> Self {
         let shuffled = number.wrapping_mul(SHUFFLE) % SCENARIOS;
         let (rounds, twin) = (shuffled >> 2, shuffled & 3);
-        Self { twin: usize::try_from(twin).expect("invariant: two bits"), rounds }
+        Self { twin: usize::try_from(twin).expect("invariant: the index is below 4"), rounds }
     }
 
     /// The validator of a process. Process `n` belongs to validator `n`, and the last process is the second one of the

@@ -10,5 +10,6 @@ pub const NAMESPACE: &str = "5b7349";
 /// The address of a game. It has the first 64 hex characters of the name's SHA-512; intkey and bgt use the last.
 pub fn address(name: &str) -> Address {
     let key = HEXLOWER.encode(&sha512(&[name.as_bytes()])[..32]);
-    Address::from_parts(NAMESPACE, &key).expect("invariant: 6 and 64 lower-case hex characters")
+    Address::from_parts(NAMESPACE, &key)
+        .expect("invariant: namespace and key are 6 and 64 lower-case hex digits")
 }

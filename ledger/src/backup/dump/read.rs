@@ -12,7 +12,7 @@ use crate::store::KeyValue;
 pub const MAX_VALUE_BYTES: usize = 256 << 20;
 /// The longest key that LMDB supports.
 const MAX_KEY_BYTES: usize = 511;
-/// The longest line in the head of a dump, and the most lines.
+/// Limits on the length and number of a dump's header lines.
 const HEAD_LINE_BYTES: usize = 1024;
 const HEAD_LINES: usize = 32;
 
@@ -30,7 +30,7 @@ pub struct DumpReader<R> {
 }
 
 impl<R: BufRead> DumpReader<R> {
-    /// Reads the head of a dump. `name` is what errors call the dump. It must be a dump in hexadecimal of a main
+    /// Reads the header. `name` identifies the dump in errors. The input must be a hexadecimal dump of a main
     /// database without duplicates.
     pub fn new(name: impl Into<String>, input: R) -> Result<Self, DumpError> {
         let mut lines = DumpLines { name: name.into(), input, line: Vec::new(), number: 0 };
@@ -39,12 +39,12 @@ impl<R: BufRead> DumpReader<R> {
         Ok(Self { lines, map_bytes, ignored, key, previous, value, records: 0, is_done: false })
     }
 
-    /// The map size that the head asks for.
+    /// The map size that the header asks for.
     pub fn map_bytes(&self) -> Option<u64> {
         self.map_bytes
     }
 
-    /// Lines of the head that this reader ignores.
+    /// Header lines that this reader ignores.
     pub fn ignored(&self) -> &[String] {
         &self.ignored
     }
