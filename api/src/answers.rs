@@ -20,7 +20,7 @@ const SMALL_BYTES: u64 = 64 * 1024;
 /// How much of a large response is passed to the connection at a time.
 const PART_BYTES: usize = 64 * 1024;
 
-/// Reserves memory for a large response, or replaces it with error 105. It does not wait for memory, because the
+/// Reserves memory for a large response, or replaces it with `Busy`. It does not wait for memory, because the
 /// response is already in memory.
 pub(crate) async fn hold(State(shared): State<Arc<ApiContext>>, request: Request, next: Next) -> Response {
     let response = next.run(request).await;

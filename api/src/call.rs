@@ -37,12 +37,12 @@ impl Call {
         self.path.rsplit('/').next().unwrap_or_default()
     }
 
-    /// The id in the last segment, or error 60.
+    /// Parses the last path segment as an id, or returns `InvalidResourceId`.
     pub(crate) fn path_id<T: FromStr>(&self) -> ApiResult<T> {
         parse_id(self.last_segment())
     }
 
-    /// The id in the second to last segment, or error 60.
+    /// Parses the second to last path segment as an id, or returns `InvalidResourceId`.
     pub(crate) fn id_before_last<T: FromStr>(&self) -> ApiResult<T> {
         parse_id(self.path.rsplit('/').nth(1).unwrap_or_default())
     }

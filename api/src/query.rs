@@ -95,7 +95,7 @@ impl Query {
     }
 
     /// The order in `reverse`. An empty value or the sort key of the route reverses the list, `false` does not, and any
-    /// other value is error 57.
+    /// other value fails with `SortInvalid`.
     pub(crate) fn order(&self, sort_key: &str) -> ApiResult<SortOrder> {
         match self.get("reverse") {
             None => Ok(SortOrder::Usual),
@@ -142,12 +142,12 @@ impl Query {
     }
 }
 
-/// Parses an id, or returns error 60.
+/// Parses an id, or returns `InvalidResourceId`.
 pub(crate) fn parse_id<T: FromStr>(text: &str) -> ApiResult<T> {
     text.parse().map_err(|_| ApiError::invalid_id(text))
 }
 
-/// Parses a state address or a prefix of one, or returns error 62.
+/// Parses a state address or a prefix of one, or returns `InvalidStateAddress`.
 pub(crate) fn parse_prefix(text: &str) -> ApiResult<AddressPrefix> {
     text.parse().map_err(|_| ErrorKind::InvalidStateAddress.into())
 }

@@ -90,7 +90,7 @@ impl ApiContext {
         permit.map_err(|_closed| ErrorKind::Busy.into())
     }
 
-    /// Reserves a slot for a subscriber, or returns error 109 if there is none.
+    /// Reserves a slot for a subscriber, or returns `TooManyStreams` if there is none.
     pub(crate) fn stream_slot(&self) -> ApiResult<OwnedSemaphorePermit> {
         let slot = Arc::clone(&self.streams).try_acquire_owned();
         slot.map_err(|_full| ApiError::limit(ErrorKind::TooManyStreams, self.limits.streams))

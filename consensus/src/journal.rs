@@ -77,7 +77,7 @@ impl Journal {
         self.synced = self.synced.max(id.0.min(self.last_closed));
     }
 
-    /// Proof of how far the completed `Persist`s reach.
+    /// Proof that everything up to the last completed `Persist` is durable.
     pub(crate) fn synced(&self) -> Synced {
         Synced(PersistId(self.synced))
     }

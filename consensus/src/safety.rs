@@ -23,7 +23,7 @@ use crate::record::{Record, RecordKey};
 pub(crate) enum Silence {
     /// In every view.
     All,
-    /// In this view and below.
+    /// In all views up to and including the given one.
     UpTo(u64),
 }
 

@@ -225,7 +225,7 @@ fn unsafe_code_is_confined_to_one_file() {
     assert_eq!(with_unsafe, [HAS_UNSAFE]);
 }
 
-/// Whether a line uses the keyword outside comments, strings and lint names.
+/// Whether a line uses `unsafe` outside comments, strings and lint names.
 fn has_unsafe_code(line: &str) -> bool {
     let code = line.split("//").next().unwrap_or_default();
     let outside_texts = code.split('"').step_by(2);

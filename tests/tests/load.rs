@@ -84,7 +84,7 @@ fn the_reports_of_both_modes_match_a_reexecution() {
         "--rate 40 --batch-size 4 --seconds 1 --warm-up 1 --accounts 150 --accounts-of 1 --seed 3 --curve secp256k1 \
          --payload-bytes 5000",
     );
-    assert_eq!(number(&again, "/whole_run/posted"), 80.0, "accounts were created: {again}");
+    assert_eq!(number(&again, "/whole_run/posted"), 80.0, "existing accounts must be reused: {again}");
     let posted = number(&again, "/measured/posted_bytes_per_transaction");
     assert!((5_000.0..6_500.0).contains(&posted), "{again}");
     let committed = check(&closed) + check(&open) + check(&again);

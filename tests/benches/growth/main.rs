@@ -54,9 +54,9 @@ enum Part {
     Payloads,
     /// Sync of a wiped node, and start on a long chain
     Sync,
-    /// Rate of a new replica, and latency of commits with and without one
+    /// Catch-up rate of a new replica, and commit latency with and without a replica
     Replica,
-    /// One node with the limits of a container until its chain is long; takes half an hour and is not run by default
+    /// Growth of a long chain on one node under container limits; takes half an hour and is not run by default
     History,
 }
 

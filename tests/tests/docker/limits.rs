@@ -108,7 +108,7 @@ fn all_nodes_refuse_a_node_of_another_network() {
     let (ours, theirs): (&Project, &Project) = (network.project(), other.project());
     theirs.compose(&["up", "create"]);
     theirs.compose(&["up", "--detach", "--no-deps", "c1-1"]);
-    // Its own Compose file names its peers c1-2.c1 to c1-4.c1; here those names resolve to nodes of the first network.
+    // The foreign node dials c1-2.c1 to c1-4.c1. On our Docker network, those names resolve to our nodes.
     docker(&["network", "connect", &ours.full_name("c1"), &theirs.container("c1-1")]);
     wait("the foreign node reports why it is refused", || {
         let status = other.status(0);
