@@ -18,7 +18,7 @@ static ROOTS: LazyLock<RootCerts> = LazyLock::new(|| {
 
 /// The configuration for requests to `url`. A response with any status counts as success.
 pub(crate) fn config(url: &str) -> ConfigBuilder<AgentScope> {
-    // Load the root certificates only for HTTPS: that takes longer than most commands do.
+    // Load the root certificates only for HTTPS, because loading them takes longer than a typical command.
     let is_https = url.parse::<Uri>().is_ok_and(|url| url.scheme_str() == Some("https"));
     let roots = if is_https { ROOTS.clone() } else { RootCerts::new_with_certs(&[]) };
     let provider = Arc::new(rustls::crypto::ring::default_provider());

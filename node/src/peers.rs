@@ -87,7 +87,7 @@ pub(crate) fn addresses(settings: &Settings, topology: &Topology) -> Result<BTre
     Ok(addresses)
 }
 
-/// The address at which others reach this node: its network address, or that of the API in a network of one.
+/// The address at which others reach this node: its network address, or its API address in a single-node network.
 pub(crate) fn endpoint(settings: &Settings, api: SocketAddr) -> String {
     let own = settings.network.unwrap_or(api).to_string();
     settings.transport.endpoint(settings.advertise.as_ref().unwrap_or(&own))

@@ -132,7 +132,7 @@ impl Replica {
         self.send(Recipients::One(peer), Message::Request(request));
     }
 
-    /// Whether to accept a proposal from this peer. Where only requested proposals count, it must answer a request.
+    /// Whether to accept a proposal from this peer. After invalid refs, only answers to a request are accepted.
     pub(super) fn is_welcome(&mut self, from: ValidatorId, candidate: Candidate) -> bool {
         if candidate.view <= self.safety.floor() && self.is_run_asked() {
             return false;

@@ -77,8 +77,8 @@ impl Replica {
         if header.parent != self.blocks.head().id {
             return false;
         }
-        // The block's own finalization, or that of its nearest descendant. Those from before a rollback have lower
-        // heights.
+        // Find the nearest finalization at or above this block. Search `former` first: finalizations from before a
+        // rollback have lower heights.
         let held = self.former.range(header.height..).chain(self.finalizations.range(header.height..)).next();
         let certificate = held.map(|(_, held)| held.clone());
         let is_agreed = self.committee.origin().is_some_and(|origin| header.height <= origin.height);

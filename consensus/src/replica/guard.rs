@@ -157,8 +157,8 @@ impl Guard {
         true
     }
 
-    /// Whether a stored vote or proposal may be resent after a restart. Not in views where another run may have
-    /// signed something else.
+    /// Whether a stored vote or proposal may be resent after a restart. Resending is forbidden in views where another
+    /// run may have signed something else.
     pub(super) fn may_repeat(&self, view: u64) -> bool {
         view > self.bound && !matches!(self.phase, Phase::Forgot | Phase::Observing)
     }
@@ -294,14 +294,14 @@ impl Replica {
         self.held.retain(|held| !held.is(Held::is_signed));
     }
 
-    /// Checks that the store has a vote of this node that a peer shows.
+    /// A peer sent back one of this node's votes: checks that the store has it.
     pub(super) fn check_own_vote(&mut self, vote: &Vote) {
         if self.safety.has_forgotten(&vote.statement) {
             self.on_forgotten_in(vote.statement.view());
         }
     }
 
-    /// Checks that the store has a proposal of this node that a peer shows.
+    /// A peer sent back one of this node's proposals: checks that the store has it.
     pub(super) fn check_own_proposal(&mut self, shown: Candidate) {
         if self.safety.has_forgotten_proposal(shown.view, shown.block) {
             self.on_forgotten_in(shown.view);

@@ -233,7 +233,7 @@ impl Replica {
     }
 
     /// Whether to give up the current view at once: a quorum is reachable, but the leader is not, or too few nodes of
-    /// its cluster are to certify a block.
+    /// its cluster are reachable to certify a block.
     pub(super) fn is_view_hopeless(&self, is_proposed: bool) -> bool {
         let leader = self.committee.leader(self.view);
         let is_early = self.peers.started_ms.saturating_add(SILENCE_MS) > self.now.monotonic_ms;

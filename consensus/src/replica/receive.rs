@@ -66,7 +66,7 @@ impl Replica {
             Message::Heartbeat(heartbeat) => return self.on_heartbeat(from, &heartbeat),
             Message::GuardAnswer(answer) => return self.on_guard_answer(&answer),
             Message::GuardRequest(request) => {
-                // Only the signer itself counts, not a peer that replays its request.
+                // Only count a request that comes directly from its signer; another peer may be replaying it.
                 if request.signer == from {
                     self.note_not_voting(from);
                 }
@@ -92,7 +92,7 @@ impl Replica {
             Wanted::Entries { .. } | Wanted::Blocks { .. } => LARGE_ANSWER,
             Wanted::Proposal { block } => {
                 let refs = self.blocks.proposal(block).map_or(0, |propose| propose.refs.len());
-                // Never more than a peer's whole allowance, or nobody could fetch the largest proposals.
+                // Cap the cost at a peer's whole allowance, or nobody could fetch the largest proposals.
                 u32::try_from(1 + refs / BYTES_PER_QUESTION)
                     .map_or(QUESTIONS_PER_DELTA, |cost| cost.min(QUESTIONS_PER_DELTA))
             }
@@ -114,7 +114,7 @@ impl Replica {
 
     fn on_propose(&mut self, propose: Propose) -> Result<(), Ignored> {
         for certificate in propose.parent.iter().chain(&propose.nullifications) {
-            // It does not matter to the proposal whether its certificates were already known.
+            // Handle the proposal even if its certificates are already known.
             let _ignored = self.on_certificate(certificate.clone());
         }
         let candidate = propose.candidate();
@@ -125,7 +125,8 @@ impl Replica {
                 self.note_evidence(evidence);
                 return Err(Ignored::Duplicate);
             }
-            // This node's own proposal, now durable, or that of a block which came in a run.
+            // The block was known without a proposal: either it came in a run, or this node built it and the proposal
+            // has just become durable.
             known.source = BlockSource::Proposed(Box::new(propose));
             return Ok(());
         }

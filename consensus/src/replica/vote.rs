@@ -12,7 +12,7 @@ use crate::journal::Unsynced;
 use crate::message::{Message, Vote};
 use crate::views::ViewState;
 
-/// How much longer than a view a proposal may take to arrive, in milliseconds.
+/// Extra time for a proposal to arrive, on top of the duration of a view, in milliseconds.
 const TRANSIT_MS: u64 = 10_000;
 
 /// The result of checking the current view's proposal against V2.

@@ -29,7 +29,7 @@ impl Spread {
     }
 }
 
-/// The figures of one run. The names include the unit; the order is that of the output.
+/// The figures of one run. They are kept in output order, and their names include the unit.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Figures(Vec<(String, f64)>);
 

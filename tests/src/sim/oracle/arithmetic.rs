@@ -65,7 +65,8 @@ impl Arithmetic {
         liars.count_ones() as usize <= tolerated(size as usize)
     }
 
-    /// Whether M2 holds: the number of clusters with more faulty nodes than they tolerate is itself tolerated.
+    /// Whether M2 holds: at most `f(C)` clusters are broken. A cluster is broken if more than `f(n)` of its nodes are
+    /// faulty.
     pub(crate) fn is_m2(&self, liars: u64) -> bool {
         let is_broken = |cluster: &&u64| {
             (*cluster & liars).count_ones() as usize > tolerated(cluster.count_ones() as usize)
