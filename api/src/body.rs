@@ -30,7 +30,8 @@ pub(crate) fn has_content_type(headers: &HeaderMap, wanted: &str) -> bool {
 }
 
 /// # Errors
-/// 100 if the body is too large, 104 if it does not arrive in time, 105 if no memory becomes free in that time.
+/// `BodyTooLarge` if the body is too large, `BodyIncomplete` if it does not arrive in time, `Busy` if no memory becomes
+/// free in that time.
 pub(crate) async fn read(shared: &ApiContext, headers: &HeaderMap, body: Body) -> ApiResult<HeldBody> {
     let limit = shared.limits.body_bytes;
     let declared = headers.get(CONTENT_LENGTH).and_then(|value| value.to_str().ok()?.parse::<usize>().ok());
@@ -49,7 +50,7 @@ pub(crate) async fn read(shared: &ApiContext, headers: &HeaderMap, body: Body) -
 ///
 /// # Errors
 /// `wrong_type` if the content type is not JSON, `invalid` if the body is not an array of at least one string, 60 and
-/// 102 for the ids, and those of [`read`].
+/// `TooManyIds` if there are too many ids, and any error of [`read`].
 pub(crate) async fn read_ids<T: FromStr>(
     shared: &ApiContext,
     request: Request,

@@ -20,7 +20,7 @@ pub(crate) struct FinalityProof {
 
 impl FinalityProof {
     /// # Errors
-    /// 106 if the node has no certificate for the block or a close enough descendant.
+    /// `CertificateNotFound` if the node has no certificate for the block or a close enough descendant.
     pub(crate) fn of(shared: &ApiContext, height: u64) -> ApiResult<Self> {
         let api = &shared.api;
         let certificate = api.finality.finalization(height)?;

@@ -10,7 +10,7 @@ use crate::shared::Pin;
 /// A page of the items that `read` returns for the heights up to the pinned block.
 ///
 /// # Errors
-/// 54 if the page starts above the pinned block.
+/// `PagingInvalid` if the page starts above the pinned block.
 pub(crate) fn page_of_heights<T: Listed>(
     pin: Pin,
     order: SortOrder,

@@ -30,7 +30,7 @@ pub(crate) trait InBlock: Listed + Sized {
 /// A page of all items in the blocks up to the pinned block.
 ///
 /// # Errors
-/// 54 if the page starts at an id that is not in these blocks.
+/// `PagingInvalid` if the page starts at an id that is not in these blocks.
 pub(crate) fn page_of_chain<T: InBlock>(
     reader: &Reader,
     pin: Pin,
@@ -75,7 +75,7 @@ fn items_at<T: InBlock>(reader: &Reader, height: u64, order: SortOrder) -> Vec<R
 /// out.
 ///
 /// # Errors
-/// 54 if the page starts at an id that is not among them.
+/// `PagingInvalid` if the page starts at an id that is not among them.
 pub(crate) fn page_of_ids<T: InBlock>(
     reader: &Reader,
     ids: &[T::Id],

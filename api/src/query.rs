@@ -72,7 +72,7 @@ impl Query {
     /// The page that the parameters `start` and `limit` request.
     ///
     /// # Errors
-    /// 53 if `limit` is not a positive integer.
+    /// `CountInvalid` if `limit` is not a positive integer.
     pub(crate) fn page(&self, limits: &ApiLimits) -> ApiResult<PageRequest> {
         let limit = self.get("limit").map(|text| text.trim().parse::<u64>()).transpose();
         match limit {
@@ -81,7 +81,7 @@ impl Query {
         }
     }
 
-    /// The id in the parameter `head`, if it is set. Error 60 if it is invalid.
+    /// The id in the parameter `head`, if it is set. `InvalidResourceId` if it is invalid.
     pub(crate) fn head<T: FromStr>(&self) -> ApiResult<Option<T>> {
         self.get("head").map(parse_id).transpose()
     }
@@ -89,7 +89,7 @@ impl Query {
     /// The ids in `id`, in the client's order.
     ///
     /// # Errors
-    /// 60 for the first invalid id, 102 if there are too many.
+    /// `InvalidResourceId` for the first invalid id, `TooManyIds` if there are too many.
     pub(crate) fn ids<T: FromStr>(&self, limits: &ApiLimits) -> ApiResult<Option<Vec<T>>> {
         self.get("id").map(|list| parse_ids(list.split(','), limits)).transpose()
     }
@@ -108,7 +108,7 @@ impl Query {
     /// The `height` parameter, defaulting to the height of the head.
     ///
     /// # Errors
-    /// 107 if it is not the height of a committed block.
+    /// `HeightInvalid` if it is not the height of a committed block.
     pub(crate) fn height(&self, head: u64) -> ApiResult<u64> {
         let Some(text) = self.get("height") else { return Ok(head) };
         let height = text.parse().ok().filter(|height| *height <= head && !text.starts_with('+'));
@@ -118,7 +118,7 @@ impl Query {
     /// The prefixes of state addresses in `address`. An empty list stands for all addresses.
     ///
     /// # Errors
-    /// 62 if one is not a valid prefix, 102 if there are too many.
+    /// `InvalidStateAddress` if one is not a valid prefix, `TooManyIds` if there are too many.
     pub(crate) fn prefixes(&self, limits: &ApiLimits) -> ApiResult<Vec<String>> {
         let list = self.get("address").unwrap_or_default();
         let prefixes: Vec<_> = list.split(',').filter(|prefix| !prefix.is_empty()).collect();
@@ -153,7 +153,7 @@ pub(crate) fn parse_prefix(text: &str) -> ApiResult<AddressPrefix> {
 }
 
 /// # Errors
-/// 60 for the first invalid id, 102 if there are too many.
+/// `InvalidResourceId` for the first invalid id, `TooManyIds` if there are too many.
 pub(crate) fn parse_ids<'a, T: FromStr>(
     texts: impl Iterator<Item = &'a str>,
     limits: &ApiLimits,

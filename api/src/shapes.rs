@@ -54,7 +54,7 @@ struct BlockHeaderShape<'a> {
 
 impl<'a> BlockShape<'a> {
     /// # Errors
-    /// 21 if the block's leader is not in the topology. Then the block is not from this network.
+    /// `ResourceHeaderInvalid` if the block's leader is not in the topology. Then the block is not from this network.
     pub(crate) fn of(block: &'a Block, topology: &'a Topology) -> ApiResult<Self> {
         let header = &block.header;
         let leader = topology.validator(header.proposer).ok_or(ErrorKind::ResourceHeaderInvalid)?;

@@ -164,7 +164,8 @@ impl NetworkFile {
         canonical::network_id(&self.canonical())
     }
 
-    /// The first id, and one for each agreed rollback. The rollbacks are listed at the end of the file, in order.
+    /// The original network id, and the new id after each agreed rollback. The rollbacks are listed at the end of the
+    /// file, in order.
     pub fn lineage(&self) -> Lineage {
         Lineage::new(self.network_id(), self.rollbacks.iter().copied())
     }

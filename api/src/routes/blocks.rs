@@ -52,7 +52,7 @@ fn respond(
 /// The blocks with these ids, in the client's order and, as in Sawtooth, not paged. Unknown ids are left out.
 ///
 /// # Errors
-/// 103 if the blocks together exceed the size of a page.
+/// `AnswerTooLarge` if the blocks together exceed the size of a page.
 fn blocks_of_ids(
     shared: &ApiContext,
     ids: &[BlockId],

@@ -132,7 +132,7 @@ impl<'a> SectionShape<'a> {
 
 impl<'a> VoteShape<'a> {
     /// # Errors
-    /// 21 if the signer is not in the topology.
+    /// `ResourceHeaderInvalid` if the signer is not in the topology.
     fn of(
         kind: VoteKind,
         signer: ValidatorId,
@@ -155,7 +155,8 @@ impl<'a> CastVoteShape<'a> {
     /// The votes of a finalization, in the topology's order.
     ///
     /// # Errors
-    /// 106 if the certificate names no block, 21 if a signer is not in the topology.
+    /// `CertificateNotFound` if the certificate names no block, `ResourceHeaderInvalid` if a signer is not in the
+    /// topology.
     fn all_of(certificate: &Certificate, topology: &'a Topology) -> ApiResult<Vec<Self>> {
         let candidate = certificate.certified().candidate().ok_or(ErrorKind::CertificateNotFound)?;
         let kind = certificate.certified().kind();

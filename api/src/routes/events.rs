@@ -61,8 +61,8 @@ pub(crate) async fn stream(
 }
 
 /// # Errors
-/// 107 if the last event's block is too far ahead of this node. Slightly higher blocks are accepted, because browsers
-/// never reconnect after an error.
+/// `HeightInvalid` if the last event's block is too far ahead of this node. Slightly higher blocks are accepted,
+/// because browsers never reconnect after an error.
 fn first_height(headers: &HeaderMap, head: u64) -> ApiResult<u64> {
     let Some(value) = headers.get(LAST_EVENT_ID) else { return Ok(head) };
     let text = value.to_str().unwrap_or_default();

@@ -46,7 +46,7 @@ async fn answer(
 /// The receipts in the client's order.
 ///
 /// # Errors
-/// 80 if one is missing, 103 if they together exceed the size of a page.
+/// `ReceiptNotFound` if one is missing, `AnswerTooLarge` if they together exceed the size of a page.
 fn receipts(shared: &ApiContext, ids: &[TransactionId]) -> ApiResult<Vec<Receipt>> {
     let mut receipts = Vec::with_capacity(ids.len());
     let mut bytes = 0_usize;

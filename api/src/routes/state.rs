@@ -41,7 +41,7 @@ pub(crate) async fn list(State(shared): State<Arc<ApiContext>>, call: Call) -> A
 }
 
 /// # Errors
-/// 54 if the page starts at an address that is not in the list.
+/// `PagingInvalid` if the page starts at an address that is not in the list.
 fn page_of_values(shared: &ApiContext, all: &StateQuery, request: &PageRequest) -> ApiResult<Page<Value>> {
     let Some(text) = request.start() else {
         return Ok(Page::collect(Values::of(shared, all.clone()), request)?);

@@ -135,7 +135,7 @@ impl Guard {
         matches!(self.phase, Phase::Asking | Phase::Forgot)
     }
 
-    /// Remembers the newest vote of a peer: the latest one in the highest view, where NOTARIZE comes first.
+    /// Remembers a peer's newest vote. Votes are ordered by view; within a view, NOTARIZE counts as the oldest.
     pub(super) fn note_vote(&mut self, vote: &Vote) {
         let rank = |vote: &Vote| (vote.statement.view(), vote.statement.kind() != VoteKind::Notarize);
         let seen = self.seen.entry(vote.signer).or_default();

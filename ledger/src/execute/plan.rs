@@ -101,7 +101,7 @@ pub(super) fn overlaps(accesses: &[Access], mut join: impl FnMut(usize, usize)) 
                 while inputs.pop_if(|input| !input.prefix.covers_all_of(&access.prefix)).is_some() {}
                 if access.is_output {
                     inputs.iter().for_each(|input| join(input.batch, access.batch));
-                    // They are connected now, and the widest one overlaps with whatever the others would.
+                    // The batches of these inputs are now connected. Keep only the widest input: it covers the rest.
                     inputs.truncate(1);
                     output = Some(access);
                 } else {

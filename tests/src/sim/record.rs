@@ -8,7 +8,7 @@ use super::mixing;
 pub enum Verbosity {
     /// Counters only.
     Figures,
-    /// Also one line per event.
+    /// Counters, and one line per event.
     Story,
 }
 

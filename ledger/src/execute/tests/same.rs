@@ -58,8 +58,8 @@ impl Case {
     }
 }
 
-/// Builds the blocks of a chain sequentially and passes each to `show` until that returns `false`. Some of them are
-/// executed on blocks that are not committed.
+/// Builds the blocks of a chain sequentially and passes each to `show` until it returns `false`. Some blocks are
+/// executed on uncommitted parents.
 fn for_each_case(seed: u64, blocks: u64, mut show: impl FnMut(&Case) -> bool) {
     let folder = TempDir::new().unwrap();
     let mut options = options(folder.path());

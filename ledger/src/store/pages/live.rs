@@ -9,8 +9,8 @@ impl File {
     pub fn check_pages(&self, go_on: &dyn Fn() -> bool) -> Result<PageCount, StoreError> {
         let (name, file) = open(self.path())?;
         let mut check_seal = check_seals(&name);
-        // Holding a state keeps its pages from being overwritten, but not its meta page, which the second commit after
-        // it reuses. Try again in that case.
+        // A snapshot protects its pages from being overwritten, except for its meta page, which is reused two commits
+        // later. Retry if that has happened.
         let begin = || {
             let held = self.hold()?;
             let pages = Pages::of(&name, &file, Some(held.transaction_id()))?;
