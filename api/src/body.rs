@@ -49,8 +49,8 @@ pub(crate) async fn read(shared: &ApiContext, headers: &HeaderMap, body: Body) -
 /// Reads a JSON array of ids.
 ///
 /// # Errors
-/// `wrong_type` if the content type is not JSON, `invalid` if the body is not an array of at least one string, 60 and
-/// `TooManyIds` if there are too many ids, and any error of [`read`].
+/// `wrong_type` if the content type is not JSON, `invalid` if the body is not an array of at least one string,
+/// `InvalidResourceId` for an invalid id, `TooManyIds` if there are too many ids, and any error of [`read`].
 pub(crate) async fn read_ids<T: FromStr>(
     shared: &ApiContext,
     request: Request,

@@ -77,8 +77,8 @@ impl Evidence {
         }
     }
 
-    /// Encodes the evidence: kind u8, then two votes, or cluster u16, node u16, view u64 and twice block(64), hash of
-    /// refs(32), signature(64).
+    /// Encodes the evidence: a kind u8 and its fields. Kind 1 has two votes. Kind 2 has cluster u16, node u16 and
+    /// view u64, then for each of the two proposals block(64), hash of refs(32) and signature(64).
     pub(crate) fn encode(&self, writer: &mut Encoder) {
         match self {
             Self::Votes(votes) => {

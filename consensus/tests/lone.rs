@@ -48,7 +48,7 @@ fn a_block_costs_three_syncs_with_these_records() {
             world.sync(0);
             assert!(
                 world.sent.len() > sent || world.nodes[0].height() == height,
-                "the sync released something"
+                "the sync must release a message or the commit"
             );
         }
         let expected: [&[&str]; 3] = [

@@ -58,7 +58,7 @@ impl ReadGate {
             if let Some(done) = self.try_alone(&mut act) {
                 return done;
             }
-            // Let the reads that were held back go first.
+            // Let the delayed reads run first.
             self.changed.wait_for(&mut self.state.lock(), PATIENCE);
         }
     }

@@ -15,7 +15,7 @@ const LOOK_EVERY: Duration = Duration::from_millis(20);
 /// How long the height may stay the same.
 const PATIENCE: Duration = Duration::from_secs(120);
 
-/// Measures a chain created at the peak rate and one of small blocks.
+/// Measures two chains: one created at the peak rate, and one made of small blocks.
 pub(crate) fn measure(growth: &mut Growth) {
     let shape = Shape { clusters: 1, nodes: 4 };
     for (what, load) in [("a chain of full blocks", LOAD), ("a chain of small blocks", SMALL_BLOCKS)] {

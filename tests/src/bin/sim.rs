@@ -103,7 +103,7 @@ struct FamilyArgs {
     /// Faults to exclude: losses, partitions, crashes, disks, clocks, restores, rollbacks, drills or all
     #[arg(long, value_delimiter = ',')]
     without: Vec<String>,
-    /// Faults to include in every scenario, with the same names
+    /// Faults to include in every scenario; takes the same names as `--without`
     #[arg(long = "with", value_delimiter = ',')]
     always: Vec<String>,
 }
