@@ -43,4 +43,4 @@ pub use message::{Message, Propose, Request, VerifiedMessage, VerifyError, Vote,
 pub use params::{Params, Timing};
 pub use quorum::Quorum;
 pub use record::{Change, Record, RecordKey};
-pub use replica::{Duty, PeerStatus, Replica, ReplicaStatus, Role, Tip};
+pub use replica::{CommittedHead, Duty, PeerStatus, Replica, ReplicaStatus, Role};

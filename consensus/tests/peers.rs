@@ -4,7 +4,7 @@ mod common;
 
 use common::{Subject, candidate, signer};
 use consensus::guard::Incarnation;
-use consensus::{Effect, Input, Message, Params, Recipients, Replica, Timing, Tip, Wanted};
+use consensus::{CommittedHead, Effect, Input, Message, Params, Recipients, Replica, Timing, Wanted};
 use ledger_types::ValidatorId;
 use ledger_types::certificate::{Certified, VoteKind};
 
@@ -297,7 +297,7 @@ fn nodes_with_lost_vote_history_are_noticed_over_slow_links() {
     let place = node.members.iter().position(|member| *member == node.own).unwrap();
     let params =
         Params { committee: node.committee.clone(), own: node.own, timing: Timing::WAN, start: node.start };
-    let tip = Tip { height: 0, block: node.tip.id(), header: node.tip.clone() };
+    let tip = CommittedHead { height: 0, block: node.tip.id(), header: node.tip.clone() };
     node.replica = Replica::restore(params, signer(place), Vec::new(), tip, node.now).0;
     let others = node.others();
     for second in 0..60 {

@@ -74,7 +74,7 @@ fn three_nodes_and_a_faulty_validator() -> (Trial, Arc<Liar>) {
     let liar = Arc::new(Liar::instead_of(&network, 3));
     (0..3).for_each(|index| network.start_node(index));
     network.wait_ready();
-    let siege = Siege::of(network, Member::OnlyLives.attack(liar.clone(), Acts::default()));
+    let siege = Siege::of(network, Member::Passive.attack(liar.clone(), Acts::default()));
     (Trial::of(siege), liar)
 }
 

@@ -35,4 +35,4 @@ mod vote;
 
 pub use peers::PeerStatus;
 pub use state::Replica;
-pub use status::{Duty, ReplicaStatus, Role, Tip};
+pub use status::{CommittedHead, Duty, ReplicaStatus, Role};

@@ -12,7 +12,7 @@ use super::peers::Peers;
 use super::propose::Building;
 use super::release::Held;
 use super::state::Replica;
-use super::status::Tip;
+use super::status::CommittedHead;
 use crate::blocks::{BlockTree, DecidedHead, TrackedBlock};
 use crate::crypto::Signer;
 use crate::effect::Effect;
@@ -27,27 +27,27 @@ use crate::views::Views;
 
 impl Replica {
     /// Continues from the stored records. The replica resends its votes unchanged, and builds no second block for a
-    /// view in which it proposed. Blocks above the tip come again as `CheckStored`, and as `Commit` if they are
+    /// view in which it proposed. Blocks above the head come again as `CheckStored`, and as `Commit` if they are
     /// final.
     ///
     /// `records` contains all live records (see [`crate::record::ARCHIVE_TAG`]) in any order, or none at the first
-    /// start. `tip` is the committed head: genesis at the first start.
+    /// start. `head` is the committed head: genesis at the first start.
     pub fn restore(
         params: Params,
         signer: Box<dyn Signer>,
         records: impl IntoIterator<Item = Record>,
-        tip: Tip,
+        head: CommittedHead,
         now: Now,
     ) -> (Self, Vec<Effect>) {
         let records: Vec<Record> = records.into_iter().collect();
-        let tip_view = tip.header.view;
-        let mut restored = RestoredSafety::new(params.committee.clone(), params.own, signer, tip_view);
+        let head_view = head.header.view;
+        let mut restored = RestoredSafety::new(params.committee.clone(), params.own, signer, head_view);
         for record in &records {
             restored.take(record);
         }
         let proposals: Vec<BlockId> = restored.proposals().collect();
         let votes: Vec<Vote> = restored.votes().collect();
-        let mut replica = Self::empty(params, restored.into(), tip, now);
+        let mut replica = Self::empty(params, restored.into(), head, now);
         let mut recorded_floor = 0;
         for record in records {
             if let Record::Floor { view, .. } = record {
@@ -55,7 +55,7 @@ impl Replica {
             }
             replica.take(record);
         }
-        if tip_view > recorded_floor {
+        if head_view > recorded_floor {
             // The transaction that drops votes must also write the floor, even when the floor comes from a newer
             // block store.
             let epoch = replica.committee.epoch();
@@ -76,7 +76,7 @@ impl Replica {
         (replica, effects)
     }
 
-    fn empty(params: Params, safety: Safety, tip: Tip, now: Now) -> Self {
+    fn empty(params: Params, safety: Safety, head: CommittedHead, now: Now) -> Self {
         let Params { committee, own, timing, start } = params;
         Self {
             safety,
@@ -88,7 +88,7 @@ impl Replica {
             entry: None,
             journal: Journal::default(),
             views: Views::default(),
-            blocks: BlockTree::new(DecidedHead { id: tip.block, header: tip.header }),
+            blocks: BlockTree::new(DecidedHead { id: head.block, header: head.header }),
             finalizations: BTreeMap::new(),
             former: BTreeMap::new(),
             timers: Timers::new(timing, now.monotonic_ms),

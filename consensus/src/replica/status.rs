@@ -7,7 +7,7 @@ use crate::evidence::Evidence;
 
 /// The committed head from which a replica starts; genesis at the first start.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Tip {
+pub struct CommittedHead {
     pub height: u64,
     pub block: BlockId,
     pub header: BlockHeader,

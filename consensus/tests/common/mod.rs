@@ -17,8 +17,8 @@ use consensus::guard::{Host, Incarnation};
 use consensus::record::ARCHIVE_TAG;
 use consensus::store::{LoadedRecords, Operator, VoteStore, begin};
 use consensus::{
-    Change, Committee, Effect, Input, Message, Now, Params, PersistId, Record, Replica, ReplicaStatus,
-    Timing, Tip, Vote,
+    Change, CommittedHead, Committee, Effect, Input, Message, Now, Params, PersistId, Record, Replica,
+    ReplicaStatus, Timing, Vote,
 };
 use ledger_types::certificate::Certificate;
 use ledger_types::{BlockHeader, BlockId, ValidatorId};
@@ -150,7 +150,7 @@ impl World {
             Params { committee: self.committee.clone(), own: shell.place, timing: Timing::LAN, start };
         let head = shell.chain.last().expect("the chain begins with genesis").clone();
         shell.executed = BTreeMap::from([(head.id, (head.header.clone(), Vec::new()))]);
-        let tip = Tip { height: head.header.height, block: head.id, header: head.header };
+        let tip = CommittedHead { height: head.header.height, block: head.id, header: head.header };
         let (replica, effects) =
             Replica::restore(params, signer(node), loaded.records, tip, shell.now(self.now_ms));
         shell.replica = Some(replica);

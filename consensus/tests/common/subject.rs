@@ -8,8 +8,8 @@ use consensus::guard::{Incarnation, Standing, Start};
 use consensus::message::{BlockRange, GuardRequest};
 use consensus::record::ARCHIVE_TAG;
 use consensus::{
-    Committee, Ed25519Verifier, Effect, Input, Message, Now, Params, PersistId, Record, RecordKey, Replica,
-    Timing, Tip, Vote,
+    CommittedHead, Committee, Ed25519Verifier, Effect, Input, Message, Now, Params, PersistId, Record,
+    RecordKey, Replica, Timing, Vote,
 };
 use ledger_types::certificate::{Candidate, Certificate, Certified, Statement, VoteKind};
 use ledger_types::hash::sha256;
@@ -346,7 +346,7 @@ fn restore(
 ) -> (Replica, Vec<Effect>) {
     let params = Params { committee: Arc::clone(committee), own, timing: Timing::LAN, start };
     let index = members.iter().position(|place| *place == own).expect("a validator of the committee");
-    let tip = Tip { height: tip.height, block: tip.id(), header: tip.clone() };
+    let tip = CommittedHead { height: tip.height, block: tip.id(), header: tip.clone() };
     let live = records(store).into_iter().filter(|record| record.key().encode()[0] < ARCHIVE_TAG);
     Replica::restore(params, signer(index), live, tip, now)
 }

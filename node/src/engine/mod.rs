@@ -29,7 +29,7 @@ use std::thread::JoinHandle;
 use anyhow::{Context as _, Result};
 use api::Pipeline;
 use consensus::store::Operator;
-use consensus::{Committee, Ed25519Signer, Params, Replica, Timing, Tip};
+use consensus::{CommittedHead, Committee, Ed25519Signer, Params, Replica, Timing};
 use genesis::Genesis;
 use ledger::store::ConsensusFile;
 use ledger::{Ledger, Pool};
@@ -111,9 +111,9 @@ impl Engine {
         }
         let params = Params { committee: committee.clone(), own, timing, start };
         let records = loaded.records;
-        let tip = tip_of(&ledger)?;
-        let recovered_height = recovery::height_of(&records, &tip);
-        let (replica, effects) = Replica::restore(params, Box::new(signer), records, tip, clock.now());
+        let committed = committed_head(&ledger)?;
+        let recovered_height = recovery::height_of(&records, &committed);
+        let (replica, effects) = Replica::restore(params, Box::new(signer), records, committed, clock.now());
         let replica_shown = Arc::new(Mutex::new(Shown::of(&replica)));
 
         let (questions, answerer) = {
@@ -205,10 +205,10 @@ impl Engine {
     }
 }
 
-fn tip_of(ledger: &Ledger) -> Result<Tip> {
+fn committed_head(ledger: &Ledger) -> Result<CommittedHead> {
     let head = ledger.head();
     let header = ledger.reader().header(head.height)?.context("the head has no header")?;
-    Ok(Tip { height: head.height, block: head.id, header })
+    Ok(CommittedHead { height: head.height, block: head.id, header })
 }
 
 /// Starts a thread that reads `queue`. If it panics, the process stops.

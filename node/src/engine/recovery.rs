@@ -3,13 +3,13 @@
 
 use std::collections::BTreeMap;
 
-use consensus::{Record, Tip};
+use consensus::{CommittedHead, Record};
 use ledger_types::BlockId;
 use ledger_types::certificate::VoteKind;
 
-/// The highest final height reachable from `tip` through an unbroken chain of stored bodies, or the height of
-/// `tip` if there is none.
-pub(super) fn height_of(records: &[Record], tip: &Tip) -> u64 {
+/// The highest final height reachable from `head` through an unbroken chain of stored bodies, or the height of
+/// `head` if there is none.
+pub(super) fn height_of(records: &[Record], head: &CommittedHead) -> u64 {
     let mut headers = BTreeMap::new();
     let mut finalised: Vec<BlockId> = Vec::new();
     for record in records {
@@ -21,13 +21,13 @@ pub(super) fn height_of(records: &[Record], tip: &Tip) -> u64 {
             _ => {}
         }
     }
-    let reaches_tip = |block: &BlockId| {
+    let reaches_head = |block: &BlockId| {
         let mut next = headers.get(block)?;
         let height = next.height;
-        while next.height > tip.height + 1 {
+        while next.height > head.height + 1 {
             next = headers.get(&next.parent)?;
         }
-        (next.parent == tip.block).then_some(height)
+        (next.parent == head.block).then_some(height)
     };
-    finalised.iter().filter_map(reaches_tip).max().unwrap_or(tip.height)
+    finalised.iter().filter_map(reaches_head).max().unwrap_or(head.height)
 }

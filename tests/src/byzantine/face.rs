@@ -6,7 +6,9 @@ use std::collections::{BTreeMap, VecDeque};
 use bytes::Bytes;
 use consensus::guard::{Incarnation, Standing, Start};
 use consensus::message::{BlockRange, Entries};
-use consensus::{Effect, Input, Message, Now, Params, Recipients, Replica, Signer, Timing, Tip, Verifier};
+use consensus::{
+    CommittedHead, Effect, Input, Message, Now, Params, Recipients, Replica, Signer, Timing, Verifier,
+};
 use ledger_types::certificate::Certificate;
 use ledger_types::{BlockHeader, BlockId, Signature, ValidatorId, VoteKey};
 
@@ -219,7 +221,7 @@ fn born(stage: &Stage<'_>, head: &BlockHeader) -> (Replica, Vec<Effect>) {
         start: Start { previous: None, current, standing: Standing::Trusted },
     };
     let signer = (stage.signer)(stage.own).unwrap_or_else(|| Box::new(Keyless));
-    let tip = Tip { height: head.height, block: head.id(), header: head.clone() };
+    let tip = CommittedHead { height: head.height, block: head.id(), header: head.clone() };
     let now = Now { monotonic_ms: stage.now_ms, wall_ms: head.time_ms };
     Replica::restore(params, signer, [], tip, now)
 }

@@ -55,7 +55,7 @@ const SECOND: u32 = 3;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Member {
     /// Sends only keep-alives. This is the harmless control case.
-    OnlyLives,
+    Passive,
     /// Opens streams and negotiates no protocol, an unknown one, or the same one again.
     OpensStreams,
     /// Sends frames that are too long, arrive byte by byte, or contain garbage.
@@ -108,7 +108,7 @@ impl Attacker {
         loop {
             self.number += 1;
             let _ended = match member {
-                Member::OnlyLives => self.only_live().await,
+                Member::Passive => self.stay_passive().await,
                 Member::OpensStreams => self.open_streams().await,
                 Member::BreaksFrames => timeout(PATIENCE, self.break_frames()).await.unwrap_or(Ok(())),
                 Member::SaysUseless => self.say_useless(Ears::Open).await,
@@ -124,7 +124,7 @@ impl Attacker {
         }
     }
 
-    async fn only_live(&self) -> io::Result<()> {
+    async fn stay_passive(&self) -> io::Result<()> {
         let (mut link, mut ways) = self.liar.link(self.door, Ears::Open).await?;
         let heartbeat = self.liar.heartbeat();
         let mut life = tokio::time::interval(Duration::from_secs(1));

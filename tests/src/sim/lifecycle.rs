@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use consensus::guard::{Host, Standing};
 use consensus::store::{Operator, begin};
-use consensus::{Params, Replica, Tip};
+use consensus::{CommittedHead, Params, Replica};
 
 use super::common::Common;
 use super::crypto::RecordingSigner;
@@ -169,7 +169,7 @@ impl Shell {
         }
         self.pool = Pool::new(&self.disk.chain);
         let head = Arc::clone(self.disk.head());
-        let tip = Tip { height: head.header.height, block: head.id, header: head.header.clone() };
+        let tip = CommittedHead { height: head.header.height, block: head.id, header: head.header.clone() };
         let params = Params {
             committee: Arc::clone(&common.committee),
             own: self.place,

@@ -7,7 +7,8 @@ use bytes::Bytes;
 use consensus::guard::{Incarnation, Standing, Start};
 use consensus::message::{BlockRange, Entries};
 use consensus::{
-    Committee, Effect, Input, Message, Now, Params, Recipients, Replica, Signer, Timing, Tip, Verifier,
+    CommittedHead, Committee, Effect, Input, Message, Now, Params, Recipients, Replica, Signer, Timing,
+    Verifier,
 };
 use ledger_types::certificate::Certificate;
 use ledger_types::{BlockHeader, BlockId, Hash, Signature, ValidatorId, VoteKey};
@@ -80,7 +81,7 @@ impl Process {
             Start { previous: None, current: Incarnation { counter: 1, nonce }, standing: Standing::Trusted };
         let params = Params { committee, own: place, timing: TIMING, start };
         let (block, header) = genesis.clone();
-        let tip = Tip { height: 0, block, header: header.clone() };
+        let tip = CommittedHead { height: 0, block, header: header.clone() };
         let (replica, effects) = Replica::restore(params, Box::new(NameSigner(key)), [], tip, now(0));
         let executed = BTreeMap::from([(block, (header.clone(), Bytes::new()))]);
         let mut process = Self {

@@ -103,13 +103,13 @@ impl DumpHeader {
             let line = lines.next(HEAD_LINE_BYTES, HEADER_END)?;
             let text = std::str::from_utf8(line).ok().map(str::to_owned);
             let Some((name, value)) = text.as_deref().and_then(|text| text.split_once('=')) else {
-                return Err(lines.error("the head of a dump must have lines NAME=VALUE"));
+                return Err(lines.error("the header of a dump must have lines NAME=VALUE"));
             };
             if (name, value) == ("HEADER", "END") {
                 let missing =
                     ["format", "type"].into_iter().find(|name| !seen.iter().any(|seen| seen == name));
                 return match missing {
-                    Some(name) => Err(lines.error(format!("the head has no line {name}="))),
+                    Some(name) => Err(lines.error(format!("the header has no line {name}="))),
                     None => Ok(head),
                 };
             }
