@@ -65,7 +65,7 @@ impl Forwarder {
             self.targets.iter().filter(|it| self.status.is_working(it.index)).cloned().collect();
         let ids: Vec<BatchId> = batches.iter().map(|batch| batch.id).collect();
         let (answer, answered) = oneshot::channel();
-        // Not one of tokio's blocking threads: a stop would wait for it, and so for the source.
+        // Use a detached thread, because a shutdown waits for tokio's blocking threads.
         let posting = thread::detach("forward", move || {
             let _slot = slot;
             // The client may have disconnected.

@@ -30,7 +30,7 @@ pub(super) struct FollowerStatus {
 struct FollowerState {
     head: BlockHeader,
     sources: Vec<SourceState>,
-    /// The last moment at which, according to a source, the network had no block that this replica lacks.
+    /// When this replica was last up to date, according to a source.
     current_at: Option<Instant>,
     watch: Watch,
     rate: Option<CatchUpRate>,

@@ -94,10 +94,14 @@ impl Archive {
 
 /// The cursor in the file `next`, taken back by the rollbacks since it was written.
 fn resume(text: &str, lineage: &Lineage) -> Result<Cursor> {
-    let NextBlock { height, parent, network } = toml::from_str(text)?;
+    let NextBlock { height, parent, network } =
+        toml::from_str(text).context("damaged; delete it to archive from block 1 again")?;
     let known = (0..=lineage.rollbacks().len()).find(|count| lineage.up_to(*count).current() == network);
     let known = known.with_context(|| {
-        format!("the archive belongs to network {network}, but the network file to {}", lineage.current())
+        format!(
+            "the archive belongs to network {network}, but the network file belongs to {}",
+            lineage.current()
+        )
     })?;
     let mut cursor = Cursor { height: height.saturating_sub(1), block: parent };
     for (rollback, _) in &lineage.rollbacks()[known..] {

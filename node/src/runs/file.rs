@@ -2,13 +2,12 @@
 
 use std::fmt;
 use std::fs::File;
-use std::io::{BufReader, Seek as _, SeekFrom};
+use std::io::{self, BufReader, Seek as _, SeekFrom};
 use std::path::PathBuf;
 
-use anyhow::{Result, ensure};
+use anyhow::{Error, Result, ensure};
 
 use super::format::{EncodedRun, RunPrefix, truncated};
-use crate::reason::reason;
 
 /// `000000000001.run`, or `000000000121-2.run` after the network's second rollback.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -44,7 +43,7 @@ pub(super) struct RunFile {
     /// The first height that the file does not claim to have. It differs from `readable_end` only after damage.
     pub(super) claimed_end: u64,
     /// What is wrong at `readable_end`.
-    pub(super) damage: Option<String>,
+    pub(super) damage: Option<Error>,
     path: PathBuf,
     /// Where the search for the next block begins.
     offset: u64,
@@ -56,12 +55,12 @@ impl RunFile {
         let first = name.first_height;
         let claimed_end = first.saturating_add(1);
         let mut file = Self { name, readable_end: first, claimed_end, damage: None, path, offset: 0 };
-        file.damage = file.find_end().err().map(|error| reason(&error));
+        file.damage = file.find_end().err();
         file
     }
 
     fn find_end(&mut self) -> Result<()> {
-        // Before the file is opened, which would block on a named pipe.
+        // Check the file type first: opening a named pipe would block.
         let metadata = self.path.metadata()?;
         ensure!(metadata.is_file(), "not a file");
         let mut input = BufReader::new(File::open(&self.path)?);
@@ -77,6 +76,11 @@ impl RunFile {
                 return Ok(());
             }
         }
+    }
+
+    /// Whether the system failed to read the file. Unlike damaged contents, that may pass while the file stays the same.
+    pub(super) fn is_unreadable(&self) -> bool {
+        self.damage.as_ref().and_then(Error::downcast_ref).and_then(io::Error::raw_os_error).is_some()
     }
 
     pub(super) fn has(&self, height: u64) -> bool {
@@ -104,8 +108,8 @@ impl RunFile {
         self.claimed_end = self.claimed_end.min(end);
     }
 
-    pub(super) fn mark_damaged(&mut self, height: u64, reason: String) {
+    pub(super) fn mark_damaged(&mut self, height: u64, error: Error) {
         self.readable_end = height;
-        self.damage = Some(reason);
+        self.damage = Some(error);
     }
 }

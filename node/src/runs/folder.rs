@@ -63,13 +63,14 @@ impl RunFolder {
         let next = cursor.height + 1;
         self.files.values_mut().rev().filter(|file| file.has(next)).find_map(|file| {
             let run = file.read(next).and_then(|run| verifier.verify(run, cursor));
-            run.map_err(|error| file.mark_damaged(next, reason(&error))).ok()
+            run.map_err(|error| file.mark_damaged(next, error)).ok()
         })
     }
 
     /// Scans the files that are new or have changed.
     fn list(&mut self, lineage: &Lineage) -> Result<()> {
         let mut known = std::mem::take(&mut self.files);
+        known.retain(|_, file| !file.is_unreadable());
         for entry in std::fs::read_dir(&self.path)? {
             let entry = entry?;
             let Some(name) = entry.file_name().to_str().and_then(RunFileName::parse) else { continue };
@@ -104,7 +105,7 @@ impl RunFolder {
                     .push(format!("{missing} is missing (blocks {expected} to {})", name.first_height - 1));
             }
             if let Some(damage) = damage.as_ref().filter(|_| *readable_end >= next || *claimed_end > next) {
-                problems.push(format!("{name}: {damage}"));
+                problems.push(format!("{name}: {}", reason(damage)));
             }
             expected = expected.max(*claimed_end);
         }

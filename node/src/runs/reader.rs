@@ -6,14 +6,14 @@ use std::time::{Duration, Instant};
 use anyhow::{Result, ensure};
 
 use super::folder::RunFolder;
-use super::remote::RemoteNode;
+use super::remote::{RemoteNode, RunAnswer};
 use super::source::ChainSource;
 use super::verify::{Cursor, RunVerifier, VerifiedRun};
 use crate::reason::reason;
 
 /// How long a source is used before the next one gets its turn. Otherwise a slow one could hold the reader back.
 const TURN: Duration = Duration::from_secs(10);
-/// How long a failed source is skipped while another one works.
+/// How long a failed source is skipped while another node works.
 const REST: Duration = Duration::from_secs(30);
 /// The least time between the start of a request that brought no blocks and the next one to that source.
 const RETRY: Duration = Duration::from_millis(250);
@@ -99,12 +99,13 @@ impl RunReader {
 
     fn ask(&mut self, wait: Duration) -> Result<Delivery> {
         let has_node = self.sources.iter().any(|source| matches!(source.open, OpenSource::Node(_)));
+        let limit = self.has_other_node(self.current).then_some(TURN);
         let TrackedSource { open, health, .. } = &mut self.sources[self.current];
         match open {
             OpenSource::Node(node) => {
                 // A source must show at once that it works, since writes are forwarded only to those that do.
                 let wait = if *health == SourceHealth::Working { wait } else { Duration::ZERO };
-                ask_node(node, &self.verifier, self.cursor, wait)
+                check_answer(node.run(self.cursor.height + 1, wait, limit)?, &self.verifier, self.cursor)
             }
             OpenSource::Folder(folder) => {
                 let run = folder.next(&self.verifier, self.cursor)?;
@@ -115,17 +116,27 @@ impl RunReader {
         }
     }
 
+    /// Whether a node that has not failed can replace this source. A folder cannot, since it may stay empty.
+    fn has_other_node(&self, index: usize) -> bool {
+        let mut others = self.sources[..index].iter().chain(&self.sources[index + 1..]);
+        others.any(|it| {
+            matches!(it.open, OpenSource::Node(_)) && !matches!(it.health, SourceHealth::FailedAt(_))
+        })
+    }
+
     fn pass_turn(&mut self) {
         let count = self.sources.len();
-        let is_resting = |index: usize| matches!(self.sources[index].health, SourceHealth::FailedAt(at) if at.elapsed() < REST);
+        let is_resting = |index: usize| match self.sources[index].health {
+            SourceHealth::FailedAt(at) => at.elapsed() < REST && self.has_other_node(index),
+            _ => false,
+        };
         let mut in_order = (1..=count).map(|step| (self.current + step) % count);
         self.current = in_order.find(|index| !is_resting(*index)).unwrap_or((self.current + 1) % count);
         self.turn_began = Instant::now();
     }
 }
 
-fn ask_node(node: &RemoteNode, verifier: &RunVerifier, cursor: Cursor, wait: Duration) -> Result<Delivery> {
-    let answer = node.run(cursor.height + 1, wait)?;
+fn check_answer(answer: RunAnswer, verifier: &RunVerifier, cursor: Cursor) -> Result<Delivery> {
     let run = answer.run.map(|run| verifier.verify(run, cursor)).transpose()?;
     if let Some(head) = answer.head.filter(|head| run.is_none() && head.height <= cursor.height) {
         ensure!(

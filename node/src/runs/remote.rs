@@ -49,10 +49,18 @@ impl RemoteNode {
         Self { url: url.to_owned(), agent: config.build().into() }
     }
 
-    /// Requests the run from a height on. The source waits up to `wait` for that block.
-    pub(super) fn run(&self, height: u64, wait: Duration) -> Result<RunAnswer> {
+    /// Requests the run from a height on. The source waits up to `wait` for that block. `limit` shortens the
+    /// time that the whole request may take.
+    pub(super) fn run(&self, height: u64, wait: Duration, limit: Option<Duration>) -> Result<RunAnswer> {
         let url = format!("{}/runs/{height}?wait={}", self.url, wait.as_secs());
-        let mut response = self.agent.get(url).call().context("no answer")?;
+        let mut response = self
+            .agent
+            .get(url)
+            .config()
+            .timeout_global(limit.or(Some(REQUEST)))
+            .build()
+            .call()
+            .context("no answer")?;
         let run = match response.status() {
             StatusCode::OK => {
                 let mut body = response.body_mut().as_reader();

@@ -22,8 +22,9 @@ impl FromStr for ChainSource {
         let is_endpoint = |(host, port): (&str, &str)| !host.contains('/') && port.parse::<u16>().is_ok();
         let url = match text.trim_end_matches('/') {
             "" => return Err("expected a URL or a folder".to_owned()),
-            url if text.contains("://") => url.to_owned(),
             url if url.rsplit_once(':').is_some_and(is_endpoint) => format!("http://{url}"),
+            // A mistyped URL must not become the name of a folder, which is logged with its password.
+            url if text.contains(":/") => url.to_owned(),
             _ => return Ok(Self::Folder(text.into())),
         };
         let is_base = |url: Uri| matches!(url.scheme_str(), Some("http" | "https")) && url.query().is_none();

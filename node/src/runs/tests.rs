@@ -163,7 +163,9 @@ fn sources_are_urls_or_folders_and_hide_passwords() {
     assert_eq!(parse(" node:8108/"), Ok(ChainSource::Node("http://node:8108".into())));
     assert_eq!(parse("./at:1"), Ok(ChainSource::Folder("./at:1".into())));
     assert_eq!(parse("https://ann:secret@node/dgt/").unwrap().to_string(), "https://node/dgt");
-    for invalid in ["", "tcp://node:8101", "http://", "http://a b", "http://node?x"] {
+    for invalid in
+        ["", "tcp://node:8101", "http://", "http:/ann:secret@node:1", "http://a b", "http://node?x"]
+    {
         assert!(parse(invalid).is_err(), "{invalid}");
     }
 }

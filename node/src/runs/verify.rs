@@ -125,7 +125,7 @@ impl RunVerifier {
                 lineage.of_height(height)
             );
         }
-        // Without a certificate, the last block must be the target of a rollback that still stands.
+        // Without a certificate, the last block must be the target of a rollback that is still in effect.
         let last = part.headers.last().filter(|_| part.certificate.is_none());
         let agreed = last.and_then(|last| lineage.agreed(last.height));
         let as_of_rollback = agreed.and_then(|block| {

@@ -109,3 +109,21 @@ fn a_fork_with_valid_signatures_is_named_and_not_applied() {
     }
     assert_equal(&replica_home, &home);
 }
+
+#[test]
+fn a_source_that_trickles_bytes_does_not_hold_the_replica_back() {
+    let [home, replica_home] = std::array::from_fn(|_| Home::new());
+    let node = home.start();
+    node.client().commit(&batch("first"));
+    let slow = TcpListener::bind("127.0.0.1:0").unwrap();
+    let sources = format!("{},{}", slow.local_addr().unwrap(), node.client().url());
+    let replica = follow(&replica_home, &home, &sources).serve();
+    let (mut connection, _) = slow.accept().unwrap();
+    connection.write_all(b"HTTP/1.1 200 OK\r\ncontent-length: 99999\r\n\r\n\0\x01\0\0").unwrap();
+    let is_dropped = (0..60).any(|_| {
+        std::thread::sleep(Duration::from_secs(1));
+        connection.write_all(b"x").is_err()
+    });
+    assert!(is_dropped, "the replica is still reading");
+    wait_same_head(replica.client(), node.client());
+}
