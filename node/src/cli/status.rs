@@ -14,7 +14,8 @@ use super::item::text_at;
 use super::node_flags::environment;
 use super::output::{DocumentFormat, DocumentStyle, print_document, printable};
 use super::peer::{named_status, print_links};
-use super::testnet::process::is_free;
+use super::testnet::ports::is_of_another_process;
+use super::testnet::process::{holder, is_free};
 use crate::config::resolve;
 use crate::home::Home;
 
@@ -46,7 +47,7 @@ fn print_status(out: &mut dyn Write, status: &Value) -> Result<()> {
     let quorum =
         if node["is_quorum_heard"].as_bool().unwrap_or_default() { "reached" } else { "not reached" };
     let clusters = match node["is_quorum_heard"] == false && heard >= must_vote {
-        true => ", but too few of them in some clusters: see the links below",
+        true => ", but a cluster lacks its own quorum: see the links below",
         false => "",
     };
     let lines = [
@@ -150,6 +151,8 @@ fn admin_url(home: Option<PathBuf>, settings: Option<OsString>) -> Result<String
     let is_stopped = (is_named || home.path().exists()) && is_free(&home.vote_lock());
     ensure!(!is_stopped, "no node is running in {}", home.path().display());
     ensure!(admin.port() > 0, "admin.address has port 0, so the system chose the port: pass it with --url");
+    let is_foreign = holder(&home.vote_lock()).is_some_and(|pid| is_of_another_process(admin.port(), pid));
+    ensure!(!is_foreign, "{admin} belongs to another process; pass the address of this node with --url");
     Ok(format!("http://{}", reached(admin)))
 }
 
@@ -201,7 +204,7 @@ c1-2       tcp://127.0.0.1:8102  down
     fn a_quorum_that_fails_only_in_a_cluster_is_explained() {
         let mut status = status();
         status["node"]["heard"] = json!(2);
-        assert!(printed(&status).contains("2 must vote, but too few of them in some clusters"));
+        assert!(printed(&status).contains("2 must vote, but a cluster lacks its own quorum"));
     }
 
     #[test]

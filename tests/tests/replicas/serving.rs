@@ -65,6 +65,11 @@ fn a_replica_of_a_replica_serves_reads_and_forwards_writes() {
     let sources = format!("--follow={}", near.client().url());
     let doctor = || far_home.dgt(["doctor", "--home=c1/dgt1", "--admin=127.0.0.1:0", &api, &sources]).ok();
     doctor();
+    let mut healthcheck = far_home.command();
+    healthcheck
+        .args(["healthcheck", "--home=c1/dgt1"])
+        .env("DGT_ADMIN_ADDRESS", node.client().url().replace("http://", ""));
+    assert!(tests::binary::run(&mut healthcheck).failed(1).contains("belongs to another process"));
     [far, near, node].into_iter().for_each(|node| _ = node.stop());
     assert!(!doctor().contains("will not vote"));
     assert_equal(&near_home, &home);

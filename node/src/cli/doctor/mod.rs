@@ -22,6 +22,7 @@ use ledger_types::ValidatorId;
 use self::report::{Finding, Report};
 use super::node_flags::{NodeFlags, environment};
 use super::output::DocumentStyle;
+use super::testnet::ports::is_of_another_process;
 use super::testnet::process::{Pid, holder};
 use crate::config::{Settings, unknown_variables};
 use crate::home::Home;
@@ -138,7 +139,13 @@ fn examine_running(report: &mut Report, settings: &Settings, genesis: &Genesis, 
         return report.add("node", subject, Vec::new());
     }
     let url = running::url(settings);
-    let findings = running::own(&url, genesis);
+    let findings = match is_of_another_process(settings.api.port(), process) {
+        true => vec![Finding::warning(
+            "this address belongs to another process, so the node was not checked",
+            "pass the node's REST address with --api",
+        )],
+        false => running::own(&url, genesis),
+    };
     report.add("node", url, findings);
 }
 

@@ -165,7 +165,7 @@ fn of_network(node: &Value, genesis: &Genesis, who: &str) -> Vec<Finding> {
     let found = text(node, "network_id");
     let own = genesis.lineage.current().to_string();
     let finding = (found != own).then(|| {
-        let what = format!("{who} belongs to network {found}, but the network file here to {own}");
+        let what = format!("{who} belongs to network {found}, but the network file here belongs to {own}");
         let fix = "compare etc/network.toml and its [[rollback]] tables with those of the other members \
                    (`dgt genesis show`)";
         Finding::error(what, fix)

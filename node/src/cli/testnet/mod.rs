@@ -10,7 +10,7 @@ mod compose;
 mod create;
 mod down;
 mod plan;
-mod ports;
+pub(super) mod ports;
 pub(super) mod process;
 mod site;
 mod status;

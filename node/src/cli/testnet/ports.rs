@@ -3,6 +3,7 @@
 use std::io::ErrorKind;
 use std::net::{SocketAddr, TcpListener};
 
+use super::process::Pid;
 use crate::cli::output::printable;
 
 /// The state of a listening socket in /proc/net/tcp.
@@ -18,10 +19,7 @@ pub(super) fn is_taken(address: SocketAddr) -> Option<String> {
 
 /// The id and command of the process that listens on a port. They are unknown if it belongs to another user.
 fn listener(port: u16) -> String {
-    let tables =
-        ["/proc/net/tcp", "/proc/net/tcp6"].map(|table| std::fs::read_to_string(table).unwrap_or_default());
-    let sockets: Vec<String> =
-        tables.iter().flat_map(|table| table.lines()).filter_map(|line| socket(line, port)).collect();
+    let sockets = listening_sockets(port);
     let entries = std::fs::read_dir("/proc").into_iter().flatten().flatten();
     let mut pids = entries.filter_map(|entry| entry.file_name().to_str()?.parse::<u32>().ok());
     let Some(pid) = pids.find(|pid| has_open(*pid, &sockets)) else {
@@ -31,6 +29,19 @@ fn listener(port: u16) -> String {
     let command = String::from_utf8_lossy(&command).replace('\0', " ");
     let command: String = command.trim().chars().take(COMMAND_CHARS).collect();
     format!("process {pid} ({})", printable(&command))
+}
+
+/// Whether the port is in use, but not by this process, whose open files must be readable.
+pub(in crate::cli) fn is_of_another_process(port: u16, pid: Pid) -> bool {
+    let sockets = listening_sockets(port);
+    !sockets.is_empty() && !has_open(pid.as_raw_nonzero().get().unsigned_abs(), &sockets)
+}
+
+fn listening_sockets(port: u16) -> Vec<String> {
+    let tables =
+        ["/proc/net/tcp", "/proc/net/tcp6"].map(|table| std::fs::read_to_string(table).unwrap_or_default());
+
+    tables.iter().flat_map(|table| table.lines()).filter_map(|line| socket(line, port)).collect()
 }
 
 /// The name in `/proc/PID/fd` of the socket in this line of `/proc/net/tcp`, if it listens on the port.
