@@ -193,7 +193,8 @@ impl Replica {
             tracing::error!(
                 own = %self.own,
                 doubtful = doubtful.join(", "),
-                "too many validators lost their vote history; if this lasts, run `dgt rollback` on all nodes"
+                "too many validators lost their vote history; if this lasts while all nodes are up, \
+                 run `dgt rollback` on all nodes"
             );
         }
     }

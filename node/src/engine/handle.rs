@@ -183,7 +183,8 @@ fn too_few_vote(doubtful: &[ValidatorId], committee: &Committee) -> String {
     let names: Vec<String> = doubtful.iter().map(ValidatorId::to_string).collect();
     format!(
         "Of {} validators, {} must vote (the quorum), but {} lost their vote history, so no block can become \
-         final. If this lasts, too many were restored at once: stop all nodes and run `dgt rollback` on \
+         final. Start any nodes that are down. \
+         If this lasts, too many were restored at once: stop all nodes and run `dgt rollback` on \
          each, to a block that all of them have",
         committee.topology().validators().count(),
         committee.quorum().flat_quorum(),

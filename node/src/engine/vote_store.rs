@@ -104,7 +104,8 @@ pub(super) fn doubt(start: &Start, loaded: &LoadedRecords, topology: &Topology) 
                 ),
                 true => format!(
                     "{cause}: this node does not vote until enough peers have told it how far it may have \
-                     voted, and then votes again by itself. Do not restore another node before then. If too \
+                     voted, and then votes again by itself. Start any nodes that are down. \
+                     Do not restore another node before then. If too \
                      many were restored at once, the peers cannot tell: run `dgt rollback` on all nodes, to \
                      a block that all of them have. If no vote can be lost, `dgt start --trust-vote-store` \
                      makes this node vote again"
