@@ -143,3 +143,18 @@ fn a_released_network_file_gives_the_same_block_0() {
         assert_eq!((old.len(), &old), (3, &new), "{example}");
     }
 }
+
+/// The archive holds the ledger and network file of a released node, and what its `dgt digest data` printed.
+#[test]
+fn a_folder_of_format_4_is_read_in_full() {
+    let home = Home::within(&tests::node::folder(), ".");
+    run(home.at_home("tar").arg("-xzf").arg(workspace::root().join("tests/vectors/format-4.tar.gz"))).ok();
+    let digests = std::fs::read_to_string(home.scratch("digests.txt")).unwrap();
+    assert_eq!(home.dgt(["digest", "data"]).ok(), digests);
+    home.dgt(["verify", home.data().to_str().unwrap()]).ok();
+    // A replica, because the archive has no keys.
+    let node = tests::node::Start::new(&home).arg("--follow=backup").serve();
+    assert_eq!(node.client().head().height, 4);
+    assert!(home.dgt(["bgt", "show", "bob", "--url", node.client().url()]).ok().contains("30"));
+    node.stop();
+}
