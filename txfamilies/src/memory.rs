@@ -47,7 +47,7 @@ impl MemoryContext {
         let name = &header.family_name;
         let version = &header.family_version;
         let family = families
-            .find(name, version)
+            .find_under(self.protocol, name, version)
             .ok_or_else(|| ApplyError::invalid(format!("unknown family {name} {version}")))?;
         let mut attempt = Self {
             inputs: header.inputs.clone(),

@@ -89,7 +89,7 @@ impl Execution<'_> {
             let message = format!("The network's settings do not permit family {name} {version} here");
             return Err(Invalid::new(RejectionReason::FamilyNotPermitted, message).into());
         }
-        let Some(family) = self.scope.registry.find(name, version) else {
+        let Some(family) = self.scope.registry.find_under(self.scope.rules.protocol, name, version) else {
             let message = format!("There is no transaction family {name} {version}");
             return Err(Invalid::new(RejectionReason::UnknownFamily, message).into());
         };

@@ -13,6 +13,11 @@ pub trait TransactionFamily: Send + Sync {
     /// Describes the family for display and for the route `/tx_families`.
     fn describe(&self) -> FamilyDescription;
 
+    /// The protocol that introduced the family. Under earlier ones it is unknown, as it is to older programs.
+    fn since(&self) -> Protocol {
+        Protocol::V1
+    }
+
     /// Applies one transaction. Its changes take effect only if the whole batch succeeds. An [`ApplyError`] makes
     /// the batch invalid.
     fn apply(&self, transaction: &Transaction, context: &mut dyn Context) -> Result<(), ApplyError>;
@@ -33,6 +38,11 @@ pub struct FamilyDescription {
 pub trait FamilyRegistry: Send + Sync {
     /// The family with exactly this name and version.
     fn find(&self, name: &str, version: &str) -> Option<&dyn TransactionFamily>;
+
+    /// As [`Self::find`], among the families that exist under a protocol.
+    fn find_under(&self, protocol: Protocol, name: &str, version: &str) -> Option<&dyn TransactionFamily> {
+        self.find(name, version).filter(|family| family.since() <= protocol)
+    }
 
     fn describe_all(&self) -> Vec<FamilyDescription>;
 }
