@@ -2,7 +2,9 @@
 
 use ledger_types::certificate::Statement;
 use ledger_types::codec::Encoder;
-use ledger_types::{BlockId, ConfigHash, Lineage, NetworkId, Rollback, Topology, ValidatorId, VoteKey};
+use ledger_types::{
+    BlockId, ConfigHash, Epoch, Lineage, NetworkId, Rollback, Topology, ValidatorId, VoteKey,
+};
 
 use crate::leader::Schedule;
 use crate::quorum::Quorum;
@@ -25,15 +27,18 @@ impl Committee {
     /// Creates the committee of an epoch under the current id of `lineage`. `first_block` begins the epoch: genesis
     /// for epoch 0.
     pub fn new(lineage: impl Into<Lineage>, epoch: u64, topology: Topology, first_block: &BlockId) -> Self {
-        let shape = topology.shape();
         Self {
             lineage: lineage.into(),
             epoch,
             cfg_hash: topology.cfg_hash(),
-            schedule: Schedule::new(&shape, epoch, first_block),
-            quorum: Quorum::new(shape),
+            schedule: Schedule::new(topology.validators().map(|(id, _)| id), epoch, first_block),
+            quorum: Quorum::of(&topology),
             topology,
         }
+    }
+
+    pub fn of(lineage: Lineage, epoch: &Epoch) -> Self {
+        Self::new(lineage, epoch.number, epoch.topology.clone(), &epoch.block)
     }
 
     /// The network's current id. Signatures are made under this one.

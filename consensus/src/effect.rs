@@ -77,6 +77,8 @@ pub enum Effect {
     Send { to: Recipients, message: Message },
     /// Make this block the committed head. It is final, its finalization is durable, and it was built or checked
     /// here. Commits come in height order without gaps. A restart repeats them for the blocks above its tip.
+    ///
+    /// A boundary is the last commit of this core: sync it, then restore a new core on it (SPEC 3.16 E4).
     Commit {
         block: BlockId,
         header: BlockHeader,

@@ -79,7 +79,7 @@ impl Evidence {
 
     /// Encodes the evidence: a kind u8 and its fields. Kind 1 has two votes. Kind 2 has cluster u16, node u16 and
     /// view u64, then for each of the two proposals block(64), hash of refs(32) and signature(64).
-    pub(crate) fn encode(&self, writer: &mut Encoder) {
+    pub fn encode(&self, writer: &mut Encoder) {
         match self {
             Self::Votes(votes) => {
                 writer.u8(1);
@@ -94,7 +94,7 @@ impl Evidence {
         }
     }
 
-    pub(crate) fn decode(reader: &mut Decoder) -> Result<Self, CodecError> {
+    pub fn decode(reader: &mut Decoder) -> Result<Self, CodecError> {
         let evidence = match reader.u8("evidence kind")? {
             1 => Self::votes(Vote::decode(reader)?, Vote::decode(reader)?),
             2 => {

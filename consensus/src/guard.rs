@@ -23,6 +23,8 @@ pub struct Host {
     pub random: [u8; 8],
     /// Whether there are other validators. They may hold votes of this node that the store lacks.
     pub has_peers: bool,
+    /// The epoch of the block that follows the committed head.
+    pub epoch: u64,
 }
 
 impl Incarnation {

@@ -5,6 +5,7 @@ use ledger_types::{BlockHeader, BlockId, ValidatorId};
 
 use crate::journal::PersistId;
 use crate::message::VerifiedMessage;
+use crate::params::Timing;
 
 /// The shell's clocks at the moment of an input.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -71,6 +72,11 @@ pub enum Input {
     Persisted(PersistId),
     /// The block store is synced up to this height, so the bodies recorded up to there can be deleted.
     BlockDurable { height: u64 },
+    /// The members changed the delay estimates.
+    Timing(Timing),
+    /// The peers whose links are up when a running node enters an epoch. Without it, the new core would consider
+    /// all peers unreachable at first.
+    Reachable(Vec<ValidatorId>),
     /// Time has passed. Send it when `next_deadline` is reached.
     Tick,
 }

@@ -4,39 +4,33 @@
 use ledger_types::hash::sha512_256;
 use ledger_types::{BlockId, Hash, ValidatorId};
 
-/// The order of leaders in an epoch.
+/// The order of leaders in an epoch: the clusters in turn, each with its validators in turn.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Schedule {
-    clusters: Vec<u16>,
-    nodes: Vec<Vec<u16>>,
-}
+pub(crate) struct Schedule(Vec<Vec<ValidatorId>>);
 
 impl Schedule {
-    /// Computes the order for clusters of these sizes, none of them zero.
-    pub(crate) fn new(shape: &[usize], epoch: u64, seed: &BlockId) -> Self {
-        let order = |level: &[u8], count: usize| {
-            let rank = |index: &u16| -> Hash {
-                sha512_256(&[b"dgt-leader", &seed.0, &epoch.to_be_bytes(), level, &index.to_be_bytes()])
-            };
-            let mut indices: Vec<u16> = (0u16..).take(count).collect();
-            indices.sort_by_cached_key(rank);
-            indices
+    /// Orders the validators of a committee. There must be at least one.
+    pub(crate) fn new(validators: impl Iterator<Item = ValidatorId>, epoch: u64, seed: &BlockId) -> Self {
+        let rank = |level: &[u8], index: u16| -> Hash {
+            sha512_256(&[b"dgt-leader", &seed.0, &epoch.to_be_bytes(), level, &index.to_be_bytes()])
         };
-        let nodes = (0u16..).zip(shape).map(|(cluster, size)| order(&cluster.to_be_bytes(), *size)).collect();
-        Self { clusters: order(b"clusters", shape.len()), nodes }
+        let mut order: Vec<ValidatorId> = validators.collect();
+        order.sort_by_cached_key(|id| {
+            (rank(b"clusters", id.cluster), rank(&id.cluster.to_be_bytes(), id.node))
+        });
+        Self(order.chunk_by(|a, b| a.cluster == b.cluster).map(<[_]>::to_vec).collect())
     }
 
     pub(crate) fn leader(&self, view: u64) -> ValidatorId {
-        let cluster = pick(&self.clusters, view);
-        let node = pick(&self.nodes[usize::from(cluster)], view / self.clusters.len() as u64);
-        ValidatorId { cluster, node }
+        let cluster = pick(&self.0, view);
+        *pick(cluster, view / self.0.len() as u64)
     }
 }
 
-fn pick(order: &[u16], turn: u64) -> u16 {
+fn pick<T>(order: &[T], turn: u64) -> &T {
     let index =
         usize::try_from(turn % order.len() as u64).expect("invariant: the index is below a usize length");
-    order[index]
+    &order[index]
 }
 
 #[cfg(test)]

@@ -113,7 +113,7 @@ pub enum Record {
         /// The encoded block; opaque to the core.
         body: Bytes,
     },
-    /// This node holds the finalization of this view and signs nothing in it or below.
+    /// This node holds the finalization of this view and signs nothing in it or below, nor in earlier epochs.
     Floor { epoch: u64, view: u64 },
     /// The incarnation that is running, written before it sends anything.
     Incarnation(Incarnation),
@@ -153,6 +153,20 @@ impl Record {
                 view: certificate.view(),
             },
             Self::FinalizedAt { height, .. } => RecordKey::FinalizedAt { height: *height },
+        }
+    }
+
+    /// The epoch with which the record becomes obsolete. `None` for records that outlast epochs.
+    pub(crate) fn ends_with(&self) -> Option<u64> {
+        match self {
+            Self::Proposed { epoch, .. } | Self::Voted { epoch, .. } | Self::Guard { epoch, .. } => {
+                Some(*epoch)
+            }
+            Self::Body { propose, .. } => Some(propose.header.epoch),
+            Self::Certificate(certificate) => Some(certificate.epoch()),
+            Self::Floor { .. } | Self::Incarnation(_) | Self::Evidence { .. } | Self::FinalizedAt { .. } => {
+                None
+            }
         }
     }
 

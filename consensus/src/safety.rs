@@ -37,6 +37,9 @@ pub(crate) struct Safety {
     own: ValidatorId,
     signer: Box<dyn Signer>,
     floor: u64,
+    /// Whether the recorded floor belongs to a later epoch, because only the block store was restored. The votes of
+    /// this epoch were dropped with that floor, so nothing may be signed here, and the record must stay (V6).
+    has_left_epoch: bool,
     silence: Silence,
     /// Votes up to this view may have been lost, and this node never signs there again. Seeing such a vote therefore
     /// does not trigger the rollback guard again.
@@ -61,6 +64,7 @@ impl RestoredSafety {
             own,
             signer,
             floor: committed_view,
+            has_left_epoch: false,
             silence: Silence::All,
             forgiven: 0,
             proposed: BTreeMap::new(),
@@ -82,6 +86,7 @@ impl RestoredSafety {
                 safety.votes_mut(vote.statement.kind()).insert(vote.statement.view(), *vote);
             }
             Record::Floor { epoch: of, view } if *of == epoch => safety.floor = safety.floor.max(*view),
+            Record::Floor { epoch: of, .. } => safety.has_left_epoch = *of > epoch,
             Record::Certificate(certificate) if certificate.epoch() == epoch => {
                 if let Certified::Finalization(candidate) = certificate.certified() {
                     safety.floor = safety.floor.max(candidate.view);
@@ -117,8 +122,13 @@ impl Safety {
         self.floor
     }
 
+    pub(crate) fn has_left_epoch(&self) -> bool {
+        self.has_left_epoch
+    }
+
     /// Sets where the rollback guard forbids signing, and up to which view lost votes are already accounted for.
     pub(crate) fn set_silence(&mut self, silence: Silence, forgiven: u64) {
+        let silence = if self.has_left_epoch { Silence::All } else { silence };
         (self.silence, self.forgiven) = (silence, forgiven);
     }
 
@@ -158,7 +168,7 @@ impl Safety {
     /// Whether the records of a view must be complete: it is above the floor, and above the views whose votes are
     /// known to be lost.
     fn is_remembered(&self, view: u64) -> bool {
-        view > self.floor && view > self.forgiven
+        view > self.floor && view > self.forgiven && !self.has_left_epoch
     }
 
     pub(crate) fn has_proposed(&self, view: u64) -> bool {
@@ -287,7 +297,9 @@ impl Safety {
             return;
         }
         self.floor = view;
-        journal.put(Record::Floor { epoch: self.committee.epoch(), view });
+        if !self.has_left_epoch {
+            journal.put(Record::Floor { epoch: self.committee.epoch(), view });
+        }
         self.forget_below_floor(journal);
     }
 

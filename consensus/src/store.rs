@@ -2,7 +2,7 @@
 //! simulator in memory.
 
 use crate::guard::{Host, Incarnation, Standing, Start};
-use crate::record::{Change, Record, RecordKey};
+use crate::record::{Change, Record};
 
 /// Keeps records across crashes.
 pub trait VoteStore {
@@ -76,11 +76,11 @@ pub fn begin<S: VoteStore>(
         // Later writes may replace the damaged records and hide the damage. This record keeps the rollback
         // guard active across restarts.
         Standing::Observer | Standing::Old => {
-            changes.push(Change::Put(Record::Guard { epoch: 0, bound: None }));
+            changes.push(Change::Put(Record::Guard { epoch: host.epoch, bound: None }));
         }
         Standing::Trusted => {
-            changes.push(Change::Delete(RecordKey::Guard { epoch: 0 }));
-            loaded.records.retain(|record| !matches!(record, Record::Guard { .. }));
+            let guards = loaded.records.extract_if(.., |record| matches!(record, Record::Guard { .. }));
+            changes.extend(guards.map(|guard| Change::Delete(guard.key())));
         }
         Standing::Current | Standing::Unproven => {}
     }

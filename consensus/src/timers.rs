@@ -18,6 +18,10 @@ impl Timers {
         Self { timing, doublings: 0, entered_ms: now_ms, armed_ms: None, repeat_ms: None }
     }
 
+    pub(crate) fn set_timing(&mut self, timing: Timing) {
+        self.timing = timing;
+    }
+
     /// The current estimate of the message delay.
     pub(crate) fn delta_ms(&self) -> u64 {
         let factor = 1u64.checked_shl(u32::try_from(self.doublings).unwrap_or(u32::MAX)).unwrap_or(u64::MAX);

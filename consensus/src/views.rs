@@ -124,9 +124,12 @@ impl Views {
         self.slots.values().filter_map(|slot| slot.nullification.as_ref())
     }
 
+    /// The first notarization of a block from the candidate's view on. Only a boundary can have one in a later view.
     pub(crate) fn notarization_of(&self, candidate: Candidate) -> Option<&Certificate> {
-        let slot = self.slots.get(&candidate.view)?;
-        slot.notarization.as_ref().filter(|held| held.certified() == Certified::Notarization(candidate))
+        let mut slots = self.slots.range(candidate.view..);
+        let (_, slot) =
+            slots.find(|&(&view, slot)| slot.notarized() == Some(Candidate { view, ..candidate }))?;
+        slot.notarization.as_ref()
     }
 
     /// The newest notarized block above a view.

@@ -1,6 +1,6 @@
 //! The network file: a hand-written TOML file. It is validated when it is read, and unknown keys are errors.
 
-use ledger_types::topology::{Cluster, NetKey, TopologyError, Validator};
+use ledger_types::topology::{Cluster, NetKey, QuorumRule, TooFewDelegates, TopologyError, Validator};
 use ledger_types::{BatchError, ConfigHash, Lineage, NetworkId, PublicKey, Rollback, Topology, VoteKey};
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
@@ -33,13 +33,8 @@ pub enum NetworkFileError {
     Time(u64),
     #[error("clusters: {0}")]
     Topology(#[from] TopologyError),
-    #[error("cluster {cluster} needs at least {needed} delegates, but has {delegates}")]
-    Delegates {
-        cluster: String,
-        delegates: usize,
-        /// One more than the number of faulty validators that the cluster tolerates.
-        needed: usize,
-    },
+    #[error(transparent)]
+    Delegates(#[from] TooFewDelegates),
     #[error("settings: {message}")]
     Setting { message: String },
     /// The setting has its own key in the file, or genesis sets it.
@@ -67,6 +62,8 @@ pub enum NetworkFileError {
 struct Layout {
     name: String,
     time_ms: u64,
+    #[serde(default, skip_serializing_if = "QuorumRule::is_default")]
+    quorum: QuorumRule,
     settings: NetworkSettings,
     clusters: Vec<Cluster>,
     #[serde(default, rename = "rollback", skip_serializing_if = "Vec::is_empty")]
@@ -84,8 +81,11 @@ impl NetworkFile {
         if time_ms > LATEST_MS {
             return Err(NetworkFileError::Time(time_ms));
         }
+        if clusters.iter().flat_map(|cluster| &cluster.validators).any(Validator::is_vacant) {
+            return Err(TopologyError::Name(String::new()).into());
+        }
         let topology = Topology::new(clusters)?;
-        topology.clusters().iter().try_for_each(check_delegates)?;
+        topology.check_delegates()?;
         settings.check()?;
         Ok(Self { name: name.to_owned(), time_ms, settings, topology, rollbacks: Vec::new() })
     }
@@ -103,7 +103,12 @@ impl NetworkFile {
         let layout: Layout =
             toml::from_str(text).map_err(|error| NetworkFileError::Layout(error.to_string()))?;
         let without_rollbacks = Self::new(&layout.name, layout.time_ms, layout.settings, layout.clusters)?;
-        Ok(Self { rollbacks: layout.rollbacks, ..without_rollbacks })
+        Ok(Self { rollbacks: layout.rollbacks, ..without_rollbacks.with_rule(layout.quorum) })
+    }
+
+    #[must_use]
+    pub fn with_rule(self, rule: QuorumRule) -> Self {
+        Self { topology: self.topology.with_rule(rule), ..self }
     }
 
     /// A network of one validator, with one authorized key.
@@ -123,6 +128,7 @@ impl NetworkFile {
         let layout = Layout {
             name: self.name.clone(),
             time_ms: self.time_ms,
+            quorum: self.topology.rule(),
             settings: self.settings.clone(),
             clusters: self.topology.clusters().to_vec(),
             rollbacks: self.rollbacks.clone(),
@@ -174,15 +180,4 @@ impl NetworkFile {
     pub fn rollback_toml(rollback: &Rollback) -> String {
         format!("\n[[rollback]]\nheight = {}\nblock = \"{}\"\n", rollback.height, rollback.block)
     }
-}
-
-/// Checks that a cluster has more delegates than the number of faulty validators it tolerates. Then at least one
-/// delegate is honest and can relay the cluster's votes.
-fn check_delegates(cluster: &Cluster) -> Result<(), NetworkFileError> {
-    let delegates = cluster.validators.iter().filter(|validator| validator.delegate).count();
-    let needed = (cluster.validators.len() - 1) / 3 + 1;
-    if delegates < needed {
-        return Err(NetworkFileError::Delegates { cluster: cluster.name.clone(), delegates, needed });
-    }
-    Ok(())
 }

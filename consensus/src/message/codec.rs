@@ -7,13 +7,16 @@ use ledger_types::limits::{BLOCK_BYTES, REJECTION_MESSAGE_BYTES};
 use ledger_types::{BlockHeader, BlockId, Hash, Signature, ValidatorId};
 
 use super::{
-    AnswerStanding, BlockRange, Entries, GuardAnswer, GuardRequest, Heartbeat, Message, Propose, RUN_BODIES,
-    RUN_HEADERS, Request, Vote, Wanted,
+    AnswerStanding, BlockRange, Entries, Frame, GuardAnswer, GuardRequest, Heartbeat, Message, Propose,
+    RUN_BODIES, RUN_HEADERS, Request, Vote, Wanted,
 };
 use crate::certificates::NULLIFICATIONS_PER_PROPOSAL;
 use crate::guard::Incarnation;
 
+/// The first byte of a frame of epoch 0, and of a message outside a frame.
 const MESSAGE_VERSION: u8 = 1;
+/// The first byte of any other frame. The epoch follows.
+const EPOCH_VERSION: u8 = 2;
 /// The size of the longest message: a PROPOSE with nine certificates of 4096 signers. A RUN adds headers, but has
 /// only one certificate.
 pub const MESSAGE_BYTES: usize = BLOCK_BYTES + 9 * 64 * (64 * 72 + 10) + 4096;
@@ -33,8 +36,16 @@ const GUARD_ANSWER: u8 = 9;
 
 impl Message {
     pub fn encode(&self) -> Vec<u8> {
+        self.encode_frame(0)
+    }
+
+    /// Encodes the [`Frame`] of a sender in this epoch.
+    pub fn encode_frame(&self, epoch: u64) -> Vec<u8> {
         let mut writer = Encoder::new();
-        writer.u8(MESSAGE_VERSION);
+        match epoch {
+            0 => writer.u8(MESSAGE_VERSION),
+            _ => writer.u8(EPOCH_VERSION).u64(epoch),
+        };
         match self {
             Self::Propose(propose) => propose.encode(writer.u8(PROPOSE)),
             Self::Vote(vote) => vote.encode(writer.u8(VOTE)),
@@ -58,6 +69,10 @@ impl Message {
         if reader.u8("message version")? != MESSAGE_VERSION {
             return reader.bad("message version");
         }
+        Self::decode_rest(reader)
+    }
+
+    fn decode_rest(mut reader: Decoder) -> Result<Self, CodecError> {
         let message = match reader.u8("message tag")? {
             PROPOSE => Self::Propose(Box::new(Propose::decode(&mut reader)?)),
             VOTE => Self::Vote(Vote::decode(&mut reader)?),
@@ -72,6 +87,22 @@ impl Message {
         };
         reader.finish()?;
         Ok(message)
+    }
+}
+
+impl Frame {
+    /// Reads what [`Message::encode_frame`] writes.
+    pub fn decode(bytes: Bytes) -> Result<Self, CodecError> {
+        let mut reader = Decoder::new(bytes);
+        let epoch = match reader.u8("message version")? {
+            MESSAGE_VERSION => 0,
+            EPOCH_VERSION => match reader.u64("epoch")? {
+                0 => return reader.bad("epoch"),
+                epoch => epoch,
+            },
+            _ => return reader.bad("message version"),
+        };
+        Ok(Self { epoch, message: Message::decode_rest(reader)? })
     }
 }
 

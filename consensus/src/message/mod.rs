@@ -4,6 +4,7 @@
 //! A replica accepts nothing else, so the signer of a message is always authentic.
 
 mod codec;
+mod frame;
 mod verify;
 
 use bytes::Bytes;
@@ -13,6 +14,7 @@ use ledger_types::{BlockHeader, BlockId, Hash, Signature, ValidatorId};
 use crate::guard::Incarnation;
 
 pub use codec::MESSAGE_BYTES;
+pub use frame::{Frame, Route};
 pub use verify::{VerifiedMessage, VerifyError};
 pub(crate) use verify::{
     answer_bytes, heartbeat_bytes, propose_bytes, question_bytes, request_bytes, signed_proposal_bytes,

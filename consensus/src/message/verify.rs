@@ -1,6 +1,6 @@
 //! Verifies messages: their signatures, and the consistency of everything that they contain.
 
-use ledger_types::certificate::{Candidate, Certificate, Certified};
+use ledger_types::certificate::{Certificate, Certified};
 use ledger_types::hash::sha512_256;
 use ledger_types::{BlockHeader, BlockId, Hash, Rollback, Signature, ValidatorId};
 use thiserror::Error;
@@ -182,6 +182,7 @@ fn check_run(run: &BlockRange, committee: &Committee) -> Result<(), VerifyError>
             header.parent == id
                 && before.height.checked_add(1) == Some(header.height)
                 && before.view < header.view
+                && !before.is_boundary()
         };
         if parent.is_some_and(|parent| !follows(parent)) {
             return Err(VerifyError::BrokenRun);
@@ -192,10 +193,9 @@ fn check_run(run: &BlockRange, committee: &Committee) -> Result<(), VerifyError>
         }
         parent = Some((header, id));
     }
-    let last = parent.map(|(header, id)| Candidate { view: header.view, height: header.height, block: id });
-    let is_final = last.is_some_and(|last| match &run.certificate {
-        Some(certificate) => certificate.certified() == Certified::Finalization(last),
-        None => committee.origin() == Some(Rollback { height: last.height, block: last.block }),
+    let is_final = parent.is_some_and(|(last, block)| match &run.certificate {
+        Some(certificate) => certificate.finalizes(last),
+        None => committee.origin() == Some(Rollback { height: last.height, block }),
     });
     is_final.then_some(()).ok_or(VerifyError::BrokenRun)
 }

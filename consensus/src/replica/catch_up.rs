@@ -73,7 +73,11 @@ impl Replica {
     /// if it lacks none.
     fn who_has_more(&self) -> Option<Vec<ValidatorId>> {
         if let Some(goal) = self.missed_goal() {
-            return Some(goal.signers().filter(|signer| *signer != self.own).collect());
+            let signers: Vec<_> = goal.signers().filter(|signer| *signer != self.own).collect();
+            let heard: Vec<_> = self.heard().filter(|peer| *peer != self.own).collect();
+            // The signers of an old epoch may have left the network for good.
+            let is_any_gone = self.has_listened() && signers.iter().any(|signer| !self.is_heard(*signer));
+            return Some(if is_any_gone && !heard.is_empty() { heard } else { signers });
         }
         self.is_below_origin().then(|| self.holders_of_origin())
     }

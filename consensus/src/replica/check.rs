@@ -19,7 +19,7 @@ impl Replica {
         let is_ready = |(id, block): &(&BlockId, &TrackedBlock)| {
             let header = block.header();
             let has_come = header.view <= self.view || self.is_certified(block.candidate());
-            let parent = self.blocks.header(&header.parent);
+            let parent = self.blocks.header(&header.parent).filter(|parent| !self.ends_epoch(parent));
             let fits = parent.is_some_and(|parent| parent.height.checked_add(1) == Some(header.height));
             matches!(block.check, Check::Waiting(_))
                 && has_come
@@ -188,7 +188,7 @@ impl Replica {
     /// Whether a quorum accepted the block, or it is known to be final.
     pub(super) fn is_certified(&self, candidate: Candidate) -> bool {
         self.views.notarization_of(candidate).is_some()
-            || self.finalizations.values().any(|held| held.certified().candidate() == Some(candidate))
+            || self.has_finalization_of(candidate)
             || self.blocks.get(&candidate.block).is_some_and(|block| block.is_final)
     }
 

@@ -6,8 +6,9 @@ use ledger_types::certificate::{Candidate, Certificate, VoteKind};
 use super::release::Held;
 use super::state::Replica;
 use crate::blocks::{Check, Path};
-use crate::effect::Effect;
+use crate::effect::{Effect, Recipients};
 use crate::ignored::Ignored;
+use crate::message::Message;
 use crate::record::{Record, RecordKey};
 
 impl Replica {
@@ -28,6 +29,10 @@ impl Replica {
             }
             return Err(Ignored::Duplicate);
         }
+        if self.has_finalization_of(candidate) {
+            // A boundary can be finalized in several views (SPEC 3.16 E3).
+            return Err(Ignored::Duplicate);
+        }
         let held = self.finalizations.keys().next_back().copied();
         if candidate.height <= held.unwrap_or(0).max(self.blocks.head().header.height) {
             // The final block of a later view is a descendant, so it must be higher.
@@ -41,6 +46,13 @@ impl Replica {
         self.finalizations.insert(candidate.height, certificate);
         self.timers.on_final();
         Ok(())
+    }
+
+    /// Whether a finalization of the block itself is held, of any view.
+    pub(super) fn has_finalization_of(&self, candidate: Candidate) -> bool {
+        let finalized =
+            self.finalizations.get(&candidate.height).and_then(|held| held.certified().candidate());
+        finalized.is_some_and(|finalized| finalized.block == candidate.block)
     }
 
     /// Decides blocks in height order up to the highest finalization, as far as they are executed here.
@@ -104,6 +116,10 @@ impl Replica {
         }
         if is_agreed {
             self.rise_to_origin(&header);
+        }
+        if let Some(finalization) = certificate.clone().filter(|_| header.is_boundary() && !is_agreed) {
+            // Peers that missed a vote would otherwise stay in this epoch until their next heartbeat is answered.
+            self.send(Recipients::Others, Message::Certificate(finalization));
         }
         let certificate = certificate.map(Box::new);
         let commit = Held::Commit { block: id, header: Box::new(header), certificate };

@@ -168,7 +168,7 @@ impl Replica {
     /// Whether this node may vote, and if not, why.
     pub(super) fn duty(&self) -> Duty {
         match (self.guard.phase, self.guard.silence()) {
-            _ if self.is_below_origin() => Duty::Follows,
+            _ if self.only_follows() => Duty::Follows,
             (Phase::Observing, _) => Duty::Observes,
             (Phase::Asking, _) => Duty::Asks,
             (Phase::Forgot, _) => Duty::Forgot,
@@ -202,7 +202,7 @@ impl Replica {
             Phase::Patient { .. } if self.view > self.guard.quiet => Some(Phase::Voting),
             Phase::Patient { .. } if self.patience_ends_ms() <= Some(self.now.monotonic_ms) => {
                 // A new network has no vote history to lose.
-                if self.newest_certificate().is_some() {
+                if !self.is_network_new() {
                     let what = "voting from an unverified vote store: nothing shows whether it is current";
                     tracing::warn!(own = %self.own, view = self.view, "{what}");
                 }
@@ -376,7 +376,7 @@ impl Replica {
             asker: request.signer,
             question: sha512_256(&[&question_bytes(&self.committee, request)]),
             standing: match self.guard.phase {
-                _ if self.is_below_origin() => AnswerStanding::Guarded,
+                _ if self.only_follows() => AnswerStanding::Guarded,
                 Phase::Asking => AnswerStanding::Asking,
                 Phase::Observing | Phase::Forgot => AnswerStanding::Guarded,
                 Phase::Patient { .. } | Phase::Voting => AnswerStanding::Voting,
@@ -433,12 +433,18 @@ impl Replica {
         known.max_by_key(|certificate| certificate.view())
     }
 
+    /// Whether nothing was certified since genesis or the last rollback. A new epoch has no certificate either, but
+    /// does not count.
+    fn is_network_new(&self) -> bool {
+        let first_height = self.committee.origin().map_or(0, |origin| origin.height);
+        self.newest_certificate().is_none() && self.blocks.head().header.height == first_height
+    }
+
     fn patience_ends_ms(&self) -> Option<u64> {
         match self.guard.phase {
             Phase::Patient { since_ms } => {
-                // Without any certificate the network is new. Nothing was decided, and the other nodes may be waiting
-                // for this one.
-                let is_new = self.newest_certificate().is_none();
+                // In a new network, the other nodes may be waiting for this one.
+                let is_new = self.is_network_new();
                 let patience_ms = if is_new { 2 * self.timers.delta_ms() } else { PATIENCE_MS };
                 Some(since_ms.max(self.timers.entered_ms()).saturating_add(patience_ms))
             }

@@ -7,6 +7,7 @@
 //! | enter | a certificate of the current view or a later one is held | the next view | `enter` |
 //! | check | a proposal is here and its parent is executed | `CheckProposal` | `check` |
 //! | notarize | the current view's proposal satisfies V2 | NOTARIZE | `vote` |
+//! | notarize again | the tip is a boundary and is overdue | NOTARIZE | `boundary` |
 //! | finalize | a notarized block is executed | FINALIZE | `vote` |
 //! | propose | this node leads | `BuildProposal` | `propose` |
 //! | give up | a deadline has passed, or the proposal is invalid | NULLIFY | `vote` |
@@ -15,6 +16,7 @@
 //! | live | once a second | HEARTBEAT | `peers` |
 //! | release | records became durable | `Send`, and the same message handled here | `release` |
 
+mod boundary;
 mod catch_up;
 mod check;
 mod decide;

@@ -15,10 +15,14 @@ impl Replica {
         self.committee.origin().is_some_and(|origin| head < origin.height)
     }
 
-    /// Runs the rollback guard. Below the origin the guard has nothing to ask: the node signs nothing there in any
-    /// case.
+    /// Whether this node only catches up: to the origin, or to the epoch that its vote store has already reached.
+    pub(super) fn only_follows(&self) -> bool {
+        self.is_below_origin() || self.safety.has_left_epoch()
+    }
+
+    /// Runs the rollback guard. A node that only follows has nothing to ask: it signs nothing in any case.
     pub(super) fn guard_above_origin(&mut self) -> bool {
-        if self.is_below_origin() {
+        if self.only_follows() {
             return false;
         }
         self.obey_guard();
@@ -27,7 +31,7 @@ impl Replica {
 
     /// When the rollback guard must run next.
     pub(super) fn guard_deadline_above_origin(&self) -> Option<u64> {
-        if self.is_below_origin() { None } else { self.guard_deadline() }
+        if self.only_follows() { None } else { self.guard_deadline() }
     }
 
     /// Takes the finalization that proves a run.

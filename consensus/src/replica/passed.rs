@@ -1,5 +1,7 @@
 //! Recognises messages that are too old to matter, so that nobody has to verify their signatures.
 
+use ledger_types::certificate::Certified;
+
 use super::status::ReplicaStatus;
 use crate::message::Message;
 
@@ -14,7 +16,12 @@ impl ReplicaStatus {
     /// vote history (G1, G3).
     pub fn has_passed(&self, message: &Message) -> bool {
         match message {
-            Message::Certificate(certificate) => certificate.view() < self.final_view,
+            Message::Certificate(certificate) => {
+                // Another finalization of a boundary that is still missing here shows that its sender can provide it.
+                let is_of_goal = self.decided_height < self.final_height
+                    && matches!(certificate.certified(), Certified::Finalization(it) if it.height == self.final_height);
+                certificate.view() < self.final_view && !is_of_goal
+            }
             Message::Propose(propose) => {
                 // A block above the head may be missing here, even if it is below the floor.
                 propose.header.view < self.final_view && propose.header.height <= self.decided_height

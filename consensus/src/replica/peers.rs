@@ -42,7 +42,8 @@ pub struct PeerStatus {
 
 #[derive(Debug)]
 pub(super) struct Peers {
-    started_ms: u64,
+    /// From when on a peer that was never heard counts as unreachable.
+    listened_ms: u64,
     heartbeat_at_ms: u64,
     /// At most one entry per validator.
     known: BTreeMap<ValidatorId, PeerStatus>,
@@ -58,7 +59,7 @@ pub(super) struct Peers {
 impl Peers {
     pub(super) fn new(now_ms: u64) -> Self {
         Self {
-            started_ms: now_ms,
+            listened_ms: now_ms.saturating_add(SILENCE_MS),
             heartbeat_at_ms: now_ms,
             known: BTreeMap::new(),
             asking: BTreeMap::new(),
@@ -74,6 +75,16 @@ impl Replica {
         if peer != self.own && self.committee.vote_key(peer).is_some() {
             self.peers.known.entry(peer).or_default().heard_ms = self.now.monotonic_ms;
         }
+    }
+
+    pub(super) fn on_reachable(&mut self, peers: &[ValidatorId]) {
+        peers.iter().for_each(|peer| self.note_heard(*peer));
+        self.peers.listened_ms = self.now.monotonic_ms;
+    }
+
+    /// Whether this node has been up for long enough to know which peers are reachable.
+    pub(super) fn has_listened(&self) -> bool {
+        self.peers.listened_ms <= self.now.monotonic_ms
     }
 
     /// Records that a peer is not voting: it asks for its vote bound, or to leave its own view.
@@ -213,7 +224,7 @@ impl Replica {
         (self.committee.topology().validators().nth(1).is_some()).then_some(self.peers.heartbeat_at_ms)
     }
 
-    fn is_heard(&self, id: ValidatorId) -> bool {
+    pub(super) fn is_heard(&self, id: ValidatorId) -> bool {
         let lately = |peer: &PeerStatus| peer.heard_ms.saturating_add(SILENCE_MS) > self.now.monotonic_ms;
         id == self.own || self.peers.known.get(&id).is_some_and(lately)
     }
@@ -237,8 +248,8 @@ impl Replica {
     /// its cluster are reachable to certify a block.
     pub(super) fn is_view_hopeless(&self, is_proposed: bool) -> bool {
         let leader = self.committee.leader(self.view);
-        let is_early = self.peers.started_ms.saturating_add(SILENCE_MS) > self.now.monotonic_ms;
-        if is_early || !self.is_quorum_heard() {
+        // A boundary is voted for again without a leader (SPEC 3.16 E3).
+        if !self.has_listened() || !self.is_quorum_heard() || self.open_boundary().is_some() {
             return false;
         }
         let members = self.heard().filter(|id| id.cluster == leader.cluster).count();

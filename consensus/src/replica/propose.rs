@@ -36,7 +36,7 @@ impl Replica {
             && !self.safety.is_silent(self.view)
             && !self.safety.has_proposed(self.view)
             && !self.safety.has_voted(VoteKind::Nullify, self.view);
-        if !may_propose {
+        if !may_propose || self.open_boundary().is_some() {
             return false;
         }
         let has_batches = self.pending_since_ms.is_some() && self.building != Building::Nothing;
@@ -68,7 +68,7 @@ impl Replica {
     }
 
     /// The newest notarized and executed block, or the head.
-    fn best_parent(&self) -> Candidate {
+    pub(super) fn best_parent(&self) -> Candidate {
         let is_usable = |block: &Candidate| self.blocks.is_executed(&block.block);
         let head = self.blocks.head();
         let head = Candidate { view: head.header.view, height: head.header.height, block: head.id };
@@ -78,12 +78,12 @@ impl Replica {
     }
 
     /// The highest view between the parent's and the current one without a nullification.
-    fn uncovered_view(&self, parent_view: u64) -> Option<u64> {
+    pub(super) fn uncovered_view(&self, parent_view: u64) -> Option<u64> {
         cover(&self.views.nullifications(), parent_view, self.view).err()
     }
 
     /// Requests the missing nullifications from all peers, once per gap.
-    fn ask_for_cover(&mut self, parent_view: u64, missing: u64) -> bool {
+    pub(super) fn ask_for_cover(&mut self, parent_view: u64, missing: u64) -> bool {
         let uncovered = Building::Uncovered { view: missing };
         if self.building != uncovered {
             self.building = uncovered;

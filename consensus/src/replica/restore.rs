@@ -41,6 +41,7 @@ impl Replica {
     ) -> (Self, Vec<Effect>) {
         let records: Vec<Record> = records.into_iter().collect();
         let head_view = head.header.view;
+        let head_epoch = head.header.epoch;
         let mut restored = RestoredSafety::new(params.committee.clone(), params.own, signer, head_view);
         for record in &records {
             restored.take(record);
@@ -48,21 +49,22 @@ impl Replica {
         let proposals: Vec<BlockId> = restored.proposals().collect();
         let votes: Vec<Vote> = restored.votes().collect();
         let mut replica = Self::empty(params, restored.into(), head, now);
-        let mut recorded_floor = 0;
+        replica.drop_earlier_epochs(&records);
+        let mut recorded_floor = (0, 0);
         for record in records {
-            if let Record::Floor { view, .. } = record {
-                recorded_floor = view;
+            if let Record::Floor { epoch, view } = record {
+                recorded_floor = (epoch, view);
             }
             replica.take(record);
         }
-        if head_view > recorded_floor {
+        let epoch = replica.committee.epoch();
+        if (epoch, head_view) > recorded_floor {
             // The transaction that drops votes must also write the floor, even when the floor comes from a newer
-            // block store.
-            let epoch = replica.committee.epoch();
+            // block store or a new epoch.
             replica.journal.put(Record::Floor { epoch, view: replica.safety.floor() });
-            if replica.guard.restore_older_records() {
-                replica.journal.put(Record::Guard { epoch, bound: None });
-            }
+        }
+        if (head_epoch, head_view) > recorded_floor && replica.guard.restore_older_records() {
+            replica.journal.put(Record::Guard { epoch, bound: None });
         }
         replica.forget_below_floor();
         replica.start_guard();
@@ -130,7 +132,7 @@ impl Replica {
             Record::Evidence { epoch: of, evidence } if of == epoch => {
                 self.evidence.insert(evidence.offender(), evidence);
             }
-            Record::Body { propose, body } => {
+            Record::Body { propose, body } if propose.header.epoch == epoch => {
                 let candidate = propose.candidate();
                 self.views.slot(candidate.view).proposal.get_or_insert(candidate.block);
                 self.blocks.insert(TrackedBlock::restored(*propose, body));

@@ -90,7 +90,7 @@ impl Replica {
     /// When to send `Tick` if no other input comes first, on the monotonic clock; `None` if never. Always later than
     /// the last `now`.
     pub fn next_deadline(&self) -> Option<u64> {
-        if self.is_halted {
+        if self.is_halted || self.is_epoch_over() {
             return None;
         }
         let next = [
@@ -130,6 +130,15 @@ impl Replica {
                 Ok(())
             }
             Input::BlockDurable { height } => self.on_durable(height),
+            Input::Timing(timing) => {
+                self.timing = timing;
+                self.timers.set_timing(timing);
+                Ok(())
+            }
+            Input::Reachable(peers) => {
+                self.on_reachable(&peers);
+                Ok(())
+            }
             Input::Tick => Ok(()),
         }
     }
@@ -137,7 +146,10 @@ impl Replica {
     /// Applies every rule once. Returns whether any had an effect. The order of the rules only affects the order of
     /// messages.
     fn apply_rules(&mut self) -> bool {
-        let rules: [fn(&mut Self) -> bool; 13] = [
+        if self.is_epoch_over() {
+            return self.release();
+        }
+        let rules: [fn(&mut Self) -> bool; 14] = [
             Self::release,
             Self::guard_above_origin,
             Self::live,
@@ -147,6 +159,7 @@ impl Replica {
             Self::enter_views,
             Self::check_proposals,
             Self::notarize,
+            Self::notarize_again,
             Self::finalize,
             Self::propose,
             Self::give_up,

@@ -31,7 +31,8 @@ pub enum Duty {
     Forgot,
     /// It signs nothing in this view or below.
     SilentUpTo(u64),
-    /// It lacks the block of the last rollback (SPEC 3.15). It catches up and signs nothing.
+    /// It lacks the block of the last rollback (SPEC 3.15), or its vote store is in a later epoch than its blocks.
+    /// It catches up and signs nothing.
     Follows,
     /// Its vote store is damaged. It follows the chain and signs nothing until the operator acts.
     Observes,

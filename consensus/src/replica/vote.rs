@@ -65,7 +65,7 @@ impl Replica {
         let is_wrong = parent.height.checked_add(1) != Some(header.height)
             || header.view <= parent.view
             || header.time_ms <= parent.time_ms
-            || header.next_cfg_hash.is_some()
+            || self.ends_epoch(parent)
             || matches!(block.check, Check::Invalid { .. });
         if is_wrong {
             return Verdict::Refuse;
@@ -167,7 +167,7 @@ impl Replica {
         self.hold_vote(vote)
     }
 
-    fn hold_vote(&mut self, vote: Option<Unsynced<Vote>>) -> bool {
+    pub(super) fn hold_vote(&mut self, vote: Option<Unsynced<Vote>>) -> bool {
         let Some(vote) = vote else { return false };
         self.held.push_back(vote.map(|vote| Held::Message(Box::new(Message::Vote(vote)))));
         true

@@ -21,7 +21,7 @@ const BLOCK_DOMAIN: &[u8] = b"dgt-block";
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BlockHeader {
     pub network_id: NetworkId,
-    /// Selects the committee. Always 0 until membership changes exist.
+    /// The number of boundaries below this block. It selects the committee.
     pub epoch: u64,
     /// The view in which the block was proposed; 0 for genesis.
     pub view: u64,
@@ -93,6 +93,16 @@ impl BlockHeader {
         };
         reader.finish()?;
         Ok(header)
+    }
+
+    /// Whether this is the last block of its epoch.
+    pub fn is_boundary(&self) -> bool {
+        self.next_cfg_hash.is_some()
+    }
+
+    /// The epoch of this block's children.
+    pub fn next_epoch(&self) -> u64 {
+        self.epoch.saturating_add(self.is_boundary().into())
     }
 
     /// SHA-512 of `"dgt-block"` and the encoded header.

@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 
+use crate::block::BlockHeader;
 use crate::codec::{CodecError, Decoder, Encoder};
 use crate::ids::BlockId;
 use crate::limits;
@@ -233,6 +234,13 @@ impl Certificate {
     /// every signer gave up only the views from there on; otherwise its own view.
     pub fn from_view(&self) -> u64 {
         self.votes.values().map(|vote| vote.from_view).max().unwrap_or(self.view())
+    }
+
+    /// Whether this is a finalization of the block. That of a boundary may be from a later view than its header.
+    pub fn finalizes(&self, header: &BlockHeader) -> bool {
+        let Certified::Finalization(Candidate { view, height, block }) = self.certified else { return false };
+        let is_its_view = view == header.view || (view > header.view && header.is_boundary());
+        is_its_view && height == header.height && block == header.id()
     }
 
     /// Whether this is a nullification that covers the view.

@@ -20,7 +20,12 @@ fixed_bytes! {
     NetKey, 32
 }
 
-/// A validator's position in the topology. Both indices count from 0.
+/// The number of faulty members that a group of this size tolerates: `f` of `n = 3f + 1`.
+pub const fn faulty(size: usize) -> usize {
+    size.saturating_sub(1) / 3
+}
+
+/// A validator's place in the topology, which it keeps when others come and go. Both indices count from 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct ValidatorId {
     pub cluster: u16,
@@ -45,23 +50,60 @@ pub struct Validator {
     pub delegate: bool,
 }
 
+impl Validator {
+    /// Holds the place of a removed validator.
+    pub const VACANT: Self =
+        Self { name: String::new(), vote_key: VoteKey::ZERO, net_key: NetKey::ZERO, delegate: false };
+
+    pub fn is_vacant(&self) -> bool {
+        *self == Self::VACANT
+    }
+}
+
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Cluster {
     /// Unique among all clusters and validators.
     pub name: String,
+    /// By place, including vacant ones.
     pub validators: Vec<Validator>,
+}
+
+impl Cluster {
+    /// The number of validators, not counting vacant places.
+    pub fn size(&self) -> usize {
+        self.validators.iter().filter(|validator| !validator.is_vacant()).count()
+    }
+}
+
+/// What makes a set of validators a quorum (SPEC 3.3).
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum QuorumRule {
+    /// More than two thirds of all validators, spread over enough clusters.
+    #[default]
+    Clusters,
+    /// More than two thirds of all validators.
+    Nodes,
+}
+
+impl QuorumRule {
+    pub fn is_default(&self) -> bool {
+        *self == Self::default()
+    }
 }
 
 /// A validated committee.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Topology {
     clusters: Vec<Cluster>,
+    #[serde(rename = "quorum", skip_serializing_if = "QuorumRule::is_default")]
+    rule: QuorumRule,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum TopologyError {
-    /// There is no cluster, or a cluster without validators.
+    /// There is no validator at all, or a cluster without places.
     #[error("{0} has no validators")]
     Empty(String),
     #[error("{what} exceeds the limit of {limit}")]
@@ -76,18 +118,24 @@ pub enum TopologyError {
     Dominant(String),
 }
 
+#[derive(Clone, Debug, PartialEq, Eq, Error)]
+#[error("cluster {cluster} needs at least {needed} delegates, but has {delegates}")]
+pub struct TooFewDelegates {
+    pub cluster: String,
+    pub delegates: usize,
+    pub needed: usize,
+}
+
 impl Topology {
     pub fn new(clusters: Vec<Cluster>) -> Result<Self, TopologyError> {
-        if clusters.is_empty() {
-            return Err(TopologyError::Empty("the topology".into()));
-        }
         if clusters.len() > limits::CLUSTERS {
             return Err(TopologyError::TooMany {
                 what: "the number of clusters".into(),
                 limit: limits::CLUSTERS,
             });
         }
-        let total: usize = clusters.iter().map(|cluster| cluster.validators.len()).sum();
+        let total: usize = clusters.iter().map(Cluster::size).sum();
+        let occupied = clusters.iter().filter(|cluster| cluster.size() > 0).count();
         let mut names = BTreeSet::new();
         let mut keys = BTreeSet::new();
         for cluster in &clusters {
@@ -99,10 +147,10 @@ impl Topology {
                 let what = format!("the number of validators in cluster {}", cluster.name);
                 return Err(TopologyError::TooMany { what, limit: limits::VALIDATORS_PER_CLUSTER });
             }
-            if clusters.len() >= 4 && 3 * cluster.validators.len() > total {
+            if occupied >= 4 && 3 * cluster.size() > total {
                 return Err(TopologyError::Dominant(cluster.name.clone()));
             }
-            for validator in &cluster.validators {
+            for validator in cluster.validators.iter().filter(|validator| !validator.is_vacant()) {
                 check_name(&validator.name, &mut names)?;
                 for key in [validator.vote_key.0, validator.net_key.0] {
                     if !keys.insert(key) {
@@ -111,28 +159,55 @@ impl Topology {
                 }
             }
         }
-        Ok(Self { clusters })
+        if total == 0 {
+            return Err(TopologyError::Empty("the topology".into()));
+        }
+        Ok(Self { clusters, rule: QuorumRule::default() })
     }
 
+    #[must_use]
+    pub fn with_rule(self, rule: QuorumRule) -> Self {
+        Self { rule, ..self }
+    }
+
+    pub fn rule(&self) -> QuorumRule {
+        self.rule
+    }
+
+    /// Checks that each cluster has more delegates than the number of faulty validators it tolerates. Then at least
+    /// one delegate is honest and can relay the cluster's votes.
+    pub fn check_delegates(&self) -> Result<(), TooFewDelegates> {
+        for cluster in self.clusters.iter().filter(|cluster| cluster.size() > 0) {
+            let delegates = cluster.validators.iter().filter(|validator| validator.delegate).count();
+            let needed = faulty(cluster.size()) + 1;
+            if delegates < needed {
+                return Err(TooFewDelegates { cluster: cluster.name.clone(), delegates, needed });
+            }
+        }
+        Ok(())
+    }
+
+    /// By index, including clusters whose places are all vacant.
     pub fn clusters(&self) -> &[Cluster] {
         &self.clusters
     }
 
     /// The number of validators in each cluster.
     pub fn shape(&self) -> Vec<usize> {
-        self.clusters.iter().map(|cluster| cluster.validators.len()).collect()
+        self.clusters.iter().map(Cluster::size).collect()
     }
 
     /// All validators in order, cluster by cluster.
     pub fn validators(&self) -> impl Iterator<Item = (ValidatorId, &Validator)> {
         (0u16..).zip(&self.clusters).flat_map(|(cluster, members)| {
             let place = move |node| ValidatorId { cluster, node };
-            (0u16..).map(place).zip(&members.validators)
+            (0u16..).map(place).zip(&members.validators).filter(|(_, validator)| !validator.is_vacant())
         })
     }
 
     pub fn validator(&self, id: ValidatorId) -> Option<&Validator> {
-        self.clusters.get(usize::from(id.cluster))?.validators.get(usize::from(id.node))
+        let place = self.clusters.get(usize::from(id.cluster))?.validators.get(usize::from(id.node));
+        place.filter(|validator| !validator.is_vacant())
     }
 
     /// Finds the validator with this vote key.
@@ -140,7 +215,12 @@ impl Topology {
         self.validators().find(|(_, validator)| validator.vote_key == *key).map(|(id, _)| id)
     }
 
-    /// Appends the canonical bytes: counts, names, keys and delegate flags in order.
+    pub fn find_by_net_key(&self, key: &NetKey) -> Option<ValidatorId> {
+        self.validators().find(|(_, validator)| validator.net_key == *key).map(|(id, _)| id)
+    }
+
+    /// Appends the canonical bytes: counts, names, keys and delegate flags in order, then the byte 1 if the quorum is
+    /// by nodes.
     pub fn encode(&self, writer: &mut Encoder) {
         writer.u16(length(self.clusters.len()));
         for cluster in &self.clusters {
@@ -149,6 +229,9 @@ impl Topology {
                 writer.bytes(validator.name.as_bytes());
                 writer.raw(&validator.vote_key.0).raw(&validator.net_key.0).u8(u8::from(validator.delegate));
             }
+        }
+        if self.rule == QuorumRule::Nodes {
+            writer.u8(1);
         }
     }
 
@@ -166,9 +249,11 @@ impl<'de> Deserialize<'de> for Topology {
         #[serde(deny_unknown_fields)]
         struct Unchecked {
             clusters: Vec<Cluster>,
+            #[serde(default)]
+            quorum: QuorumRule,
         }
         let unchecked = Unchecked::deserialize(deserializer)?;
-        Self::new(unchecked.clusters).map_err(serde::de::Error::custom)
+        Ok(Self::new(unchecked.clusters).map_err(serde::de::Error::custom)?.with_rule(unchecked.quorum))
     }
 }
 

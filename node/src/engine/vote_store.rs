@@ -67,7 +67,7 @@ fn host(votes: &ConsensusFile, file: &Path, network_id: NetworkId, has_peers: bo
     getrandom::fill(&mut random)
         .map_err(|error| anyhow::anyhow!("the system's random number generator failed: {error}"))?;
     let store_id = votes.id().context("the vote store")?;
-    Ok(Host { file: read(file, network_id)?, store_id, random, has_peers })
+    Ok(Host { file: read(file, network_id)?, store_id, random, has_peers, epoch: 0 })
 }
 
 fn has_peers(topology: &Topology) -> bool {

@@ -19,6 +19,7 @@ fn main() {
     println!("cargo::rerun-if-changed=build.rs");
     let mut files = BTreeMap::new();
     read(&source, &source, &mut files);
+    add_quorum(&source.join("../../ledger/types/src/quorum.rs"), &mut files);
     let patches = table::mutants().chain(table::seen_by_tests()).map(|mutant| (mutant.name, mutant.patches));
     let patches = std::iter::once(("support", table::support())).chain(patches);
     let wrong: Vec<String> =
@@ -38,6 +39,15 @@ fn main() {
             .expect("the output directory is writable");
         fs::write(path, text).expect("the output directory is writable");
     }
+}
+
+/// Gives the copy its own module `quorum`, so that mutants can patch it.
+fn add_quorum(path: &Path, files: &mut BTreeMap<String, String>) {
+    println!("cargo::rerun-if-changed={}", path.display());
+    let quorum = fs::read_to_string(path).expect("source is text");
+    files.insert("quorum.rs".to_owned(), quorum.replace("use crate::", "use ledger_types::"));
+    let root = files.get_mut("lib.rs").expect("the crate has a root");
+    *root = root.replace("pub use ledger_types::quorum;", "pub mod quorum;");
 }
 
 /// Reads all source files below `folder`, keyed by their path relative to `root`, with `/` as separator.

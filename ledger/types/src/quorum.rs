@@ -1,0 +1,147 @@
+//! Computes quorums; no other module does (SPEC 3.3).
+//!
+//! A quorum needs more than two thirds of all nodes *and* a node quorum in a quorum of clusters. Two quorums share an
+//! honest node if at most `f(N)` nodes are faulty anywhere, and also if at most `f(C)` clusters have more than
+//! `f(n_c)` faulty nodes. A topology may choose the quorum by nodes, which drops the second condition (E12).
+
+pub use crate::topology::faulty;
+use crate::topology::{QuorumRule, Topology, ValidatorId};
+
+/// `ceil((n + f + 1) / 2)`: two such groups out of `n` share more than `f` members. Applies to the nodes of a cluster
+/// and to the clusters of a network.
+pub const fn group_quorum(size: usize) -> usize {
+    (size + faulty(size) + 1).div_ceil(2)
+}
+
+/// `floor(2N / 3) + 1`: the quorum of all nodes.
+pub const fn flat_quorum(size: usize) -> usize {
+    2 * size / 3 + 1
+}
+
+/// The thresholds of a committee.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Quorum {
+    rule: QuorumRule,
+    /// For each cluster, a bit for every place that has a validator.
+    places: Vec<u64>,
+    shape: Vec<usize>,
+    node_quorums: Vec<usize>,
+    cluster_quorum: usize,
+    flat_quorum: usize,
+}
+
+impl Quorum {
+    /// Computes the thresholds for clusters of these sizes, each between 1 and 64.
+    pub fn new(shape: Vec<usize>) -> Self {
+        Self::of_places(shape.into_iter().map(|size| u64::MAX >> (64 - size)).collect(), QuorumRule::Clusters)
+    }
+
+    pub fn of(topology: &Topology) -> Self {
+        let mut places = vec![0; topology.clusters().len()];
+        for (id, _) in topology.validators() {
+            places[usize::from(id.cluster)] |= 1 << id.node;
+        }
+        Self::of_places(places, topology.rule())
+    }
+
+    fn of_places(places: Vec<u64>, rule: QuorumRule) -> Self {
+        let shape: Vec<usize> = places.iter().map(|places| places.count_ones() as usize).collect();
+        Self {
+            node_quorums: shape.iter().map(|size| group_quorum(*size)).collect(),
+            cluster_quorum: match rule {
+                QuorumRule::Clusters => group_quorum(occupied(&shape)),
+                QuorumRule::Nodes => 0,
+            },
+            flat_quorum: flat_quorum(shape.iter().sum()),
+            rule,
+            places,
+            shape,
+        }
+    }
+
+    /// The number of validators in each cluster.
+    pub fn shape(&self) -> &[usize] {
+        &self.shape
+    }
+
+    /// How many signers of a cluster make its section a cluster certificate; 0 if the quorum is by nodes.
+    pub fn node_quorum(&self, cluster: u16) -> Option<usize> {
+        let least = self.node_quorums.get(usize::from(cluster))?;
+        Some(if self.rule == QuorumRule::Nodes { 0 } else { *least })
+    }
+
+    /// How many clusters must reach their node quorum.
+    pub fn cluster_quorum(&self) -> usize {
+        self.cluster_quorum
+    }
+
+    /// How many nodes are needed in total.
+    pub fn flat_quorum(&self) -> usize {
+        self.flat_quorum
+    }
+
+    /// Whether these numbers of distinct nodes per cluster are a quorum. Ignores clusters beyond the shape.
+    pub fn is_met(&self, counts: &[usize]) -> bool {
+        let clusters = counts.iter().zip(&self.node_quorums).filter(|(count, least)| count >= least).count();
+        let nodes: usize = counts.iter().zip(&self.shape).map(|(count, size)| count.min(size)).sum();
+        nodes >= self.flat_quorum && clusters >= self.cluster_quorum
+    }
+
+    /// Whether these nodes are a quorum. Ignores duplicates and nodes outside the committee.
+    pub fn is_met_by(&self, signers: impl IntoIterator<Item = ValidatorId>) -> bool {
+        self.is_met(&self.counts(signers))
+    }
+
+    /// Whether at least one of these nodes is honest, whichever of the two bounds on faulty nodes holds.
+    pub fn has_honest(&self, nodes: impl IntoIterator<Item = ValidatorId>) -> bool {
+        let counts = self.counts(nodes);
+        let beyond = counts.iter().zip(&self.shape).filter(|(count, size)| **count > faulty(**size)).count();
+        counts.iter().sum::<usize>() > faulty(self.shape.iter().sum())
+            && beyond > faulty(occupied(&self.shape))
+    }
+
+    /// How many of these nodes may fail, whichever they are, so that the rest is still a quorum. `None` if they are
+    /// not a quorum.
+    pub fn may_fail(&self, up: impl IntoIterator<Item = ValidatorId>) -> Option<usize> {
+        let counts = self.counts(up);
+        let in_total = counts.iter().sum::<usize>().checked_sub(self.flat_quorum)?;
+        // For each cluster that has its node quorum, the number of failures that take it away.
+        let mut margins: Vec<usize> = counts
+            .iter()
+            .zip(&self.node_quorums)
+            .filter_map(|(up, needed)| Some(up.checked_sub(*needed)? + 1))
+            .collect();
+        margins.sort_unstable();
+        let spare_clusters = margins.len().checked_sub(self.cluster_quorum)?;
+        let fatal = margins.get(..=spare_clusters).map(|weakest| weakest.iter().sum::<usize>());
+        Some(fatal.map_or(in_total, |fatal| in_total.min(fatal - 1)))
+    }
+
+    /// Whether the quorum by nodes is as safe as the quorum by clusters: any two quorums then share more nodes than
+    /// the largest cluster has, and more than can be faulty under M2 (SPEC 3.1).
+    pub fn is_safe_by_nodes(&self) -> bool {
+        let shared = 2 * self.flat_quorum - self.shape.iter().sum::<usize>();
+        let mut sizes = self.shape.clone();
+        sizes.sort_unstable_by(|a, b| b.cmp(a));
+        let (whole, partly) = sizes.split_at(faulty(occupied(&sizes)));
+        let most_faulty: usize = whole.iter().copied().chain(partly.iter().map(|size| faulty(*size))).sum();
+        shared > most_faulty && sizes.iter().all(|size| shared > *size)
+    }
+
+    /// The number of distinct nodes in each cluster.
+    fn counts(&self, signers: impl IntoIterator<Item = ValidatorId>) -> Vec<usize> {
+        let mut seen = vec![0u64; self.shape.len()];
+        for signer in signers {
+            let cluster = usize::from(signer.cluster);
+            if let Some(places) = self.places.get(cluster) {
+                seen[cluster] |= places & 1u64.checked_shl(signer.node.into()).unwrap_or(0);
+            }
+        }
+        seen.iter().map(|nodes| nodes.count_ones() as usize).collect()
+    }
+}
+
+/// The number of clusters that have validators.
+fn occupied(shape: &[usize]) -> usize {
+    shape.iter().filter(|size| **size > 0).count()
+}
