@@ -49,7 +49,7 @@ pub use limits::{ApiLimits, Cors};
 pub use metrics::{CommitContents, Metrics, Pipeline, Stage, ViewEnd};
 pub use node::{
     CatchingUp, FinalitySource, FollowedSource, Following, Link, LinkTraffic, NodeDescription, NodeRole,
-    NodeStatus, Offender, PeerReport, StatusSource, VotingState,
+    NodeStatus, Offender, PeerReport, SeatStatus, StatusSource, Transition, TransitionStage, VotingState,
 };
 pub use router::router;
 pub use runs::{PreparedRun, RunError, RunSource, run_headers};

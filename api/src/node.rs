@@ -1,20 +1,20 @@
 //! The node's description and status, and the traits through which it reports them.
 
+use ledger::Epochs;
 use ledger::reader::{FileUse, ReadError};
 use ledger_types::certificate::Certificate;
 use ledger_types::family::FamilyDescription;
-use ledger_types::{NetworkId, Topology, ValidatorId};
+use ledger_types::{NetworkId, ValidatorId};
 use serde::Serialize;
 
 /// The properties of a node that do not change while it runs.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub struct NodeDescription {
     /// The address at which other nodes reach this one, for example `tcp://127.0.0.1:8101`.
     pub endpoint: String,
-    /// For example `c1-1`.
-    pub name: String,
+
     pub network_id: NetworkId,
-    pub topology: Topology,
+    pub epochs: Epochs,
     pub families: Vec<FamilyDescription>,
 }
 
@@ -77,6 +77,7 @@ pub struct NodeStatus {
     pub offenders: Vec<Offender>,
     /// `None` unless the node is a replica.
     pub following: Option<Following>,
+    pub seat: SeatStatus,
 }
 
 impl NodeStatus {
@@ -97,6 +98,46 @@ pub struct CatchingUp {
     pub blocks_per_second: u64,
     /// The remaining time at this rate, if it is known.
     pub remaining_seconds: Option<u64>,
+}
+
+/// Whether a node is in the committee, or on its way in or out.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct SeatStatus {
+    /// `None` unless the node is a validator.
+    pub place: Option<ValidatorId>,
+    pub joining: Option<Transition>,
+    pub leaving: Option<Transition>,
+    /// What the oldest agreed change that keeps this validator is waiting for.
+    pub change: Option<String>,
+}
+
+impl SeatStatus {
+    /// For example `c1-1`.
+    pub(crate) fn name(&self) -> String {
+        self.place.map_or_else(|| "replica".to_owned(), |place| place.to_string())
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Transition {
+    /// What is still missing, in words.
+    pub detail: String,
+    pub stage: TransitionStage,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub enum TransitionStage {
+    /// Joining: the members have not accepted the node yet.
+    Waits,
+    /// Joining: the node lacks blocks or links.
+    Follows,
+    /// Joining: the node has declared itself ready, and waits for other nodes.
+    Ready,
+    /// Leaving: the next committee may still need blocks from the node.
+    Serves,
+    /// Leaving: the node may be switched off.
+    Done,
 }
 
 /// The state of a replica.
@@ -169,6 +210,12 @@ pub enum VotingState {
 /// A faulty validator that signed two conflicting statements.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Offender {
+    /// The epoch of the statements.
+    pub epoch: String,
+    /// Both statements in hex, encoded as in the vote store (SPEC 3.9).
+    pub evidence: String,
+    /// The validator's name in that epoch.
+    pub name: String,
     /// The validator's id as in `/topology`, for example `c1-1`.
     pub validator: String,
     /// The view of the first statement.

@@ -24,4 +24,4 @@ mod testing;
 pub use chain::{GenesisBlock, Ledger, LedgerError, OpenOptions};
 pub use place::Head;
 pub use pool::{AdmitError, BatchSource, Pool};
-pub use reader::Reader;
+pub use reader::{Epochs, Reader};

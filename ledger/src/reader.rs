@@ -1,6 +1,7 @@
 //! Read access to committed data. Everything above the head is invisible, and state is read at a height, so an
 //! answer for a given height never changes.
 
+mod epochs;
 mod proofs;
 mod state;
 
@@ -11,7 +12,7 @@ use ledger_types::block::BlockError;
 use ledger_types::codec;
 use ledger_types::receipt::Receipt;
 use ledger_types::{
-    Batch, BatchId, Block, BlockHeader, BlockId, Entry, Rejection, Transaction, TransactionId,
+    Batch, BatchId, Block, BlockHeader, BlockId, Entry, Epoch, Rejection, Transaction, TransactionId,
 };
 use parking_lot::RwLock;
 
@@ -22,6 +23,7 @@ use crate::store::{File, FileLock, Snapshot, StoreError, schema};
 pub use crate::place::{BatchPlace, Head, TransactionPlace};
 pub use crate::state::StateQuery;
 pub use crate::store::FileUse;
+pub use epochs::Epochs;
 pub use proofs::Inclusion;
 
 /// A storage fault of this node, never an error of the client.
@@ -33,6 +35,8 @@ pub(crate) struct CommittedStores {
     pub(crate) receipts: File,
     pub(crate) merkle: File,
     pub(crate) head: RwLock<Option<Head>>,
+    /// The epoch after the newest readable boundary.
+    pub(crate) epoch: RwLock<Option<Arc<Epoch>>>,
     /// The part of the index that is not written to the block store yet.
     pub(crate) recent: Recent,
     /// The top of the state tree at the head.

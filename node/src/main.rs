@@ -41,6 +41,7 @@ mod text_file;
 mod thread;
 mod unused;
 mod validator;
+mod vote_keys;
 mod votes;
 mod wiring;
 

@@ -50,6 +50,9 @@ impl StatusSource for EngineStatus {
             (None, consensus::Role::Voter) => NodeRole::Validator,
         };
         let offender = |evidence: &consensus::evidence::Evidence| Offender {
+            epoch: String::new(),
+            evidence: String::new(),
+            name: String::new(),
             validator: evidence.offender().to_string(),
             view: evidence.view().to_string(),
         };
@@ -92,6 +95,7 @@ impl StatusSource for EngineStatus {
                 consensus::Duty::Observes => VotingState::Observes,
             },
             following: None,
+            seat: api::SeatStatus::default(),
             heard: status.heard,
             is_quorum_heard: status.is_quorum_heard,
             offenders: self.engine.evidence().iter().map(offender).collect(),

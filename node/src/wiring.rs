@@ -166,9 +166,8 @@ impl Node {
             metrics,
             description: Arc::new(NodeDescription {
                 endpoint: endpoint(&self.settings, listener.local_addr()?),
-                name: own.map_or_else(|| "replica".to_owned(), |own| own.to_string()),
                 network_id: self.genesis.lineage.current(),
-                topology: topology.clone(),
+                epochs: ledger.reader().epochs(topology.clone())?,
                 families: txfamilies::registry().describe_all(),
             }),
         };

@@ -8,6 +8,7 @@ use ledger_types::{Address, Protocol, setting};
 use prost::Message as _;
 
 use crate::cbor::{Item, read_state};
+use crate::topology::{self, Declaration};
 use crate::{bgt, intkey, settings, xo};
 
 /// Describes a transaction's payload, or returns `None` if the family is unknown or the payload invalid.
@@ -16,6 +17,7 @@ pub fn transaction(family: &str, version: &str, payload: &[u8]) -> Option<String
         ("bgt", "1.0") => of_bgt(&bgt::Payload::decode(payload, Protocol::NEWEST).ok()?),
         ("intkey", "1.0") => of_intkey(&intkey::Payload::decode(payload, Protocol::NEWEST).ok()?),
         ("xo", "1.0") => of_xo(&xo::Payload::decode(payload).ok()?),
+        (topology::FAMILY, "1.0") => of_declaration(&Declaration::decode(payload).ok()?),
         ("sawtooth_settings" | "dgt_settings", "1.0") => {
             let text = of_settings(&settings::Payload::decode(payload).ok()?);
             return Some(format!("settings: {text}"));
@@ -50,6 +52,14 @@ pub fn state(address: &Address, value: &[u8]) -> Option<String> {
 
 fn holds(name: &str, value: impl Display) -> String {
     format!("{} has {value}", word(name))
+}
+
+fn of_declaration(declaration: &Declaration) -> String {
+    match declaration {
+        Declaration::Ready { change, .. } => format!("ready for change {}", word(change)),
+        Declaration::Rotate { vote_key, .. } => format!("rotate the vote key to {vote_key}"),
+        Declaration::Address(address) => format!("move to {}", word(address)),
+    }
 }
 
 fn of_bgt(payload: &bgt::Payload) -> String {

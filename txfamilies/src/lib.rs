@@ -12,6 +12,7 @@ pub mod describe;
 pub mod intkey;
 pub mod memory;
 pub mod settings;
+pub mod topology;
 pub mod xo;
 
 mod cbor;

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use ledger_types::family::{ApplyError, Context, ContextError, FamilyRegistry};
 use ledger_types::receipt::Event;
-use ledger_types::{Address, Protocol, Transaction, UnknownProtocol, limits, setting};
+use ledger_types::{Address, NetworkId, Protocol, Transaction, UnknownProtocol, limits, setting};
 
 /// The state, and the permissions and effects of the latest transaction.
 #[derive(Clone, Debug, Default)]
@@ -136,6 +136,10 @@ impl Context for MemoryContext {
 
     fn protocol(&self) -> Protocol {
         self.protocol
+    }
+
+    fn network_id(&self) -> NetworkId {
+        NetworkId::ZERO
     }
 
     fn block_time_ms(&self) -> u64 {

@@ -5,6 +5,7 @@ use ledger_types::family::{FamilyDescription, FamilyRegistry, TransactionFamily}
 use crate::bgt::Bgt;
 use crate::intkey::Intkey;
 use crate::settings::SettingsFamily;
+use crate::topology::TopologyFamily;
 use crate::xo::Xo;
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -14,7 +15,7 @@ pub fn registry() -> Registry {
     Registry
 }
 
-static FAMILIES: [&dyn TransactionFamily; 4] = [&SettingsFamily, &Bgt, &Intkey, &Xo];
+static FAMILIES: [&dyn TransactionFamily; 5] = [&SettingsFamily, &Bgt, &Intkey, &Xo, &TopologyFamily];
 
 impl FamilyRegistry for Registry {
     fn find(&self, name: &str, version: &str) -> Option<&dyn TransactionFamily> {

@@ -1,6 +1,5 @@
 //! Metrics of the stages that a transaction passes through. The node's engine reports them as they happen.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -89,7 +88,7 @@ pub struct Pipeline {
     transactions: Counter,
     rejected: Counter,
     view_ends: [Counter; VIEW_ENDS.len()],
-    missed_votes: BTreeMap<ValidatorId, Counter>,
+    missed_votes: Family<ValidatorLabels, Counter>,
 }
 
 impl Pipeline {
@@ -104,9 +103,6 @@ impl Pipeline {
         let views = Family::<ViewLabels, Counter>::default();
         let view_ends = VIEW_ENDS.map(|outcome| views.get_or_create_owned(&ViewLabels { outcome }));
         let missed = Family::<ValidatorLabels, Counter>::default();
-        let of_validator = |id: ValidatorId| {
-            (id, missed.get_or_create_owned(&ValidatorLabels { validator: id.to_string() }))
-        };
         let pipeline = Self {
             stages,
             finality: durations(),
@@ -116,8 +112,9 @@ impl Pipeline {
             transactions: Counter::default(),
             rejected: Counter::default(),
             view_ends,
-            missed_votes: validators.map(of_validator).collect(),
+            missed_votes: missed.clone(),
         };
+        pipeline.add_validators(validators);
         let about = "Time of a stage between a request and a readable block";
         registry.register_with_unit("stage_duration", about, Unit::Seconds, by_stage);
         for (name, help, histogram) in [
@@ -146,6 +143,13 @@ impl Pipeline {
         let about = "Views in which this node received votes from a quorum, but none from this validator";
         registry.register("votes_missed", about, missed);
         Arc::new(pipeline)
+    }
+
+    /// Counts missed votes for these validators, too.
+    pub fn add_validators(&self, validators: impl Iterator<Item = ValidatorId>) {
+        for id in validators {
+            drop(self.missed_votes.get_or_create(&ValidatorLabels { validator: id.to_string() }));
+        }
     }
 
     /// Records the duration of a completed stage.
@@ -177,7 +181,7 @@ impl Pipeline {
 
     /// Counts a view in which a validator did not vote.
     pub fn vote_missed(&self, validator: ValidatorId) {
-        if let Some(counter) = self.missed_votes.get(&validator) {
+        if let Some(counter) = self.missed_votes.get(&ValidatorLabels { validator: validator.to_string() }) {
             counter.inc();
         }
     }

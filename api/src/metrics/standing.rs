@@ -93,7 +93,7 @@ pub(super) fn read(head: u64, description: &NodeDescription, source: &dyn Status
         height: head,
         is_ready: source.not_ready().is_none(),
         has_fault: source.fault().is_some(),
-        validators: description.topology.validators().count(),
+        validators: description.epochs.current().topology.validators().count(),
         disk_free_bytes: source.disk_free_bytes(),
     };
     let mut registry = Registry::with_prefix(PREFIX);
@@ -124,7 +124,7 @@ pub(super) fn read(head: u64, description: &NodeDescription, source: &dyn Status
     register_files(&mut registry, source.files());
     register_links(&mut registry, &node.status.links);
     let identity = Family::<NodeLabels, Gauge>::default();
-    identity.get_or_create(&labels_of(description)).set(1);
+    identity.get_or_create(&labels_of(description, &node.status)).set(1);
     registry.register("node", "Always 1; the labels identify this node", identity);
     registry
 }
@@ -171,9 +171,9 @@ fn saturated(value: u64) -> i64 {
     i64::try_from(value).unwrap_or(i64::MAX)
 }
 
-fn labels_of(description: &NodeDescription) -> NodeLabels {
+fn labels_of(description: &NodeDescription, status: &NodeStatus) -> NodeLabels {
     NodeLabels {
-        validator: description.name.clone(),
+        validator: status.seat.name(),
         network_id: description.network_id.to_string(),
         version: env!("CARGO_PKG_VERSION"),
     }

@@ -43,9 +43,11 @@ fn respond(
     request: &PageRequest,
     pin: Pin,
 ) -> ApiResult<Response> {
-    let topology = &shared.api.description.topology;
+    let epochs = page.items().iter().map(|block| shared.api.description.epochs.get(block.header.epoch));
+    let epochs = epochs.collect::<Result<Vec<_>, _>>()?;
     let shapes =
-        page.items().iter().map(|block| BlockShape::of(block, topology)).collect::<ApiResult<Vec<_>>>()?;
+        page.items().iter().zip(&epochs).map(|(block, epoch)| BlockShape::of(block, &epoch.topology));
+    let shapes = shapes.collect::<ApiResult<Vec<_>>>()?;
     Ok(page.respond(shapes, call, request, pin.id))
 }
 
@@ -90,6 +92,7 @@ pub(crate) async fn fetch(State(shared): State<Arc<ApiContext>>, call: Call) -> 
     let id = call.path_id()?;
     let height = shared.api.reader.height_of(&id)?.ok_or(ErrorKind::BlockNotFound)?;
     let block = block_at(&shared.api.reader, height)?;
-    let shape = BlockShape::of(&block, &shared.api.description.topology)?;
+    let epoch = shared.api.description.epochs.get(block.header.epoch)?;
+    let shape = BlockShape::of(&block, &epoch.topology)?;
     Ok(Envelope::data(shape).link(call.link(&[])).ok_unless_known(&call, &id))
 }

@@ -22,7 +22,8 @@ pub(crate) async fn of_block(State(shared): State<Arc<ApiContext>>, call: Call) 
             let height = shared.api.reader.height_of(&id)?.ok_or(ErrorKind::BlockNotFound)?;
             let FinalityProof { certificate, headers } = FinalityProof::of(shared, height)?;
             let certificate = certificate.ok_or(ErrorKind::CertificateNotFound)?;
-            let shape = CertificateShape::of(&certificate, &headers, &shared.api.description.topology)?;
+            let epoch = shared.api.description.epochs.get(certificate.epoch())?;
+            let shape = CertificateShape::of(&certificate, &headers, &epoch.topology)?;
             Ok(Envelope::data(shape).link(call.link(&[])).ok())
         })
         .await
@@ -35,7 +36,8 @@ pub(crate) async fn by_height(State(shared): State<Arc<ApiContext>>, call: Call)
             let height = call.query.height(shared.api.reader.head().height)?;
             let certificate = FinalityProof::of(shared, height)?.certificate;
             let certificate = certificate.ok_or(ErrorKind::CertificateNotFound)?;
-            let votes = CastVoteShape::all_of(&certificate, &shared.api.description.topology)?;
+            let epoch = shared.api.description.epochs.get(certificate.epoch())?;
+            let votes = CastVoteShape::all_of(&certificate, &epoch.topology)?;
             Ok(Envelope::data(votes).link(call.link(&[])).ok())
         })
         .await

@@ -16,28 +16,31 @@ use crate::shared::ApiContext;
 
 /// `GET /topology`: a tree of clusters and their validators.
 pub(crate) async fn topology(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
-    let topology = &shared.api.description.topology;
+    let topology = &shared.api.description.epochs.current().topology;
     let view = CommitteeState::of(&shared);
-    let clusters = (0_u16..).zip(topology.clusters()).map(|(cluster, members)| {
-        let children = (0_u16..).zip(&members.validators).map(|(node, validator)| {
-            (validator.name.as_str(), ValidatorShape::of(ValidatorId { cluster, node }, validator, &view))
-        });
-        let shape = ClusterShape {
-            children: children.collect(),
-            maxpeer: VALIDATORS_PER_CLUSTER,
-            name: &members.name,
-            segment: segment(cluster).to_string(),
-            kind: "cluster",
-        };
-        (members.name.as_str(), shape)
-    });
+    let clusters = (0_u16..).zip(topology.clusters()).filter(|(_, members)| members.size() > 0).map(
+        |(cluster, members)| {
+            let children = topology
+                .validators()
+                .filter(|(id, _)| id.cluster == cluster)
+                .map(|(id, validator)| (validator.name.as_str(), ValidatorShape::of(id, validator, &view)));
+            let shape = ClusterShape {
+                children: children.collect(),
+                maxpeer: VALIDATORS_PER_CLUSTER,
+                name: &members.name,
+                segment: segment(cluster).to_string(),
+                kind: "cluster",
+            };
+            (members.name.as_str(), shape)
+        },
+    );
     let shape = NetworkShape { cfg_hash: topology.cfg_hash(), children: clusters.collect(), kind: "network" };
     Ok(Envelope::data(shape).link(call.link(&[])).ok())
 }
 
 /// `GET /gates`: the delegates, which connect the clusters.
 pub(crate) async fn gates(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
-    let topology = &shared.api.description.topology;
+    let topology = &shared.api.description.epochs.current().topology;
     let view = CommitteeState::of(&shared);
     let delegates = topology.validators().filter(|(_, validator)| validator.delegate);
     let gates = delegates.map(|(id, validator)| GateShape {
@@ -69,12 +72,10 @@ struct CommitteeState {
 impl CommitteeState {
     fn of(shared: &ApiContext) -> Self {
         let source = &shared.api.status;
-        let description = &shared.api.description;
+
         let status = source.status();
         let linked = status.links.iter().filter(|link| link.is_up).map(|link| link.validator);
-        let places = description.topology.validators().map(|(id, _)| id);
-        let takes_part = source.fault().is_none();
-        let own = places.filter(|id| takes_part && id.to_string() == description.name);
+        let own = status.seat.place.filter(|_| source.fault().is_none());
         Self { active: linked.chain(own).collect(), leader: status.leader }
     }
 }

@@ -11,7 +11,7 @@ use crate::call::Call;
 use crate::envelope::Envelope;
 use crate::error::ApiResult;
 use crate::node::{
-    CatchingUp, Following, Link, NodeDescription, NodeRole, NodeStatus, Offender, VotingState,
+    CatchingUp, Following, Link, NodeDescription, NodeRole, NodeStatus, Offender, Transition, VotingState,
 };
 use crate::shared::ApiContext;
 
@@ -49,7 +49,10 @@ struct NodeStatusShape<'a> {
 #[derive(Serialize)]
 struct NodeShape<'a> {
     catching_up: Option<CatchingUp>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    change: Option<&'a str>,
     duty: VotingState,
+    epoch: String,
     /// The fault that keeps the node from taking part, if there is one.
     fault: Option<String>,
     final_height: String,
@@ -59,10 +62,14 @@ struct NodeShape<'a> {
     heard: usize,
     height: String,
     is_quorum_heard: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    joining: Option<&'a Transition>,
     lag: String,
     leader: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    leaving: Option<&'a Transition>,
     links: Vec<LinkShape<'a>>,
-    name: &'a str,
+    name: String,
     network_id: NetworkId,
     offenders: &'a [Offender],
     pool_batches: usize,
@@ -81,8 +88,13 @@ impl<'a> NodeShape<'a> {
         head: Head,
         description: &'a NodeDescription,
     ) -> Self {
+        let epoch = description.epochs.current();
         Self {
             catching_up: status.catching_up,
+            change: status.seat.change.as_deref(),
+            epoch: epoch.number.to_string(),
+            joining: status.seat.joining.as_ref(),
+            leaving: status.seat.leaving.as_ref(),
             duty: status.duty,
             fault,
             final_height: status.final_height.max(head.height).to_string(),
@@ -94,14 +106,14 @@ impl<'a> NodeShape<'a> {
             lag: status.lag(head.height).to_string(),
             leader: status.leader.to_string(),
             links: status.links.iter().map(LinkShape::of).collect(),
-            name: &description.name,
+            name: status.seat.name(),
             network_id: description.network_id,
             offenders: &status.offenders,
             pool_batches: status.pool_batches,
             quorum: status.quorum,
             role: status.role,
             time_ms: status.time_ms.to_string(),
-            validators: description.topology.validators().count(),
+            validators: epoch.topology.validators().count(),
             version: env!("CARGO_PKG_VERSION"),
             view: status.view.to_string(),
         }

@@ -78,6 +78,7 @@ impl Ledger {
             receipts: open(FileKind::Receipts)?,
             merkle: open(FileKind::Merkle)?,
             head: RwLock::new(None),
+            epoch: RwLock::default(),
             recent: Recent::default(),
             top: Top::within(memory::limit_bytes()),
             _lock: lock,
@@ -95,6 +96,7 @@ impl Ledger {
         ledger.write_genesis(&options.genesis)?;
         ledger.committed.recent.load(&ledger.committed.block)?;
         ledger.recover()?;
+        ledger.reader().load_epoch()?;
         ledger.check_rules()?;
         Ok(ledger)
     }

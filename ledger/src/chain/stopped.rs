@@ -57,10 +57,13 @@ impl Reader {
             receipts,
             merkle,
             head: RwLock::new(Some(head)),
+            epoch: RwLock::default(),
             recent,
             top: Top::default(),
             _lock: lock,
         };
-        Ok(Self(Arc::new(committed)))
+        let reader = Self(Arc::new(committed));
+        reader.load_epoch()?;
+        Ok(reader)
     }
 }

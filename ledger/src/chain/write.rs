@@ -8,7 +8,7 @@ use crate::execute::Executed;
 use crate::index::SLICES;
 use crate::place::Head;
 use crate::state_file;
-use crate::store::{File, StoreError, Writer, schema};
+use crate::store::{File, StoreError, Writer, epochs, schema};
 
 /// The maximum number of blocks written in one transaction of each file. A power loss can undo one
 /// transaction of a file. Recovery then executes these blocks again and needs their parents' states, and at
@@ -38,6 +38,9 @@ impl Ledger {
             rest = behind;
             self.write(group)?;
             *self.committed.head.write() = group.last().map(|last| head_of(last));
+            if let Some(epoch) = group.iter().rev().find_map(|executed| executed.next_epoch()) {
+                *self.committed.epoch.write() = Some(epoch.clone());
+            }
         }
         let committed = last.header().height;
         self.executed.lock().retain(|_, executed| executed.header().height > committed);
@@ -62,6 +65,9 @@ impl Ledger {
         self.committed.block.change(|writer| {
             records::for_each_block_record(blocks, |key, value| writer.put(key, value))?;
             recent.for_each_record(heights.clone(), |key, value| writer.put(key, value))?;
+            for epoch in blocks.iter().filter_map(|executed| executed.next_epoch()) {
+                epochs::put(writer, epoch)?;
+            }
             put_head(writer, blocks)
         })?;
         recent.forget(heights);

@@ -32,7 +32,7 @@ impl Executor {
         max_transactions: usize,
     ) -> Result<Built, StoreError> {
         let past = parent.open()?;
-        let mut run = BlockBuilder::new(self, &past, slot.time_ms)?.with_at_most(max_transactions);
+        let mut run = BlockBuilder::new(self, &past, slot.clone())?.with_at_most(max_transactions);
         let mut deferred = Vec::new();
         let mut seen = HashSet::new();
         let fresh = candidates.iter().filter(|candidate| seen.insert(candidate.batch.id));
@@ -57,7 +57,7 @@ impl Executor {
                 }
             }
         }
-        Ok(Built { executed: run.finish(slot)?, deferred })
+        Ok(Built { executed: run.finish()?, deferred })
     }
 
     /// Executes another node's proposal and compares the result with its header. `list` must be the [`list_of`] the
@@ -74,7 +74,7 @@ impl Executor {
             what: format!("entry {index}: {what}"),
         };
         let past = parent.open()?;
-        let mut run = BlockBuilder::new(self, &past, header.time_ms)?.with_list(list);
+        let mut run = BlockBuilder::new(self, &past, header.into())?.with_list(list);
         let mut rest = entries.iter().enumerate().map(Ok::<_, StoreError>).peekable();
         loop {
             let window = run.window(&mut rest, |(_, entry)| Some(&entry.batch))?;
@@ -106,7 +106,7 @@ impl Executor {
     /// execution gives a different block, the files are damaged.
     pub(crate) fn replay(&self, parent: &ParentView, block: &Block) -> Result<Executed, CheckError> {
         let past = parent.open()?;
-        let mut run = BlockBuilder::new(self, &past, block.header.time_ms)?.without_limits();
+        let mut run = BlockBuilder::new(self, &past, (&block.header).into())?.without_limits();
         let mut rest = block.entries.iter().enumerate().map(Ok::<_, StoreError>).peekable();
         loop {
             let window = run.window(&mut rest, |(_, entry)| batch_of(entry))?;

@@ -5,7 +5,9 @@ use std::collections::{HashSet, VecDeque};
 use std::iter::Peekable;
 use std::sync::Arc;
 
-use ledger_types::{Batch, BatchId, Block, BlockHeader, BlockId, Entry, Rejection};
+use ledger_types::{
+    Batch, BatchId, Block, BlockHeader, BlockId, Entry, Epoch, Protocol, Rejection, Topology,
+};
 
 use super::Executed;
 use super::ahead::Ground;
@@ -16,13 +18,14 @@ use super::scope::{Before, BlockScope};
 use super::view::Past;
 use crate::roots::{self, EntryList};
 use crate::store::StoreError;
+use crate::store::epochs::{COMMITTEE_ADDRESS, committee_in};
 
 pub(super) struct BlockBuilder<'a> {
     executor: &'a Executor,
     past: &'a Past<'a>,
     rules: Rules,
     limits: Limits,
-    time_ms: u64,
+    template: BlockTemplate,
     size: BlockSize,
     entries: Vec<Entry>,
     /// The entries so far, or the complete list if it is known from the start.
@@ -71,7 +74,11 @@ impl BlockSize {
 }
 
 impl<'a> BlockBuilder<'a> {
-    pub(super) fn new(executor: &'a Executor, past: &'a Past<'a>, time_ms: u64) -> Result<Self, StoreError> {
+    pub(super) fn new(
+        executor: &'a Executor,
+        past: &'a Past<'a>,
+        template: BlockTemplate,
+    ) -> Result<Self, StoreError> {
         let rules = Rules::at(past)?;
         let limits = Limits { entries: rules.max_entries, bytes: rules.max_bytes, ..Limits::NONE };
         Ok(Self {
@@ -79,7 +86,7 @@ impl<'a> BlockBuilder<'a> {
             past,
             rules,
             limits,
-            time_ms,
+            template,
             size: BlockSize::default(),
             entries: Vec::new(),
             list: Cow::default(),
@@ -163,7 +170,12 @@ impl<'a> BlockBuilder<'a> {
     }
 
     fn scope(&self) -> BlockScope<'_> {
-        BlockScope { registry: &*self.executor.registry, rules: &self.rules, time_ms: self.time_ms }
+        BlockScope {
+            registry: &*self.executor.registry,
+            rules: &self.rules,
+            network_id: self.template.network_id,
+            time_ms: self.template.time_ms,
+        }
     }
 
     pub(super) fn push(&mut self, batch: Arc<Batch>, outcome: BatchResult) {
@@ -192,30 +204,41 @@ impl<'a> BlockBuilder<'a> {
         self.entries.push(entry);
     }
 
+    /// The committee that the block leaves in the state, if it is not the one that votes on the block (SPEC 3.16 E1).
+    fn next_committee(&self) -> Option<Topology> {
+        let committee = committee_in(self.effects.changes.get(&COMMITTEE_ADDRESS)?.as_ref()?)?;
+        (self.rules.protocol >= Protocol::V2 && committee.cfg_hash() != self.template.cfg_hash)
+            .then_some(committee)
+    }
+
     /// Completes the block with its parent and the roots computed by execution.
-    pub(super) fn finish(self, slot: &BlockTemplate) -> Result<Executed, StoreError> {
+    pub(super) fn finish(self) -> Result<Executed, StoreError> {
+        let next_committee = self.next_committee();
         let parent = self.past.header()?;
         let height = parent.as_ref().map_or(0, |parent| parent.height + 1);
         let tree = self.past.update_tree(height, &self.effects.changes)?;
         let header = BlockHeader {
-            network_id: slot.network_id,
-            epoch: slot.epoch,
-            view: slot.view,
+            network_id: self.template.network_id,
+            epoch: self.template.epoch,
+            view: self.template.view,
             height,
             parent: parent.map_or(BlockId::ZERO, |parent| parent.id()),
-            proposer: slot.proposer,
-            time_ms: slot.time_ms,
+            proposer: self.template.proposer,
+            time_ms: self.template.time_ms,
             entry_count: count(self.entries.len()),
             receipt_count: count(self.receipts.leaves.len()),
             entries_root: self.list.root(),
             state_root: tree.root,
             receipts_root: roots::root(&self.receipts.leaves),
-            cfg_hash: slot.cfg_hash,
-            next_cfg_hash: None,
+            cfg_hash: self.template.cfg_hash,
+            next_cfg_hash: next_committee.as_ref().map(Topology::cfg_hash),
         };
         let block = Block { header, entries: self.entries };
         Ok(Executed {
             id: block.id(),
+            next_epoch: next_committee
+                .and_then(|topology| Epoch::after(&block.header, topology))
+                .map(Arc::new),
             body: Block::encode_parts(&block.header, self.list.as_bytes()).into(),
             block,
             effects: self.effects,
@@ -229,15 +252,7 @@ impl<'a> BlockBuilder<'a> {
 
     /// Completes the block and compares it with a header. Equal headers commit to equal blocks.
     pub(super) fn finish_as(self, header: &BlockHeader) -> Result<Executed, CheckError> {
-        let slot = BlockTemplate {
-            network_id: header.network_id,
-            cfg_hash: header.cfg_hash,
-            epoch: header.epoch,
-            view: header.view,
-            proposer: header.proposer,
-            time_ms: header.time_ms,
-        };
-        let executed = self.finish(&slot)?;
+        let executed = self.finish()?;
         let ours = executed.header();
         if ours == header {
             return Ok(executed);

@@ -5,7 +5,7 @@ use bytes::Bytes;
 use ledger_types::family::{Context, ContextError};
 use ledger_types::ids::ParseIdError;
 use ledger_types::receipt::{Event, Receipt, StateChange};
-use ledger_types::{Address, AddressPrefix, Protocol, Transaction, limits};
+use ledger_types::{Address, AddressPrefix, NetworkId, Protocol, Transaction, limits};
 
 use super::effects::StateChanges;
 use super::scope::{Before, BlockScope};
@@ -165,6 +165,10 @@ impl Context for TransactionContext<'_> {
 
     fn protocol(&self) -> Protocol {
         self.scope.rules.protocol
+    }
+
+    fn network_id(&self) -> NetworkId {
+        self.scope.network_id
     }
 
     fn block_time_ms(&self) -> u64 {

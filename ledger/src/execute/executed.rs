@@ -2,9 +2,10 @@
 
 use std::collections::{BTreeMap, HashSet};
 use std::num::NonZeroU64;
+use std::sync::Arc;
 
 use bytes::Bytes;
-use ledger_types::{Address, BatchId, Block, BlockHeader, BlockId, Hash, TransactionId};
+use ledger_types::{Address, BatchId, Block, BlockHeader, BlockId, Epoch, Hash, TransactionId};
 
 use super::effects::Effects;
 use crate::state::TreeUpdate;
@@ -13,6 +14,7 @@ pub struct Executed {
     pub(super) id: BlockId,
     pub(super) block: Block,
     pub(super) body: Bytes,
+    pub(super) next_epoch: Option<Arc<Epoch>>,
     pub(super) effects: Effects,
     pub(super) tree: TreeUpdate,
     pub(super) receipts: Vec<(TransactionId, Bytes)>,
@@ -37,6 +39,11 @@ impl Executed {
     /// The encoded block, as it is stored and served.
     pub fn body(&self) -> &Bytes {
         &self.body
+    }
+
+    /// The epoch that follows, if the block is a boundary.
+    pub fn next_epoch(&self) -> Option<&Arc<Epoch>> {
+        self.next_epoch.as_ref()
     }
 
     pub fn changes(&self) -> &BTreeMap<Address, Option<Bytes>> {

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::thread::available_parallelism;
 
 use ledger_types::family::FamilyRegistry;
-use ledger_types::{Batch, ConfigHash, Entry, NetworkId, Rejection, ValidatorId, Verified};
+use ledger_types::{Batch, BlockHeader, ConfigHash, Entry, NetworkId, Rejection, ValidatorId, Verified};
 use thiserror::Error;
 
 use super::ahead::{self, Ahead, LEAST_TRANSACTIONS, LONGEST_PAUSE, Pause};
@@ -23,6 +23,13 @@ pub struct BlockTemplate {
     pub proposer: ValidatorId,
     /// The block's time in milliseconds since 1970.
     pub time_ms: u64,
+}
+
+impl From<&BlockHeader> for BlockTemplate {
+    fn from(header: &BlockHeader) -> Self {
+        let BlockHeader { network_id, cfg_hash, epoch, view, proposer, time_ms, .. } = *header;
+        Self { network_id, cfg_hash, epoch, view, proposer, time_ms }
+    }
 }
 
 /// A batch that may go into a block.

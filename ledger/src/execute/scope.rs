@@ -1,7 +1,7 @@
 //! What the execution of a batch can read.
 
 use ledger_types::family::FamilyRegistry;
-use ledger_types::{Hash, TransactionId};
+use ledger_types::{Hash, NetworkId, TransactionId};
 
 use super::effects::Effects;
 use super::rules::Rules;
@@ -12,6 +12,7 @@ use crate::store::StoreError;
 pub(super) struct BlockScope<'a> {
     pub(super) registry: &'a dyn FamilyRegistry,
     pub(super) rules: &'a Rules,
+    pub(super) network_id: NetworkId,
     pub(super) time_ms: u64,
 }
 

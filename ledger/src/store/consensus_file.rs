@@ -61,7 +61,20 @@ impl ConsensusFile {
     /// listed whatever their tag, since the damage may have changed it.
     pub fn records_below(&self, tag: u8) -> Result<Records, StoreError> {
         let mut records = Records::default();
-        self.file.read()?.for_each_stored(&[], |key, stored| {
+        self.collect(&[], tag, &mut records)?;
+        Ok(records)
+    }
+
+    /// Like [`Self::records_below`], but does not search the rest of the file for damage, so its time does not grow
+    /// with the chain.
+    pub fn only_records_below(&self, tag: u8) -> Result<Records, StoreError> {
+        let mut records = Records::default();
+        (0..tag).try_for_each(|prefix| self.collect(&[prefix], tag, &mut records))?;
+        Ok(records)
+    }
+
+    fn collect(&self, prefix: &[u8], tag: u8, records: &mut Records) -> Result<(), StoreError> {
+        self.file.read()?.for_each_stored(prefix, |key, stored| {
             match seal::open(key, stored) {
                 None => records.damaged.push(key.to_vec()),
                 Some(value) if key != schema::META && key[0] < tag => {
@@ -69,9 +82,8 @@ impl ConsensusFile {
                 }
                 Some(_) => {}
             }
-            Ok::<_, StoreError>(())
-        })?;
-        Ok(records)
+            Ok(())
+        })
     }
 
     pub fn get(&self, key: &[u8]) -> Result<Option<Bytes>, StoreError> {

@@ -5,6 +5,7 @@ mod admin;
 mod blocks;
 mod consensus_file;
 mod env;
+pub mod epochs;
 mod error;
 mod free_space;
 mod gate;

@@ -1,15 +1,20 @@
 //! Keys and small values of the four stores (`ledger/FORMAT.md`). A key is a tag byte and the table's key, big-endian.
 
-use std::ops::Deref;
+use std::ops::{Deref, Range};
 
 use ledger_types::codec::{Decoder, Encoder};
 use ledger_types::{Address, BatchId, BlockId, Hash, NetworkId, TransactionId};
 
-use super::{File, StoreError};
+use super::{File, StoreError, Writer};
 use crate::place::{Head, TransactionPlace};
 use crate::state::{NodeKey, presence};
 
+/// The format of new files.
 pub(crate) const FORMAT_VERSION: u32 = 4;
+/// The format of a block store that has a boundary. Programs without epochs refuse it, instead of voting in epoch 0.
+pub(crate) const EPOCHS_FORMAT_VERSION: u32 = 5;
+/// The position of the format version in the meta record.
+const META_VERSION: Range<usize> = 5..9;
 const MAGIC: &[u8; 4] = b"dgt\0";
 
 pub(crate) const META: &[u8] = &[0x00];
@@ -21,6 +26,7 @@ pub(crate) const BATCH_PLACE: u8 = 0x04;
 pub(crate) const TRANSACTION_PLACE: u8 = 0x05;
 pub(crate) const CONTENT_PLACE: u8 = 0x06;
 pub(crate) const ROLLBACK: u8 = 0x07;
+pub(crate) const EPOCH: u8 = 0x08;
 
 const REJECTION: u8 = 0x02;
 /// The highest tag of the receipt store, so that new records go to the end of the B-tree.
@@ -97,10 +103,22 @@ pub(crate) fn check_meta(file: &File, kind: FileKind, network_id: NetworkId) -> 
     }
 }
 
-/// Whether a meta record names [`FORMAT_VERSION`].
+pub(crate) fn is_known_format(version: u32) -> bool {
+    (FORMAT_VERSION..=EPOCHS_FORMAT_VERSION).contains(&version)
+}
+
+/// Whether a meta record names a format that this program reads.
 pub(super) fn is_of_this_format(meta: &[u8]) -> bool {
-    let version = meta.strip_prefix(MAGIC).and_then(|rest| rest.get(1..5));
-    version == Some(&FORMAT_VERSION.to_be_bytes()[..])
+    let version = meta.get(META_VERSION).and_then(|version| version.try_into().ok());
+    meta.starts_with(MAGIC) && version.map(u32::from_be_bytes).is_some_and(is_known_format)
+}
+
+/// Sets the format of a block store to [`EPOCHS_FORMAT_VERSION`].
+pub(crate) fn raise_format(writer: &mut Writer<'_>) -> Result<(), StoreError> {
+    let meta = writer.get(META)?.filter(|meta| is_of_this_format(meta));
+    let mut meta = meta.ok_or_else(|| StoreError::Foreign { file: writer.file_name().to_owned() })?.to_vec();
+    meta[META_VERSION].copy_from_slice(&EPOCHS_FORMAT_VERSION.to_be_bytes());
+    writer.put(META, &meta)
 }
 
 pub(crate) fn meta(kind: FileKind, network_id: NetworkId) -> Vec<u8> {
@@ -124,11 +142,11 @@ fn read_meta(file: &str, kind: FileKind, meta: Vec<u8>) -> Result<NetworkId, Sto
     }
     let found = reader.u8("file kind").map_err(damaged)?;
     let version = reader.u32("format version").map_err(damaged)?;
-    if version != FORMAT_VERSION {
+    if !is_known_format(version) {
         return Err(StoreError::UnknownVersion {
             file: file.to_owned(),
             found: version,
-            known: FORMAT_VERSION,
+            known: EPOCHS_FORMAT_VERSION,
         });
     }
     if found != kind as u8 {
@@ -191,6 +209,10 @@ pub(crate) fn content_place(hash: &Hash) -> StoreKey {
 
 pub(crate) fn rollback(number: u32) -> StoreKey {
     StoreKey::new(&[&[ROLLBACK], &number.to_be_bytes()])
+}
+
+pub(crate) fn epoch(number: u64) -> StoreKey {
+    StoreKey::new(&[&[EPOCH], &number.to_be_bytes()])
 }
 
 pub(crate) fn rejection(id: &BatchId) -> StoreKey {

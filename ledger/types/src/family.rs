@@ -5,6 +5,7 @@ use bytes::Bytes;
 use thiserror::Error;
 
 use crate::address::Address;
+use crate::ids::NetworkId;
 use crate::protocol::Protocol;
 use crate::transaction::Transaction;
 
@@ -75,6 +76,9 @@ pub trait Context {
 
     /// The rules by which the block is executed.
     fn protocol(&self) -> Protocol;
+
+    /// The network id in the block's header. It changes with each rollback.
+    fn network_id(&self) -> NetworkId;
 
     /// The block's time in milliseconds since 1970. A family has no other clock.
     fn block_time_ms(&self) -> u64;

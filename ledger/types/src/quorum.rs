@@ -92,6 +92,17 @@ impl Quorum {
         self.is_met(&self.counts(signers))
     }
 
+    /// Whether this committee can take over: all its newcomers are ready, and so is a quorum. Newcomers alone are not
+    /// enough, because removing a live validator while another is dead could stop the network for good.
+    pub fn can_take_over(
+        &self,
+        newcomers: impl IntoIterator<Item = ValidatorId>,
+        ready: &[ValidatorId],
+    ) -> bool {
+        newcomers.into_iter().all(|newcomer| ready.contains(&newcomer))
+            && self.is_met_by(ready.iter().copied())
+    }
+
     /// Whether at least one of these nodes is honest, whichever of the two bounds on faulty nodes holds.
     pub fn has_honest(&self, nodes: impl IntoIterator<Item = ValidatorId>) -> bool {
         let counts = self.counts(nodes);

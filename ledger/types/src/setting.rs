@@ -33,7 +33,7 @@ pub const PROTOCOL: &str = "dgt.protocol";
 /// The value of [`PROTOCOL`] before it was raised. It is stored at the address of [`PROTOCOL`]. A vote on this key
 /// would write to another address, so no vote can forge the entry.
 pub const PROTOCOL_BEFORE: &str = "dgt.protocol.before";
-/// Fixed at genesis.
+/// The committee that votes on the next block, as JSON. Under protocol 1 it is fixed at genesis.
 pub const TOPOLOGY: &str = "dgt.topology";
 
 /// An element of [`TRANSACTION_FAMILIES`].

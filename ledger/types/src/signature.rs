@@ -55,6 +55,14 @@ pub enum PublicKey {
 }
 
 impl PublicKey {
+    /// Whether any signature can be valid under this key: it is a point of its curve, and not of small order.
+    pub fn is_usable(&self) -> bool {
+        match self {
+            Self::Ed25519(bytes) => verifying::ed25519_key(bytes).is_some_and(|key| !key.has_small_order),
+            Self::Secp256k1(bytes) => verifying::secp256k1_key(bytes).is_some(),
+        }
+    }
+
     pub fn curve(&self) -> Curve {
         match self {
             Self::Secp256k1(_) => Curve::Secp256k1,

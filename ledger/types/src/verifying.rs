@@ -61,7 +61,7 @@ pub(crate) struct Ed25519Key {
     bytes: [u8; 32],
     /// The negated point, as the equation uses it.
     minus_a: EdwardsPoint,
-    has_small_order: bool,
+    pub(crate) has_small_order: bool,
 }
 
 impl Ed25519Key {

@@ -231,6 +231,11 @@ pub(crate) const KEYS: &[SettingKey] = &[
         "Makes this node a replica of these sources: URLs of nodes or folders, separated by commas.",
         |it| Field::Sources(&mut it.follow),
     ),
+    SettingKey::text(
+        "network.join",
+        "The sources that a new node follows until it is admitted to the committee. Written by dgt join.",
+        |it| Field::Sources(&mut it.join),
+    ),
     SettingKey::text("log.format", "The format of log lines: text or json.", |it| {
         Field::Format(&mut it.log.format)
     }),

@@ -1,11 +1,7 @@
 //! Parses and formats the addresses of other validators: `c1-2=HOST:PORT,a2=HOST:PORT`.
 
-use std::net::Ipv6Addr;
-
 use ledger_types::ValidatorId;
-
-/// The longest DNS name.
-const HOST_BYTES: usize = 253;
+use txfamilies::topology::is_endpoint;
 
 /// Parses a list of validators and their endpoints. Empty text is an empty list. The names are checked later,
 /// against the network file.
@@ -34,8 +30,7 @@ pub(super) fn format_peers(peers: &[(String, String)]) -> String {
 /// Parses `HOST:PORT`, where the host is a DNS name, an IPv4 address, or an IPv6 address in brackets.
 pub(super) fn parse_endpoint(text: &str) -> Result<String, String> {
     let text = text.trim();
-    let parts = text.rsplit_once(':').filter(|(host, port)| is_host(host) && is_port(port));
-    parts.map(|_| text.to_owned()).ok_or_else(|| {
+    is_endpoint(text).then(|| text.to_owned()).ok_or_else(|| {
         format!("{text:?} is not HOST:PORT, for example node2.example:8102, 10.0.0.2:8102 or [fd00::2]:8102")
     })
 }
@@ -46,21 +41,4 @@ pub(crate) fn parse_validator(name: &str) -> Option<ValidatorId> {
     let index = |text: &str| text.parse::<u16>().ok()?.checked_sub(1);
     let validator = ValidatorId { cluster: index(cluster)?, node: index(node)? };
     (validator.to_string() == name).then_some(validator)
-}
-
-fn is_host(host: &str) -> bool {
-    match host.strip_prefix('[') {
-        Some(rest) => rest.strip_suffix(']').is_some_and(|address| address.parse::<Ipv6Addr>().is_ok()),
-        None => {
-            let is_label = |label: &str| {
-                !label.is_empty()
-                    && label.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte))
-            };
-            host.len() <= HOST_BYTES && host.split('.').all(is_label)
-        }
-    }
-}
-
-fn is_port(port: &str) -> bool {
-    port.bytes().all(|byte| byte.is_ascii_digit()) && port.parse::<u16>().is_ok_and(|port| port != 0)
 }

@@ -34,6 +34,8 @@ pub(crate) struct Settings {
     pub(crate) advertise: Option<String>,
     /// The sources from which a replica copies the chain. Empty for a validator.
     pub(crate) follow: Vec<ChainSource>,
+    /// The sources from which a node with keys copies the chain while it is not in the committee.
+    pub(crate) join: Vec<ChainSource>,
     /// Maximum size of each LMDB file, in GiB. With 0, only the disk limits it.
     pub(crate) map_gib: usize,
     /// Files up to this size in MiB are checked at startup, larger ones in the background.
@@ -70,6 +72,7 @@ impl Default for Settings {
             peers: Vec::new(),
             advertise: None,
             follow: Vec::new(),
+            join: Vec::new(),
             map_gib: 0,
             check_mib: 256,
             log: LogSettings { format: LogFormat::Text, level: "info".to_owned() },

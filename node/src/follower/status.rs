@@ -4,7 +4,9 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result};
-use api::{FollowedSource, Following, LinkTraffic, NodeRole, NodeStatus, StatusSource, VotingState};
+use api::{
+    FollowedSource, Following, LinkTraffic, NodeRole, NodeStatus, SeatStatus, StatusSource, VotingState,
+};
 use genesis::Genesis;
 use ledger::Ledger;
 use ledger::reader::FileUse;
@@ -153,6 +155,7 @@ impl StatusSource for FollowerStatus {
             pool_batches: 0,
             pool_bytes: 0,
             pool_oldest_ms: None,
+            seat: SeatStatus::default(),
         }
     }
 

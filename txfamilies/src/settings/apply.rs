@@ -8,6 +8,8 @@ use super::ballot::{OpenProposals, Outcome};
 use super::electorate::Electorate;
 use super::entries;
 use super::payload::Payload;
+use super::values::is_topology_change;
+use crate::topology;
 
 #[derive(Clone, Copy, Debug)]
 pub struct SettingsFamily;
@@ -48,7 +50,7 @@ fn propose(
         ballot.open(id, proposal, proposer)?;
         return ballot.write(context);
     }
-    entries::write(context, &proposal.setting, &proposal.value)?;
+    enact(context, &id, &proposal)?;
     if proposal.setting != setting::AUTHORIZED_KEYS {
         return Ok(());
     }
@@ -73,10 +75,17 @@ fn vote(
     if outcome == Outcome::Accepted {
         // The keys, the threshold and the settings may have changed since the proposal was made.
         electorate.check_change(context, &proposal.setting, &proposal.value)?;
-        entries::write(context, &proposal.setting, &proposal.value)?;
+        enact(context, proposal_id, &proposal)?;
         if proposal.setting == setting::AUTHORIZED_KEYS {
             ballot.adopt(&Electorate::read(context)?);
         }
     }
     ballot.write(context)
+}
+
+fn enact(context: &mut dyn Context, id: &str, proposal: &SettingProposal) -> Result<(), ApplyError> {
+    match is_topology_change(&proposal.setting, context.protocol()) {
+        true => topology::agree(context, id, &proposal.value),
+        false => entries::write(context, &proposal.setting, &proposal.value),
+    }
 }

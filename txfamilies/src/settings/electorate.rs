@@ -4,7 +4,8 @@ use ledger_types::family::{ApplyError, Context};
 use ledger_types::setting;
 
 use super::entries;
-use super::values::{FIXED_AT_GENESIS, authorized_keys, check_value};
+use super::values::{FIXED_AT_GENESIS, authorized_keys, check_value, is_topology_change};
+use crate::topology;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Electorate {
@@ -45,6 +46,9 @@ impl Electorate {
     ) -> Result<(), ApplyError> {
         if self.keys.is_empty() && key != setting::AUTHORIZED_KEYS {
             return Err(ApplyError::invalid(format!("Cannot set \"{key}\" until authorized_keys is set.")));
+        }
+        if is_topology_change(key, context.protocol()) {
+            return topology::check_proposal(context, value);
         }
         check_value(key, value, context.protocol()).map_err(ApplyError::Invalid)?;
         if FIXED_AT_GENESIS.contains(&key) && entries::read(context, key)?.is_some() {

@@ -15,7 +15,7 @@ pub const AUTHORIZED_KEYS_MAX: usize = 100;
 /// The maximum length of a setting's key.
 pub const KEY_BYTES: usize = 256;
 
-/// Settings that can be set only once. Genesis sets them.
+/// Settings that only genesis sets. From protocol 2 on, members propose changes to the topology instead.
 pub(super) const FIXED_AT_GENESIS: [&str; 3] = [setting::TOPOLOGY, ALGORITHM_NAME, ALGORITHM_VERSION];
 
 /// The upper bound of the batches-per-block setting.
@@ -59,6 +59,11 @@ pub fn check_value(key: &str, value: &str, protocol: Protocol) -> Result<(), Str
         setting::TRANSACTION_FAMILIES => check_families(value),
         _ => Ok(()),
     }
+}
+
+/// Whether a proposal for this key describes a change of the committee rather than a new value.
+pub(super) fn is_topology_change(key: &str, protocol: Protocol) -> bool {
+    key == setting::TOPOLOGY && protocol >= Protocol::V2
 }
 
 /// Splits the value of `authorized_keys`.

@@ -16,6 +16,9 @@ pub(super) fn truncate(file: &File, (to, head): (&Head, u64), after: &Lineage) -
         let block = read_block(file, height)?;
         writer.delete(&schema::block_by_height(height))?;
         writer.delete(&schema::height_by_block(&block.id()))?;
+        if block.header.is_boundary() {
+            writer.delete(&schema::epoch(block.header.next_epoch()))?;
+        }
     }
     // Some index records of the remaining blocks were written together with the removed blocks.
     for height in (to.height + 1).saturating_sub(SLICES)..=head {

@@ -184,5 +184,8 @@ fn finish(
         writer.put(schema::HEAD, &to.encode())?;
     }
     writer.put(schema::META, &schema::meta(kind, network_id))?;
+    if kind == FileKind::Block && writer.get(&schema::epoch(1))?.is_some() {
+        schema::raise_format(&mut writer)?;
+    }
     writer.commit()
 }

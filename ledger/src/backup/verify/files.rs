@@ -36,7 +36,16 @@ impl Files {
         let (consensus, _) = ConsensusFile::new(consensus, lineage.current())?;
         let head = RwLock::new(Head::of(&block)?);
         let (recent, top) = Default::default();
-        let committed = Arc::new(CommittedStores { block, receipts, merkle, head, recent, top, _lock: lock });
+        let committed = Arc::new(CommittedStores {
+            epoch: RwLock::default(),
+            block,
+            receipts,
+            merkle,
+            head,
+            recent,
+            top,
+            _lock: lock,
+        });
         Ok(Self { lineage, consensus, committed })
     }
 

@@ -1,0 +1,47 @@
+//! The committees of a chain, past and present.
+
+use std::sync::Arc;
+
+use ledger_types::{Epoch, Topology};
+
+use super::{ReadError, Reader};
+use crate::store::epochs;
+
+/// Reads epochs. Cheap to clone.
+#[derive(Clone)]
+pub struct Epochs {
+    reader: Reader,
+    first: Arc<Epoch>,
+}
+
+impl Reader {
+    /// `first` is the committee in the network file. The block store records only later ones.
+    pub fn epochs(&self, first: Topology) -> Result<Epochs, ReadError> {
+        let block_0 = self.block_id(0)?.ok_or_else(|| self.damaged("block 0".to_owned(), "missing"))?;
+        Ok(Epochs { reader: self.clone(), first: Arc::new(Epoch::first(first, block_0)) })
+    }
+
+    /// Finds the current epoch when the files are opened.
+    pub(crate) fn load_epoch(&self) -> Result<(), ReadError> {
+        let number = self.header(self.head().height)?.map_or(0, |head| head.next_epoch());
+        if number > 0 {
+            *self.0.epoch.write() = Some(Arc::new(epochs::read(&self.0.block, number)?));
+        }
+        Ok(())
+    }
+}
+
+impl Epochs {
+    /// The epoch of the block that follows the head.
+    pub fn current(&self) -> Arc<Epoch> {
+        self.reader.0.epoch.read().as_ref().unwrap_or(&self.first).clone()
+    }
+
+    /// An epoch up to the current one.
+    pub fn get(&self, number: u64) -> Result<Arc<Epoch>, ReadError> {
+        match [self.first.clone(), self.current()].into_iter().find(|epoch| epoch.number == number) {
+            Some(epoch) => Ok(epoch),
+            None => epochs::read(&self.reader.0.block, number).map(Arc::new),
+        }
+    }
+}

@@ -1,0 +1,95 @@
+//! A node's vote keys: `vote`, during a rotation `vote.next`, and `vote-EPOCH` for each key that was retired after
+//! that epoch. The node signs with whichever of them the committee lists, so no step of a rotation can lock it out.
+
+use std::path::PathBuf;
+
+use anyhow::{Context as _, Result};
+use ledger::durable::{sync_folder, unless_missing};
+use ledger_types::signature::Curve;
+use ledger_types::{PrivateKey, Topology, ValidatorId, VoteKey};
+
+use crate::home::Home;
+use crate::keys::KeyFiles;
+use crate::node_keys::ed25519;
+
+const CURRENT: &str = "vote";
+const NEXT: &str = "vote.next";
+const RETIRED: &str = "vote-";
+
+pub(crate) struct VoteKeys {
+    folder: PathBuf,
+    keys: Vec<StoredKey>,
+}
+
+pub(crate) struct StoredKey {
+    /// The name of its files, without the extension.
+    pub(crate) name: String,
+    pub(crate) private: PrivateKey,
+    pub(crate) public: VoteKey,
+}
+
+impl VoteKeys {
+    pub(crate) fn read(home: &Home) -> Result<Self> {
+        let folder = home.keys();
+        let listing = || format!("reading {}", folder.display());
+        let mut keys = Vec::new();
+        for entry in std::fs::read_dir(&folder).with_context(listing)? {
+            let file = entry.with_context(listing)?.file_name();
+            let name = file.to_str().and_then(|file| file.strip_suffix(".priv"));
+            if let Some(name) = name.filter(|name| [CURRENT, NEXT].contains(name) || is_retired(name))
+                && let Some(private) = KeyFiles::new(&folder, name).read_of(Curve::Ed25519)?
+            {
+                keys.push(StoredKey { name: name.to_owned(), public: VoteKey(ed25519(&private)?), private });
+            }
+        }
+        Ok(Self { folder, keys })
+    }
+
+    /// This node's place in a committee, and the key that is listed there.
+    pub(crate) fn seat_in(&self, topology: &Topology) -> Option<(ValidatorId, &StoredKey)> {
+        let seats = self.keys.iter().filter_map(|key| Some((topology.find(&key.public)?, key)));
+        seats.min_by_key(|(_, key)| &key.name)
+    }
+
+    /// Renames `vote.next` to `vote` if the committee of this epoch lists it, and retires the old key. Repeating the
+    /// call after a crash completes the work.
+    pub(crate) fn finish_rotation(&self, epoch: u64, topology: &Topology) -> Result<()> {
+        let Some(next) = self.named(NEXT).filter(|next| topology.find(&next.public).is_some()) else {
+            return Ok(());
+        };
+        let is_only_copy =
+            |key: &&StoredKey| self.keys.iter().filter(|it| it.public == key.public).count() == 1;
+        if let Some(old) = self.named(CURRENT).filter(is_only_copy) {
+            let mut name = format!("{RETIRED}{}", epoch.saturating_sub(1));
+            // After a rollback, epoch numbers repeat.
+            while self.named(&name).is_some() {
+                name.push_str("-1");
+            }
+            self.files(&name).write(&old.private, true)?;
+        }
+        // A private key is readable without its public one, but not beside that of another key.
+        self.remove(&[self.files(CURRENT).public])?;
+        self.files(CURRENT).write(&next.private, true)?;
+        self.remove(&[self.files(NEXT).public, self.files(NEXT).private])
+    }
+
+    fn named(&self, name: &str) -> Option<&StoredKey> {
+        self.keys.iter().find(|key| key.name == name)
+    }
+
+    fn files(&self, name: &str) -> KeyFiles {
+        KeyFiles::new(&self.folder, name)
+    }
+
+    /// Removes files durably, in order.
+    fn remove(&self, paths: &[PathBuf]) -> Result<()> {
+        paths.iter().try_for_each(|path| {
+            let removed = unless_missing(std::fs::remove_file(path)).and_then(|_| sync_folder(&self.folder));
+            removed.with_context(|| format!("removing {}", path.display()))
+        })
+    }
+}
+
+fn is_retired(name: &str) -> bool {
+    name.strip_prefix(RETIRED).is_some_and(|epoch| epoch.split('-').all(|part| part.parse::<u64>().is_ok()))
+}

@@ -1,0 +1,34 @@
+//! The syntax of a node's address.
+
+use std::net::Ipv6Addr;
+
+/// The longest DNS name.
+const HOST_BYTES: usize = 253;
+
+/// Whether the text is `HOST:PORT`, where the host is a DNS name, an IPv4 address, or an IPv6 address in brackets.
+pub fn is_endpoint(text: &str) -> bool {
+    text.rsplit_once(':').is_some_and(|(host, port)| is_host(host) && is_port(port))
+}
+
+pub(super) fn check_endpoint(name: &str, address: &str) -> Result<(), String> {
+    // A port may have any number of leading zeros.
+    let is_valid = address.len() <= HOST_BYTES + ":65535".len() && is_endpoint(address);
+    is_valid.then_some(()).ok_or_else(|| format!("The address of {name} is not HOST:PORT"))
+}
+
+fn is_host(host: &str) -> bool {
+    match host.strip_prefix('[') {
+        Some(rest) => rest.strip_suffix(']').is_some_and(|address| address.parse::<Ipv6Addr>().is_ok()),
+        None => {
+            let is_label = |label: &str| {
+                !label.is_empty()
+                    && label.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte))
+            };
+            host.len() <= HOST_BYTES && host.split('.').all(is_label)
+        }
+    }
+}
+
+fn is_port(port: &str) -> bool {
+    port.bytes().all(|byte| byte.is_ascii_digit()) && port.parse::<u16>().is_ok_and(|port| port != 0)
+}

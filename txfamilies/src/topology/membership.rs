@@ -1,0 +1,231 @@
+//! The value at the address of `dgt.topology`, and the ways in which it changes.
+
+use std::collections::BTreeMap;
+
+use ledger_types::proto::families::Setting;
+use ledger_types::proto::families::setting::Entry;
+use ledger_types::{Quorum, Topology, ValidatorId, VoteKey, setting};
+use prost::Message as _;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+
+use super::change::{TopologyChange, committee_of, named, newcomers};
+use super::endpoint::check_endpoint;
+
+/// How many agreed changes may wait. A further one displaces the oldest.
+pub const AGREED_CHANGES: usize = 16;
+/// The longest time for which a node may declare itself ready.
+pub const READY_MS: u64 = 600_000;
+/// The least time between two rotations of a validator. Each one ends an epoch, and needs no vote.
+pub const ROTATION_INTERVAL_MS: u64 = 600_000;
+
+// A vote on one of these keys would write to another address, so only this module writes these entries.
+const AGREED: &str = "dgt.topology.agreed";
+const ADDRESSES: &str = "dgt.topology.addresses";
+const ROTATED: &str = "dgt.topology.rotated";
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Membership {
+    /// Votes on the next block.
+    pub committee: Topology,
+    /// Oldest first. Each of them is valid for `committee`.
+    pub agreed: Vec<AgreedChange>,
+    /// `HOST:PORT` by name. A validator from the network file has none until it declares one.
+    pub addresses: BTreeMap<String, String>,
+    /// The block time of each validator's last rotation, by name.
+    pub rotated_ms: BTreeMap<String, u64>,
+}
+
+/// A change that the members have accepted, and that waits for its nodes.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AgreedChange {
+    /// The id of its proposal.
+    pub id: String,
+    pub change: TopologyChange,
+    /// Until when each node is ready, in milliseconds since 1970.
+    pub ready: BTreeMap<VoteKey, u64>,
+}
+
+/// An agreed change that will not take effect.
+pub(super) struct DroppedChange {
+    pub(super) id: String,
+    pub(super) reason: String,
+}
+
+impl AgreedChange {
+    pub fn is_ready(&self, node: &VoteKey, time_ms: u64) -> bool {
+        self.ready.get(node).is_some_and(|until_ms| *until_ms >= time_ms)
+    }
+}
+
+impl Membership {
+    /// `None` if the value has no valid committee.
+    pub fn decode(state_value: &[u8]) -> Option<Self> {
+        fn or_default<T: DeserializeOwned + Default>(json: Option<&str>) -> Option<T> {
+            json.map_or_else(|| Some(T::default()), |json| serde_json::from_str(json).ok())
+        }
+        let entries = Setting::decode(state_value).ok()?.entries;
+        let json = |key| entries.iter().find(|entry| entry.key == key).map(|entry| entry.value.as_str());
+        Some(Self {
+            committee: serde_json::from_str(json(setting::TOPOLOGY)?).ok()?,
+            agreed: or_default(json(AGREED))?,
+            addresses: or_default(json(ADDRESSES))?,
+            rotated_ms: or_default(json(ROTATED))?,
+        })
+    }
+
+    /// The new state value. It keeps any other settings that share the address.
+    pub(super) fn encode_over(&self, state_value: &[u8]) -> Vec<u8> {
+        fn entry(key: &str, value: &impl Serialize) -> Entry {
+            let value = serde_json::to_string(value).expect("invariant: all keys of these maps are text");
+            Entry { key: key.to_owned(), value }
+        }
+        let mut entries = vec![
+            entry(setting::TOPOLOGY, &self.committee),
+            entry(AGREED, &self.agreed),
+            entry(ADDRESSES, &self.addresses),
+            entry(ROTATED, &self.rotated_ms),
+        ];
+        let mut others = Setting::decode(state_value).unwrap_or_default().entries;
+        others.retain(|other| entries.iter().all(|own| own.key != other.key));
+        entries.extend(others);
+        Setting { entries }.encode_to_vec()
+    }
+
+    /// The agreed changes, each with the committee that it leads to.
+    pub fn prospects(&self) -> impl Iterator<Item = (&AgreedChange, Topology)> {
+        self.agreed.iter().filter_map(|agreed| Some((agreed, agreed.change.apply_to(&self.committee).ok()?)))
+    }
+
+    /// The committee that a proposed change leads to, or why it is refused.
+    pub fn check(&self, change: &TopologyChange) -> Result<Topology, String> {
+        let next = change.apply_to(&self.committee)?;
+        let (replaced, others): (Vec<_>, Vec<_>) =
+            self.agreed.iter().partition(|it| it.change.overlaps(change));
+        if next == self.committee && replaced.is_empty() {
+            return Err("The change would have no effect".to_owned());
+        }
+        change.keys().try_for_each(|key| check_unused(key, others.iter().copied()))?;
+        Ok(next)
+    }
+
+    pub(super) fn agree(&mut self, id: &str, change: TopologyChange) -> Result<Vec<DroppedChange>, String> {
+        let next = self.check(&change)?;
+        let mut dropped =
+            self.drop_changes(|older| older.overlaps(&change).then(|| format!("Replaced by {id}")));
+        if next != self.committee {
+            self.agreed.push(AgreedChange { id: id.to_owned(), change, ready: BTreeMap::new() });
+        }
+        if self.agreed.len() > AGREED_CHANGES {
+            let reason = format!("More than {AGREED_CHANGES} changes are waiting");
+            dropped.push(DroppedChange { id: self.agreed.remove(0).id, reason });
+        }
+        Ok(dropped)
+    }
+
+    /// Records that a node is ready for a change, which takes effect if enough nodes are.
+    pub(super) fn ready(
+        &mut self,
+        node: VoteKey,
+        id: &str,
+        until_ms: u64,
+        now_ms: u64,
+    ) -> Result<Vec<DroppedChange>, String> {
+        let index = self.agreed.iter().position(|agreed| agreed.id == id);
+        let index = index.ok_or_else(|| {
+            format!("Change {id} is not waiting: it has taken effect, was dropped, or was never accepted")
+        })?;
+        let agreed = &mut self.agreed[index];
+        let next = agreed.change.apply_to(&self.committee)?;
+        if next.find(&node).is_none() {
+            return Err(format!("{node} is not a vote key of the next committee"));
+        }
+        if until_ms.checked_sub(now_ms).is_none_or(|duration_ms| duration_ms > READY_MS) {
+            return Err(format!(
+                "until_ms must be within {READY_MS} ms after the block's time: check the node's clock"
+            ));
+        }
+        agreed.ready.insert(node, until_ms);
+        agreed.ready.retain(|_, until_ms| *until_ms >= now_ms);
+        let ready: Vec<ValidatorId> = agreed.ready.keys().filter_map(|key| next.find(key)).collect();
+        if !Quorum::of(&next).can_take_over(newcomers(&self.committee, &next).map(|(id, _)| id), &ready) {
+            return Ok(Vec::new());
+        }
+        for (name, address) in self.agreed.remove(index).change.addresses() {
+            self.addresses.insert(name.to_owned(), address.to_owned());
+        }
+        // Each node vouched for its links to a committee that the other changes no longer lead to.
+        self.agreed.iter_mut().for_each(|other| other.ready.clear());
+        Ok(self.install(next))
+    }
+
+    pub(super) fn rotate(
+        &mut self,
+        old: VoteKey,
+        new: VoteKey,
+        now_ms: u64,
+    ) -> Result<Vec<DroppedChange>, String> {
+        let name = self.name_of(old)?;
+        if self
+            .rotated_ms
+            .get(&name)
+            .is_some_and(|last_ms| now_ms < last_ms.saturating_add(ROTATION_INTERVAL_MS))
+        {
+            return Err(format!("{name} may rotate its key only once in {} s", ROTATION_INTERVAL_MS / 1_000));
+        }
+        if new == old {
+            return Err("The new vote key is the same as the old one".to_owned());
+        }
+        check_unused(new.0, self.agreed.iter())?;
+        let mut clusters = self.committee.clusters().to_vec();
+        named(&mut clusters, &name)?.vote_key = new;
+        let next = committee_of(clusters, self.committee.rule())?;
+        self.rotated_ms.insert(name, now_ms);
+        Ok(self.install(next))
+    }
+
+    pub(super) fn set_address(&mut self, node: VoteKey, address: String) -> Result<(), String> {
+        let name = self.name_of(node)?;
+        check_endpoint(&name, &address)?;
+        self.addresses.insert(name, address);
+        Ok(())
+    }
+
+    fn name_of(&self, node: VoteKey) -> Result<String, String> {
+        let validator = self.committee.find(&node).and_then(|id| self.committee.validator(id));
+        validator
+            .map(|it| it.name.clone())
+            .ok_or_else(|| format!("{node} is not the vote key of a validator"))
+    }
+
+    /// Replaces the committee, and drops whatever does not fit the new one.
+    fn install(&mut self, next: Topology) -> Vec<DroppedChange> {
+        let is_listed = |name: &String| next.validators().any(|(_, validator)| validator.name == *name);
+        self.addresses.retain(|name, _| is_listed(name));
+        self.rotated_ms.retain(|name, _| is_listed(name));
+        let dropped = self.drop_changes(|change| change.apply_to(&next).err());
+        self.committee = next;
+        dropped
+    }
+
+    fn drop_changes(&mut self, reason: impl Fn(&TopologyChange) -> Option<String>) -> Vec<DroppedChange> {
+        let dropped = |agreed: &AgreedChange| {
+            Some(DroppedChange { id: agreed.id.clone(), reason: reason(&agreed.change)? })
+        };
+        let dropped: Vec<DroppedChange> = self.agreed.iter().filter_map(dropped).collect();
+        self.agreed.retain(|agreed| dropped.iter().all(|it| it.id != agreed.id));
+        dropped
+    }
+}
+
+fn check_unused<'a>(
+    key: [u8; 32],
+    mut waiting: impl Iterator<Item = &'a AgreedChange>,
+) -> Result<(), String> {
+    match waiting.find(|agreed| agreed.change.keys().any(|used| used == key)) {
+        Some(agreed) => {
+            Err(format!("The key {} is already used by the waiting change {}", VoteKey(key), agreed.id))
+        }
+        None => Ok(()),
+    }
+}

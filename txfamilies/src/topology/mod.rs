@@ -1,0 +1,20 @@
+//! The committee on the ledger (docs/membership.md).
+//!
+//! Members agree on a [`TopologyChange`] by a vote on the setting `dgt.topology`. It waits in the [`Membership`] until
+//! the nodes that it needs have declared themselves ready. Nodes sign such [`Declaration`]s with their vote keys, in
+//! the family `dgt_topology` 1.0.
+//!
+//! The errors of this module become rejections, so their wording must not change.
+
+mod apply;
+mod change;
+mod endpoint;
+mod membership;
+mod payload;
+
+pub use apply::TopologyFamily;
+pub(crate) use apply::{agree, check_proposal};
+pub use change::{ChangeStep, TopologyChange, newcomers};
+pub use endpoint::is_endpoint;
+pub use membership::{AGREED_CHANGES, AgreedChange, Membership, READY_MS, ROTATION_INTERVAL_MS};
+pub use payload::{Declaration, FAMILY};
