@@ -38,9 +38,14 @@ mod tests {
     use super::*;
     use std::collections::BTreeMap;
 
+    fn schedule(shape: &[u16], seed: u8) -> Schedule {
+        let places = |(cluster, &size)| (0..size).map(move |node| ValidatorId { cluster, node });
+        Schedule::new((0..).zip(shape).flat_map(places), 0, &BlockId([seed; 64]))
+    }
+
     #[test]
     fn every_node_of_a_cluster_leads_equally_often_and_clusters_take_turns() {
-        let schedule = Schedule::new(&[2, 3, 1], 0, &BlockId([9; 64]));
+        let schedule = schedule(&[2, 3, 1], 9);
         let mut turns: BTreeMap<ValidatorId, u64> = BTreeMap::new();
         for view in 1..=360 {
             assert_ne!(schedule.leader(view).cluster, schedule.leader(view + 1).cluster);
@@ -52,8 +57,7 @@ mod tests {
 
     #[test]
     fn the_order_depends_on_the_seed() {
-        let orders: std::collections::BTreeSet<Vec<u16>> =
-            (0..20).map(|seed| Schedule::new(&[1; 5], 0, &BlockId([seed; 64])).clusters).collect();
+        let orders: std::collections::BTreeSet<_> = (0..20).map(|seed| schedule(&[1; 5], seed).0).collect();
         assert!(orders.len() > 10);
     }
 }

@@ -8,7 +8,7 @@ use consensus::guard::{Host, Incarnation, Standing, Start};
 use consensus::store::{LoadedRecords, Operator, VoteStore, begin};
 use consensus::{Change, Record, RecordKey};
 
-const HOST: Host = Host { file: None, store_id: [1; 8], random: [9; 8], has_peers: true };
+const HOST: Host = Host { file: None, store_id: [1; 8], random: [9; 8], has_peers: true, epoch: 0 };
 
 /// An incarnation that began on the store of `HOST`.
 fn incarnation(counter: u64, random: u8) -> Incarnation {

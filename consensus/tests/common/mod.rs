@@ -143,7 +143,7 @@ impl World {
         let random = self.draw_number().to_be_bytes();
         let has_peers = self.nodes.len() > 1;
         let shell = &mut self.nodes[node];
-        let host = Host { file: shell.file, store_id: [shell.machine; 8], random, has_peers };
+        let host = Host { file: shell.file, store_id: [shell.machine; 8], random, has_peers, epoch: 0 };
         let Ok((start, loaded)) = begin(&mut MapStore(&mut shell.store), &host, operator);
         shell.file = Some(start.current);
         let params =

@@ -102,7 +102,7 @@ fn votes(ledger: &Ledger, generation: &[u8]) -> Result<Vec<Record>, String> {
     });
     // Treat these copies as the original files of the machine that lost power.
     let store_id = stored.map_or([0; 8], |life| std::array::from_fn(|index| life.nonce[8 + index]));
-    let host = Host { file: Some(file), store_id, random: [0; 8], has_peers: true };
+    let host = Host { file: Some(file), store_id, random: [0; 8], has_peers: true, epoch: 0 };
     match Start::new(stored, true, &host).standing {
         Standing::Current | Standing::Unproven => Ok(records),
         doubtful => Err(format!("the vote store is {doubtful:?}: {stored:?} beside {file:?}")),

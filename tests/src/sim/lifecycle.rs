@@ -133,6 +133,7 @@ impl Shell {
             store_id: self.disk.store_id.to_be_bytes(),
             random: self.random.draw().to_be_bytes(),
             has_peers: common.places.len() > 1,
+            epoch: 0,
         };
         let operator = std::mem::take(&mut self.operator);
         let (start, loaded) = match begin(&mut self.disk.store, &host, operator) {

@@ -106,8 +106,9 @@ pub(super) const MUTANTS: &[Mutant] = &[
             },
             Patch {
                 file: "store.rs",
-                find: "changes.push(Change::Put(Record::Guard { epoch: 0, bound: None }));",
-                replace: "if !MUTANT { changes.push(Change::Put(Record::Guard { epoch: 0, bound: None })); }",
+                find: "Standing::Observer | Standing::Old => {",
+                replace: "Standing::Observer | Standing::Old if MUTANT => {}
+                Standing::Observer | Standing::Old => {",
             },
         ],
     },

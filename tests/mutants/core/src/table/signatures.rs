@@ -105,8 +105,8 @@ pub(super) const MUTANTS: &[Mutant] = &[
             },
             Patch {
                 file: "message/verify.rs",
-                find: "let is_final = last.is_some_and(|last| match &run.certificate {",
-                replace: "let is_final = MUTANT || last.is_some_and(|last| match &run.certificate {",
+                find: "let is_final = parent.is_some_and(",
+                replace: "let is_final = MUTANT || parent.is_some_and(",
             },
         ],
     },
