@@ -122,6 +122,11 @@ impl Home {
         self.keys().join("vote-generation")
     }
 
+    /// Exists once this node has seen a boundary. From then on, its keys and peers need not be in the network file.
+    pub(crate) fn changed_committee_marker(&self) -> PathBuf {
+        self.keys().join("committee-changed")
+    }
+
     /// The lock that a running node holds on its vote key.
     pub(crate) fn vote_lock(&self) -> PathBuf {
         self.keys().join("vote.lock")

@@ -6,6 +6,7 @@
 use std::path::Path;
 
 use anyhow::{Context as _, Result};
+use consensus::store::Operator;
 use genesis::{Genesis, NetworkFile};
 use ledger_types::{Lineage, NetworkId, PrivateKey, Topology, ValidatorId, VoteKey};
 
@@ -13,11 +14,11 @@ use crate::config::Settings;
 use crate::home::Home;
 use crate::network_file::{check_time, read_network, write_whole};
 use crate::node_keys::{NewNode, ed25519, read_needed};
-use crate::peers::network_config;
+use crate::peers::check_first_committee;
 use crate::reason::reason;
 use crate::refusal::{Refusal, Subject};
 use crate::unused::{self, Stored};
-use crate::{clock, names, network};
+use crate::{clock, names};
 
 /// The suggested fix for an invalid network file.
 const OTHER_FILE: &str = "ask a member whose node runs for the file, and check it with `dgt genesis show`";
@@ -34,24 +35,35 @@ pub(crate) struct Identity {
     is_ledger_stale: bool,
 }
 
-/// The part of the identity that only a validator has.
+/// The part of the identity that a replica lacks.
 pub(crate) struct Seat {
-    pub(crate) own: ValidatorId,
-    pub(crate) vote_key: PrivateKey,
-    /// How to reach the other validators. `None` in a network of one.
-    pub(crate) links: Option<network::Config>,
+    /// The node's place in the network file, unless the committee may have changed since.
+    pub(crate) own: Option<ValidatorId>,
+    pub(crate) net_key: PrivateKey,
 }
 
 impl Seat {
-    fn read(home: &Home, settings: &Settings, genesis: &Genesis) -> Result<Self, Refusal> {
+    fn read(
+        home: &Home,
+        settings: &Settings,
+        genesis: &Genesis,
+        operator: Operator,
+    ) -> Result<Self, Refusal> {
         let vote_key = read_needed(home, "vote")?;
         let net_key = read_needed(home, "net")?;
+        // Only the ledger knows later committees, and it may be empty.
+        if !settings.join.is_empty()
+            || operator == Operator::Restored
+            || home.changed_committee_marker().exists()
+        {
+            return Ok(Self { own: None, net_key });
+        }
         let own = place(&genesis.topology, home, &vote_key, &net_key)?;
-        let links = network_config(settings, genesis, own, net_key).map_err(|error| {
+        check_first_committee(settings, &genesis.topology, own, &net_key).map_err(|error| {
             let fix = "correct etc/dgt.toml, or put the right net key into keys (docs/network.md, Addresses)";
             Refusal::new(Subject::Network, reason(&error), fix)
         })?;
-        Ok(Self { own, vote_key, links })
+        Ok(Self { own: Some(own), net_key })
     }
 }
 
@@ -81,10 +93,18 @@ impl Identity {
     ///
     /// # Errors
     /// Names what is missing or does not match.
-    pub(crate) fn read(home: &Home, settings: &Settings, given: Option<&Path>) -> Result<Self, Refusal> {
+    pub(crate) fn read(
+        home: &Home,
+        settings: &Settings,
+        given: Option<&Path>,
+        operator: Operator,
+    ) -> Result<Self, Refusal> {
         let Some(told) = told(home, given)? else { return Self::alone(home, settings) };
-        let seat =
-            settings.follow.is_empty().then(|| Seat::read(home, settings, &told.genesis)).transpose()?;
+        let seat = settings
+            .follow
+            .is_empty()
+            .then(|| Seat::read(home, settings, &told.genesis, operator))
+            .transpose()?;
         let Told { file, genesis, is_new, is_ledger_stale } = told;
         if is_new {
             home.check_settling()?;
@@ -103,7 +123,7 @@ impl Identity {
                         the file that all members share";
             return Err(Refusal::new(Subject::Network, what, fix));
         }
-        if !settings.follow.is_empty() {
+        if !settings.follow.is_empty() || !settings.join.is_empty() {
             let what = format!("a replica verifies blocks with the network file, but {file} does not exist");
             let fix = "get the file from a member whom you trust, and pass it with --network FILE";
             return Err(Refusal::new(Subject::Network, what, fix));
@@ -127,7 +147,7 @@ impl Identity {
             )
         })?;
         let own = ValidatorId { cluster: 0, node: 0 };
-        let seat = Some(Seat { own, vote_key: keys.vote.clone(), links: None });
+        let seat = Some(Seat { own: Some(own), net_key: keys.net.clone() });
         let new_node = Some(keys);
         let new_file = Some(network);
         Ok(Self { genesis, seat, new_node, new_file, is_ledger_stale: false })
@@ -263,7 +283,8 @@ fn place(
         };
         let what = format!("the vote key {} in {keys} is not in the network file{whose}", vote.public_key());
         let fix = "either the file belongs to another network or the keys belong to another node: use an \
-                    etc/network.toml and keys that belong together";
+                    etc/network.toml and keys that belong together. A new node joins with `dgt join`. If these \
+                   are the saved keys of a node that joined or rotated its key, start with --restored";
         return Err(Refusal::new(Subject::Network, what, fix));
     };
     let name = names::both(topology, swapped);

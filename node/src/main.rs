@@ -18,7 +18,6 @@ mod follower;
 mod home;
 mod http;
 mod identity;
-mod inbox;
 mod keys;
 mod log;
 mod member;

@@ -4,64 +4,65 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
 use anyhow::{Result, bail};
-use consensus::quorum::faulty;
-use genesis::Genesis;
 use ledger_types::topology::Validator;
 use ledger_types::{PrivateKey, PublicKey, Topology, ValidatorId};
 
 use crate::config::Settings;
 use crate::names;
-use crate::network::{Config, PeerConfig};
 
-/// The configuration of the links. `None` in a network of one.
+/// The address on which to listen for other nodes. Only a node without peers may have none.
+pub(crate) fn listen_address(settings: &Settings, topology: &Topology) -> Result<Option<SocketAddr>> {
+    let count = topology.validators().count();
+    let transport = settings.transport;
+    match settings.network {
+        Some(address) if transport.is_built() => Ok(Some(address)),
+        _ if count == 1 && settings.join.is_empty() => Ok(None),
+        Some(_) => bail!(
+            "network.transport is {transport}, but this dgt was built without the cargo feature {transport}"
+        ),
+        None if settings.join.is_empty() => bail!(
+            "network.address is not set: in a network of {count} validators, this node needs an IP:PORT to \
+             listen on"
+        ),
+        None => {
+            bail!("network.address is not set: to join a network, this node needs an IP:PORT to listen on")
+        }
+    }
+}
+
+/// Checks that this node can link to all other validators in the network file.
 ///
 /// # Errors
 /// Names what is missing or wrong in the settings or keys.
-pub(crate) fn network_config(
+pub(crate) fn check_first_committee(
     settings: &Settings,
-    genesis: &Genesis,
+    topology: &Topology,
     own: ValidatorId,
-    net_key: PrivateKey,
-) -> Result<Option<Config>> {
-    let topology = &genesis.topology;
-    let mut addresses = addresses(settings, topology)?;
-    let count = topology.validators().count();
-    if count == 1 {
-        return Ok(None);
+    net_key: &PrivateKey,
+) -> Result<()> {
+    let (addresses, strangers) = resolve(settings, topology)?;
+    if topology.validators().count() == 1 {
+        return Ok(());
     }
-    let Some(address) = settings.network else {
-        bail!(
-            "network.address is not set: in a network of {count} validators, this node needs an IP:PORT to \
-             listen on"
-        );
-    };
-    let transport = settings.transport;
-    if !transport.is_built() {
-        bail!(
-            "network.transport is {transport}, but this dgt was built without the cargo feature {transport}"
-        );
-    }
+    listen_address(settings, topology)?;
     let is_of = |validator: &Validator| PublicKey::Ed25519(validator.net_key.0) == net_key.public_key();
     if !topology.validator(own).is_some_and(is_of) {
         let other = topology.validators().find(|(_, validator)| is_of(validator));
         let whose = other.map(|(id, _)| format!(", but the one for {}", names::both(topology, id)));
         let own = names::both(topology, own);
-        bail!("the net key is not the one that the network file has for {own}{}", whose.unwrap_or_default());
+        bail!(
+            "the net key is not the one that the network file lists for {own}{}",
+            whose.unwrap_or_default()
+        );
     }
-    // All nodes may use the same list, so it may contain this node, too.
-    let mut peers = BTreeMap::new();
-    let mut lacking = Vec::new();
-    for (id, validator) in topology.validators().filter(|(id, _)| *id != own) {
-        match addresses.remove(&id) {
-            Some(address) => _ = peers.insert(id, PeerConfig { net_key: validator.net_key, address }),
-            None => lacking.push(names::both(topology, id)),
-        }
-    }
+    let lacking = topology.validators().filter(|(id, _)| *id != own && !addresses.contains_key(id));
+    let lacking: Vec<String> = lacking.map(|(id, _)| names::both(topology, id)).collect();
     if !lacking.is_empty() {
+        // An unknown name may belong to a node that is about to join, but here it is more likely misspelled.
+        refuse_strangers(&strangers)?;
         bail!("network.peers has no address for {}", lacking.join(", "));
     }
-    let believed = faulty(count) + 1;
-    Ok(Some(Config { network_id: genesis.lineage.current(), net_key, transport, address, peers, believed }))
+    Ok(())
 }
 
 /// The addresses in the settings, by validator.
@@ -69,6 +70,15 @@ pub(crate) fn network_config(
 /// # Errors
 /// If a name is not in the network file, or two names belong to the same validator.
 pub(crate) fn addresses(settings: &Settings, topology: &Topology) -> Result<BTreeMap<ValidatorId, String>> {
+    let (addresses, strangers) = resolve(settings, topology)?;
+    refuse_strangers(&strangers).map(|()| addresses)
+}
+
+/// The addresses by validator, and the names that the topology does not have.
+fn resolve<'a>(
+    settings: &'a Settings,
+    topology: &Topology,
+) -> Result<(BTreeMap<ValidatorId, String>, Vec<&'a str>)> {
     let mut addresses = BTreeMap::new();
     let mut strangers = Vec::new();
     for (name, address) in &settings.peers {
@@ -80,11 +90,15 @@ pub(crate) fn addresses(settings: &Settings, topology: &Topology) -> Result<BTre
             Some(_) => {}
         }
     }
+    Ok((addresses, strangers))
+}
+
+fn refuse_strangers(strangers: &[&str]) -> Result<()> {
     if !strangers.is_empty() {
         let strangers = strangers.join(", ");
         bail!("network.peers names validators that are not in the network file: {strangers}");
     }
-    Ok(addresses)
+    Ok(())
 }
 
 /// The address at which others reach this node: its network address, or its API address in a single-node network.
@@ -97,7 +111,7 @@ pub(crate) fn endpoint(settings: &Settings, api: SocketAddr) -> String {
 mod tests {
     #![allow(clippy::unwrap_used, reason = "tests")]
 
-    use super::{endpoint, network_config};
+    use super::{check_first_committee, endpoint, listen_address};
     use crate::config::Settings;
     use crate::network::Transport;
     use crate::testing::{key, network, validator};
@@ -111,21 +125,19 @@ mod tests {
         }
     }
 
+    fn check(settings: &Settings, nodes: u8, net_key: u8) -> anyhow::Result<()> {
+        check_first_committee(settings, &network(nodes).topology, validator(1), &key(net_key))
+    }
+
     fn refusal(settings: &Settings, nodes: u8) -> String {
-        network_config(settings, &network(nodes), validator(1), key(101)).unwrap_err().to_string()
+        check(settings, nodes, 101).unwrap_err().to_string()
     }
 
     #[test]
-    fn every_other_validator_needs_an_address_and_unknown_names_are_refused() {
-        let whole =
-            network_config(&settings(&[1, 2, 3, 4]), &network(4), validator(1), key(101)).unwrap().unwrap();
-        let peers: Vec<String> =
-            whole.peers.iter().map(|(id, peer)| format!("{id} {}", peer.address)).collect();
-        let others = ["c1-2 10.0.0.2:8101", "c1-3 10.0.0.3:8101", "c1-4 10.0.0.4:8101"];
-        assert_eq!(peers, others, "this node's own address is ignored");
-        assert_eq!(whole.believed, 2);
+    fn every_other_validator_needs_an_address() {
+        check(&settings(&[1, 2, 3, 4, 5]), 4, 101).expect("this node and a future one may be listed");
         assert_eq!(refusal(&settings(&[3]), 4), "network.peers has no address for c1-2, c1-4");
-        let strange = refusal(&settings(&[2, 3, 9]), 3);
+        let strange = refusal(&settings(&[2, 9]), 3);
         assert!(strange.ends_with("not in the network file: c1-9"), "{strange}");
         let deaf = Settings { network: None, ..settings(&[2, 3]) };
         assert!(refusal(&deaf, 3).starts_with("network.address is not set"));
@@ -133,28 +145,31 @@ mod tests {
 
     #[test]
     fn another_nodes_net_key_is_refused() {
-        let wrong =
-            network_config(&settings(&[2, 3]), &network(3), validator(1), key(102)).unwrap_err().to_string();
+        let wrong = check(&settings(&[2, 3]), 3, 102).unwrap_err().to_string();
         assert_eq!(
             wrong,
-            "the net key is not the one that the network file has for c1-1, but the one for c1-2"
+            "the net key is not the one that the network file lists for c1-1, but the one for c1-2"
         );
     }
 
     #[test]
     fn a_transport_that_is_not_built_in_is_refused() {
         let over_quic = Settings { transport: Transport::Quic, ..settings(&[2, 3]) };
-        let made = network_config(&over_quic, &network(3), validator(1), key(101));
+        let made = check(&over_quic, 3, 101);
         match cfg!(feature = "quic") {
-            true => assert_eq!(made.unwrap().unwrap().transport, Transport::Quic),
+            true => made.unwrap(),
             false => assert!(made.unwrap_err().to_string().contains("the cargo feature quic")),
         }
     }
 
     #[test]
     fn a_network_of_one_needs_no_addresses() {
-        assert!(network_config(&Settings::default(), &network(1), validator(1), key(101)).unwrap().is_none());
-        assert!(refusal(&settings(&[2]), 1).contains("c1-2"), "a network of one has no c1-2");
+        check(&Settings::default(), 1, 101).unwrap();
+        assert_eq!(listen_address(&Settings::default(), &network(1).topology).unwrap(), None);
+        assert!(
+            listen_address(&settings(&[]), &network(1).topology).unwrap().is_some(),
+            "it may want to grow"
+        );
     }
 
     #[test]

@@ -4,11 +4,16 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use ledger_types::ValidatorId;
+use ledger_types::topology::NetKey;
+use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-/// The quotas of all validators for one kind of frame.
-pub(crate) struct PeerQuotas(BTreeMap<ValidatorId, InboxQuota>);
+/// The quotas of all peers for one kind of frame. Only keys that the members have admitted get a link, and so a quota.
+pub(crate) struct PeerQuotas {
+    by_peer: Mutex<BTreeMap<NetKey, Arc<InboxQuota>>>,
+    frames: usize,
+    most_bytes: usize,
+}
 
 /// Limits on the number and total size of queued frames.
 pub(crate) struct InboxQuota {
@@ -24,17 +29,13 @@ pub(crate) struct Permit {
 }
 
 impl PeerQuotas {
-    pub(crate) fn new(
-        validators: impl IntoIterator<Item = ValidatorId>,
-        frames: usize,
-        most_bytes: usize,
-    ) -> Self {
-        let quota = |id| (id, InboxQuota::new(frames, most_bytes));
-        Self(validators.into_iter().map(quota).collect())
+    pub(crate) fn new(frames: usize, most_bytes: usize) -> Self {
+        Self { by_peer: Mutex::default(), frames, most_bytes }
     }
 
-    pub(crate) fn of(&self, peer: ValidatorId) -> Result<&InboxQuota, String> {
-        self.0.get(&peer).ok_or_else(|| format!("{peer} is not in the committee"))
+    pub(crate) fn of(&self, peer: NetKey) -> Arc<InboxQuota> {
+        let new = || Arc::new(InboxQuota::new(self.frames, self.most_bytes));
+        self.by_peer.lock().entry(peer).or_insert_with(new).clone()
     }
 }
 

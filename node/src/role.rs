@@ -3,14 +3,27 @@
 
 use std::sync::Arc;
 
-use api::{BatchIntake, StatusSource};
+use api::{BatchIntake, Pipeline, StatusSource};
+use ledger::{Epochs, Ledger};
+use ledger_types::Lineage;
 use tokio::sync::watch;
 
 use crate::fault::Fault;
 
-pub(crate) trait RunningRole {
-    fn fault(&self) -> &Arc<Fault>;
+/// What every role works with. It outlasts epochs.
+#[derive(Clone)]
+pub(crate) struct RoleContext {
+    pub(crate) ledger: Arc<Ledger>,
+    pub(crate) epochs: Epochs,
+    pub(crate) lineage: Lineage,
+    /// The height of the newest readable block.
+    pub(crate) head: watch::Sender<u64>,
+    pub(crate) pipeline: Arc<Pipeline>,
+    pub(crate) fault: Arc<Fault>,
+}
 
+/// Dropping a role stops its threads, and syncs all committed blocks to disk.
+pub(crate) trait RunningRole {
     /// The height that the ledger must reach before the node serves: what was final before the restart.
     fn recovered_height(&self) -> u64 {
         0
@@ -18,15 +31,10 @@ pub(crate) trait RunningRole {
 
     /// Stops taking input from other nodes.
     fn disconnect(&self);
-
-    /// Stops the threads and syncs all committed blocks to disk.
-    fn stop(self: Box<Self>);
 }
 
 /// What a role provides for the REST interface.
 pub(crate) struct RoleServices {
     pub(crate) intake: Arc<dyn BatchIntake>,
-    /// The height of the newest readable block.
-    pub(crate) head: watch::Receiver<u64>,
     pub(crate) status: Arc<dyn StatusSource>,
 }

@@ -30,6 +30,10 @@ fn public(number: u8) -> [u8; 32] {
     bytes
 }
 
+pub(crate) fn net_key(validator: u8) -> NetKey {
+    NetKey(public(100 + validator))
+}
+
 /// A validator of the first cluster, counted from 1.
 pub(crate) fn validator(number: u16) -> ValidatorId {
     ValidatorId { cluster: 0, node: number - 1 }
@@ -40,7 +44,7 @@ pub(crate) fn network(validators: u8) -> Genesis {
     let validator = |number: u8| Validator {
         name: format!("c1-{number}"),
         vote_key: VoteKey(public(number)),
-        net_key: NetKey(public(100 + number)),
+        net_key: net_key(number),
         delegate: true,
     };
     let validators = (1..=validators).map(validator).collect();

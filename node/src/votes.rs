@@ -6,7 +6,7 @@ use consensus::record::ARCHIVE_TAG;
 use consensus::store::{LoadedRecords, VoteStore};
 use consensus::{Change, Record, RecordKey};
 use ledger::Ledger;
-use ledger::store::{ConsensusFile, StoreError};
+use ledger::store::{ConsensusFile, Records, StoreError};
 use ledger_types::certificate::Certificate;
 
 pub(crate) struct LedgerVotes(pub(crate) Arc<Ledger>);
@@ -24,8 +24,26 @@ impl VoteStore for LedgerVotes {
     }
 }
 
+/// The vote store of a process that has already searched it for damage. Loading it skips the archive.
+pub(crate) struct LiveVotes(pub(crate) Arc<Ledger>);
+
+impl VoteStore for LiveVotes {
+    type Error = StoreError;
+
+    fn load(&self) -> Result<LoadedRecords, StoreError> {
+        self.0.consensus().only_records_below(ARCHIVE_TAG).map(decode)
+    }
+
+    fn write(&mut self, changes: &[Change]) -> Result<(), StoreError> {
+        LedgerVotes(self.0.clone()).write(changes)
+    }
+}
+
 pub(crate) fn load(file: &ConsensusFile) -> Result<LoadedRecords, StoreError> {
-    let stored = file.records_below(ARCHIVE_TAG)?;
+    file.records_below(ARCHIVE_TAG).map(decode)
+}
+
+fn decode(stored: Records) -> LoadedRecords {
     let mut loaded = LoadedRecords { records: Vec::new(), damaged: stored.damaged };
     for (key, value) in stored.sound {
         match Record::decode(&key, value) {
@@ -34,7 +52,7 @@ pub(crate) fn load(file: &ConsensusFile) -> Result<LoadedRecords, StoreError> {
             Err(_) => loaded.damaged.push(key),
         }
     }
-    Ok(loaded)
+    loaded
 }
 
 /// The finalization of the block at a height, or of its nearest descendant that has one here.

@@ -7,18 +7,19 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Result;
-use api::{ApiState, Metrics, NodeDescription, Tls};
+use api::{ApiState, Metrics, NodeDescription, SeatStatus, Tls};
 use consensus::store::Operator;
 use genesis::Genesis;
 use ledger::store::FileLock;
 use ledger::{GenesisBlock, Ledger, OpenOptions};
-use ledger_types::ValidatorId;
+use ledger_types::Topology;
 use ledger_types::family::FamilyRegistry as _;
 use tokio::net::TcpListener;
 use tokio::runtime::Runtime;
 use tokio::sync::watch;
 
 use crate::config::Settings;
+use crate::fault::Fault;
 use crate::file_check::FileCheck;
 use crate::file_system::FileSystemKind;
 use crate::follower::Follower;
@@ -27,7 +28,7 @@ use crate::identity::{Beginning, Identity, Seat};
 use crate::log::{self, LogLevel};
 pub(crate) use crate::network_file::{read_network, write_whole};
 use crate::peers::endpoint;
-use crate::role::{RoleServices, RunningRole};
+use crate::role::{RoleContext, RoleServices, RunningRole};
 use crate::runs::{ChainSource, RunServer};
 pub(crate) use crate::serving::tls_of;
 use crate::serving::{Servers, StopSignals, listen};
@@ -72,8 +73,9 @@ pub(crate) struct Node {
 pub(crate) struct Started<'a> {
     pub(crate) home: &'a Home,
     pub(crate) genesis: &'a Genesis,
-    /// `None` for a replica.
-    pub(crate) own: Option<ValidatorId>,
+    /// The current committee.
+    pub(crate) topology: &'a Topology,
+    pub(crate) seat: &'a SeatStatus,
     pub(crate) sources: &'a [ChainSource],
     pub(crate) api: SocketAddr,
     pub(crate) scheme: &'static str,
@@ -92,7 +94,7 @@ impl Node {
         let home = Home::new(&settings.home)?;
         home.check_access()?;
         // Changes nothing, so a refused start leaves no new files behind.
-        let identity = Identity::read(&home, &settings.own, settings.network.as_deref())?;
+        let identity = Identity::read(&home, &settings.own, settings.network.as_deref(), settings.operator)?;
         home.create()?;
         let key_lock = FileLock::take(&home.vote_lock())?;
         let place = FileSystemKind::of(&home.data());
@@ -130,7 +132,7 @@ impl Node {
         let serving = || node.serve(service, log_level, started);
         let served = catch_unwind(AssertUnwindSafe(serving)).unwrap_or_else(|panic| {
             let reason = format!("the main thread panicked: {}", thread::message(&*panic));
-            node.role.fault().set_fatal(reason);
+            node.fault.set_fatal(reason);
             Ok(())
         });
         let stopped = node.stop();
@@ -144,18 +146,32 @@ impl Node {
         let ledger = Arc::new(self.ledger);
         let listener = TcpListener::from_std(self.listener)?;
         let admin = TcpListener::from_std(self.admin)?;
-        let topology = &self.genesis.topology;
-        let metrics = Arc::new(Metrics::new(topology.validators().map(|(id, _)| id)));
-        let pipeline = metrics.pipeline();
-        let own = self.seat.as_ref().map(|seat| seat.own);
-        let (role, RoleServices { intake, head, status }) = match self.seat {
-            Some(seat) => {
-                RunningValidator::start(&ledger, &self.genesis, seat, &self.home, self.operator, pipeline)?
-            }
-            None => Follower::start(&ledger, &self.genesis, &self.settings.follow, pipeline)?,
+        let epochs = ledger.reader().epochs(self.genesis.topology.clone())?;
+        let metrics = Arc::new(Metrics::new(epochs.current().topology.validators().map(|(id, _)| id)));
+        let (head_sender, head) = watch::channel(ledger.head().height);
+        let fault = Arc::new(Fault::none());
+        let context = RoleContext {
+            ledger: ledger.clone(),
+            epochs: epochs.clone(),
+            lineage: self.genesis.lineage.clone(),
+            head: head_sender,
+            pipeline: metrics.pipeline(),
+            fault: fault.clone(),
         };
-        let fault = role.fault().clone();
-        let on_panic = move |reason| fault.set_fatal(reason);
+        let (role, RoleServices { intake, status }) = match self.seat {
+            Some(seat) => boxed(RunningValidator::start(
+                context,
+                seat.net_key,
+                &self.home,
+                &self.settings,
+                self.operator,
+            )?),
+            None => boxed(Follower::start(context, &self.settings.follow, None)?),
+        };
+        let on_panic = {
+            let fault = fault.clone();
+            move |reason| fault.set_fatal(reason)
+        };
         let state = ApiState {
             reader: ledger.reader(),
             intake,
@@ -167,16 +183,15 @@ impl Node {
             description: Arc::new(NodeDescription {
                 endpoint: endpoint(&self.settings, listener.local_addr()?),
                 network_id: self.genesis.lineage.current(),
-                epochs: ledger.reader().epochs(topology.clone())?,
+                epochs,
                 families: txfamilies::registry().describe_all(),
             }),
         };
         drop(entered);
-        let node = RunningNode { runtime, check: None, role, ledger, key_lock: self.key_lock };
+        let node = RunningNode { runtime, check: None, role, fault, ledger, key_lock: self.key_lock };
         let service = Service {
             home: self.home,
             genesis: self.genesis,
-            own,
             beginning: self.beginning,
             settings: self.settings,
             listener,
@@ -188,11 +203,16 @@ impl Node {
     }
 }
 
+fn boxed(
+    (role, services): (impl RunningRole + 'static, RoleServices),
+) -> (Box<dyn RunningRole>, RoleServices) {
+    (Box::new(role), services)
+}
+
 /// What a running node serves.
 struct Service {
     home: Home,
     genesis: Genesis,
-    own: Option<ValidatorId>,
     beginning: Beginning,
     settings: Settings,
     listener: TcpListener,
@@ -206,6 +226,7 @@ struct RunningNode {
     runtime: Runtime,
     check: Option<FileCheck>,
     role: Box<dyn RunningRole>,
+    fault: Arc<Fault>,
     ledger: Arc<Ledger>,
     key_lock: FileLock,
 }
@@ -221,7 +242,7 @@ impl RunningNode {
         // The links are already up, because a block whose stored record is damaged has to come from a peer.
         self.runtime.block_on(self.recovered(service.state.head.clone()))?;
         let check_bytes = service.settings.check_bytes();
-        self.check = Some(FileCheck::start(self.ledger.clone(), check_bytes, self.role.fault().clone())?);
+        self.check = Some(FileCheck::start(self.ledger.clone(), check_bytes, self.fault.clone())?);
         // Installed before the node is reported as up: from then on, a signal must lead to a clean stop.
         let signals = {
             let _runtime = self.runtime.enter();
@@ -232,7 +253,8 @@ impl RunningNode {
         started(&Started {
             home: &service.home,
             genesis: &service.genesis,
-            own: service.own,
+            topology: &service.state.description.epochs.current().topology,
+            seat: &status.seat,
             sources: &service.settings.follow,
             api: service.listener.local_addr()?,
             scheme: if service.tls.is_some() { "https" } else { "http" },
@@ -248,14 +270,14 @@ impl RunningNode {
             api: (service.listener, api::router(service.state, limits.clone())),
             tls: service.tls,
         };
-        self.runtime.block_on(servers.run(limits, self.role.fault().fatal(), signals))
+        self.runtime.block_on(servers.run(limits, self.fault.fatal(), signals))
     }
 
     /// Waits until everything that was final before the restart is committed, or for a fault.
     async fn recovered(&self, mut head: watch::Receiver<u64>) -> Result<()> {
         tokio::select! {
             _ = head.wait_for(|height| *height >= self.role.recovered_height()) => Ok(()),
-            reason = self.role.fault().any() => Err(anyhow::anyhow!(reason)),
+            reason = self.fault.any() => Err(anyhow::anyhow!(reason)),
         }
     }
 
@@ -264,8 +286,8 @@ impl RunningNode {
     /// # Errors
     /// The fault that stopped the node, if any.
     fn stop(self) -> Result<()> {
-        let Self { runtime, check, role, ledger, key_lock } = self;
-        if role.fault().get().is_some() {
+        let Self { runtime, check, role, fault, ledger, key_lock } = self;
+        if fault.get().is_some() {
             end_soon();
         }
         role.disconnect();
@@ -274,8 +296,8 @@ impl RunningNode {
         if let Some(check) = check {
             check.stop();
         }
-        let fault = role.fault().get();
-        role.stop();
+        let fault = fault.get();
+        drop(role);
         drop(ledger);
         // Released last, because another process may then vote with this key.
         drop(key_lock);

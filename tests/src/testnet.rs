@@ -1,5 +1,6 @@
 //! A network of `dgt` processes on this machine, created with `dgt testnet create`. Dropping it kills the nodes.
 
+mod changes;
 mod moved;
 
 use std::collections::BTreeMap;

@@ -20,7 +20,7 @@ mod writer;
 
 pub use admin::{Copying, FileStats, FileUse, is_open_somewhere, lmdb_version};
 pub(crate) use blocks::read_block;
-pub use consensus_file::{ConsensusFile, RecordChange};
+pub use consensus_file::{ConsensusFile, RecordChange, Records};
 pub use env::{Durability, File, FileOptions};
 pub use error::StoreError;
 pub use free_space::{RESERVE_BYTES, free_bytes};

@@ -4,13 +4,14 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use ledger_types::{Batch, BatchId, ValidatorId, Verified};
+use ledger_types::topology::NetKey;
+use ledger_types::{Batch, BatchId, Verified};
 use parking_lot::{Condvar, Mutex};
 
 use crate::quota::Permit;
 
 /// A batch and its sender. Two peers may send the same id with different contents, and only one may be valid.
-pub(super) type Arrival = (BatchId, ValidatorId);
+pub(super) type Arrival = (BatchId, NetKey);
 
 /// Unverified batches from peers, bounded by each peer's quota.
 #[derive(Default)]
@@ -23,7 +24,7 @@ pub(crate) struct Arriving {
 struct ArrivingBatches {
     batches: BTreeMap<Arrival, VerificationStage>,
     /// The last invalid batch of each peer, and what is wrong with it.
-    offences: BTreeMap<ValidatorId, String>,
+    offences: BTreeMap<NetKey, String>,
 }
 
 enum VerificationStage {
@@ -58,7 +59,7 @@ impl Arriving {
     /// Stores a peer's batches, skipping duplicates. Returns the keys and sizes of the new ones.
     pub(super) fn hold(
         &self,
-        from: ValidatorId,
+        from: NetKey,
         batches: Vec<Batch>,
         permit: &Arc<Permit>,
     ) -> Vec<(Arrival, usize)> {
@@ -104,7 +105,7 @@ impl Arriving {
     }
 
     /// The invalid batch that a peer sent, if any. Each is returned only once.
-    pub(super) fn offence(&self, of: ValidatorId) -> Option<String> {
+    pub(super) fn offence(&self, of: NetKey) -> Option<String> {
         self.held.lock().offences.remove(&of)
     }
 
@@ -120,9 +121,7 @@ impl ArrivingBatches {
     /// The entries of a batch id, from all peers.
     fn of(&self, id: &BatchId) -> impl Iterator<Item = (&Arrival, &VerificationStage)> {
         let id = *id;
-        self.batches
-            .range((id, ValidatorId { cluster: 0, node: 0 })..)
-            .take_while(move |((of, _), _)| *of == id)
+        self.batches.range((id, NetKey::ZERO)..).take_while(move |((of, _), _)| *of == id)
     }
 }
 

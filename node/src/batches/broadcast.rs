@@ -21,7 +21,6 @@ const REPEATED: usize = 100;
 
 pub(crate) struct Broadcast {
     links: Links,
-    has_peers: bool,
     pool: Arc<Pool>,
     /// When pending batches were last resent.
     repeated_ms: Mutex<u64>,
@@ -29,14 +28,13 @@ pub(crate) struct Broadcast {
 
 impl Broadcast {
     pub(crate) fn new(links: Links, pool: Arc<Pool>) -> Self {
-        let has_peers = !links.states().is_empty();
-        Self { links, has_peers, pool, repeated_ms: Mutex::default() }
+        Self { links, pool, repeated_ms: Mutex::default() }
     }
 
     /// Sends admitted batches to all connected peers. A disconnected peer requests them when a block refers
     /// to them, or receives them through [`Self::repeat`].
     pub(crate) fn send(&self, batches: &[Verified<Batch>]) {
-        if self.has_peers {
+        if self.links.has_peers() {
             for frame in frames(batches.iter().map(|batch| &**batch)) {
                 self.links.put(Recipients::Others, StreamKind::Batches, &frame);
             }
@@ -48,10 +46,18 @@ impl Broadcast {
     pub(crate) fn repeat(&self, now_ms: u64) {
         let is_old = |since_ms: u64| since_ms.saturating_add(REPEAT_MS) <= now_ms;
         let mut repeated_ms = self.repeated_ms.lock();
-        if !self.has_peers || !is_old(*repeated_ms) || !self.pool.pending_since_ms().is_some_and(is_old) {
+        if !self.links.has_peers()
+            || !is_old(*repeated_ms)
+            || !self.pool.pending_since_ms().is_some_and(is_old)
+        {
             return;
         }
         *repeated_ms = now_ms;
+        self.send_pending();
+    }
+
+    /// Sends the oldest pending batches to all peers.
+    pub(crate) fn send_pending(&self) {
         let pending = self.pool.candidates(REPEATED);
         for frame in frames(pending.iter().map(|candidate| &**candidate.batch)).into_iter().take(1) {
             self.links.put(Recipients::Others, StreamKind::Batches, &frame);

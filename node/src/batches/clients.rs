@@ -32,6 +32,7 @@ pub(super) const TAKEN_BYTES: usize = 32 << 20;
 const BATCH_BYTES: usize = 1 << 10;
 
 /// Adds verified submissions to the pool, and tells the peers and the engine.
+#[derive(Clone)]
 pub(crate) struct ClientAdmission {
     pub(crate) admission: Arc<Admission>,
     pub(crate) engine: EngineHooks,
@@ -246,6 +247,19 @@ impl Submitted {
 }
 
 impl ClientAdmission {
+    /// Admits a batch that this node signed itself.
+    pub(crate) fn admit_own(&self, batch: Verified<Batch>) -> Result<(), AdmitError> {
+        self.admission.admit(vec![batch.clone()], BatchSource::Client)?;
+        self.announce(&[batch]);
+        Ok(())
+    }
+
+    fn announce(&self, admitted: &[Verified<Batch>]) {
+        // Broadcast first, so that peers have the batches before this node proposes them.
+        self.broadcast.send(admitted);
+        (self.engine.pool_changed)();
+    }
+
     /// Admits verified submissions until all senders are gone.
     fn run(&self, checked: &Receiver<Vec<VerifiedSubmission>>) {
         while let Ok(mut group) = checked.recv() {
@@ -279,9 +293,7 @@ impl ClientAdmission {
             }
         }
         if !admitted.is_empty() {
-            // Broadcast first, so that peers have the batches before this node proposes them.
-            self.broadcast.send(&admitted);
-            (self.engine.pool_changed)();
+            self.announce(&admitted);
         }
         answers.into_iter().for_each(|answer| _ = answer.send(Ok(())));
     }

@@ -8,7 +8,8 @@ use bytes::Bytes;
 use ledger::store::StoreError;
 use ledger::{AdmitError, BatchSource};
 use ledger_types::limits::BATCHES_PER_LIST;
-use ledger_types::{Batch, ValidatorId, batch_list};
+use ledger_types::topology::NetKey;
+use ledger_types::{Batch, batch_list};
 use tokio::task::spawn_blocking;
 
 use super::admission::Admission;
@@ -44,7 +45,6 @@ struct PeerBatches {
 impl PeerIntake {
     /// Starts the admission thread.
     pub(crate) fn start(
-        peers: impl IntoIterator<Item = ValidatorId>,
         verifiers: Arc<Verifiers>,
         admission: Arc<Admission>,
         engine: EngineHooks,
@@ -56,7 +56,7 @@ impl PeerIntake {
             move || admit_all(&checked, &admission, &engine)
         };
         let thread = Joined::spawn("admit", move |reason| fail(reason), admit)?;
-        let quotas = PeerQuotas::new(peers, ARRIVING_FRAMES, ARRIVING_BYTES);
+        let quotas = PeerQuotas::new(ARRIVING_FRAMES, ARRIVING_BYTES);
         let batches = Arc::new(PeerBatches { verifiers, admission, verified });
         Ok(Self { quotas, batches, _admission: thread })
     }
@@ -66,8 +66,8 @@ impl PeerIntake {
     ///
     /// # Errors
     /// If the frame violates the protocol.
-    pub(crate) async fn take(&self, from: ValidatorId, frame: Bytes) -> Result<(), String> {
-        let quota = self.quotas.of(from)?;
+    pub(crate) async fn take(&self, from: NetKey, frame: Bytes) -> Result<(), String> {
+        let quota = self.quotas.of(from);
         if let Some(offence) = self.batches.admission.arriving.offence(from) {
             return Err(offence);
         }
@@ -86,7 +86,7 @@ impl PeerIntake {
 impl PeerBatches {
     /// Queues a frame's new batches, if the pool has room, and schedules their verification. This is one
     /// step: if the link could go down in between, batches would stay queued forever.
-    fn hold(self: &Arc<Self>, from: ValidatorId, frame: Bytes, permit: Permit) -> Result<(), String> {
+    fn hold(self: &Arc<Self>, from: NetKey, frame: Bytes, permit: Permit) -> Result<(), String> {
         let batches = unknown(frame, &self.admission)?;
         // Checked before the signatures, so that a peer's batches cost almost nothing while the pool is full.
         let (count, bytes) = self.admission.pool.size();

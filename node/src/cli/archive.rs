@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use anyhow::{Result, ensure};
 use clap::Args;
+use ledger_types::Epoch;
 
 use super::genesis::execute_block_0;
 use super::place::read_network;
@@ -42,7 +43,9 @@ impl Archive {
         let genesis = read_network(&self.network_file()?)?;
         let block_0 = execute_block_0(&genesis)?.id;
         let mut archive = runs::Archive::open(&self.folder, genesis.lineage.clone(), block_0)?;
-        let mut reader = RunReader::new(&self.from, RunVerifier::new(&genesis, &block_0), archive.cursor())?;
+        let first = Epoch::first(genesis.topology, block_0);
+        let verifier = RunVerifier::new(&genesis.lineage, archive.epoch().unwrap_or(&first));
+        let mut reader = RunReader::new(&self.from, verifier, archive.cursor())?;
         let began_ms = wall_ms();
         let mut troubles = BTreeMap::new();
         let mut requests_without_blocks = 0;

@@ -59,20 +59,20 @@ impl Start {
 
 /// Prints where the node's files and interfaces are, and commands to try.
 fn greet(out: &mut dyn Write, started: &Started<'_>) -> std::io::Result<()> {
-    let Started { home, genesis, own, api, scheme, height, beginning, .. } = started;
+    let Started { home, genesis, topology, seat, api, scheme, height, beginning, .. } = started;
     let new = match beginning {
         Beginning::Nothing => "",
         Beginning::Network => " (a new network of one)",
         Beginning::NetworkAndKeys => " (new keys and a new network of one)",
     };
-    let name = own
-        .map_or_else(|| "replica".to_owned(), |own| format!("node {}", names::both(&genesis.topology, own)));
+    let name =
+        seat.place.map_or_else(|| "replica".to_owned(), |own| format!("node {}", names::both(topology, own)));
     writeln!(out, "dgt {} {name}{new}", env!("CARGO_PKG_VERSION"))?;
     writeln!(out, "  network  {}", genesis.lineage.current())?;
     writeln!(out, "  height   {height}")?;
-    match own {
-        Some(_) => writeln!(out, "  keys     {}", home.keys().display())?,
-        None => started.sources.iter().try_for_each(|source| writeln!(out, "  follows  {source}"))?,
+    match started.sources {
+        [] => writeln!(out, "  keys     {}", home.keys().display())?,
+        sources => sources.iter().try_for_each(|source| writeln!(out, "  follows  {source}"))?,
     }
     writeln!(out, "  data     {}", home.data().display())?;
     writeln!(out, "  API      {scheme}://{api}")?;
@@ -89,7 +89,7 @@ fn greet(out: &mut dyn Write, started: &Started<'_>) -> std::io::Result<()> {
 
 /// Prints commands to try. Omits those that the node would refuse now.
 fn suggest(out: &mut dyn Write, started: &Started<'_>) -> std::io::Result<()> {
-    let Started { genesis, api, scheme, height, heard, is_quorum_heard, refusal, .. } = started;
+    let Started { topology, seat, api, scheme, height, heard, is_quorum_heard, refusal, .. } = started;
     let program = std::env::args().next().unwrap_or_else(|| "dgt".to_owned());
     let api = reached(*api);
     // A certificate rarely names the local address, and only curl can be told to accept it anyway.
@@ -98,13 +98,16 @@ fn suggest(out: &mut dyn Write, started: &Started<'_>) -> std::io::Result<()> {
         8108 => String::new(),
         _ => format!(" --url {scheme}://{api}"),
     };
-    let count = genesis.topology.validators().count();
+    let count = topology.validators().count();
     if let Some(refusal) = refusal {
         return writeln!(out, "This node accepts no batches: {refusal}");
     }
-    let is_validator = started.own.is_some();
+    if seat.joining.is_some() || seat.leaving.is_some() {
+        writeln!(out, "This node is not in the committee. Its status says why, and what is still missing.")?;
+    }
+    let is_validator = seat.place.is_some();
     if is_validator && !is_quorum_heard {
-        let quorum = Quorum::new(genesis.topology.shape()).flat_quorum();
+        let quorum = Quorum::of(topology).flat_quorum();
         let (more, plural) = match quorum.saturating_sub(*heard).max(1) {
             1 => (1, ""),
             more => (more, "s"),

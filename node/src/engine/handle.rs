@@ -4,12 +4,11 @@ use std::sync::Arc;
 use std::sync::mpsc::Sender;
 
 use consensus::evidence::Evidence;
-use consensus::{Committee, Duty, PeerStatus, Replica, ReplicaStatus, VerifiedMessage};
+use consensus::{Committee, Duty, Input, PeerStatus, Replica, ReplicaStatus, Timing, VerifiedMessage};
 use ledger_types::ValidatorId;
 use parking_lot::Mutex;
 
 use super::event::EngineEvent;
-use crate::batches::EngineHooks;
 use crate::clusters;
 use crate::fault::Fault;
 use crate::progress::CatchUpRate;
@@ -56,20 +55,9 @@ pub(crate) struct EngineHandle {
 }
 
 impl EngineHandle {
-    /// The callbacks for batch admission.
-    pub(crate) fn hooks(&self) -> EngineHooks {
-        let changed = self.clone();
-        let refusing = self.clone();
-        let failing = self.clone();
-        EngineHooks {
-            pool_changed: Arc::new(move || changed.pool_changed()),
-            not_ready: Arc::new(move || refusing.takes_no_batches()),
-            fail: Arc::new(move |reason| failing.fail(reason)),
-        }
-    }
-
-    pub(crate) fn committee(&self) -> &Arc<Committee> {
-        &self.committee
+    pub(crate) fn set_timing(&self, timing: Timing) {
+        // Fails only if the driver has stopped.
+        let _ = self.inputs.send(Input::Timing(timing).into());
     }
 
     /// Queues a peer's message. `permit` counts it against the peer's quota until it is handled.
@@ -103,13 +91,6 @@ impl EngineHandle {
         self.shown.lock().evidence.clone()
     }
 
-    /// Shuts the process down gracefully after a fatal error.
-    pub(crate) fn fail(&self, reason: String) {
-        self.fault.set_fatal(reason);
-        // Wakes the driver, which then looks for faults.
-        self.pool_changed();
-    }
-
     /// The fault that took the node out of consensus, if any.
     #[cfg(test)]
     pub(crate) fn fault(&self) -> Option<String> {
@@ -118,18 +99,22 @@ impl EngineHandle {
 
     /// Why the node is not participating in consensus: a fault, or a vote store that it cannot trust.
     pub(crate) fn refusal(&self) -> Option<String> {
-        let doubt = || match self.status().duty {
+        let doubt = || {
+            match self.status().duty {
             Duty::Observes | Duty::Forgot => {
                 let later = "peers have received votes of this node that pbft_consensus-01.lmdb does not \
                              contain, as after a restore";
                 Some(self.doubt.clone().unwrap_or_else(|| later.to_owned()))
             }
-            Duty::Follows => Some(
+            Duty::Follows if self.committee.origin().is_none_or(|origin| origin.height <= self.status().decided_height) => Some(
+    "this node's blocks end in an earlier epoch than its votes: it is fetching the missing blocks".to_owned()),
+Duty::Follows => Some(
                 "this node does not have the block yet that its network rolled back to (`dgt rollback`): it \
                  is fetching the blocks up to there, and does not vote until then"
                     .to_owned(),
             ),
             Duty::Votes | Duty::Asks | Duty::SilentUpTo(_) => None,
+        }
         };
         // A network of one has no peers to roll back with.
         let with_peers =

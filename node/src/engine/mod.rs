@@ -3,7 +3,7 @@
 //! There are four threads. The *driver* (thread `consensus`) feeds the core and syncs the vote store. The
 //! *executor* (`execute`) builds and checks blocks. The *committer* (`commit`) writes final blocks and
 //! publishes the new head. The *answerer* (`answer`) serves peers' requests. The driver never waits for the
-//! others. Code outside the engine uses an [`EngineHandle`].
+//! others. Code outside the engine uses an [`EngineHandle`]. An engine lasts for one epoch.
 
 mod answers;
 mod attendance;
@@ -28,12 +28,11 @@ use std::thread::JoinHandle;
 
 use anyhow::{Context as _, Result};
 use api::Pipeline;
-use consensus::store::Operator;
-use consensus::{CommittedHead, Committee, Ed25519Signer, Params, Replica, Timing};
+use consensus::{CommittedHead, Committee, Ed25519Signer, Input, Params, Replica, Timing};
 use genesis::Genesis;
 use ledger::store::ConsensusFile;
 use ledger::{Ledger, Pool};
-use ledger_types::{Lineage, PrivateKey, Topology, ValidatorId};
+use ledger_types::{PrivateKey, ValidatorId};
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
@@ -47,13 +46,12 @@ use crate::votes::LedgerVotes;
 use event::EngineEvent;
 pub(crate) use handle::EngineHandle;
 use handle::{Going, Shown};
+pub(crate) use vote_store::{Occasion, begin_incarnation};
 
 pub(crate) struct Parts {
     pub(crate) ledger: Arc<Ledger>,
     pub(crate) pool: Arc<Pool>,
-    /// The network's past and current ids. Votes are signed under the current one.
-    pub(crate) lineage: Lineage,
-    pub(crate) topology: Topology,
+    pub(crate) committee: Arc<Committee>,
     pub(crate) own: ValidatorId,
     pub(crate) vote_key: PrivateKey,
     pub(crate) timing: Timing,
@@ -63,14 +61,15 @@ pub(crate) struct Parts {
     pub(crate) admission: Arc<Admission>,
     /// The file beside the keys that identifies the last run of this node.
     pub(crate) vote_generation: PathBuf,
-    /// What the operator asserts about the votes in the vote store.
-    pub(crate) operator: Operator,
+    pub(crate) occasion: Occasion,
+    pub(crate) fault: Arc<Fault>,
+    /// Receives the height of each new readable block.
+    pub(crate) head: watch::Sender<u64>,
     pub(crate) pipeline: Arc<Pipeline>,
 }
 
 pub(crate) struct Engine {
     handle: EngineHandle,
-    head: watch::Receiver<u64>,
     /// Once the head is at this height, everything that was final before the restart is committed.
     recovered_height: u64,
     threads: Vec<JoinHandle<()>>,
@@ -89,22 +88,18 @@ pub(crate) fn foresee(votes: &ConsensusFile, home: &Home, genesis: &Genesis) -> 
 impl Engine {
     /// Restores the core from the vote store and starts the threads.
     pub(crate) fn start(parts: Parts) -> Result<Self> {
-        let Parts { ledger, pool, topology, own, vote_key, timing, clock, links, broadcast, .. } = parts;
-        let Parts { vote_generation, operator, lineage, pipeline, admission, .. } = parts;
+        let Parts { ledger, pool, committee, own, vote_key, timing, clock, links, broadcast, .. } = parts;
+        let Parts { vote_generation, occasion, fault, head, pipeline, admission, .. } = parts;
         let (inputs, events) = channel();
         let (work, tasks) = channel();
         let (decided, commits) = channel();
-        let (head_sender, head) = watch::channel(ledger.head().height);
-        let fault = Arc::new(Fault::none());
 
-        let genesis = ledger.reader().block_id(0)?.context("the ledger has no genesis block")?;
-        let committee = Arc::new(Committee::new(lineage, 0, topology, &genesis));
         let keys = vote_generation.parent().context("the path of the vote-generation file has no folder")?;
         let halt_file = halt::HaltFile::new(keys, committee.network_id());
         halt_file.check()?;
         let signer = Ed25519Signer::new(vote_key).context("the vote key is not an ed25519 key")?;
-        let mut votes = LedgerVotes(ledger.clone());
-        let (start, loaded) = vote_store::start(&mut votes, &vote_generation, &committee, operator)?;
+        let votes = LedgerVotes(ledger.clone());
+        let (start, loaded) = begin_incarnation(&ledger, &vote_generation, &committee, Some(own), occasion)?;
         let doubt = vote_store::doubt(&start, &loaded, committee.topology());
         if let Some(doubt) = &doubt {
             tracing::error!(doubt, "this node does not vote");
@@ -113,7 +108,13 @@ impl Engine {
         let records = loaded.records;
         let committed = committed_head(&ledger)?;
         let recovered_height = recovery::height_of(&records, &committed);
-        let (replica, effects) = Replica::restore(params, Box::new(signer), records, committed, clock.now());
+        let (mut replica, mut effects) =
+            Replica::restore(params, Box::new(signer), records, committed, clock.now());
+        if occasion == Occasion::Boundary {
+            effects.extend(
+                replica.handle(clock.now(), Input::Reachable(links.reachable().into_keys().collect())),
+            );
+        }
         let replica_shown = Arc::new(Mutex::new(Shown::of(&replica)));
 
         let (questions, answerer) = {
@@ -161,7 +162,7 @@ impl Engine {
             ledger,
             pool,
             clock,
-            shown: head_sender,
+            shown: head,
             broadcast,
             consensus: replica_shown.clone(),
             going: going.clone(),
@@ -177,7 +178,7 @@ impl Engine {
             spawn("answer", &fault, (), move |()| answerer.run())?,
         ];
         let handle = EngineHandle { inputs, committee, shown: replica_shown, going, doubt, fault };
-        Ok(Self { handle, head, recovered_height, threads })
+        Ok(Self { handle, recovered_height, threads })
     }
 
     pub(crate) fn handle(&self) -> &EngineHandle {
@@ -187,21 +188,14 @@ impl Engine {
     pub(crate) fn recovered_height(&self) -> u64 {
         self.recovered_height
     }
+}
 
-    pub(crate) fn fault(&self) -> &Arc<Fault> {
-        &self.handle.fault
-    }
-
-    /// The height of the newest readable block.
-    pub(crate) fn head(&self) -> watch::Receiver<u64> {
-        self.head.clone()
-    }
-
+impl Drop for Engine {
     /// Stops the threads. The node casts no more votes, but final blocks are still written and synced.
-    pub(crate) fn stop(self) {
+    fn drop(&mut self) {
         let _ = self.handle.inputs.send(EngineEvent::Stop);
         // A panic has already been reported.
-        self.threads.into_iter().for_each(|thread| _ = thread.join());
+        self.threads.drain(..).for_each(|thread| _ = thread.join());
     }
 }
 

@@ -1,18 +1,20 @@
 //! Loads the vote store at startup, and explains why the node may be unable to vote immediately.
 
 use std::path::Path;
+use std::sync::Arc;
 
 use anyhow::{Context as _, Result};
 use consensus::guard::{Host, Incarnation, Standing, Start};
 use consensus::store::{LoadedRecords, Operator, VoteStore, begin};
 use consensus::{Change, Committee, Record};
 use data_encoding::HEXLOWER;
+use ledger::Ledger;
 use ledger::store::{ConsensusFile, StoreError};
-use ledger_types::{NetworkId, Topology};
+use ledger_types::{NetworkId, Topology, ValidatorId};
 
 use crate::clusters;
 use crate::keys::write_line;
-use crate::votes::{LedgerVotes, load};
+use crate::votes::{LedgerVotes, LiveVotes, load};
 
 /// A stopped node's vote store that discards writes, for a dry run of the next start.
 struct Untouched<'a>(&'a ConsensusFile);
@@ -29,17 +31,35 @@ impl VoteStore for Untouched<'_> {
     }
 }
 
+/// Why a node starts a new incarnation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Occasion {
+    /// The process starts, with the operator's statement about the vote store.
+    Launch(Operator),
+    /// The running process enters the next epoch.
+    Boundary,
+    /// The running process has proof that no earlier one can have voted in a coming epoch (SPEC 3.16 E5).
+    NoLostVotes,
+}
+
 /// Starts a new incarnation of this node. It is persisted in the vote store and in `file`, next to the keys,
 /// before anything is signed.
-pub(super) fn start(
-    votes: &mut LedgerVotes,
+pub(crate) fn begin_incarnation(
+    ledger: &Arc<Ledger>,
     file: &Path,
     committee: &Committee,
-    operator: Operator,
+    own: Option<ValidatorId>,
+    occasion: Occasion,
 ) -> Result<(Start, LoadedRecords)> {
     let network_id = committee.network_id();
-    let host = host(votes.0.consensus(), file, network_id, has_peers(committee.topology()))?;
-    let (start, loaded) = begin(votes, &host, operator).context("the vote store")?;
+    let has_peers = committee.topology().validators().any(|(id, _)| Some(id) != own);
+    let host = host(ledger.consensus(), file, network_id, has_peers, committee.epoch())?;
+    let begun = match occasion {
+        Occasion::Launch(operator) => begin(&mut LedgerVotes(ledger.clone()), &host, operator),
+        Occasion::Boundary => begin(&mut LiveVotes(ledger.clone()), &host, Operator::Silent),
+        Occasion::NoLostVotes => begin(&mut LiveVotes(ledger.clone()), &host, Operator::Trusts),
+    };
+    let (start, loaded) = begun.context("the vote store")?;
     let line = format!("{} {network_id}", HEXLOWER.encode(&start.current.to_bytes()));
     write_line(file, &line, 0o644)?;
     Ok((start, loaded))
@@ -55,19 +75,26 @@ pub(super) fn foresee(
     network_id: NetworkId,
     topology: &Topology,
 ) -> Result<Option<String>> {
-    let host = host(votes, file, network_id, has_peers(topology))?;
+    // The epoch only matters for the records that this dry run discards.
+    let host = host(votes, file, network_id, has_peers(topology), 0)?;
     let (start, loaded) = begin(&mut Untouched(votes), &host, Operator::Silent).context("the vote store")?;
     // A replica's folder triggers the guard, although the node has never run as a validator.
     let is_replica = start.previous.is_none() && loaded.damaged.is_empty() && host.file.is_none();
     Ok(doubt(&start, &loaded, topology).filter(|_| !is_replica))
 }
 
-fn host(votes: &ConsensusFile, file: &Path, network_id: NetworkId, has_peers: bool) -> Result<Host> {
+fn host(
+    votes: &ConsensusFile,
+    file: &Path,
+    network_id: NetworkId,
+    has_peers: bool,
+    epoch: u64,
+) -> Result<Host> {
     let mut random = [0; 8];
     getrandom::fill(&mut random)
         .map_err(|error| anyhow::anyhow!("the system's random number generator failed: {error}"))?;
     let store_id = votes.id().context("the vote store")?;
-    Ok(Host { file: read(file, network_id)?, store_id, random, has_peers, epoch: 0 })
+    Ok(Host { file: read(file, network_id)?, store_id, random, has_peers, epoch })
 }
 
 fn has_peers(topology: &Topology) -> bool {

@@ -6,7 +6,7 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::time::{Duration, Instant};
 
 use api::{CommitContents, Pipeline};
-use ledger::{Ledger, LedgerError};
+use ledger::{Ledger, LedgerError, Pool};
 use tokio::sync::watch;
 
 use super::certificates::CertificateWriter;
@@ -24,6 +24,8 @@ pub(super) struct Applier {
     pub(super) ledger: Arc<Ledger>,
     pub(super) certificates: CertificateWriter,
     pub(super) pending: Arc<ForwardedBatches>,
+    /// `None` in a replica. A node that has a pool may be in the next committee, so it stops at a boundary.
+    pub(super) pool: Option<Arc<Pool>>,
     pub(super) status: Arc<FollowerStatus>,
     pub(super) head: watch::Sender<u64>,
     pub(super) pipeline: Arc<Pipeline>,
@@ -54,6 +56,9 @@ impl Applier {
                     if let Some(run) = fetched.result.as_ref().ok().and_then(|delivery| delivery.run.as_ref())
                     {
                         self.apply(run)?;
+                        if self.pool.is_some() && run.last().is_boundary() {
+                            break;
+                        }
                     }
                     self.status.record(&fetched, received);
                 }
@@ -79,6 +84,7 @@ impl Applier {
         self.ledger.commit(&executed)?;
         for block in executed.iter().map(|executed| executed.block()) {
             self.pending.remove_decided(block);
+            self.pool.iter().for_each(|pool| pool.remove_decided(block));
             self.pipeline.committed(CommitContents::of(block));
         }
         self.head.send_replace(self.ledger.head().height);

@@ -10,20 +10,21 @@ use ledger::store::StoreError;
 use ledger_types::Rollback;
 
 use crate::runs::VerifiedRun;
-use crate::votes::{LedgerVotes, finalization};
+use crate::votes::{LiveVotes, finalization};
 
 pub(super) struct CertificateWriter {
-    votes: LedgerVotes,
+    votes: LiveVotes,
     /// The block that the network last rolled back to.
     origin: Option<Rollback>,
-    floor: u64,
+    /// Epoch and view.
+    floor: (u64, u64),
     /// The record of the finalization at the floor.
     highest: Option<RecordKey>,
 }
 
 impl CertificateWriter {
     pub(super) fn open(ledger: Arc<Ledger>, origin: Option<Rollback>) -> Result<Self, StoreError> {
-        let mut votes = LedgerVotes(ledger);
+        let mut votes = LiveVotes(ledger);
         let records = votes.load()?.records;
         if !records.iter().any(|record| matches!(record, Record::Incarnation(_))) {
             // Whoever starts this folder with a validator's keys has none of that validator's votes. This makes
@@ -31,13 +32,12 @@ impl CertificateWriter {
             votes.write(&[Change::Put(Record::Guard { epoch: 0, bound: None })])?;
         }
         let floor = records.iter().find_map(|record| match record {
-            Record::Floor { view, .. } => Some(*view),
+            Record::Floor { epoch, view } => Some((*epoch, *view)),
             _ => None,
         });
-        let is_at_floor =
-            |record: &&Record| matches!(record, Record::Certificate(it) if Some(it.view()) == floor);
+        let is_at_floor = |record: &&Record| matches!(record, Record::Certificate(it) if Some((it.epoch(), it.view())) == floor);
         let highest = records.iter().find(is_at_floor).map(Record::key);
-        Ok(Self { votes, origin, floor: floor.unwrap_or(0), highest })
+        Ok(Self { votes, origin, floor: floor.unwrap_or_default(), highest })
     }
 
     /// Durably stores the proof of a run that continues the ledger, and raises the floor.
@@ -59,12 +59,13 @@ impl CertificateWriter {
         let current =
             proof.filter(|(_, finalized)| self.origin.is_none_or(|origin| finalized.height > origin.height));
         let view = current.map_or(run.last().view, |(_, finalized)| finalized.view);
-        if view > self.floor {
+        let epoch = run.last().epoch;
+        if (epoch, view) > self.floor {
             let highest = current.map(|(certificate, _)| Record::Certificate(certificate.clone()));
             changes.extend(self.highest.map(Change::Delete));
             self.highest = highest.as_ref().map(Record::key);
-            self.floor = view;
-            changes.extend(highest.into_iter().chain([Record::Floor { epoch: 0, view }]).map(Change::Put));
+            self.floor = (epoch, view);
+            changes.extend(highest.into_iter().chain([Record::Floor { epoch, view }]).map(Change::Put));
         }
         self.votes.write(&changes)
     }

@@ -15,14 +15,10 @@ use std::sync::mpsc::sync_channel;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
-use api::Pipeline;
-use genesis::Genesis;
-use ledger::Ledger;
-use tokio::sync::watch;
+use ledger::Pool;
 
-use crate::fault::Fault;
-use crate::role::{RoleServices, RunningRole};
-use crate::runs::{ChainSource, Cursor, RunReader, RunVerifier};
+use crate::role::{RoleContext, RoleServices, RunningRole};
+use crate::runs::{ChainSource, Cursor, LinkedSource, RunReader, RunVerifier};
 use crate::thread::{self, Joined};
 
 /// How long a request waits for a new block. Each answer also confirms that the replica is current, and along a
@@ -30,39 +26,41 @@ use crate::thread::{self, Joined};
 const POLL: Duration = Duration::from_secs(2);
 
 pub(crate) struct Follower {
-    fault: Arc<Fault>,
     stopped: Arc<AtomicBool>,
     _thread: Joined,
 }
 
 impl Follower {
+    /// With `linked`, which a joining or leaving node has, it follows only to the end of the current epoch.
     pub(crate) fn start(
-        ledger: &Arc<Ledger>,
-        genesis: &Genesis,
+        context: RoleContext,
         sources: &[ChainSource],
-        pipeline: Arc<Pipeline>,
-    ) -> Result<(Box<dyn RunningRole>, RoleServices)> {
-        let fault = Arc::new(Fault::none());
+        linked: Option<(Arc<LinkedSource>, Arc<Pool>)>,
+    ) -> Result<(Self, RoleServices)> {
+        let RoleContext { ledger, epochs, lineage, head: head_sender, pipeline, fault } = context;
+        let (links, pool) = linked.unzip();
         let on_panic = {
             let fault = fault.clone();
             move |reason| fault.set_fatal(reason)
         };
         let head = ledger.head();
-        let block_0 = ledger.reader().block_id(0)?.context("the ledger has no genesis block")?;
         let cursor = Cursor { height: head.height, block: head.id };
-        let mut reader = RunReader::new(sources, RunVerifier::new(genesis, &block_0), cursor)?;
+        let names =
+            sources.iter().map(ToString::to_string).chain(links.is_some().then(|| "links".to_owned()));
+        let mut reader =
+            RunReader::with_links(sources, links, RunVerifier::new(&lineage, &epochs.current()), cursor)?;
         let pending = Arc::new(pending::ForwardedBatches::new(ledger.reader()));
-        let status = Arc::new(status::FollowerStatus::new(ledger.clone(), genesis, sources, fault.clone())?);
-        let (head_sender, head) = watch::channel(head.height);
+        let status = Arc::new(status::FollowerStatus::new(ledger.clone(), epochs, names, fault.clone())?);
         let stopped = Arc::new(AtomicBool::new(false));
         let applier = apply::Applier {
             ledger: ledger.clone(),
-            certificates: certificates::CertificateWriter::open(ledger.clone(), genesis.lineage.origin())?,
+            certificates: certificates::CertificateWriter::open(ledger.clone(), lineage.origin())?,
             pending: pending.clone(),
+            pool,
             status: status.clone(),
             head: head_sender,
             pipeline,
-            fault: fault.clone(),
+            fault,
             stopped: stopped.clone(),
         };
 
@@ -73,20 +71,14 @@ impl Follower {
         let thread =
             Joined::spawn("follow", on_panic, move || applier.run(&fetched)).context("starting a thread")?;
         let intake = Arc::new(forward::Forwarder::new(sources, pending, status.clone()));
-        Ok((Box::new(Self { fault, stopped, _thread: thread }), RoleServices { intake, head, status }))
+        Ok((Self { stopped, _thread: thread }, RoleServices { intake, status }))
     }
 }
 
 impl RunningRole for Follower {
-    fn fault(&self) -> &Arc<Fault> {
-        &self.fault
-    }
-
     fn disconnect(&self) {
         self.stopped.store(true, Ordering::Relaxed);
     }
-
-    fn stop(self: Box<Self>) {}
 }
 
 impl Drop for Follower {

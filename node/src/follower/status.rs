@@ -7,16 +7,15 @@ use anyhow::{Context as _, Result};
 use api::{
     FollowedSource, Following, LinkTraffic, NodeRole, NodeStatus, SeatStatus, StatusSource, VotingState,
 };
-use genesis::Genesis;
-use ledger::Ledger;
 use ledger::reader::FileUse;
+use ledger::{Epochs, Ledger};
 use ledger_types::BlockHeader;
 use parking_lot::Mutex;
 
 use crate::clock::wall_ms;
 use crate::fault::Fault;
 use crate::progress::{CatchUpRate, Watch};
-use crate::runs::{ChainSource, Fetched};
+use crate::runs::Fetched;
 use crate::status;
 
 /// A replica that is further behind is not ready.
@@ -24,7 +23,7 @@ const READY_WITHIN: Duration = Duration::from_secs(30);
 
 pub(super) struct FollowerStatus {
     ledger: Arc<Ledger>,
-    quorum: u32,
+    epochs: Epochs,
     fault: Arc<Fault>,
     state: Mutex<FollowerState>,
 }
@@ -47,15 +46,14 @@ struct SourceState {
 impl FollowerStatus {
     pub(super) fn new(
         ledger: Arc<Ledger>,
-        genesis: &Genesis,
-        sources: &[ChainSource],
+        epochs: Epochs,
+        sources: impl Iterator<Item = String>,
         fault: Arc<Fault>,
     ) -> Result<Self> {
         let head = ledger.reader().header(ledger.head().height)?.context("the head has no header")?;
-        let sources =
-            sources.iter().map(|source| SourceState { name: source.to_string(), last: None }).collect();
+        let sources = sources.map(|name| SourceState { name, last: None }).collect();
         let state = FollowerState { head, sources, current_at: None, watch: Watch::default(), rate: None };
-        Ok(Self { ledger, quorum: status::quorum(&genesis.topology), fault, state: Mutex::new(state) })
+        Ok(Self { ledger, epochs, fault, state: Mutex::new(state) })
     }
 
     /// Takes the result of a request once its blocks are committed.
@@ -146,7 +144,7 @@ impl StatusSource for FollowerStatus {
             leader: state.head.proposer,
             final_height: state.goal(),
             catching_up: state.rate.map(status::catching_up),
-            quorum: self.quorum,
+            quorum: status::quorum(&self.epochs.current().topology),
             // A replica has neither links nor a pool.
             links: Vec::new(),
             heard: 0,

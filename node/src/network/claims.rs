@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ledger_types::ValidatorId;
+use ledger_types::topology::NetKey;
 use libp2p::swarm::ConnectionId;
 use parking_lot::Mutex;
 use tokio::time::Instant;
@@ -15,7 +15,7 @@ pub(super) type ProcessId = [u8; 16];
 
 /// The process that is accepted for each peer.
 #[derive(Debug, Default)]
-pub(super) struct Claims(Mutex<BTreeMap<ValidatorId, Claim>>);
+pub(super) struct Claims(Mutex<BTreeMap<NetKey, Claim>>);
 
 #[derive(Debug)]
 struct Claim {
@@ -28,7 +28,7 @@ impl Claims {
     /// Accepts a process for a peer, unless another one is connected and has been active recently.
     pub(super) fn claim(
         &self,
-        peer: ValidatorId,
+        peer: NetKey,
         process: ProcessId,
         connection: ConnectionId,
         heard: Instant,
@@ -51,19 +51,19 @@ impl Claims {
     }
 
     /// Records that the peer's process has sent something.
-    pub(super) fn heard(&self, peer: ValidatorId, now: Instant) {
+    pub(super) fn heard(&self, peer: NetKey, now: Instant) {
         if let Some(claim) = self.0.lock().get_mut(&peer) {
             claim.heard = now;
         }
     }
 
     /// Whether the accepted process of a peer uses this connection.
-    pub(super) fn holds(&self, peer: ValidatorId, connection: ConnectionId) -> bool {
+    pub(super) fn holds(&self, peer: NetKey, connection: ConnectionId) -> bool {
         self.0.lock().get(&peer).is_some_and(|claim| claim.connections.contains(&connection))
     }
 
     /// Removes a connection. A process loses its claim when its last connection is removed.
-    pub(super) fn release(&self, peer: ValidatorId, connection: ConnectionId) {
+    pub(super) fn release(&self, peer: NetKey, connection: ConnectionId) {
         let mut claims = self.0.lock();
         if let Some(claim) = claims.get_mut(&peer) {
             claim.connections.remove(&connection);
@@ -78,7 +78,7 @@ impl Claims {
 mod tests {
     use std::time::Duration;
 
-    use ledger_types::ValidatorId;
+    use ledger_types::topology::NetKey;
     use libp2p::swarm::ConnectionId;
     use tokio::time::Instant;
 
@@ -87,7 +87,7 @@ mod tests {
     #[test]
     fn a_second_process_waits_until_the_first_is_gone_or_silent() {
         let claims = Claims::default();
-        let peer = ValidatorId { cluster: 0, node: 1 };
+        let peer = NetKey([1; 32]);
         let [a, b, c] = [1, 2, 3].map(ConnectionId::new_unchecked);
         let begin = Instant::now();
         let moment = Duration::from_millis(1);

@@ -96,6 +96,16 @@ impl ConnectionGate {
         }
     }
 
+    pub(super) fn add_peer(&mut self, peer: PeerId) {
+        self.peers.insert(peer);
+    }
+
+    pub(super) fn remove_peer(&mut self, peer: &PeerId) {
+        self.peers.remove(peer);
+        self.known.remove(peer);
+        self.banned.remove(peer);
+    }
+
     /// Remembers an address of a peer.
     pub(super) fn know(&mut self, peer: PeerId, address: IpAddr) {
         let address = address.to_canonical();

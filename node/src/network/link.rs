@@ -6,6 +6,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use futures_util::FutureExt as _;
 use ledger_types::ValidatorId;
+use ledger_types::topology::NetKey;
 use libp2p::swarm::{ConnectionId, Stream};
 use tokio::io::AsyncReadExt as _;
 use tokio::sync::{mpsc, watch};
@@ -26,7 +27,7 @@ pub(crate) trait Inbox: Send + Sync + 'static {
     /// If the frame violates the protocol. The link is then dropped.
     fn take(
         &self,
-        from: ValidatorId,
+        from: NetKey,
         way: StreamKind,
         frame: Bytes,
     ) -> impl Future<Output = Result<(), String>> + Send;
@@ -48,7 +49,7 @@ pub(super) struct LinkContext<I> {
 /// Identifies a stream.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct StreamId {
-    pub(super) peer: ValidatorId,
+    pub(super) peer: NetKey,
     pub(super) connection: ConnectionId,
     pub(super) way: StreamKind,
 }
@@ -57,13 +58,13 @@ pub(super) struct StreamId {
 #[derive(Debug)]
 pub(super) enum News {
     /// The peer's process is accepted on this connection.
-    Heard { peer: ValidatorId, connection: ConnectionId },
+    Heard { peer: NetKey, connection: ConnectionId },
     /// The peer accepts this node's messages.
-    Up { peer: ValidatorId },
+    Up { peer: NetKey },
     /// The peer is linked to another process with this node's key.
-    Busy { peer: ValidatorId, connection: ConnectionId },
+    Busy { peer: NetKey, connection: ConnectionId },
     /// A stream has ended, which makes its connection unusable.
-    Ended { peer: ValidatorId, connection: ConnectionId, error: StreamError },
+    Ended { peer: NetKey, connection: ConnectionId, error: StreamError },
 }
 
 impl<I> LinkContext<I> {
@@ -119,7 +120,7 @@ async fn admit<I>(
         let _ = shared.tell.send(News::Heard { peer, connection }).await;
     }
     if !is_welcome {
-        tracing::warn!(peer = %place.peer, "two processes use this peer's key: refused the second one");
+        tracing::warn!(peer = %shared.links.name(&place.peer), "two processes use this peer's key: refused the second one");
         // The other side closes the connection after it has read the answer.
         let _ = timeout(SILENCE, stream.read_u8()).await;
     }
@@ -132,7 +133,7 @@ async fn read_frames<I: Inbox>(
     stream: Compat<Stream>,
 ) -> StreamError {
     let StreamId { peer, connection, way } = place;
-    let Some(end) = shared.links.peers.get(&peer) else { return StreamError::Silent };
+    let Some(end) = shared.links.peer(&peer) else { return StreamError::Silent };
     let track = end.track(way);
     let mut frames = FrameReader::new(stream, &track.meter);
     loop {
@@ -154,7 +155,7 @@ async fn read_frames<I: Inbox>(
 pub(super) async fn write<I: Inbox>(shared: Arc<LinkContext<I>>, place: StreamId, stream: Stream) {
     let StreamId { peer, connection, way } = place;
     let mut stream = stream.compat();
-    let Some(end) = shared.links.peers.get(&peer) else { return };
+    let Some(end) = shared.links.peer(&peer) else { return };
     if way == StreamKind::Consensus {
         match hello::ask(&mut stream, shared.process).await {
             Ok(Answer::Welcome) => {

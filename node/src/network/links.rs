@@ -6,15 +6,20 @@ use std::sync::Arc;
 use bytes::Bytes;
 use consensus::{Message, Recipients};
 use ledger_types::ValidatorId;
+use ledger_types::topology::NetKey;
+use parking_lot::RwLock;
+use tokio::sync::Notify;
 
 use super::peer::Peer;
+use super::roster::{PeerConfig, Roster};
 use super::streams::StreamKind;
+use super::transport::Transport;
 use super::trouble::LinkProblem;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct LinkState {
     pub(crate) peer: ValidatorId,
-    /// `tcp://HOST:PORT` or `quic://HOST:PORT`.
+    /// `tcp://HOST:PORT` or `quic://HOST:PORT`; empty if no address is known.
     pub(crate) endpoint: String,
     pub(crate) is_up: bool,
     /// What is wrong with the link, if known.
@@ -31,87 +36,182 @@ pub(crate) struct Totals {
     pub(crate) dropped_frames: u64,
 }
 
+impl Totals {
+    fn add(&mut self, peer: &Peer) {
+        for track in peer.tracks() {
+            let (sent_frames, sent_bytes) = track.sent.read();
+            let (received_frames, received_bytes) = track.received.read();
+            self.sent_frames += sent_frames;
+            self.sent_bytes += sent_bytes;
+            self.received_frames += received_frames;
+            self.received_bytes += received_bytes;
+            self.dropped_frames += track.lane.dropped();
+        }
+    }
+}
+
 /// A handle to the links to all peers. Cheap to clone.
 #[derive(Clone, Debug)]
 pub(crate) struct Links {
-    pub(super) peers: Arc<BTreeMap<ValidatorId, Peer>>,
+    table: Arc<RwLock<LinkTable>>,
+    /// Wakes the connection manager when the roster changes.
+    pub(super) changed: Arc<Notify>,
+    transport: Transport,
+}
+
+#[derive(Debug, Default)]
+struct LinkTable {
+    epoch: u64,
+    believed: usize,
+    entries: BTreeMap<NetKey, LinkEntry>,
+    /// The traffic of peers that are no longer listed, so that the totals never fall.
+    of_former_peers: Totals,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct LinkEntry {
+    pub(super) config: PeerConfig,
+    pub(super) peer: Arc<Peer>,
 }
 
 impl Links {
-    /// The links of a network of one.
+    pub(super) fn new(transport: Transport) -> Self {
+        Self { table: Arc::default(), changed: Arc::default(), transport }
+    }
+
+    /// The links of a node without a network port. They never come up.
     pub(crate) fn none() -> Self {
-        Self { peers: Arc::default() }
+        Self::new(Transport::Tcp)
     }
 
     /// Links that report being up but have no connection.
     #[cfg(test)]
     pub(crate) fn to(peers: impl IntoIterator<Item = ValidatorId>) -> Self {
-        let peers = peers.into_iter().map(|id| (id, Peer::new(String::new())));
-        let links = Self { peers: Arc::new(peers.collect()) };
-        links.peers.values().for_each(Peer::set_up);
+        let config =
+            |id: ValidatorId| PeerConfig { name: id.to_string(), place: Some(id), addresses: Vec::new() };
+        let peers = (0..).zip(peers).map(|(index, id)| (NetKey([index; 32]), config(id))).collect();
+        let links = Self::none();
+        links.set_roster(Roster { peers, ..Roster::default() });
+        links.entries().values().for_each(|entry| entry.peer.set_up());
         links
     }
 
     #[cfg(test)]
     pub(crate) fn waiting(&self, peer: ValidatorId, way: StreamKind) -> usize {
-        self.peers.get(&peer).map_or(0, |peer| peer.track(way).lane.waiting())
+        let entry = self.entries().into_values().find(|entry| entry.config.place == Some(peer));
+        entry.map_or(0, |entry| entry.peer.track(way).lane.waiting())
     }
 
-    #[cfg(test)]
-    pub(super) fn watch(&self, peer: ValidatorId) -> Option<tokio::sync::watch::Receiver<bool>> {
-        self.peers.get(&peer).map(Peer::watch)
+    /// Links to peers that stay in the roster are not interrupted.
+    pub(crate) fn set_roster(&self, Roster { epoch, peers, believed }: Roster) {
+        let table = &mut *self.table.write();
+        let mut before = std::mem::take(&mut table.entries);
+        for (key, config) in peers {
+            let peer = before.remove(&key).map_or_else(|| Arc::new(Peer::new()), |entry| entry.peer);
+            table.entries.insert(key, LinkEntry { config, peer });
+        }
+        before.values().for_each(|entry| table.of_former_peers.add(&entry.peer));
+        table.epoch = epoch;
+        table.believed = believed;
+        self.changed.notify_one();
     }
 
+    pub(super) fn entries(&self) -> BTreeMap<NetKey, LinkEntry> {
+        self.table.read().entries.clone()
+    }
+
+    pub(super) fn peer(&self, key: &NetKey) -> Option<Arc<Peer>> {
+        self.table.read().entries.get(key).map(|entry| entry.peer.clone())
+    }
+
+    pub(crate) fn name(&self, key: &NetKey) -> String {
+        self.table.read().entries.get(key).map_or_else(|| key.to_string(), |entry| entry.config.name.clone())
+    }
+
+    pub(super) fn believed(&self) -> usize {
+        self.table.read().believed
+    }
+
+    pub(crate) fn has_peers(&self) -> bool {
+        !self.table.read().entries.is_empty()
+    }
+
+    pub(crate) fn is_up(&self, key: &NetKey) -> bool {
+        self.peer(key).is_some_and(|peer| peer.is_up())
+    }
+
+    /// The validators whose links are up.
+    pub(crate) fn reachable(&self) -> BTreeMap<ValidatorId, NetKey> {
+        let table = self.table.read();
+        let up = table.entries.iter().filter(|(_, entry)| entry.peer.is_up());
+        up.filter_map(|(key, entry)| Some((entry.config.place?, *key))).collect()
+    }
+
+    /// Queues a message for validators.
     pub(crate) fn send(&self, to: Recipients, message: &Message) {
-        if self.peers.is_empty() {
-            return;
+        if self.has_peers() {
+            self.put(to, StreamKind::of(message), &self.frame(message));
         }
-        let way = match message {
-            Message::Entries(_) | Message::Run(_) => StreamKind::Blocks,
-            _ => StreamKind::Consensus,
-        };
-        self.put(to, way, &Bytes::from(message.encode()));
     }
 
-    /// Queues a frame for its recipients.
+    /// Queues a message for one peer, which need not be a validator.
+    pub(crate) fn send_to(&self, peer: &NetKey, message: &Message) {
+        self.put_to(peer, StreamKind::of(message), &self.frame(message));
+    }
+
+    fn frame(&self, message: &Message) -> Bytes {
+        let epoch = self.table.read().epoch;
+        message.encode_frame(epoch).into()
+    }
+
+    /// Queues a frame for validators.
     pub(crate) fn put(&self, to: Recipients, way: StreamKind, frame: &Bytes) {
-        match to {
-            Recipients::Others => self.peers.values().for_each(|peer| peer.push(way, frame)),
-            Recipients::One(id) => self.peers.get(&id).into_iter().for_each(|peer| peer.push(way, frame)),
+        for LinkEntry { config, peer } in self.table.read().entries.values() {
+            if config.place.is_some_and(|place| to == Recipients::Others || to == Recipients::One(place)) {
+                peer.push(way, frame);
+            }
         }
+    }
+
+    pub(crate) fn put_to(&self, peer: &NetKey, way: StreamKind, frame: &Bytes) {
+        self.peer(peer).into_iter().for_each(|peer| peer.push(way, frame));
     }
 
     pub(crate) fn totals(&self) -> Totals {
-        let mut totals = Totals::default();
-        for track in self.peers.values().flat_map(Peer::tracks) {
-            let (sent_frames, sent_bytes) = track.sent.read();
-            let (received_frames, received_bytes) = track.received.read();
-            totals.sent_frames += sent_frames;
-            totals.sent_bytes += sent_bytes;
-            totals.received_frames += received_frames;
-            totals.received_bytes += received_bytes;
-            totals.dropped_frames += track.lane.dropped();
-        }
+        let table = self.table.read();
+        let mut totals = table.of_former_peers;
+        table.entries.values().for_each(|entry| totals.add(&entry.peer));
         totals
     }
 
-    /// All links, ordered by validator.
+    /// The links to validators, ordered by place.
     pub(crate) fn states(&self) -> Vec<LinkState> {
-        let state = |(id, peer): (&ValidatorId, &Peer)| LinkState {
-            peer: *id,
-            endpoint: peer.endpoint.clone(),
-            is_up: peer.is_up(),
-            trouble: peer.trouble(),
+        let state = |LinkEntry { config, peer }: &LinkEntry| {
+            Some(LinkState {
+                peer: config.place?,
+                endpoint: config
+                    .addresses
+                    .first()
+                    .map(|address| self.transport.endpoint(address))
+                    .unwrap_or_default(),
+                is_up: peer.is_up(),
+                trouble: peer.trouble(),
+            })
         };
-        self.peers.iter().map(state).collect()
+        let mut states: Vec<LinkState> = self.table.read().entries.values().filter_map(state).collect();
+        states.sort_by_key(|state| state.peer);
+        states
     }
 
     /// Records why there is no link to a peer, and logs the reason if it changed. Refusals do not resolve
-    /// themselves, so if more peers refuse than can be faulty, one error lists them all.
-    pub(super) fn note(&self, peer: ValidatorId, trouble: LinkProblem, believed: usize) {
+    /// themselves, so if more validators refuse than can be faulty, one error lists them all.
+    pub(super) fn note(&self, key: NetKey, trouble: LinkProblem) {
+        let Some(entry) = self.table.read().entries.get(&key).cloned() else { return };
+        let peer = entry.config.name;
         let text = trouble.to_string();
-        let is_refusal = trouble.is_refusal();
-        if !self.peers.get(&peer).is_some_and(|end| end.set_trouble(trouble)) {
+        // A joining node refuses links until it has caught up.
+        let is_refusal = trouble.is_refusal() && entry.config.place.is_some();
+        if !entry.peer.set_trouble(trouble) {
             return;
         }
         if !is_refusal {
@@ -119,9 +219,10 @@ impl Links {
             return;
         }
         tracing::warn!(%peer, "no link: {text}");
+        let states = self.states();
         let named = |is_it: fn(&LinkProblem) -> bool| -> Vec<String> {
-            let peers = self.peers.iter().filter(|(_, end)| end.trouble().as_ref().is_some_and(is_it));
-            peers.map(|(peer, _)| peer.to_string()).collect()
+            let states = states.iter().filter(|state| state.trouble.as_ref().is_some_and(is_it));
+            states.map(|state| state.peer.to_string()).collect()
         };
         let elsewhere = named(LinkProblem::is_wrong_address);
         let refusing = named(LinkProblem::is_refusal);
@@ -131,13 +232,14 @@ impl Links {
                  may be swapped",
                 elsewhere.join(", ")
             );
-        } else if refusing.len() >= believed {
+        } else if refusing.len() >= self.believed() {
             tracing::error!(
                 "{} of {} other validators refuse this node or show the wrong keys: {}. That is more than can \
                  be faulty: most likely this node's network file, keys or rollback differ from theirs. \
-                 Compare the network files with `dgt genesis show`",
+                 Compare the network files with `dgt genesis show`. If the committee has changed, \
+                 `dgt topology show` on another node tells whether this node is still in it",
                 refusing.len(),
-                self.peers.len(),
+                states.len(),
                 refusing.join(", ")
             );
         }

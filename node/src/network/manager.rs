@@ -6,8 +6,9 @@ use std::net::{SocketAddr, ToSocketAddrs as _};
 use std::sync::Arc;
 
 use futures_util::StreamExt as _;
-use ledger_types::ValidatorId;
+use ledger_types::topology::NetKey;
 use libp2p::core::ConnectedPoint;
+use libp2p::identity::{PublicKey, ed25519};
 use libp2p::swarm::dial_opts::{DialOpts, PeerCondition};
 use libp2p::swarm::{ConnectionId, SwarmEvent};
 use libp2p::{Multiaddr, PeerId, Swarm};
@@ -20,7 +21,7 @@ use super::claims::{Claims, ProcessId};
 use super::frames::SILENCE;
 use super::gate::{Brought, ConnectionGate, OpenStream, ip_of};
 use super::link::{self, Inbox, LinkContext, News};
-use super::links::Links;
+use super::links::{LinkEntry, Links};
 use super::remote::Remote;
 use super::streams::StreamKind;
 use super::transport::Transport;
@@ -29,7 +30,7 @@ use crate::thread;
 
 /// A connection and its tasks, which end when this is dropped.
 struct Connection {
-    peer: ValidatorId,
+    peer: NetKey,
     is_inbound: bool,
     read: BTreeSet<StreamKind>,
     welcomed: watch::Sender<bool>,
@@ -37,19 +38,19 @@ struct Connection {
 }
 
 /// A peer and the addresses that its host name resolved to.
-type ResolvedPeer = (ValidatorId, std::io::Result<Vec<SocketAddr>>);
+type ResolvedPeer = (NetKey, std::io::Result<Vec<SocketAddr>>);
 
 pub(super) struct ConnectionManager<I> {
     swarm: Swarm<ConnectionGate>,
     shared: Arc<LinkContext<I>>,
-    remotes: BTreeMap<ValidatorId, Remote>,
+    remotes: BTreeMap<NetKey, Remote>,
     connections: BTreeMap<ConnectionId, Connection>,
     /// Peers whose host names are being resolved.
-    looking_up: BTreeSet<ValidatorId>,
+    looking_up: BTreeSet<NetKey>,
     news: mpsc::Receiver<News>,
     transport: Transport,
-    /// The smallest number of peers that cannot all be faulty.
-    believed: usize,
+    /// The roster that `remotes` reflects.
+    entries: BTreeMap<NetKey, LinkEntry>,
 }
 
 impl<I: Inbox> ConnectionManager<I> {
@@ -58,35 +59,59 @@ impl<I: Inbox> ConnectionManager<I> {
         links: Links,
         inbox: I,
         process: ProcessId,
-        peers: BTreeMap<ValidatorId, (PeerId, String)>,
         transport: Transport,
-        believed: usize,
     ) -> Self {
         let (tell, news) = mpsc::channel(256);
         let shared = Arc::new(LinkContext { links, inbox, process, claims: Claims::default(), tell });
-        let remotes =
-            peers.into_iter().map(|(peer, (id, address))| (peer, Remote::new(id, address))).collect();
+        let remotes = BTreeMap::new();
         let connections = BTreeMap::new();
         let looking_up = BTreeSet::new();
-        Self { swarm, shared, remotes, connections, looking_up, news, transport, believed }
+        Self { swarm, shared, remotes, connections, looking_up, news, transport, entries: BTreeMap::new() }
     }
 
     /// Runs until `stop` is cancelled.
     pub(super) async fn run(mut self, stop: CancellationToken) {
         let (resolved, mut addresses) = mpsc::channel(64);
+        let roster_changed = self.shared.links.changed.clone();
+        self.follow_roster();
         loop {
             let due = self.next_due();
             tokio::select! {
                 () = stop.cancelled() => break,
+                () = roster_changed.notified() => self.follow_roster(),
                 event = self.swarm.select_next_some() => self.on_swarm(event),
                 Some(news) = self.news.recv() => self.on_news(news),
                 Some(resolved) = addresses.recv() => self.dial(resolved),
                 () = sleep_until(due) => self.on_time(&resolved),
             }
         }
-        for peer in self.shared.links.peers.values() {
-            peer.set_down();
+        self.entries.values().for_each(|entry| entry.peer.set_down());
+    }
+
+    fn follow_roster(&mut self) {
+        let entries = self.shared.links.entries();
+        for (key, before) in std::mem::take(&mut self.entries) {
+            // A peer that was removed and added again has new queues, which its old connections do not serve.
+            if !entries.get(&key).is_some_and(|now| Arc::ptr_eq(&now.peer, &before.peer)) {
+                self.close_all(key);
+                self.remotes
+                    .remove(&key)
+                    .inspect(|remote| self.swarm.behaviour_mut().remove_peer(&remote.id));
+            }
         }
+        for (key, LinkEntry { config, .. }) in &entries {
+            let Ok(public) = ed25519::PublicKey::try_from_bytes(&key.0) else {
+                tracing::error!(peer = %config.name, "no link: its net key is not an ed25519 key");
+                continue;
+            };
+            let id = PublicKey::from(public).to_peer_id();
+            self.swarm.behaviour_mut().add_peer(id);
+            self.remotes
+                .entry(*key)
+                .or_insert_with(|| Remote::new(id))
+                .set_addresses(config.addresses.clone());
+        }
+        self.entries = entries;
     }
 
     fn next_due(&self) -> Instant {
@@ -105,7 +130,7 @@ impl<I: Inbox> ConnectionManager<I> {
                 continue;
             }
             let peer = *peer;
-            let address = remote.address.clone();
+            let Some(address) = remote.next_address() else { continue };
             let resolved = resolved.clone();
             if let Ok(address) = address.parse() {
                 // If the queue is full, the next attempt follows soon.
@@ -120,7 +145,9 @@ impl<I: Inbox> ConnectionManager<I> {
             };
             match thread::detach("resolve", look_up) {
                 Ok(()) => _ = self.looking_up.insert(peer),
-                Err(error) => tracing::warn!(%peer, %error, "no thread to resolve a peer's host name"),
+                Err(error) => {
+                    tracing::warn!(peer = %self.shared.links.name(&peer), %error, "no thread to resolve a peer's host name")
+                }
             }
         }
     }
@@ -148,12 +175,12 @@ impl<I: Inbox> ConnectionManager<I> {
             options = options.allocate_new_port();
         }
         if let Err(error) = self.swarm.dial(options.build()) {
-            tracing::trace!(%peer, %error, "not dialled");
+            tracing::trace!(peer = %self.shared.links.name(&peer), %error, "not dialled");
             remote.retry();
         }
     }
 
-    fn peer_of(&self, id: &PeerId) -> Option<ValidatorId> {
+    fn peer_of(&self, id: &PeerId) -> Option<NetKey> {
         self.remotes.iter().find(|(_, remote)| remote.id == *id).map(|(peer, _)| *peer)
     }
 
@@ -173,7 +200,7 @@ impl<I: Inbox> ConnectionManager<I> {
             }
             SwarmEvent::OutgoingConnectionError { peer_id: Some(id), error, .. } => {
                 if let Some(peer) = self.peer_of(&id) {
-                    tracing::debug!(%peer, %error, "cannot reach a peer");
+                    tracing::debug!(peer = %self.shared.links.name(&peer), %error, "cannot reach a peer");
                     LinkProblem::of(&error).into_iter().for_each(|trouble| self.note(peer, trouble));
                     self.remotes.get_mut(&peer).into_iter().for_each(Remote::retry);
                 }
@@ -191,7 +218,7 @@ impl<I: Inbox> ConnectionManager<I> {
         }
     }
 
-    fn on_connected(&mut self, peer: ValidatorId, connection: ConnectionId, endpoint: &ConnectedPoint) {
+    fn on_connected(&mut self, peer: NetKey, connection: ConnectionId, endpoint: &ConnectedPoint) {
         let is_inbound = endpoint.is_listener();
         let Some(remote) = self.remotes.get_mut(&peer) else { return };
         if let Some(ip) = ip_of(endpoint.get_remote_address()) {
@@ -205,14 +232,14 @@ impl<I: Inbox> ConnectionManager<I> {
         let read = BTreeSet::new();
         let tasks = JoinSet::new();
         self.connections.insert(connection, Connection { peer, is_inbound, read, welcomed, tasks });
-        if let Some(end) = self.shared.links.peers.get(&peer).filter(|_| !is_inbound) {
+        if let Some(end) = self.shared.links.peer(&peer).filter(|_| !is_inbound) {
             end.set_reached();
         }
         self.choose(peer);
     }
 
     /// Closes older connections of the same direction, which may be dead without this node knowing it.
-    fn on_heard(&mut self, peer: ValidatorId, connection: ConnectionId) {
+    fn on_heard(&mut self, peer: NetKey, connection: ConnectionId) {
         let direction = |id: &ConnectionId| self.connections.get(id).map(|held| held.is_inbound);
         let Some(remote) = self.remotes.get(&peer) else { return };
         let older = remote.connections.iter().take_while(|id| **id != connection);
@@ -233,7 +260,7 @@ impl<I: Inbox> ConnectionManager<I> {
     }
 
     /// Opens the outbound streams on the oldest connection, unless another one is in use.
-    fn choose(&mut self, peer: ValidatorId) {
+    fn choose(&mut self, peer: NetKey) {
         let Some(remote) = self.remotes.get_mut(&peer) else { return };
         if let Some(connection) = remote.choose() {
             self.swarm.behaviour_mut().open(remote.id, connection);
@@ -245,10 +272,10 @@ impl<I: Inbox> ConnectionManager<I> {
         self.shared.claims.release(peer, id);
         let Some(remote) = self.remotes.get_mut(&peer) else { return };
         if remote.forget(id) {
-            if let Some(end) = self.shared.links.peers.get(&peer) {
+            if let Some(end) = self.shared.links.peer(&peer) {
                 end.set_down();
             }
-            remote.tell(peer, "link down");
+            remote.tell(&self.shared.links.name(&peer), "link down");
         }
         remote.retry();
         self.choose(peer);
@@ -270,8 +297,8 @@ impl<I: Inbox> ConnectionManager<I> {
         }
     }
 
-    fn note(&self, peer: ValidatorId, trouble: LinkProblem) {
-        self.shared.links.note(peer, trouble, self.believed);
+    fn note(&self, peer: NetKey, trouble: LinkProblem) {
+        self.shared.links.note(peer, trouble);
     }
 
     fn on_stream(&mut self, ready: OpenStream) {
@@ -298,7 +325,7 @@ impl<I: Inbox> ConnectionManager<I> {
             News::Up { peer } => {
                 let Some(remote) = self.remotes.get_mut(&peer) else { return };
                 remote.up();
-                remote.tell(peer, "link up");
+                remote.tell(&self.shared.links.name(&peer), "link up");
             }
             News::Heard { peer, connection } => self.on_heard(peer, connection),
             News::Busy { peer, connection } => {
@@ -312,11 +339,11 @@ impl<I: Inbox> ConnectionManager<I> {
             News::Ended { peer, connection, error } => {
                 let is_open = self.connections.contains_key(&connection);
                 if error.is_fault() {
-                    tracing::warn!(%peer, %error, "protocol violation: peer banned for a while");
+                    tracing::warn!(peer = %self.shared.links.name(&peer), %error, "protocol violation: peer banned for a while");
                     self.ban(peer);
                     self.note(peer, LinkProblem::Banned(error.to_string()));
                 } else if is_open {
-                    tracing::debug!(%peer, %error, "a stream ended");
+                    tracing::debug!(peer = %self.shared.links.name(&peer), %error, "a stream ended");
                 }
                 if is_open && error.is_silence() {
                     // The peer's other connections are most likely dead, too.
@@ -328,14 +355,14 @@ impl<I: Inbox> ConnectionManager<I> {
         }
     }
 
-    fn ban(&mut self, peer: ValidatorId) {
+    fn ban(&mut self, peer: NetKey) {
         let Some(remote) = self.remotes.get_mut(&peer) else { return };
         remote.ban();
         self.swarm.behaviour_mut().set_banned(remote.id, true);
         self.close_all(peer);
     }
 
-    fn close_all(&mut self, peer: ValidatorId) {
+    fn close_all(&mut self, peer: NetKey) {
         let connections = self.remotes.get(&peer).map(|remote| remote.connections.clone());
         connections.into_iter().flatten().for_each(|id| self.close(id));
     }
@@ -350,8 +377,9 @@ impl<I: Inbox> ConnectionManager<I> {
     /// "busy" for long enough.
     fn look_for_a_second_process(&self) {
         let busy = self.remotes.iter().filter(|(_, remote)| remote.is_long_busy());
-        let busy: Vec<ValidatorId> = busy.map(|(peer, _)| *peer).collect();
-        if busy.len() >= self.believed {
+        let mut busy: Vec<_> = busy.filter_map(|(peer, _)| self.entries.get(peer)?.config.place).collect();
+        busy.sort_unstable();
+        if busy.len() >= self.shared.links.believed() {
             self.shared.inbox.displaced(&busy);
         }
     }

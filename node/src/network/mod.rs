@@ -18,6 +18,7 @@ mod manager;
 mod open;
 mod peer;
 mod remote;
+mod roster;
 mod socket;
 mod streams;
 #[cfg(test)]
@@ -28,6 +29,7 @@ mod trouble;
 
 pub(crate) use link::Inbox;
 pub(crate) use links::{LinkState, Links};
-pub(crate) use open::{Config, PeerConfig, open};
+pub(crate) use open::{Config, open};
+pub(crate) use roster::{PeerConfig, Roster};
 pub(crate) use streams::StreamKind;
 pub(crate) use transport::Transport;

@@ -1,22 +1,19 @@
 //! Opens the network: binds the port and checks the keys before anything runs.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
-use std::sync::Arc;
 
 use anyhow::{Context as _, Result, bail};
-use ledger_types::topology::NetKey;
-use ledger_types::{NetworkId, PrivateKey, PublicKey, ValidatorId};
-use libp2p::identity::{self, Keypair, ed25519};
+use ledger_types::{NetworkId, PrivateKey, PublicKey};
+use libp2p::Swarm;
+use libp2p::identity::{Keypair, ed25519};
 use libp2p::swarm;
-use libp2p::{PeerId, Swarm};
 use tokio_util::sync::CancellationToken;
 
 use super::gate::ConnectionGate;
 use super::link::Inbox;
 use super::links::Links;
 use super::manager::ConnectionManager;
-use super::peer::Peer;
 use super::transport::Transport;
 use crate::thread;
 
@@ -31,50 +28,28 @@ pub(crate) struct Config {
     pub(crate) transport: Transport,
     /// The address to listen on.
     pub(crate) address: SocketAddr,
-    /// All other validators.
-    pub(crate) peers: BTreeMap<ValidatorId, PeerConfig>,
-    /// The smallest number of peers that cannot all be faulty.
-    pub(crate) believed: usize,
-}
-
-#[derive(Clone, Debug)]
-pub(crate) struct PeerConfig {
-    /// The key that the peer must authenticate with.
-    pub(crate) net_key: NetKey,
-    /// `HOST:PORT`. A host name is resolved at each attempt.
-    pub(crate) address: String,
 }
 
 /// The I/O side of the links, bound to its port but not started.
 pub(crate) struct Network {
     swarm: Swarm<ConnectionGate>,
     links: Links,
-    peers: BTreeMap<ValidatorId, (PeerId, String)>,
     transport: Transport,
-    believed: usize,
     stop: CancellationToken,
 }
 
-/// Binds the port. Must be called within a tokio runtime.
+/// Binds the port. Nobody may connect until the links have a roster. Must be called within a tokio runtime.
 pub(crate) fn open(config: Config) -> Result<(Links, Network)> {
-    let Config { network_id, net_key, transport, address, peers, believed } = config;
+    let Config { network_id, net_key, transport, address } = config;
     let key = keypair(&net_key)?;
-    let mut known = BTreeMap::new();
-    for (peer, PeerConfig { net_key, address }) in peers {
-        let public = ed25519::PublicKey::try_from_bytes(&net_key.0)
-            .with_context(|| format!("the net key of {peer} is not an ed25519 key"))?;
-        known.insert(peer, (identity::PublicKey::from(public).to_peer_id(), address));
-    }
-    let gate = ConnectionGate::new(known.values().map(|(id, _)| *id).collect(), transport.names(network_id)?);
+    let gate = ConnectionGate::new(BTreeSet::new(), transport.names(network_id)?);
     let connections = transport.connections(&key, network_id)?;
     let config = swarm::Config::with_tokio_executor().with_max_negotiating_inbound_streams(NEGOTIATING);
     let mut swarm = Swarm::new(connections, gate, key.public().to_peer_id(), config);
     listen(&mut swarm, transport, address).with_context(|| format!("listening on {address}"))?;
-    let end = |address: &String| Peer::new(transport.endpoint(address));
-    let ends = known.iter().map(|(peer, (_, address))| (*peer, end(address))).collect();
-    let links = Links { peers: Arc::new(ends) };
+    let links = Links::new(transport);
     let stop = CancellationToken::new();
-    Ok((links.clone(), Network { swarm, links, peers: known, transport, believed, stop }))
+    Ok((links.clone(), Network { swarm, links, transport, stop }))
 }
 
 /// Binds the port. `[::]` means all addresses, including those of IPv4, as for the REST port.
@@ -109,8 +84,8 @@ impl Network {
         if let Err(error) = getrandom::fill(&mut process) {
             tracing::error!(%error, "the system's random number generator failed");
         }
-        let Self { swarm, links, peers, transport, believed, stop } = self;
-        let manager = ConnectionManager::new(swarm, links, inbox, process, peers, transport, believed);
+        let Self { swarm, links, transport, stop } = self;
+        let manager = ConnectionManager::new(swarm, links, inbox, process, transport);
         thread::spawn_task("links", manager.run(stop.clone()), on_panic);
         stop
     }

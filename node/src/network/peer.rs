@@ -16,8 +16,6 @@ const BATCHES_BYTES: usize = 32 << 20;
 
 #[derive(Debug)]
 pub(super) struct Peer {
-    /// `tcp://HOST:PORT` or `quic://HOST:PORT`.
-    pub(super) endpoint: String,
     is_up: watch::Sender<bool>,
     /// Why the link is down, if known. A wrong address is reported even while the link is up, because this
     /// node still cannot dial the peer.
@@ -55,9 +53,8 @@ impl Track {
 
 impl Peer {
     /// Starts with the link down.
-    pub(super) fn new(endpoint: String) -> Self {
+    pub(super) fn new() -> Self {
         Self {
-            endpoint,
             is_up: watch::Sender::new(false),
             trouble: Mutex::default(),
             consensus: Track::new(StreamKind::Consensus),

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use ledger_types::ValidatorId;
 use libp2p::PeerId;
 use libp2p::swarm::ConnectionId;
 use tokio::time::Instant;
@@ -30,8 +29,9 @@ const HANG_UPS: u32 = 3;
 
 pub(super) struct Remote {
     pub(super) id: PeerId,
-    /// `HOST:PORT`.
-    pub(super) address: String,
+    addresses: Vec<String>,
+    /// The number of dials, which selects the next address.
+    dials: usize,
     /// Oldest first.
     pub(super) connections: Vec<ConnectionId>,
     /// Connections that are being closed and still hold a socket.
@@ -55,10 +55,11 @@ pub(super) struct Remote {
 
 impl Remote {
     /// A peer without connections, to be dialled at once.
-    pub(super) fn new(id: PeerId, address: String) -> Self {
+    pub(super) fn new(id: PeerId) -> Self {
         Self {
             id,
-            address,
+            addresses: Vec::new(),
+            dials: 0,
             connections: Vec::new(),
             closing: BTreeSet::new(),
             sending: None,
@@ -73,8 +74,23 @@ impl Remote {
         }
     }
 
+    /// Dials at once if the addresses have changed.
+    pub(super) fn set_addresses(&mut self, addresses: Vec<String>) {
+        if self.addresses != addresses {
+            self.addresses = addresses;
+            self.dials = 0;
+            self.dial_at = Some(Instant::now()).max(self.banned_until);
+        }
+    }
+
+    pub(super) fn next_address(&mut self) -> Option<String> {
+        let turn = self.dials.checked_rem(self.addresses.len())?;
+        self.dials = self.dials.wrapping_add(1);
+        Some(self.addresses[turn].clone())
+    }
+
     /// Logs a change of the link's state, at debug level if the link is flapping.
-    pub(super) fn tell(&mut self, peer: ValidatorId, what: &str) {
+    pub(super) fn tell(&mut self, peer: &str, what: &str) {
         match self.told.is_none_or(|told| told.elapsed() > TOLD) {
             true => tracing::info!(%peer, "{what}"),
             false => tracing::debug!(%peer, "{what}"),
@@ -203,7 +219,7 @@ mod tests {
     use super::{BAN, BAN_MOST, CONNECTIONS, RETRY, RETRY_MOST, Remote};
 
     fn remote() -> Remote {
-        Remote::new(PeerId::random(), String::new())
+        Remote::new(PeerId::random())
     }
 
     #[test]

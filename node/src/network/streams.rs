@@ -6,6 +6,7 @@ use std::future::{Ready, ready};
 use std::sync::Arc;
 use std::task::{Context, Poll};
 
+use consensus::Message;
 use ledger_types::NetworkId;
 use libp2p::core::upgrade::{InboundUpgrade, OutboundUpgrade, UpgradeInfo};
 use libp2p::swarm::handler::{
@@ -25,6 +26,16 @@ pub(crate) enum StreamKind {
     Blocks,
     /// Batches from the sender's clients.
     Batches,
+}
+
+impl StreamKind {
+    /// The stream on which a message travels.
+    pub(crate) fn of(message: &Message) -> Self {
+        match message {
+            Message::Entries(_) | Message::Run(_) => Self::Blocks,
+            _ => Self::Consensus,
+        }
+    }
 }
 
 /// The protocol name of each kind of stream. The number is the version.

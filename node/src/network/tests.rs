@@ -15,7 +15,7 @@ use tokio::time::timeout;
 
 use super::trouble::LinkProblem;
 use super::{Config, StreamKind, Transport, open};
-use town::{Held, Node, PATIENCE, Told, Town, free_port, key, place, start};
+use town::{Held, Node, PATIENCE, Told, Town, free_port, key, net_key, place, start};
 
 /// Generates these tests for every transport that is built in.
 macro_rules! over_each_transport {
@@ -39,6 +39,7 @@ macro_rules! over_each_transport {
 over_each_transport! {
     frames_arrive_in_order_on_each_stream_in_both_directions,
     a_link_comes_back_when_the_peer_does,
+    links_follow_the_roster_and_the_others_stay_up,
     nodes_with_another_network_or_an_unknown_key_are_refused,
     the_reason_for_a_missing_link_is_reported,
     a_protocol_violation_leads_to_a_short_ban,
@@ -70,6 +71,31 @@ async fn frames_arrive_in_order_on_each_stream_in_both_directions(transport: Tra
     assert_eq!(b.links.totals().received_frames, 7);
 }
 
+async fn links_follow_the_roster_and_the_others_stay_up(transport: Transport) {
+    let town = Town::over(transport, 3);
+    let a = town.start(0).await;
+    let mut b = town.start(1).await;
+    let mut c = town.start(2).await;
+    a.links_to(1).await;
+    c.links_to(0).await;
+    let to_b = a.links.peer(&net_key(1)).unwrap().watch();
+
+    let mut roster = town.roster(0);
+    let mut guest = roster.peers.remove(&net_key(2)).unwrap();
+    a.links.set_roster(roster.clone());
+    c.is_told(0, &LinkProblem::HangsUp).await;
+
+    guest.place = None;
+    roster.peers.insert(net_key(2), guest);
+    a.links.set_roster(roster);
+    a.links_to(2).await;
+    a.says(StreamKind::Consensus, b"to validators");
+    a.links.put_to(&net_key(2), StreamKind::Consensus, &Bytes::from_static(b"to the guest"));
+    assert_eq!(b.next().await, Told::Frame(place(0), StreamKind::Consensus, "to validators".into()));
+    assert_eq!(c.next().await, Told::Frame(place(0), StreamKind::Consensus, "to the guest".into()));
+    assert!(!to_b.has_changed().unwrap());
+}
+
 async fn a_link_comes_back_when_the_peer_does(transport: Transport) {
     let town = Town::over(transport, 2);
     let a = town.start(0).await;
@@ -88,9 +114,9 @@ async fn nodes_with_another_network_or_an_unknown_key_are_refused(transport: Tra
     let town = Town::over(transport, 3);
     let (a, b) = (town.start(0).await, town.start(1).await);
     let other = Config { network_id: NetworkId([8; 32]), ..town.config(2) };
-    let foreign = start(other).await;
+    let foreign = start(other, town.roster(2)).await;
     let thief = Config { net_key: key(9), address: free_port(transport), ..town.config(2) };
-    let stranger = start(thief).await;
+    let stranger = start(thief, town.roster(2)).await;
     a.links_to(1).await;
     b.links_to(0).await;
     // The two outsiders initially redial every 250 ms, so they have had enough time to connect.
@@ -121,13 +147,14 @@ async fn nodes_with_another_network_or_an_unknown_key_are_refused(transport: Tra
 async fn the_reason_for_a_missing_link_is_reported(transport: Transport) {
     let town = Town::over(transport, 4);
     let _b = town.start(1).await;
-    let mut config = town.config(0);
+    let config = town.config(0);
+    let mut roster = town.roster(0);
     let mut address =
-        |node: u16, address: String| config.peers.get_mut(&place(node)).unwrap().address = address;
+        |node: u16, address: String| roster.peers.get_mut(&net_key(node)).unwrap().addresses = vec![address];
     // Node 1 answers at the address of node 2, and nothing answers at that of node 3.
     address(2, town.addresses[1].to_string());
     address(3, town.addresses[3].to_string());
-    let a = start(config).await;
+    let a = start(config, roster).await;
     let told = async |peer| {
         let states = || a.links.states().into_iter().find(|state| state.peer == place(peer)).unwrap();
         while states().trouble.is_none() {
@@ -180,7 +207,7 @@ async fn a_second_process_with_the_same_key_is_refused_and_notified(transport: T
     a.links_to(2).await;
     b.links_to(2).await;
     first.links_to(0).await;
-    let mut second = start(Config { address: free_port(transport), ..town.config(2) }).await;
+    let mut second = start(Config { address: free_port(transport), ..town.config(2) }, town.roster(2)).await;
     second.hears(&Told::Displaced).await;
     second.says(StreamKind::Consensus, b"from the second");
     first.says(StreamKind::Consensus, b"from the first");
@@ -240,10 +267,11 @@ async fn a_port_in_use_is_reported_at_once(transport: Transport) {
 async fn the_unspecified_ipv6_address_includes_ipv4(transport: Transport) {
     let town = Town::over(transport, 2);
     let mut config = town.config(0);
+    let mut roster = town.roster(0);
     config.address.set_ip(Ipv6Addr::UNSPECIFIED.into());
     // Only the other node can dial, and it knows an IPv4 address.
-    config.peers.get_mut(&place(1)).unwrap().address = free_port(transport).to_string();
-    let (a, b) = (start(config).await, town.start(1).await);
+    roster.peers.get_mut(&net_key(1)).unwrap().addresses = vec![free_port(transport).to_string()];
+    let (a, b) = (start(config, roster).await, town.start(1).await);
     b.links_to(0).await;
     a.links_to(1).await;
 }

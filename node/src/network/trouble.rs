@@ -95,13 +95,13 @@ impl fmt::Display for LinkProblem {
                  `dgt rollback` was run on one side only",
             ),
             Self::OtherKey(_) => f.write_str(
-                "the node at its address shows another net key than the network file has for it: correct the \
+                "the node at its address has a different net key: correct the \
                  address in network.peers, or the keys of that node",
             ),
             Self::Own => f.write_str("its address in network.peers is that of this node: correct it"),
             Self::HangsUp => f.write_str(
-                "it closes the connection after the handshake: it does not know this node's net key (another \
-                 network file), or it has banned this node after a protocol violation",
+                "it closes the connection after the handshake: it does not know this node's net key (the network \
+                 files differ, or this node is not in its committee), or it has banned this node after a protocol violation",
             ),
             Self::Busy => {
                 f.write_str("it is linked to another process with this node's keys: stop one of the two")

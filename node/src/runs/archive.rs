@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, Result};
 use ledger::durable::TempFile;
 use ledger::store::FileLock;
-use ledger_types::{BlockId, Lineage, NetworkId};
+use ledger_types::{BlockId, Epoch, Lineage, NetworkId};
 use serde::{Deserialize, Serialize};
 
 use super::file::RunFileName;
@@ -25,6 +25,9 @@ struct NextBlock {
     parent: BlockId,
     /// Shows which rollbacks the archive has taken into account.
     network: NetworkId,
+    /// The epochs after the first. A rollback may return to any of them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    epochs: Vec<Epoch>,
 }
 
 struct UnfinishedFile {
@@ -39,6 +42,8 @@ pub(crate) struct Archive {
     lineage: Lineage,
     /// The last block appended.
     cursor: Cursor,
+    /// The epochs after the first that have begun at the cursor.
+    epochs: Vec<Epoch>,
     unfinished: Option<UnfinishedFile>,
     _lock: FileLock,
 }
@@ -49,25 +54,32 @@ impl Archive {
         std::fs::create_dir_all(folder).with_context(|| format!("creating {}", folder.display()))?;
         let lock = FileLock::take(&folder.join("archive.lock"))?;
         let next = folder.join(NEXT);
-        let cursor = match next.exists() {
+        let (cursor, epochs) = match next.exists() {
             true => resume(&read_text_file(&next)?, &lineage).with_context(|| next.display().to_string())?,
-            false => Cursor { height: 0, block: block_0 },
+            false => (Cursor { height: 0, block: block_0 }, Vec::new()),
         };
-        Ok(Self { folder: folder.to_owned(), lineage, cursor, unfinished: None, _lock: lock })
+        Ok(Self { folder: folder.to_owned(), lineage, cursor, epochs, unfinished: None, _lock: lock })
     }
 
     pub(crate) fn cursor(&self) -> Cursor {
         self.cursor
     }
 
+    /// The epoch of the next block, unless that is the first epoch.
+    pub(crate) fn epoch(&self) -> Option<&Epoch> {
+        self.epochs.last()
+    }
+
     /// Appends a run that continues the cursor. After an error the archive must be dropped.
     pub(crate) fn append(&mut self, run: &VerifiedRun) -> Result<()> {
+        let encoded = run.encoded().context("a run without receipts cannot be archived")?;
         let mut unfinished = self.unfinished.take().map_or_else(|| self.create_file(), Ok)?;
-        let written = run.encoded().write(&mut unfinished.file);
+        let written = encoded.write(&mut unfinished.file);
         written.with_context(|| format!("writing {}", unfinished.path.display()))?;
-        unfinished.bytes += run.encoded().len();
+        unfinished.bytes += encoded.len();
         self.unfinished = Some(unfinished);
         self.cursor = run.end();
+        self.epochs.extend(run.next_epoch().cloned());
         Ok(())
     }
 
@@ -86,15 +98,20 @@ impl Archive {
         // The file first: after a crash in between, its blocks are written again instead of skipped.
         file.publish().with_context(|| format!("writing {}", path.display()))?;
         let Cursor { height, block } = self.cursor;
-        let next = NextBlock { height: height + 1, parent: block, network: self.lineage.current() };
+        let next = NextBlock {
+            height: height + 1,
+            parent: block,
+            network: self.lineage.current(),
+            epochs: self.epochs.clone(),
+        };
         write_whole(&self.folder.join(NEXT), &toml::to_string(&next)?)?;
         Ok(Some(path))
     }
 }
 
-/// The cursor in the file `next`, taken back by the rollbacks since it was written.
-fn resume(text: &str, lineage: &Lineage) -> Result<Cursor> {
-    let NextBlock { height, parent, network } =
+/// The cursor and epochs in the file `next`, taken back by the rollbacks since it was written.
+fn resume(text: &str, lineage: &Lineage) -> Result<(Cursor, Vec<Epoch>)> {
+    let NextBlock { height, parent, network, mut epochs } =
         toml::from_str(text).context("damaged; delete it to archive from block 1 again")?;
     let known = (0..=lineage.rollbacks().len()).find(|count| lineage.up_to(*count).current() == network);
     let known = known.with_context(|| {
@@ -109,5 +126,6 @@ fn resume(text: &str, lineage: &Lineage) -> Result<Cursor> {
             cursor = Cursor { height: rollback.height, block: rollback.block };
         }
     }
-    Ok(cursor)
+    epochs.retain(|epoch| epoch.height <= cursor.height);
+    Ok((cursor, epochs))
 }

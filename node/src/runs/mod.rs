@@ -8,6 +8,7 @@ mod archive;
 mod file;
 mod folder;
 mod format;
+mod linked;
 pub(crate) mod range;
 mod reader;
 mod remote;
@@ -18,6 +19,7 @@ mod tests;
 mod verify;
 
 pub(crate) use archive::Archive;
+pub(crate) use linked::{FollowerFrame, LinkAnswer, LinkedSource};
 pub(crate) use reader::{Fetched, RunReader};
 pub(crate) use remote::{RemoteNode, error_message};
 pub(crate) use server::RunServer;

@@ -40,8 +40,13 @@ pub(crate) fn read(
         });
         // The members agreed on the block of a rollback, and its certificate may be gone.
         let proof = own.map(Some).or_else(|| is_agreed(&header).then_some(None));
+        let is_boundary = header.is_boundary();
         headers.push(header);
         end = proof.map(|proof| (headers.len(), proof)).or(end);
+        // The next block is proven by another committee (SPEC 3.16 E7).
+        if is_boundary {
+            break;
+        }
     }
     let Some((count, certificate)) = end else { return Ok(None) };
     headers.truncate(count);

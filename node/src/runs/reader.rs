@@ -1,11 +1,13 @@
 //! Follows the chain through several sources. A source can withhold blocks but not forge them, so one working
 //! source is enough.
 
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
 
 use super::folder::RunFolder;
+use super::linked::{LinkAnswer, LinkedSource};
 use super::remote::{RemoteNode, RunAnswer};
 use super::source::ChainSource;
 use super::verify::{Cursor, RunVerifier, VerifiedRun};
@@ -38,6 +40,7 @@ pub(crate) struct Delivery {
 enum OpenSource {
     Node(RemoteNode),
     Folder(RunFolder),
+    Links(Arc<LinkedSource>),
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -64,15 +67,25 @@ pub(crate) struct RunReader {
 
 impl RunReader {
     pub(crate) fn new(sources: &[ChainSource], verifier: RunVerifier, cursor: Cursor) -> Result<Self> {
-        ensure!(!sources.is_empty(), "there is no source to follow");
+        Self::with_links(sources, None, verifier, cursor)
+    }
+
+    /// The links become the last source. Their runs lack the receipts that name the next committee, so a reader with
+    /// links must be replaced at a boundary.
+    pub(crate) fn with_links(
+        sources: &[ChainSource],
+        links: Option<Arc<LinkedSource>>,
+        verifier: RunVerifier,
+        cursor: Cursor,
+    ) -> Result<Self> {
+        ensure!(!sources.is_empty() || links.is_some(), "there is no source to follow");
         let open = |source: &ChainSource| match source {
             ChainSource::Node(url) => OpenSource::Node(RemoteNode::new(url)),
             ChainSource::Folder(path) => OpenSource::Folder(RunFolder::new(path.clone())),
         };
         let now = Instant::now();
-        let track =
-            |source| TrackedSource { open: open(source), health: SourceHealth::Untried, next_request: now };
-        let sources = sources.iter().map(track).collect();
+        let track = |open| TrackedSource { open, health: SourceHealth::Untried, next_request: now };
+        let sources = sources.iter().map(open).chain(links.map(OpenSource::Links)).map(track).collect();
         Ok(Self { verifier, cursor, sources, current: 0, turn_began: now })
     }
 
@@ -91,6 +104,9 @@ impl RunReader {
             Some(run) => self.cursor = run.end(),
             None => self.sources[source].next_request = began + RETRY,
         }
+        if let Some(epoch) = run.and_then(VerifiedRun::next_epoch) {
+            self.verifier = RunVerifier::new(self.verifier.committee().lineage(), epoch);
+        }
         if run.is_none() || self.turn_began.elapsed() >= TURN {
             self.pass_turn();
         }
@@ -107,6 +123,17 @@ impl RunReader {
                 let wait = if *health == SourceHealth::Working { wait } else { Duration::ZERO };
                 check_answer(node.run(self.cursor.height + 1, wait, limit)?, &self.verifier, self.cursor)
             }
+            OpenSource::Links(links) => Ok(match links.ask(self.cursor.height + 1)? {
+                Some(LinkAnswer::Run(range)) => Delivery {
+                    run: Some(self.verifier.verify_range(&range, self.cursor)?),
+                    height: None,
+                    behind: None,
+                },
+                Some(LinkAnswer::NoRun { head_height }) if head_height == self.cursor.height => {
+                    Delivery { run: None, height: Some(head_height), behind: Some(Duration::ZERO) }
+                }
+                Some(LinkAnswer::NoRun { .. }) | None => Delivery { run: None, height: None, behind: None },
+            }),
             OpenSource::Folder(folder) => {
                 let run = folder.next(&self.verifier, self.cursor)?;
                 let height = folder.height().max(Some(self.cursor.height));
@@ -120,7 +147,12 @@ impl RunReader {
     fn has_other_node(&self, index: usize) -> bool {
         let mut others = self.sources[..index].iter().chain(&self.sources[index + 1..]);
         others.any(|it| {
-            matches!(it.open, OpenSource::Node(_)) && !matches!(it.health, SourceHealth::FailedAt(_))
+            let is_node = match &it.open {
+                OpenSource::Node(_) => true,
+                OpenSource::Links(links) => links.has_link(),
+                OpenSource::Folder(_) => false,
+            };
+            is_node && !matches!(it.health, SourceHealth::FailedAt(_))
         })
     }
 

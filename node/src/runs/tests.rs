@@ -4,6 +4,7 @@ use std::sync::Arc;
 use anyhow::Result;
 use genesis::Genesis;
 use ledger::Ledger;
+use ledger_types::Epoch;
 use ledger_types::Rollback;
 use tempfile::TempDir;
 
@@ -51,7 +52,10 @@ impl Chain {
     }
 
     fn verifier(&self) -> RunVerifier {
-        RunVerifier::new(&self.network, &self.at(0).block)
+        RunVerifier::new(
+            &self.network.lineage,
+            &Epoch::first(self.network.topology.clone(), self.at(0).block),
+        )
     }
 
     /// Records a rollback in the network file only.

@@ -4,11 +4,12 @@ use anyhow::{Context as _, Result, bail, ensure};
 use bytes::Bytes;
 use consensus::message::BlockRange;
 use consensus::{Committee, Ed25519Verifier, Message};
-use genesis::Genesis;
 use ledger::roots;
+use ledger::store::epochs::{COMMITTEE_ADDRESS, committee_in};
 use ledger_types::certificate::Certificate;
 use ledger_types::codec::Decoder;
-use ledger_types::{Block, BlockHeader, BlockId};
+use ledger_types::receipt::Receipt;
+use ledger_types::{Block, BlockHeader, BlockId, Epoch, Lineage};
 
 use super::format::EncodedRun;
 
@@ -32,12 +33,14 @@ impl Cursor {
     }
 }
 
-/// Final blocks that continue a cursor. Only [`RunVerifier::verify`] creates one.
+/// Final blocks that continue a cursor. Only a [`RunVerifier`] creates one.
 pub(crate) struct VerifiedRun {
     /// Never empty.
     blocks: Vec<Block>,
     certificate: Option<Certificate>,
-    encoded: EncodedRun,
+    /// `None` if the run came over a link, and so without receipts.
+    encoded: Option<EncodedRun>,
+    next_epoch: Option<Epoch>,
 }
 
 impl VerifiedRun {
@@ -54,26 +57,41 @@ impl VerifiedRun {
         &self.blocks.last().expect("invariant: a verified run has a block").header
     }
 
+    /// Drops the blocks up to the cursor, and checks that the rest continues it.
+    fn above(mut self, cursor: Cursor) -> Result<Self> {
+        self.blocks.retain(|block| block.header.height > cursor.height);
+        let next = cursor.height + 1;
+        let first = self.blocks.first().filter(|first| first.header.height == next);
+        let first = first.with_context(|| format!("the run does not contain block {next}"))?;
+        cursor.check_same(first.header.parent)?;
+        Ok(self)
+    }
+
     pub(super) fn end(&self) -> Cursor {
         Cursor { height: self.last().height, block: self.last().id() }
     }
 
     /// The run as it arrived. It may begin below the first block.
-    pub(super) fn encoded(&self) -> &EncodedRun {
-        &self.encoded
+    pub(super) fn encoded(&self) -> Option<&EncodedRun> {
+        self.encoded.as_ref()
+    }
+
+    /// The epoch that follows, if the run ends at a boundary and has receipts.
+    pub(super) fn next_epoch(&self) -> Option<&Epoch> {
+        self.next_epoch.as_ref()
     }
 }
 
+/// Verifies the runs of one epoch.
 pub(crate) struct RunVerifier {
     /// The committee as of each rollback: the index is the number of rollbacks. Never empty.
     committees: Vec<Committee>,
 }
 
 impl RunVerifier {
-    pub(crate) fn new(genesis: &Genesis, block_0: &BlockId) -> Self {
-        let after =
-            |count| Committee::new(genesis.lineage.up_to(count), 0, genesis.topology.clone(), block_0);
-        Self { committees: (0..=genesis.lineage.rollbacks().len()).map(after).collect() }
+    pub(crate) fn new(lineage: &Lineage, epoch: &Epoch) -> Self {
+        let after = |count| Committee::of(lineage.up_to(count), epoch);
+        Self { committees: (0..=lineage.rollbacks().len()).map(after).collect() }
     }
 
     pub(super) fn committee(&self) -> &Committee {
@@ -85,26 +103,37 @@ impl RunVerifier {
         let Message::Run(range) = Message::decode(encoded.message.clone()).context("invalid run")? else {
             bail!("invalid run: it is another kind of message");
         };
-        // Finality first, so that nobody without a quorum's signatures can make this node decode bodies.
-        let BlockRange { headers, bodies, certificate } = self.final_part(&range)?;
+        let mut run = self.verify_blocks(&range)?;
         let mut receipts = Decoder::new(encoded.receipts.clone());
-        let mut blocks = Vec::new();
-        for (header, body) in headers.iter().zip(bodies) {
-            let block = check_contents(header, body, &mut receipts);
-            blocks.push(block.with_context(|| format!("invalid run: block {}", header.height))?);
+        for Block { header, .. } in &run.blocks {
+            let checked =
+                check_receipts(header, &mut receipts).and_then(|receipts| epoch_after(header, receipts));
+            run.next_epoch = checked.with_context(|| format!("invalid run: block {}", header.height))?;
         }
         // Only the receipts of undone blocks may be left over.
-        if blocks.len() == range.bodies.len() {
+        if run.blocks.len() == range.bodies.len() {
             receipts.finish().context("invalid run: receipts")?;
         }
-        blocks.retain(|block| block.header.height > cursor.height);
+        VerifiedRun { encoded: Some(encoded), ..run }.above(cursor)
+    }
 
-        let next = cursor.height + 1;
-        let first = blocks.first().filter(|first| first.header.height == next);
-        cursor.check_same(
-            first.with_context(|| format!("the run does not contain block {next}"))?.header.parent,
-        )?;
-        Ok(VerifiedRun { blocks, certificate, encoded })
+    /// Like [`Self::verify`], for a run without receipts.
+    pub(super) fn verify_range(&self, range: &BlockRange, cursor: Cursor) -> Result<VerifiedRun> {
+        self.verify_blocks(range)?.above(cursor)
+    }
+
+    fn verify_blocks(&self, range: &BlockRange) -> Result<VerifiedRun> {
+        // Finality first, so that nobody without a quorum's signatures can make this node decode bodies.
+        let BlockRange { headers, bodies, certificate } = self.final_part(range)?;
+        let blocks = headers.iter().zip(bodies).map(|(header, body)| {
+            check_body(header, body).with_context(|| format!("invalid run: block {}", header.height))
+        });
+        Ok(VerifiedRun {
+            blocks: blocks.collect::<Result<_>>()?,
+            certificate,
+            encoded: None,
+            next_epoch: None,
+        })
     }
 
     /// The part of a range that is proven final. That is all of it, unless it was archived before a rollback
@@ -137,15 +166,31 @@ impl RunVerifier {
     }
 }
 
-/// Checks a body, and the next receipts, against the roots in the header.
-fn check_contents(header: &BlockHeader, body: Bytes, receipts: &mut Decoder) -> Result<Block> {
+fn check_body(header: &BlockHeader, body: Bytes) -> Result<Block> {
     let block = Block::decode(body)?;
     let is_intact = block.header == *header && roots::of_entries(&block.entries) == header.entries_root;
     ensure!(is_intact, "the body does not match the header");
-    ensure!(receipts.u32("receipt count")? == header.receipt_count, "wrong number of receipts");
-    let leaves =
-        (0..header.receipt_count).map(|_| Ok(roots::leaf(roots::RECEIPTS, &receipts.bytes("receipt")?)));
-    let root = roots::root(&leaves.collect::<Result<Vec<_>>>()?);
-    ensure!(root == header.receipts_root, "the receipts do not match the header");
     Ok(block)
+}
+
+/// Reads the next receipts, and checks them against the root in the header.
+fn check_receipts(header: &BlockHeader, input: &mut Decoder) -> Result<Vec<Bytes>> {
+    ensure!(input.u32("receipt count")? == header.receipt_count, "wrong number of receipts");
+    let receipts =
+        (0..header.receipt_count).map(|_| input.bytes("receipt")).collect::<Result<Vec<_>, _>>()?;
+    let leaves: Vec<_> = receipts.iter().map(|receipt| roots::leaf(roots::RECEIPTS, receipt)).collect();
+    ensure!(roots::root(&leaves) == header.receipts_root, "the receipts do not match the header");
+    Ok(receipts)
+}
+
+/// The epoch after a boundary. One of its receipts has the next committee, so no state is needed.
+fn epoch_after(header: &BlockHeader, receipts: Vec<Bytes>) -> Result<Option<Epoch>> {
+    if !header.is_boundary() {
+        return Ok(None);
+    }
+    let changes = receipts.into_iter().flat_map(Receipt::decode).flat_map(|receipt| receipt.state_changes);
+    let mut values =
+        changes.filter(|change| change.address == *COMMITTEE_ADDRESS).filter_map(|change| change.value);
+    let epoch = values.find_map(|value| Epoch::after(header, committee_in(&value)?));
+    epoch.map(Some).context("the receipts do not contain the next committee")
 }

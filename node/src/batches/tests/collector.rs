@@ -8,7 +8,7 @@ use ledger_types::{Batch, BatchId, batch_list};
 use super::super::Collector;
 use super::Bench;
 use crate::quota::Permit;
-use crate::testing::{batch, forged, validator};
+use crate::testing::{batch, forged, net_key};
 
 /// The ids of the batches that were found, in the given order.
 fn collect(bench: &Bench, wanted: &[BatchId], sent: Bytes) -> Vec<BatchId> {
@@ -24,14 +24,13 @@ fn an_arriving_batch_is_verified_at_once() {
     let (one, other) = (batch(1), batch(2));
     let wanted = [one.id, other.id];
     let hold = |from, batch: Batch| {
-        let held =
-            bench.admission.arriving.hold(validator(from), vec![batch], &Arc::new(Permit::unlimited()));
+        let held = bench.admission.arriving.hold(net_key(from), vec![batch], &Arc::new(Permit::unlimited()));
         assert_eq!(held.len(), 1);
     };
     // A faulty peer sends a forged batch under the same id.
     hold(2, forged(&one));
     assert_eq!(collect(&bench, &wanted, Bytes::new()), []);
-    assert!(bench.admission.arriving.offence(validator(2)).unwrap().contains("signature"));
+    assert!(bench.admission.arriving.offence(net_key(2)).unwrap().contains("signature"));
     hold(2, forged(&one));
     hold(3, one.into_inner());
     hold(3, other.into_inner());

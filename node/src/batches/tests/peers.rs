@@ -13,11 +13,10 @@ use super::super::admission::LATE_MS;
 use super::super::peers::{ARRIVING_FRAMES, PeerIntake, SMALL_FRAME_BYTES, has_room};
 use super::{Bench, occupy, stops};
 use crate::clock::Clock;
-use crate::testing::{batch, commit_at, forged, large_batch, rejected_batch, validator};
+use crate::testing::{batch, commit_at, forged, large_batch, net_key, rejected_batch};
 
 fn intake(bench: &Bench) -> PeerIntake {
-    let peers = (1..=4).map(validator);
-    PeerIntake::start(peers, bench.verifiers.clone(), bench.admission.clone(), bench.hooks()).unwrap()
+    PeerIntake::start(bench.verifiers.clone(), bench.admission.clone(), bench.hooks()).unwrap()
 }
 
 #[tokio::test]
@@ -26,20 +25,20 @@ async fn frames_that_no_honest_peer_sends_are_errors() {
     let intake = intake(&bench);
     let good = batch(1);
     let forgery = batch_list::encode([&*good, &forged(&batch(2))]);
-    intake.take(validator(3), forgery).await.unwrap();
+    intake.take(net_key(3), forgery).await.unwrap();
     bench.admission.arriving.settle();
     for (frame, reason) in [
         (Bytes::from_static(b"junk"), "invalid batch list"),
         (batch_list::encode(std::iter::repeat_n(&*good, 1_001)), "1001 batches"),
     ] {
-        let refused = intake.take(validator(2), frame).await.unwrap_err();
+        let refused = intake.take(net_key(2), frame).await.unwrap_err();
         assert!(refused.contains(reason), "{refused}");
     }
-    assert!(intake.take(validator(5), Bytes::new()).await.is_err(), "not a member");
+    assert!(intake.take(net_key(5), Bytes::new()).await.is_err(), "not a member");
     // A forgery is detected asynchronously: the sender's next frame is refused, and other batches are unaffected.
-    let refused = intake.take(validator(3), Bytes::new()).await.unwrap_err();
+    let refused = intake.take(net_key(3), Bytes::new()).await.unwrap_err();
     assert!(refused.contains("signature") && refused.contains(&batch(2).id.to_string()), "{refused}");
-    intake.take(validator(3), Bytes::new()).await.expect("reported only once");
+    intake.take(net_key(3), Bytes::new()).await.expect("reported only once");
     assert!(bench.pool.contains(&good.id) && bench.pool.size().0 == 1);
 }
 
@@ -48,17 +47,17 @@ async fn a_peers_batches_enter_the_pool_once() {
     let bench = Bench::new();
     let intake = intake(&bench);
     let frame = batch_list::encode([&*batch(1), &*batch(2)]);
-    intake.take(validator(2), frame.clone()).await.unwrap();
+    intake.take(net_key(2), frame.clone()).await.unwrap();
     bench.admission.arriving.settle();
     let told = bench.changes.try_iter().count();
     assert!((1..=2).contains(&told), "{told}");
     assert_eq!(bench.pool.size().0, 2);
-    intake.take(validator(3), frame).await.unwrap();
+    intake.take(net_key(3), frame).await.unwrap();
     // Known ids are not verified again.
-    intake.take(validator(3), batch_list::encode([&forged(&batch(1))])).await.unwrap();
+    intake.take(net_key(3), batch_list::encode([&forged(&batch(1))])).await.unwrap();
     bench.admission.arriving.settle();
     assert_eq!((bench.changes.try_iter().count(), bench.pool.size().0), (0, 2));
-    assert_eq!(bench.admission.arriving.offence(validator(3)), None);
+    assert_eq!(bench.admission.arriving.offence(net_key(3)), None);
     let held = bench.pool.get(&batch(1).id).unwrap();
     assert_eq!(held.transactions[0].header_bytes, batch(1).transactions[0].header_bytes);
 }
@@ -71,12 +70,12 @@ fn the_arriving_batches_of_a_peer_are_bounded() {
     let frame = |number| batch_list::encode([&*batch(number)]);
     let most = u32::try_from(ARRIVING_FRAMES).unwrap();
     for number in 0..most {
-        let taken = intake.take(validator(2), frame(number)).now_or_never();
+        let taken = intake.take(net_key(2), frame(number)).now_or_never();
         assert_eq!(taken, Some(Ok(())), "{number}: the link does not wait for the signature");
     }
-    let mut waiting = Box::pin(intake.take(validator(2), frame(most)));
+    let mut waiting = Box::pin(intake.take(net_key(2), frame(most)));
     assert!(waiting.as_mut().now_or_never().is_none());
-    let other = intake.take(validator(3), frame(most + 1)).now_or_never();
+    let other = intake.take(net_key(3), frame(most + 1)).now_or_never();
     assert_eq!(other, Some(Ok(())), "another peer is not held up");
     assert_eq!(bench.pool.size().0, 0);
     drop(release);
@@ -97,7 +96,7 @@ fn batches_are_admitted_even_if_their_link_goes_down() {
     let large = large_batch(1, 20);
     let frame = batch_list::encode([&*large]);
     assert!(frame.len() > SMALL_FRAME_BYTES, "{} bytes", frame.len());
-    let taken = intake.take(validator(2), frame).now_or_never();
+    let taken = intake.take(net_key(2), frame).now_or_never();
     assert_eq!(taken, None, "the call is cancelled while another thread decodes the frame");
     drop(go_on);
     bench.changes.recv().expect("the pool changes");
@@ -111,7 +110,7 @@ fn a_batch_that_is_rejected_while_it_waits_is_not_tried_again() {
     let intake = intake(&bench);
     let release = occupy(&bench.verifiers, BatchSource::Peer);
     let frame = batch_list::encode([&*rejected_batch(1), &*rejected_batch(2)]);
-    assert_eq!(intake.take(validator(2), frame).now_or_never(), Some(Ok(())));
+    assert_eq!(intake.take(net_key(2), frame).now_or_never(), Some(Ok(())));
     commit_at(&bench.ledger, &bench.network, rejected_batch(1), Clock::start().now().wall_ms);
     drop(release);
     bench.admission.arriving.settle();
@@ -125,7 +124,7 @@ fn a_stopping_node_does_not_wait_for_arriving_batches() {
     let intake = intake(&bench);
     let release = occupy(&bench.verifiers, BatchSource::Peer);
     let frame = batch_list::encode([&*batch(1)]);
-    assert_eq!(intake.take(validator(2), frame).now_or_never(), Some(Ok(())));
+    assert_eq!(intake.take(net_key(2), frame).now_or_never(), Some(Ok(())));
     stops(intake);
     assert_eq!(Arc::strong_count(&bench.admission), 1, "nothing holds the pool or the files");
     drop(release);
@@ -151,7 +150,7 @@ fn a_late_copy_of_a_decided_batch_is_not_tried_again() {
     commit_at(&bench.ledger, &bench.network, batch(1), now_ms + 1);
     let frame = batch_list::encode([&*rejected_batch(1), &*rejected_batch(2), &*batch(1), &*batch(2)]);
     let intake = intake(&bench);
-    assert_eq!(intake.take(validator(2), frame).now_or_never(), Some(Ok(())));
+    assert_eq!(intake.take(net_key(2), frame).now_or_never(), Some(Ok(())));
     bench.admission.arriving.settle();
     assert!(bench.pool.contains(&rejected_batch(1).id), "a later copy counts as a retry");
     assert!(bench.pool.contains(&batch(2).id));

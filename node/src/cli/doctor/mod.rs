@@ -15,6 +15,7 @@ use std::path::PathBuf;
 
 use anyhow::{Result, bail};
 use clap::Args;
+use consensus::store::Operator;
 use genesis::Genesis;
 use ledger::store::FileKind;
 use ledger_types::ValidatorId;
@@ -80,10 +81,10 @@ impl Doctor {
             }
         };
         // The same check as at the next start.
-        let identity = Identity::read(&home, &settings, self.network.as_deref());
+        let identity = Identity::read(&home, &settings, self.network.as_deref(), Operator::Silent);
         let (own, mut network) = match identity {
             Ok(identity) if identity.beginning() == Beginning::Nothing => {
-                (identity.seat.map(|seat| seat.own), Vec::new())
+                (identity.seat.and_then(|seat| seat.own), Vec::new())
             }
             Ok(_) => (None, Vec::new()),
             Err(refusal) if refusal.subject == Subject::Keys => {

@@ -37,7 +37,7 @@ async fn a_node_that_sees_a_fork_stops_keeps_the_proof_and_does_not_start_again(
     };
     tokio::time::timeout(Duration::from_secs(60), stopped).await.expect("a fault");
     assert_eq!(handle.fault().unwrap(), "consensus halted: two blocks are final in one view");
-    engine.stop();
+    drop(engine);
 
     let proof = std::fs::read_to_string(directory.path().join("halted.json")).unwrap();
     let proof: serde_json::Value = serde_json::from_str(&proof).unwrap();

@@ -9,12 +9,15 @@ use futures_util::FutureExt as _;
 use ledger_types::certificate::{Certificate, CertificateVote, Certified};
 use ledger_types::limits::BLOCK_BYTES;
 use ledger_types::{BlockId, Signature, batch_list};
+use tokio::sync::watch;
 
 use super::{Bench, EngineEvent, EngineHandle};
 use crate::batches::{PeerIntake, Verifiers};
-use crate::inbox::{PeerInbox, WAITING_BYTES, WAITING_MESSAGES};
-use crate::network::{Inbox as _, StreamKind};
-use crate::testing::{batch, validator};
+use crate::network::{Inbox as _, Links, StreamKind};
+use crate::role::RoleContext;
+use crate::testing::{batch, net_key, validator};
+use crate::validator::inbox::{PeerInbox, WAITING_BYTES, WAITING_MESSAGES};
+use crate::validator::term::{Activity, CurrentTerm, Term};
 
 fn inbox(bench: &Bench) -> PeerInbox {
     inbox_of(bench, bench.handle(4, true))
@@ -22,9 +25,21 @@ fn inbox(bench: &Bench) -> PeerInbox {
 
 fn inbox_of(bench: &Bench, handle: EngineHandle) -> PeerInbox {
     let verifiers = Arc::new(Verifiers::start(|reason| panic!("{reason}")).unwrap());
-    let peers = bench.network.topology.validators().map(|(id, _)| id);
-    let batches = PeerIntake::start(peers, verifiers, bench.admission.clone(), handle.hooks()).unwrap();
-    PeerInbox::new(handle, batches)
+    let role = RoleContext {
+        ledger: bench.ledger.clone(),
+        epochs: bench.ledger.reader().epochs(bench.network.topology.clone()).unwrap(),
+        lineage: bench.network.lineage.clone(),
+        head: watch::Sender::new(0),
+        pipeline: api::Metrics::default().pipeline(),
+        fault: handle.fault.clone(),
+    };
+    let term = Term::new(
+        handle.committee.clone(),
+        Activity::Votes { engine: handle, earlier_offenders: Vec::new() },
+    );
+    let term = CurrentTerm::new(watch::channel(term).1, role.fault.clone());
+    let batches = PeerIntake::start(verifiers, bench.admission.clone(), term.hooks()).unwrap();
+    PeerInbox::new(term, batches, role, Links::none())
 }
 
 fn entries(bytes: usize) -> Bytes {
@@ -52,10 +67,15 @@ async fn frames_that_no_honest_peer_sends_are_errors() {
         (StreamKind::Consensus, Message::Heartbeat(heartbeat).encode().into(), "does not verify"),
         (StreamKind::Batches, Bytes::from_static(b"junk"), "invalid batch list"),
     ] {
-        let refused = inbox.take(validator(2), way, frame).await.unwrap_err();
+        let refused = inbox.take(net_key(2), way, frame).await.unwrap_err();
         assert!(refused.contains(reason), "{refused}");
     }
-    assert!(inbox.take(validator(5), StreamKind::Blocks, entries(1)).await.is_err(), "not a member");
+    inbox
+        .take(net_key(5), StreamKind::Blocks, entries(1))
+        .await
+        .expect("a node outside the committee is ignored");
+    let later = Message::Heartbeat(heartbeat).encode_frame(1).into();
+    inbox.take(net_key(2), StreamKind::Consensus, later).await.expect("a later epoch cannot be verified yet");
     assert_eq!(bench.events.try_iter().count(), 0);
 }
 
@@ -75,19 +95,19 @@ async fn certificates_of_old_views_are_dropped_without_verifying_signatures() {
     handle.shown.lock().status.final_view = 10;
     let inbox = inbox_of(&bench, handle);
     inbox
-        .take(validator(2), StreamKind::Consensus, unsigned(9))
+        .take(net_key(2), StreamKind::Consensus, unsigned(9))
         .await
         .expect("its signatures are not verified");
-    let refused = inbox.take(validator(2), StreamKind::Consensus, unsigned(10)).await.unwrap_err();
+    let refused = inbox.take(net_key(2), StreamKind::Consensus, unsigned(10)).await.unwrap_err();
     assert!(refused.contains("does not verify"), "{refused}");
     assert_eq!(bench.events.try_iter().count(), 0, "the core receives neither");
 }
 
 /// Takes one message. Returns whether there was room for it.
-fn take(inbox: &PeerInbox, from: u16, frame: &Bytes) -> bool {
+fn take(inbox: &PeerInbox, from: u8, frame: &Bytes) -> bool {
     // Entries are verified at once, so only the permit can make this wait.
     inbox
-        .take(validator(from), StreamKind::Blocks, frame.clone())
+        .take(net_key(from), StreamKind::Blocks, frame.clone())
         .now_or_never()
         .inspect(|it| it.clone().unwrap())
         .is_some()
@@ -110,7 +130,7 @@ fn a_peer_waits_while_too_many_of_its_messages_are_unhandled() {
     // A message that waits for room is not lost.
     let frame = entries(1);
     (0..WAITING_MESSAGES).for_each(|_| assert!(take(&inbox, 2, &frame)));
-    let mut waiting = Box::pin(inbox.take(validator(2), StreamKind::Blocks, frame));
+    let mut waiting = Box::pin(inbox.take(net_key(2), StreamKind::Blocks, frame));
     assert!(waiting.as_mut().now_or_never().is_none());
     drop(bench.events.try_recv().unwrap());
     assert_eq!(waiting.now_or_never(), Some(Ok(())));
@@ -131,7 +151,7 @@ fn batches_go_to_the_pool() {
     let bench = Bench::new(4);
     let inbox = inbox(&bench);
     let frame = batch_list::encode([&*batch(1)]);
-    assert_eq!(inbox.take(validator(2), StreamKind::Batches, frame).now_or_never(), Some(Ok(())));
+    assert_eq!(inbox.take(net_key(2), StreamKind::Batches, frame).now_or_never(), Some(Ok(())));
     assert!(matches!(bench.events.recv(), Ok(EngineEvent::PoolChanged)));
     assert!(bench.pool.contains(&batch(1).id));
 }

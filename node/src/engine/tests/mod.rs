@@ -26,7 +26,7 @@ use super::executor::{ExecutionThread, Task};
 use super::handle::{EngineHandle, Shown, below_quorum};
 use crate::batches::{Admission, Broadcast, Collector};
 use crate::clock::Clock;
-use crate::engine::{Engine, Parts};
+use crate::engine::{Engine, Occasion, Parts};
 use crate::fault::Fault;
 use crate::network::Links;
 use crate::testing;
@@ -121,10 +121,10 @@ fn start(directory: &Path, network: &Genesis) -> anyhow::Result<Engine> {
     let admission = Arc::new(Admission::new(pool.clone(), ledger.reader(), clock));
     let links = Links::none();
     Engine::start(Parts {
+        committee: testing::committee(&ledger, network),
         ledger,
         pool: pool.clone(),
-        lineage: network.lineage.clone(),
-        topology: network.topology.clone(),
+
         own: testing::validator(1),
         vote_key: testing::key(1),
         timing: Timing::LAN,
@@ -133,7 +133,9 @@ fn start(directory: &Path, network: &Genesis) -> anyhow::Result<Engine> {
         broadcast: Arc::new(Broadcast::new(links, pool)),
         admission,
         vote_generation: directory.join("vote-generation"),
-        operator: Operator::Silent,
+        occasion: Occasion::Launch(Operator::Silent),
+        fault: Arc::new(Fault::none()),
+        head: Default::default(),
         pipeline: Metrics::default().pipeline(),
     })
 }

@@ -13,8 +13,8 @@ async fn a_node_refuses_batches_and_stops_after_a_panic_of_its_consensus_thread(
     assert_eq!(handle.fault(), None);
     handle.inputs.send(EngineEvent::Panic).unwrap_or_else(|_| unreachable!("the thread runs"));
     let reason =
-        tokio::time::timeout(Duration::from_secs(60), engine.fault().fatal()).await.expect("a fault");
+        tokio::time::timeout(Duration::from_secs(60), engine.handle.fault.fatal()).await.expect("a fault");
     assert_eq!(reason, "the thread consensus panicked: requested by the test");
     assert_eq!((handle.fault(), handle.not_ready()), (Some(reason.clone()), Some(reason)));
-    engine.stop();
+    drop(engine);
 }

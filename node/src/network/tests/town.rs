@@ -1,6 +1,5 @@
 //! A test network whose nodes run only the link layer.
 
-use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -14,7 +13,7 @@ use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
 use super::super::trouble::LinkProblem;
-use super::super::{Config, Inbox, Links, PeerConfig, StreamKind, Transport, open};
+use super::super::{Config, Inbox, Links, PeerConfig, Roster, StreamKind, Transport, open};
 
 /// Timeout for every wait in a test.
 pub(super) const PATIENCE: Duration = Duration::from_secs(30);
@@ -29,11 +28,12 @@ pub(super) enum Told {
 struct Recorder(mpsc::UnboundedSender<Told>);
 
 impl Inbox for Recorder {
-    async fn take(&self, from: ValidatorId, way: StreamKind, frame: Bytes) -> Result<(), String> {
+    async fn take(&self, from: NetKey, way: StreamKind, frame: Bytes) -> Result<(), String> {
         assert_ne!(&frame[..], b"panic", "requested by the test");
         if &frame[..] == b"junk" {
             return Err("junk".to_owned());
         }
+        let from = (0..10).find(|node| net_key(*node) == from).map(place).unwrap();
         let _ = self.0.send(Told::Frame(from, way, frame));
         Ok(())
     }
@@ -51,7 +51,7 @@ pub(super) fn key(node: u16) -> PrivateKey {
     PrivateKey::from_bytes(Curve::Ed25519, [u8::try_from(node).unwrap() + 1; 32]).unwrap()
 }
 
-fn net_key(node: u16) -> NetKey {
+pub(super) fn net_key(node: u16) -> NetKey {
     match key(node).public_key() {
         PublicKey::Ed25519(bytes) => NetKey(bytes),
         PublicKey::Secp256k1(_) => unreachable!("made as an ed25519 key"),
@@ -104,28 +104,36 @@ impl Town {
         Self { transport, network_id: NetworkId([7; 32]), addresses }
     }
 
-    pub(super) fn config(&self, own: u16) -> Config {
+    pub(super) fn roster(&self, own: u16) -> Roster {
         let peer = |(node, address): (u16, &SocketAddr)| {
-            (place(node), PeerConfig { net_key: net_key(node), address: address.to_string() })
+            (
+                net_key(node),
+                PeerConfig {
+                    name: place(node).to_string(),
+                    place: Some(place(node)),
+                    addresses: vec![address.to_string()],
+                },
+            )
         };
-        let peers: BTreeMap<_, _> =
-            (0..).zip(&self.addresses).map(peer).filter(|(id, _)| *id != place(own)).collect();
+        let peers = (0..).zip(&self.addresses).filter(|(node, _)| *node != own).map(peer).collect();
+        Roster { epoch: 0, peers, believed: 1 }
+    }
+
+    pub(super) fn config(&self, own: u16) -> Config {
         Config {
             network_id: self.network_id,
             net_key: key(own),
             transport: self.transport,
             address: self.addresses[usize::from(own)],
-            peers,
-            believed: 1,
         }
     }
 
     pub(super) async fn start(&self, own: u16) -> Node {
-        start(self.config(own)).await
+        start(self.config(own), self.roster(own)).await
     }
 }
 
-pub(super) async fn start(config: Config) -> Node {
+pub(super) async fn start(config: Config, roster: Roster) -> Node {
     let opened = async {
         loop {
             match open(config.clone()) {
@@ -140,6 +148,7 @@ pub(super) async fn start(config: Config) -> Node {
         }
     };
     let (links, network) = timeout(PATIENCE, opened).await.expect("timed out waiting for the port");
+    links.set_roster(roster);
     let (tell, told) = mpsc::unbounded_channel();
     Node { links, told, stop: network.start(Recorder(tell), |reason| panic!("{reason}")) }
 }
@@ -169,7 +178,7 @@ impl Node {
     }
 
     pub(super) async fn sees(&self, peer: u16, is_up: bool) {
-        let mut link = self.links.watch(place(peer)).unwrap();
+        let mut link = self.links.peer(&net_key(peer)).unwrap().watch();
         timeout(PATIENCE, link.wait_for(|is| *is == is_up))
             .await
             .expect("timed out waiting for the link to change")

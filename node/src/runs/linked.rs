@@ -1,0 +1,122 @@
+//! The validators as a source, for a node that has links but is not in the committee (SPEC 3.16 E8).
+
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+
+use anyhow::{Result, bail};
+use bytes::Bytes;
+use consensus::message::BlockRange;
+use ledger_types::ValidatorId;
+use ledger_types::topology::NetKey;
+use parking_lot::{Condvar, Mutex};
+
+use crate::network::{Links, StreamKind};
+
+/// How long a validator may take to answer.
+const ANSWER: Duration = Duration::from_secs(10);
+/// How often a waiting request checks that its link is still up.
+const LINK_CHECK: Duration = Duration::from_millis(100);
+/// How long the other validators are preferred to one that did not answer.
+const PENALTY: Duration = Duration::from_secs(60);
+
+/// Frames of the consensus stream that no vote key signs. Their first byte follows the versions of messages.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum FollowerFrame {
+    /// Asks for a RUN.
+    Fetch { from_height: u64 },
+    /// The answer of a node that has no such run.
+    NoRun { head_height: u64 },
+}
+
+impl FollowerFrame {
+    pub(crate) fn decode(frame: &[u8]) -> Option<Self> {
+        let (tag, height) = frame.split_first()?;
+        let height = u64::from_be_bytes(height.try_into().ok()?);
+        match tag {
+            3 => Some(Self::Fetch { from_height: height }),
+            4 => Some(Self::NoRun { head_height: height }),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn send(self, links: &Links, peer: &NetKey) {
+        let (tag, height) = match self {
+            Self::Fetch { from_height } => (3, from_height),
+            Self::NoRun { head_height } => (4, head_height),
+        };
+        let frame: Bytes = [tag].into_iter().chain(height.to_be_bytes()).collect();
+        links.put_to(peer, StreamKind::Consensus, &frame);
+    }
+}
+
+pub(crate) enum LinkAnswer {
+    /// Not verified yet.
+    Run(Box<BlockRange>),
+    NoRun {
+        head_height: u64,
+    },
+}
+
+/// Asks the validators of one epoch in turn, one request at a time.
+pub(crate) struct LinkedSource {
+    links: Links,
+    state: Mutex<LinkedState>,
+    answered: Condvar,
+}
+
+#[derive(Default)]
+struct LinkedState {
+    awaited: Option<NetKey>,
+    answer: Option<LinkAnswer>,
+    /// The validator with the earliest time is asked next.
+    turns: BTreeMap<ValidatorId, Instant>,
+    /// The height that each validator claimed when it last had no run.
+    heights: BTreeMap<ValidatorId, u64>,
+}
+
+impl LinkedSource {
+    pub(crate) fn new(links: Links) -> Self {
+        Self { links, state: Mutex::default(), answered: Condvar::new() }
+    }
+
+    /// Ignores answers that nobody waits for.
+    pub(crate) fn deliver(&self, from: NetKey, answer: LinkAnswer) {
+        let mut state = self.state.lock();
+        if state.awaited.take_if(|awaited| *awaited == from).is_some() {
+            state.answer = Some(answer);
+            self.answered.notify_one();
+        }
+    }
+
+    /// The validators that claim to have the block at this height.
+    pub(crate) fn holders_of(&self, height: u64) -> Vec<ValidatorId> {
+        self.state.lock().heights.iter().filter(|(_, head)| **head >= height).map(|(id, _)| *id).collect()
+    }
+
+    pub(super) fn has_link(&self) -> bool {
+        !self.links.reachable().is_empty()
+    }
+
+    /// `None` if there is no link, or if it went down.
+    pub(super) fn ask(&self, from_height: u64) -> Result<Option<LinkAnswer>> {
+        let mut state = self.state.lock();
+        let next = self.links.reachable().into_iter().min_by_key(|(id, _)| state.turns.get(id).copied());
+        let Some((id, key)) = next else { return Ok(None) };
+        let began = Instant::now();
+        state.turns.insert(id, began);
+        state.awaited = Some(key);
+        state.answer = None;
+        FollowerFrame::Fetch { from_height }.send(&self.links, &key);
+        while state.answer.is_none() && self.links.is_up(&key) {
+            if began.elapsed() > ANSWER {
+                state.turns.insert(id, began + PENALTY);
+                bail!("{id} did not answer");
+            }
+            self.answered.wait_for(&mut state, LINK_CHECK);
+        }
+        if let Some(LinkAnswer::NoRun { head_height }) = state.answer {
+            state.heights.insert(id, head_height);
+        }
+        Ok(state.answer.take())
+    }
+}

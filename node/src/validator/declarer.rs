@@ -1,0 +1,170 @@
+//! Declares this node ready for the agreed changes that need it.
+
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+
+use anyhow::{Result, anyhow};
+use api::{Transition, TransitionStage};
+use consensus::{Duty, Quorum};
+use ledger::store::StoreError;
+use ledger_types::topology::Validator;
+use ledger_types::{Batch, BatchId, Topology, ValidatorId};
+use txfamilies::sign_batch;
+use txfamilies::topology::{AgreedChange, Declaration, Membership, newcomers};
+
+use super::shared::ValidatorContext;
+use super::term::{Activity, CurrentTerm, Term};
+use crate::clock::wall_ms;
+use crate::vote_keys::{StoredKey, VoteKeys};
+
+/// How long a declaration is valid, and so how long a node that has died can still count as ready.
+const VALID_MS: u64 = 60_000;
+/// The least time between two declarations for one change.
+const RETRY: Duration = Duration::from_secs(1);
+/// A ready node lacks at most this many blocks.
+const LAG: u64 = 2;
+/// A ready follower was known to be up to date at most this long ago.
+const BEHIND_MS: u64 = 5_000;
+
+/// The declarations of one epoch.
+#[derive(Default)]
+pub(super) struct Declarer {
+    /// The newest one for each change.
+    sent: BTreeMap<String, SentDeclaration>,
+}
+
+struct SentDeclaration {
+    batch: BatchId,
+    at: Instant,
+}
+
+/// An agreed change whose committee lists this node.
+struct Prospect<'a> {
+    agreed: &'a AgreedChange,
+    next: Topology,
+    own: ValidatorId,
+    key: &'a StoredKey,
+}
+
+impl Declarer {
+    /// Whether a declaration of this process is committed.
+    pub(super) fn has_committed(&self, context: &ValidatorContext) -> Result<bool, StoreError> {
+        let reader = context.role.ledger.reader();
+        self.sent
+            .values()
+            .try_fold(false, |found, sent| Ok(found || reader.batch_place(&sent.batch)?.is_some()))
+    }
+
+    /// Sends the declarations that are due. Returns the progress of the oldest change that needs this node.
+    pub(super) fn declare(
+        &mut self,
+        context: &ValidatorContext,
+        term: &CurrentTerm,
+        membership: &Membership,
+        keys: &VoteKeys,
+    ) -> Result<Option<Transition>> {
+        self.sent.retain(|id, _| membership.agreed.iter().any(|agreed| agreed.id == *id));
+        let mut oldest = None;
+        for (agreed, next) in membership.prospects() {
+            let Some((own, key)) = keys.seat_in(&next) else { continue };
+            let prospect = Prospect { agreed, next, own, key };
+            let obstacle = match prospect.obstacle(context, &term.get()) {
+                None => self.renew(context, term, &prospect)?,
+                obstacle => obstacle,
+            };
+            oldest.get_or_insert_with(|| match obstacle {
+                Some(detail) => Transition { stage: TransitionStage::Follows, detail },
+                None => Transition {
+                    stage: TransitionStage::Ready,
+                    detail: prospect.waiting_for(prospect.next.validators()).unwrap_or_default(),
+                },
+            });
+        }
+        Ok(oldest)
+    }
+
+    /// Sends a declaration unless a recent one is on the ledger or pending. Returns why the last one failed, if it did.
+    fn renew(
+        &mut self,
+        context: &ValidatorContext,
+        term: &CurrentTerm,
+        prospect: &Prospect<'_>,
+    ) -> Result<Option<String>> {
+        let Prospect { agreed, key, .. } = prospect;
+        let mut failure = None;
+        if let Some(sent) = self.sent.get(&agreed.id) {
+            let rejection = context.role.ledger.reader().rejection(&sent.batch)?;
+            failure = rejection.map(|it| format!("this node's READY was rejected: {}", it.message));
+            let is_recent = agreed.is_ready(&key.public, wall_ms() + VALID_MS / 2);
+            if is_recent || sent.at.elapsed() < RETRY || context.pool.contains(&sent.batch) {
+                return Ok(failure);
+            }
+        }
+        // With a random nonce, no earlier process can have signed the same batch.
+        let nonce = getrandom::u64()
+            .map_err(|error| anyhow!("the system's random number generator failed: {error}"))?;
+        let ready = Declaration::Ready { change: agreed.id.clone(), until_ms: wall_ms() + VALID_MS };
+        let batch = sign_batch(&key.private, &[ready.transaction().with_nonce(nonce.to_string())]);
+        let batch = Batch::from_proto(batch)?.verify()?;
+        self.sent.insert(agreed.id.clone(), SentDeclaration { batch: batch.id, at: Instant::now() });
+        let refusal = context.client_admission(term).admit_own(batch).err();
+        Ok(refusal.map(|error| format!("this node cannot send its READY: {error}")).or(failure))
+    }
+}
+
+impl Prospect<'_> {
+    /// Why this node cannot declare itself ready now.
+    fn obstacle(&self, context: &ValidatorContext, term: &Term) -> Option<String> {
+        if context.settings.network.is_none() && self.next.validators().count() > 1 {
+            return Some("this node cannot link to others: set network.address and restart it".to_owned());
+        }
+        if self.next.find_by_net_key(&context.net_key) != Some(self.own) {
+            return Some(format!("the agreed change does not list this node's net key, {}", context.net_key));
+        }
+        let height = context.role.ledger.head().height;
+        let lag = |goal: u64| {
+            (goal > height + LAG).then(|| format!("this node is {} blocks behind", goal - height))
+        };
+        let of_activity = match &term.activity {
+            Activity::Votes { engine, .. } => {
+                let status = engine.status();
+                // Newcomers may take days, and each declaration adds a block.
+                self.waiting_for(newcomers(term.committee.topology(), &self.next))
+                    .or_else(|| (status.duty != Duty::Votes).then(|| "this node is not voting".to_owned()))
+                    .or_else(|| lag(status.final_height))
+            }
+            Activity::Follows { services, .. } => {
+                let status = services.status.status();
+                let is_stale = status.following.is_some_and(|following| following.behind_ms > BEHIND_MS);
+                lag(status.final_height)
+                    .or_else(|| {
+                        is_stale.then(|| "no source confirms that this node is up to date".to_owned())
+                    })
+                    // The declaration travels over these links.
+                    .or_else(|| missing_links(context, term.committee.topology(), "current"))
+            }
+        };
+        of_activity.or_else(|| missing_links(context, &self.next, "next"))
+    }
+
+    /// Names those of these nodes that are not ready.
+    fn waiting_for<'v>(&self, nodes: impl Iterator<Item = (ValidatorId, &'v Validator)>) -> Option<String> {
+        let missing = nodes.filter(|(_, node)| !self.agreed.is_ready(&node.vote_key, wall_ms()));
+        let names: Vec<&str> = missing.map(|(_, node)| node.name.as_str()).collect();
+        (!names.is_empty()).then(|| format!("waiting for {} to be ready", names.join(", ")))
+    }
+}
+
+/// Names the missing links if the others do not reach a quorum of this committee.
+fn missing_links(context: &ValidatorContext, committee: &Topology, which: &str) -> Option<String> {
+    let is_linked = |node: &Validator| node.net_key == context.net_key || context.links.is_up(&node.net_key);
+    let (linked, missing): (Vec<_>, Vec<_>) = committee.validators().partition(|(_, node)| is_linked(node));
+    let names: Vec<&str> = missing.iter().map(|(_, node)| node.name.as_str()).collect();
+    let is_quorum = Quorum::of(committee).is_met_by(linked.iter().map(|(id, _)| *id));
+    (!is_quorum).then(|| {
+        format!(
+            "this node needs links to a quorum of the {which} committee, but has none to {}",
+            names.join(", ")
+        )
+    })
+}

@@ -1,0 +1,138 @@
+//! Dispatches peers' frames on the network threads: messages go to the engine, batches to the pool.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use consensus::message::MESSAGE_BYTES;
+use consensus::{Frame, Message, Route, VerifiedMessage};
+use ledger_types::ValidatorId;
+use ledger_types::topology::NetKey;
+use parking_lot::Mutex;
+use tokio::task::spawn_blocking;
+use tokio::time::timeout;
+
+use super::history::HistoryServer;
+use super::term::{Activity, CurrentTerm, Term};
+use crate::batches::PeerIntake;
+use crate::network::{Inbox, Links, StreamKind};
+use crate::quota::PeerQuotas;
+use crate::role::RoleContext;
+use crate::runs::{FollowerFrame, LinkAnswer};
+
+/// How long a peer's first frame of the next epoch waits for this node to enter that epoch.
+const EARLY: Duration = Duration::from_millis(500);
+/// Per-peer limits on the number and total size of messages queued for the driver.
+pub(crate) const WAITING_MESSAGES: usize = 256;
+pub(crate) const WAITING_BYTES: usize = 32 << 20;
+// The largest message must fit, or its sender would wait forever.
+const _: () = assert!(MESSAGE_BYTES <= WAITING_BYTES && WAITING_BYTES <= u32::MAX as usize);
+
+pub(crate) struct PeerInbox {
+    term: CurrentTerm,
+    quotas: PeerQuotas,
+    batches: PeerIntake,
+    history: HistoryServer,
+    /// The last epoch for which a frame of each peer has waited.
+    awaited: Mutex<BTreeMap<NetKey, u64>>,
+}
+
+impl PeerInbox {
+    pub(crate) fn new(term: CurrentTerm, batches: PeerIntake, role: RoleContext, links: Links) -> Self {
+        let quotas = PeerQuotas::new(WAITING_MESSAGES, WAITING_BYTES);
+        Self { term, quotas, batches, history: HistoryServer::new(role, links), awaited: Mutex::default() }
+    }
+
+    async fn take_follower_frame(&self, from: NetKey, frame: FollowerFrame) {
+        match (frame, &self.term.get().activity) {
+            (FollowerFrame::Fetch { from_height }, _) => self.history.send_run(from, from_height).await,
+            (FollowerFrame::NoRun { head_height }, Activity::Follows { source, .. }) => {
+                source.deliver(from, LinkAnswer::NoRun { head_height });
+            }
+            (FollowerFrame::NoRun { .. }, Activity::Votes { .. }) => {}
+        }
+    }
+
+    async fn take_message(&self, from: NetKey, way: StreamKind, bytes: Bytes) -> Result<(), String> {
+        let len = bytes.len();
+        let frame = Frame::decode(bytes).map_err(|error| format!("invalid message: {error}"))?;
+        if way != StreamKind::of(&frame.message) {
+            return Err(format!("a message on the wrong stream: {way:?}"));
+        }
+        let term = self.term_for(from, &frame).await;
+        if let Activity::Follows { source, .. } = &term.activity
+            && let Message::Run(run) = frame.message
+        {
+            source.deliver(from, LinkAnswer::Run(run));
+            return Ok(());
+        }
+        let validators = term.engine().zip(term.committee.topology().find_by_net_key(&from));
+        match (frame.route(&term.committee, validators.is_some()), validators) {
+            // Stale messages are dropped before their signatures are verified: a peer could replay them forever.
+            (Route::Core, Some((engine, peer))) if !engine.status().has_passed(&frame.message) => {
+                let Some(message) = Self::verify(term.clone(), frame.message).await? else { return Ok(()) };
+                let Some(permit) = self.quotas.of(from).acquire(len).await else { return Ok(()) };
+                engine.take(peer, message, permit);
+            }
+            (Route::SendRun { from_height }, _) => self.history.send_run(from, from_height).await,
+            (Route::SendBoundary { epoch }, _) => self.history.send_boundary(from, epoch).await,
+            (Route::Core | Route::Early | Route::Drop, _) => {}
+        }
+        Ok(())
+    }
+
+    /// Nodes cross a boundary a few milliseconds apart. Without waiting, the first messages of the faster ones would
+    /// be lost, and each boundary would cost a timeout.
+    async fn term_for(&self, from: NetKey, frame: &Frame) -> Arc<Term> {
+        let term = self.term.get();
+        let next = term.committee.epoch() + 1;
+        let is_early = frame.epoch == next && frame.route(&term.committee, true) == Route::Early;
+        if !is_early || self.awaited.lock().insert(from, next) == Some(next) {
+            return term;
+        }
+        let _ = timeout(EARLY, self.term.reached(next)).await;
+        self.term.get()
+    }
+
+    /// Verifies a message, on a blocking thread if it carries certificates. `None` when the node stops.
+    async fn verify(term: Arc<Term>, message: Message) -> Result<Option<VerifiedMessage>, String> {
+        let is_cheap = match message {
+            Message::Vote(_)
+            | Message::Request(_)
+            | Message::Heartbeat(_)
+            | Message::GuardRequest(_)
+            | Message::Entries(_) => true,
+            Message::Propose(_) | Message::Certificate(_) | Message::Run(_) | Message::GuardAnswer(_) => {
+                false
+            }
+        };
+        let verify =
+            move || message.verify(&term.committee, &term.verifier).map_err(|error| error.to_string());
+        match is_cheap {
+            true => verify().map(Some),
+            false => spawn_blocking(verify).await.ok().transpose(),
+        }
+    }
+}
+
+impl Inbox for PeerInbox {
+    async fn take(&self, from: NetKey, way: StreamKind, frame: Bytes) -> Result<(), String> {
+        match (way, FollowerFrame::decode(&frame)) {
+            (StreamKind::Batches, _) => self.batches.take(from, frame).await,
+            (StreamKind::Consensus, Some(frame)) => {
+                self.take_follower_frame(from, frame).await;
+                Ok(())
+            }
+            (StreamKind::Consensus | StreamKind::Blocks, _) => self.take_message(from, way, frame).await,
+        }
+    }
+
+    fn displaced(&self, by: &[ValidatorId]) {
+        let peers: Vec<String> = by.iter().map(ValidatorId::to_string).collect();
+        let by = peers.join(", ");
+        self.term.fail(format!(
+            "another process uses this node's keys and is linked to {by}: stop one of the two"
+        ));
+    }
+}

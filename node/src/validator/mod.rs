@@ -1,0 +1,124 @@
+//! A node with keys: a validator, or a node that is joining or has left the committee.
+//!
+//! Links, pool and admission last as long as the process. What adds blocks lasts for one epoch, a [`Term`]: the engine
+//! if the committee lists one of this node's vote keys, otherwise a follower. The [`Supervisor`] replaces it at each
+//! boundary.
+
+mod declarer;
+mod history;
+pub(crate) mod inbox;
+mod offenders;
+mod roster;
+mod seat;
+mod services;
+mod shared;
+mod signatures;
+mod supervisor;
+pub(crate) mod term;
+
+use std::sync::Arc;
+use std::sync::mpsc::{SyncSender, sync_channel};
+
+use anyhow::{Context as _, Result};
+use consensus::store::Operator;
+use ledger_types::PrivateKey;
+use ledger_types::topology::NetKey;
+use tokio_util::sync::CancellationToken;
+
+use crate::batches::{ClientIntake, PeerIntake, Verifiers};
+use crate::config::Settings;
+use crate::home::Home;
+use crate::network::{self, Links};
+use crate::node_keys::ed25519;
+use crate::peers::listen_address;
+use crate::role::{RoleContext, RoleServices, RunningRole};
+use crate::thread::{self, Joined};
+use inbox::PeerInbox;
+use services::{ValidatorIntake, ValidatorStatus};
+use shared::ValidatorContext;
+use supervisor::{Supervisor, Wakeup};
+#[cfg(doc)]
+use term::Term;
+
+pub(crate) struct RunningValidator {
+    recovered_height: u64,
+    /// Shuts down the links. `None` without a network port.
+    network: Option<CancellationToken>,
+    wake: SyncSender<Wakeup>,
+    _supervisor: Joined,
+}
+
+impl RunningValidator {
+    /// Must be called within a tokio runtime.
+    pub(crate) fn start(
+        role: RoleContext,
+        net_key: PrivateKey,
+        home: &Home,
+        settings: &Settings,
+        operator: Operator,
+    ) -> Result<(Self, RoleServices)> {
+        let public = NetKey(ed25519(&net_key)?);
+        let network_id = role.lineage.current();
+        let open = |address| {
+            network::open(network::Config { network_id, net_key, transport: settings.transport, address })
+        };
+        let (links, network) =
+            listen_address(settings, &role.epochs.current().topology)?.map(open).transpose()?.unzip();
+        let context =
+            Arc::new(ValidatorContext::new(role, links.unwrap_or_else(Links::none), public, home, settings));
+        let mut head = context.role.head.subscribe();
+        let supervisor = Supervisor::start(context.clone(), operator)?;
+        let term = supervisor.term();
+        let on_panic = {
+            let fail = term.hooks().fail;
+            move |reason| fail(reason)
+        };
+
+        let verifiers = Arc::new(Verifiers::start(on_panic.clone())?);
+        let network = match network {
+            None => None,
+            Some(network) => {
+                let batches = PeerIntake::start(verifiers.clone(), context.admission.clone(), term.hooks())?;
+                let inbox =
+                    PeerInbox::new(term.clone(), batches, context.role.clone(), context.links.clone());
+                Some(network.start(inbox, on_panic.clone()))
+            }
+        };
+        let pool = ClientIntake::start(verifiers, context.client_admission(&term))?;
+        let services = RoleServices {
+            intake: Arc::new(ValidatorIntake { context: context.clone(), term: term.clone(), pool }),
+            status: Arc::new(ValidatorStatus { context, term }),
+        };
+
+        let (wake, wakeups) = sync_channel(1);
+        let on_commit = wake.clone();
+        let report_commits = async move {
+            while head.changed().await.is_ok() {
+                // If the queue is full, the supervisor is about to look at the head anyway.
+                let _ = on_commit.try_send(Wakeup::Committed);
+            }
+        };
+        thread::spawn_task("commits", report_commits, on_panic.clone());
+        let recovered_height = supervisor.recovered_height();
+        let thread = Joined::spawn("epochs", on_panic, move || supervisor.run(&wakeups))
+            .context("starting a thread")?;
+        Ok((Self { recovered_height, network, wake, _supervisor: thread }, services))
+    }
+}
+
+impl RunningRole for RunningValidator {
+    fn recovered_height(&self) -> u64 {
+        self.recovered_height
+    }
+
+    fn disconnect(&self) {
+        self.network.iter().for_each(CancellationToken::cancel);
+    }
+}
+
+impl Drop for RunningValidator {
+    fn drop(&mut self) {
+        // The thread is joined next. Sending fails only if it has already ended.
+        let _ = self.wake.send(Wakeup::Stop);
+    }
+}

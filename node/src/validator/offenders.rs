@@ -1,0 +1,45 @@
+//! Evidence against the validators of the current committee (SPEC 3.16 E9).
+
+use std::collections::BTreeMap;
+
+use api::Offender;
+use consensus::Record;
+use consensus::evidence::Evidence;
+use consensus::store::VoteStore as _;
+use data_encoding::HEXLOWER;
+use ledger::store::StoreError;
+use ledger_types::codec::Encoder;
+use ledger_types::{Epoch, Topology};
+
+use crate::role::RoleContext;
+use crate::votes::LiveVotes;
+
+pub(super) fn describe(evidence: &Evidence, epoch: u64, topology: &Topology) -> Offender {
+    let mut encoded = Encoder::new();
+    evidence.encode(&mut encoded);
+    Offender {
+        epoch: epoch.to_string(),
+        evidence: HEXLOWER.encode(&encoded.finish()),
+        name: topology.validator(evidence.offender()).map(|it| it.name.clone()).unwrap_or_default(),
+        validator: evidence.offender().to_string(),
+        view: evidence.view().to_string(),
+    }
+}
+
+/// The first evidence from earlier epochs against each machine that is still in the committee. Machines are
+/// recognized by their net keys, so rotating a vote key clears nobody.
+pub(super) fn earlier(role: &RoleContext, current: &Epoch) -> Result<Vec<Offender>, StoreError> {
+    let mut offenders = BTreeMap::new();
+    for record in LiveVotes(role.ledger.clone()).load()?.records {
+        if let Record::Evidence { epoch, evidence } = record
+            && epoch < current.number
+        {
+            let topology = &role.epochs.get(epoch)?.topology;
+            let machine = topology.validator(evidence.offender());
+            if let Some(place) = machine.and_then(|it| current.topology.find_by_net_key(&it.net_key)) {
+                offenders.entry(place).or_insert_with(|| describe(&evidence, epoch, topology));
+            }
+        }
+    }
+    Ok(offenders.into_values().collect())
+}

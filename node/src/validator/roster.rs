@@ -1,0 +1,55 @@
+//! Who may have a link with this node (SPEC 3.16 E8), and where to reach them.
+
+use std::collections::BTreeMap;
+
+use ledger_types::quorum::faulty;
+use ledger_types::topology::NetKey;
+use ledger_types::{Epoch, Topology, ValidatorId};
+use txfamilies::topology::Membership;
+
+use crate::config::Settings;
+use crate::names;
+use crate::network::{PeerConfig, Roster};
+
+/// The validators of this epoch and the previous one, and the new nodes of agreed changes. May include this node.
+pub(super) fn of(epoch: &Epoch, previous: &Topology, membership: &Membership, settings: &Settings) -> Roster {
+    let mut peers: BTreeMap<NetKey, PeerConfig> = BTreeMap::new();
+    for (id, validator) in epoch.topology.validators() {
+        // The setting takes precedence, but it may still name a machine that has been replaced.
+        let addresses = in_order(
+            configured(settings, &epoch.topology, id),
+            membership.addresses.get(&validator.name).map(String::as_str),
+        );
+        peers.insert(validator.net_key, PeerConfig { name: id.to_string(), place: Some(id), addresses });
+    }
+    for (agreed, next) in membership.prospects() {
+        let proposed: BTreeMap<&str, &str> = agreed.change.addresses().collect();
+        for (id, validator) in next.validators() {
+            peers.entry(validator.net_key).or_insert_with(|| PeerConfig {
+                name: format!("{} (joining)", validator.name),
+                place: None,
+                addresses: in_order(
+                    proposed.get(validator.name.as_str()).copied(),
+                    configured(settings, &next, id),
+                ),
+            });
+        }
+    }
+    for (id, validator) in previous.validators() {
+        let former = PeerConfig { name: format!("{id} (former)"), place: None, addresses: Vec::new() };
+        peers.entry(validator.net_key).or_insert(former);
+    }
+    Roster { epoch: epoch.number, peers, believed: faulty(epoch.topology.validators().count()) + 1 }
+}
+
+/// A validator's address in `network.peers`.
+fn configured<'a>(settings: &'a Settings, topology: &Topology, id: ValidatorId) -> Option<&'a str> {
+    let name = &topology.validator(id)?.name;
+    let place = id.to_string();
+    let mut entries = settings.peers.iter().filter(|(peer, _)| *peer == place || peer == name);
+    entries.find(|(peer, _)| names::find(topology, peer) == Some(id)).map(|(_, address)| address.as_str())
+}
+
+fn in_order(first: Option<&str>, second: Option<&str>) -> Vec<String> {
+    first.into_iter().chain(second.filter(|_| second != first)).map(str::to_owned).collect()
+}

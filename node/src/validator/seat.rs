@@ -1,0 +1,109 @@
+//! Explains to the operator why a node is not in the committee.
+
+use std::sync::Arc;
+
+use anyhow::Result;
+use api::{SeatStatus, Transition, TransitionStage};
+use ledger::Epochs;
+use ledger::store::StoreError;
+use ledger_types::proto::families::SettingCandidate;
+use ledger_types::proto::families::setting_vote::Vote;
+use ledger_types::{Epoch, Quorum, setting};
+use txfamilies::settings::decode_candidates;
+use txfamilies::topology::TopologyChange;
+
+use super::shared::ValidatorContext;
+use crate::runs::LinkedSource;
+use crate::vote_keys::VoteKeys;
+
+/// The end of this node's last seat.
+#[derive(Clone)]
+pub(super) struct Departure {
+    name: String,
+    /// The first epoch without this node.
+    epoch: Arc<Epoch>,
+}
+
+impl Departure {
+    /// Searches the epochs from `first` up to the current one, in which this node has no seat.
+    pub(super) fn find(epochs: &Epochs, first: u64, keys: &VoteKeys) -> Result<Option<Self>, StoreError> {
+        for number in (first..epochs.current().number).rev() {
+            let topology = &epochs.get(number)?.topology;
+            if let Some(validator) = keys.seat_in(topology).and_then(|(id, _)| topology.validator(id)) {
+                return Ok(Some(Self { name: validator.name.clone(), epoch: epochs.get(number + 1)? }));
+            }
+        }
+        Ok(None)
+    }
+
+    /// The next committee needs this node until a quorum of it has the boundary (SPEC 3.16 E8).
+    fn progress(&self, head_height: u64, source: &LinkedSource) -> Transition {
+        let Epoch { height, topology, .. } = &*self.epoch;
+        let is_replaced = topology.validators().any(|(_, validator)| validator.name == self.name);
+        let what = if is_replaced { "replaced" } else { "removed" };
+        let is_done = head_height > *height || Quorum::of(topology).is_met_by(source.holders_of(*height));
+        let (stage, advice) = match is_done {
+            true => (TransitionStage::Done, "it may be switched off"),
+            false => (
+                TransitionStage::Serves,
+                "keep it running until a quorum of the next committee has that block",
+            ),
+        };
+        Transition {
+            stage,
+            detail: format!("this node, {}, was {what} in block {height}: {advice}", self.name),
+        }
+    }
+}
+
+/// The status of a node without a seat that no agreed change needs.
+pub(super) fn of_outsider(
+    context: &ValidatorContext,
+    epoch: &Epoch,
+    departure: Option<&Departure>,
+    source: &LinkedSource,
+) -> Result<SeatStatus> {
+    let detail = match (
+        votes_on_admission(context)?,
+        epoch.topology.find_by_net_key(&context.net_key),
+        departure,
+    ) {
+        (Some(votes), ..) => votes,
+        (None, Some(place), _) => format!(
+            "the vote key of {place} in epoch {} is not in {}. If this is still so when the node has caught up, put \
+             the key back, or have the members replace it with `dgt topology replace`",
+            epoch.number,
+            context.home.keys().display()
+        ),
+        (None, None, Some(departure)) => {
+            let leaving = Some(departure.progress(context.role.ledger.head().height, source));
+            return Ok(SeatStatus { leaving, ..SeatStatus::default() });
+        }
+        (None, None, None) => {
+            "no proposal lists this node's keys: a member must run the command that `dgt join` printed"
+                .to_owned()
+        }
+    };
+    Ok(SeatStatus {
+        joining: Some(Transition { stage: TransitionStage::Waits, detail }),
+        ..SeatStatus::default()
+    })
+}
+
+/// The votes on the open proposal that admits this node, if there is one.
+fn votes_on_admission(context: &ValidatorContext) -> Result<Option<String>> {
+    let admits = |candidate: &SettingCandidate| {
+        let proposal = candidate.proposal.as_ref().filter(|proposal| proposal.setting == setting::TOPOLOGY);
+        let change = proposal.and_then(|proposal| TopologyChange::parse(&proposal.value).ok());
+        change.is_some_and(|change| change.keys().any(|key| key == context.net_key.0))
+    };
+    let open = decode_candidates(&context.setting(setting::PROPOSALS)?.unwrap_or_default())?;
+    let Some(SettingCandidate { proposal_id, votes, .. }) = open.candidates.into_iter().find(admits) else {
+        return Ok(None);
+    };
+    let accepted = votes.iter().filter(|record| record.vote() == Vote::Accept).count();
+    let needed = context.setting(setting::APPROVAL_THRESHOLD)?.unwrap_or_else(|| "1".to_owned());
+    Ok(Some(format!(
+        "{accepted} of {needed} votes: other members must run `dgt proposal vote {proposal_id} accept`"
+    )))
+}

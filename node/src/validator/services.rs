@@ -1,0 +1,172 @@
+//! What the REST interface gets from a validator, whether it votes or follows in the current epoch.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use api::{
+    BatchIntake, IntakeError, Link, LinkTraffic, NodeRole, NodeStatus, Offender, PeerReport, StatusSource,
+    Submission, VotingState,
+};
+use consensus::{Committee, PeerStatus};
+use ledger::reader::FileUse;
+use ledger_types::{Batch, BatchId, ValidatorId};
+
+use super::offenders;
+use super::shared::ValidatorContext;
+use super::term::{Activity, CurrentTerm};
+use crate::batches::ClientIntake;
+use crate::engine::EngineHandle;
+use crate::network::LinkState;
+use crate::status::{catching_up, disk_free_bytes, files, quorum};
+
+/// Batches go into the pool and over the links. Only a node that has neither a seat nor links forwards them.
+pub(super) struct ValidatorIntake {
+    pub(super) context: Arc<ValidatorContext>,
+    pub(super) term: CurrentTerm,
+    pub(super) pool: ClientIntake,
+}
+
+impl ValidatorIntake {
+    async fn route(&self, batches: Vec<Batch>) -> Result<(), IntakeError> {
+        let term = self.term.get();
+        let is_linked = || term.committee.quorum().is_met_by(self.context.links.reachable().into_keys());
+        match &term.activity {
+            Activity::Votes { .. } => self.pool.submit(batches).await,
+            Activity::Follows { .. } if is_linked() => self.pool.submit(batches).await,
+            Activity::Follows { .. } if self.context.settings.join.is_empty() => Err(IntakeError::NotReady(
+                "this node is not in the committee and has too few links to it: use another node".to_owned(),
+            )),
+            Activity::Follows { services, .. } => services.intake.submit(batches).await,
+        }
+    }
+}
+
+impl BatchIntake for ValidatorIntake {
+    fn submit(&self, batches: Vec<Batch>) -> Submission<'_> {
+        Box::pin(self.route(batches))
+    }
+
+    fn is_pending(&self, id: &BatchId) -> bool {
+        self.pool.is_pending(id)
+            || matches!(&self.term.get().activity, Activity::Follows { services, .. } if services.intake.is_pending(id))
+    }
+
+    fn missing_dependency(&self, id: &BatchId) -> Option<String> {
+        self.pool.missing_dependency(id)
+    }
+}
+
+pub(super) struct ValidatorStatus {
+    pub(super) context: Arc<ValidatorContext>,
+    pub(super) term: CurrentTerm,
+}
+
+impl ValidatorStatus {
+    fn links(&self, peers: &BTreeMap<ValidatorId, PeerStatus>) -> Vec<Link> {
+        // Views start at 1. View 0 means that the peer has sent votes but no heartbeat yet.
+        let told = |link: &LinkState| peers.get(&link.peer).filter(|peer| link.is_up && peer.view > 0);
+        let link = |link: LinkState| Link {
+            heartbeat: told(&link).map(|peer| PeerReport {
+                final_height: peer.final_height,
+                clock_offset_ms: peer.clock_offset_ms,
+            }),
+            validator: link.peer,
+            endpoint: link.endpoint,
+            is_up: link.is_up,
+            trouble: link.trouble.map(|trouble| trouble.to_string()),
+        };
+        self.context.links.states().into_iter().map(link).collect()
+    }
+
+    fn of_engine(&self, engine: &EngineHandle, committee: &Committee, earlier: &[Offender]) -> NodeStatus {
+        let ValidatorContext { pool, clock, seat, .. } = &*self.context;
+        let status = engine.status();
+        let role = match (engine.refusal(), status.role) {
+            (Some(_), _) => NodeRole::Observer,
+            (None, consensus::Role::Leader) => NodeRole::Leader,
+            (None, consensus::Role::Voter) => NodeRole::Validator,
+        };
+        let recent = engine
+            .evidence()
+            .into_iter()
+            .map(|it| offenders::describe(&it, committee.epoch(), committee.topology()));
+        let recent = recent.filter(|offender| earlier.iter().all(|known| known.name != offender.name));
+        let (pool_batches, pool_bytes) = pool.size();
+        let now = clock.now();
+        let seat = seat.lock().clone();
+        NodeStatus {
+            links: self.links(&engine.peers().into_iter().collect()),
+            time_ms: now.wall_ms,
+            view: status.view,
+            leader: status.leader,
+            role,
+            catching_up: engine.progress().map(catching_up),
+            final_height: status.final_height,
+            quorum: quorum(committee.topology()),
+            pool_batches,
+            pool_bytes,
+            pool_oldest_ms: pool.pending_since_ms().map(|since_ms| now.monotonic_ms.saturating_sub(since_ms)),
+            duty: match status.duty {
+                consensus::Duty::Votes => VotingState::Votes,
+                consensus::Duty::Asks => VotingState::Asks,
+                consensus::Duty::Forgot => VotingState::Forgot,
+                consensus::Duty::SilentUpTo(_) => VotingState::Silent,
+                consensus::Duty::Follows => VotingState::Follows,
+                consensus::Duty::Observes => VotingState::Observes,
+            },
+            following: None,
+            seat,
+            heard: status.heard,
+            is_quorum_heard: status.is_quorum_heard,
+            offenders: earlier.iter().cloned().chain(recent).collect(),
+        }
+    }
+}
+
+impl StatusSource for ValidatorStatus {
+    fn status(&self) -> NodeStatus {
+        let term = self.term.get();
+        match &term.activity {
+            Activity::Votes { engine, earlier_offenders } => {
+                self.of_engine(engine, &term.committee, earlier_offenders)
+            }
+            Activity::Follows { services, .. } => {
+                let seat = self.context.seat.lock().clone();
+                NodeStatus { links: self.links(&BTreeMap::new()), seat, ..services.status.status() }
+            }
+        }
+    }
+
+    fn fault(&self) -> Option<String> {
+        match &self.term.get().activity {
+            Activity::Votes { engine, .. } => engine.refusal().or_else(|| engine.too_many_forgot()),
+            Activity::Follows { services, .. } => services.status.fault(),
+        }
+    }
+
+    fn not_ready(&self) -> Option<String> {
+        match &self.term.get().activity {
+            Activity::Votes { engine, .. } => engine.not_ready(),
+            Activity::Follows { services, .. } => services.status.not_ready(),
+        }
+    }
+
+    fn traffic(&self) -> LinkTraffic {
+        let totals = self.context.links.totals();
+        LinkTraffic {
+            sent_frames: totals.sent_frames,
+            sent_bytes: totals.sent_bytes,
+            received_frames: totals.received_frames,
+            received_bytes: totals.received_bytes,
+            dropped_frames: totals.dropped_frames,
+        }
+    }
+
+    fn files(&self) -> Vec<FileUse> {
+        files(&self.context.role.ledger)
+    }
+
+    fn disk_free_bytes(&self) -> Option<u64> {
+        disk_free_bytes(&self.context.role.ledger)
+    }
+}

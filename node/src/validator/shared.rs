@@ -1,0 +1,100 @@
+//! The parts of a validator that outlast epochs.
+
+use std::sync::Arc;
+
+use anyhow::{Context as _, Result};
+use api::SeatStatus;
+use bytes::Bytes;
+use consensus::Timing;
+use ledger::Pool;
+use ledger::store::StoreError;
+use ledger_types::setting;
+use ledger_types::topology::NetKey;
+use parking_lot::Mutex;
+use txfamilies::topology::Membership;
+
+use super::term::CurrentTerm;
+use crate::batches::{Admission, Broadcast, ClientAdmission};
+use crate::clock::Clock;
+use crate::config::Settings;
+use crate::home::Home;
+use crate::network::Links;
+use crate::role::RoleContext;
+
+pub(super) struct ValidatorContext {
+    pub(super) role: RoleContext,
+    pub(super) home: Home,
+    pub(super) settings: Settings,
+    pub(super) net_key: NetKey,
+    pub(super) clock: Clock,
+    pub(super) links: Links,
+    pub(super) pool: Arc<Pool>,
+    pub(super) admission: Arc<Admission>,
+    pub(super) broadcast: Arc<Broadcast>,
+    /// Written by the supervisor, for `/status`.
+    pub(super) seat: Mutex<SeatStatus>,
+}
+
+impl ValidatorContext {
+    pub(super) fn new(
+        role: RoleContext,
+        links: Links,
+        net_key: NetKey,
+        home: &Home,
+        settings: &Settings,
+    ) -> Self {
+        let pool = Arc::new(Pool::new());
+        let clock = Clock::start();
+        Self {
+            admission: Arc::new(Admission::new(pool.clone(), role.ledger.reader(), clock)),
+            broadcast: Arc::new(Broadcast::new(links.clone(), pool.clone())),
+            home: home.clone(),
+            settings: settings.clone(),
+            seat: Mutex::default(),
+            role,
+            net_key,
+            clock,
+            links,
+            pool,
+        }
+    }
+
+    pub(super) fn client_admission(&self, term: &CurrentTerm) -> ClientAdmission {
+        ClientAdmission {
+            admission: self.admission.clone(),
+            engine: term.hooks(),
+            broadcast: self.broadcast.clone(),
+            pipeline: self.role.pipeline.clone(),
+        }
+    }
+
+    /// The value at a setting's address in the newest state; empty if there is none.
+    pub(super) fn state_of(&self, key: &str) -> Result<Bytes, StoreError> {
+        let reader = self.role.ledger.reader();
+        loop {
+            let height = reader.head().height;
+            match reader.state(&setting::address(key), height) {
+                // Commits in between have pruned that state.
+                Err(StoreError::NoState { .. }) if reader.head().height > height => {}
+                value => return value.map(Option::unwrap_or_default),
+            }
+        }
+    }
+
+    pub(super) fn setting(&self, key: &str) -> Result<Option<String>, StoreError> {
+        Ok(setting::value_of(key, &self.state_of(key)?))
+    }
+
+    pub(super) fn membership(&self) -> Result<Membership> {
+        Membership::decode(&self.state_of(setting::TOPOLOGY)?).context("the state has no valid dgt.topology")
+    }
+
+    /// The network's delay estimates. They are settings in the ledger's state, so all nodes use the same ones.
+    pub(super) fn timing(&self) -> Result<Timing, StoreError> {
+        let read = |key| self.setting(key).map(|text| text.and_then(|text| text.trim().parse().ok()));
+        let delta_ms = read(setting::DELTA0_MS)?.unwrap_or(Timing::LAN.delta_ms);
+        // The two settings are changed one at a time, so the first estimate may exceed the maximum for a while.
+        let delta_max_ms = read(setting::DELTA_MAX_MS)?.unwrap_or(Timing::LAN.delta_max_ms).max(delta_ms);
+        Ok(Timing { delta_ms, delta_max_ms, ..Timing::LAN })
+    }
+}

@@ -1,0 +1,316 @@
+//! The thread `epochs`: applies what commits change about this node. At a boundary it restarts the engine on the
+//! ledger's head, as a start after a crash would (SPEC 3.16 E4).
+
+use std::sync::Arc;
+use std::sync::mpsc::{Receiver, RecvTimeoutError};
+use std::time::Duration;
+
+use anyhow::Result;
+use api::{SeatStatus, Transition};
+use bytes::Bytes;
+use consensus::store::Operator;
+use consensus::{Committee, Timing};
+use ledger::store::StoreError;
+use ledger_types::{Epoch, setting};
+use tokio::sync::watch;
+use txfamilies::topology::Membership;
+
+use super::declarer::Declarer;
+use super::seat::{self, Departure};
+use super::shared::ValidatorContext;
+use super::term::{Activity, CurrentTerm, Term};
+use super::{offenders, roster};
+use crate::engine::{Engine, Occasion, Parts, begin_incarnation};
+use crate::follower::Follower;
+use crate::keys::write_line;
+use crate::reason::reason;
+use crate::runs::LinkedSource;
+use crate::vote_keys::VoteKeys;
+
+/// How often links and lag are checked while a change waits or this node has no seat.
+const TICK: Duration = Duration::from_millis(100);
+
+pub(super) enum Wakeup {
+    Committed,
+    Stop,
+}
+
+pub(super) struct Supervisor {
+    context: Arc<ValidatorContext>,
+    terms: watch::Sender<Arc<Term>>,
+    state: EpochState,
+    /// `None` between two epochs.
+    worker: Option<EpochWorker>,
+}
+
+/// The threads that add blocks. Dropping them syncs the ledger.
+enum EpochWorker {
+    Engine(Engine),
+    Follower { _threads: Follower },
+}
+
+struct EpochState {
+    epoch: Arc<Epoch>,
+    keys: VoteKeys,
+    membership: Membership,
+    /// The state value from which `membership` was read, to notice a change without decoding it.
+    stored_membership: Bytes,
+    timing: Timing,
+    departure: Option<Departure>,
+    declarer: Declarer,
+    is_guard_cleared: bool,
+}
+
+impl Supervisor {
+    pub(super) fn start(context: Arc<ValidatorContext>, operator: Operator) -> Result<Self> {
+        let state = EpochState::read(&context, None)?;
+        let (worker, term) = state.begin(&context, Occasion::Launch(operator))?;
+        let supervisor = Self { context, terms: watch::Sender::new(term), state, worker: Some(worker) };
+        supervisor.report(None)?;
+        Ok(supervisor)
+    }
+
+    pub(super) fn term(&self) -> CurrentTerm {
+        CurrentTerm::new(self.terms.subscribe(), self.context.role.fault.clone())
+    }
+
+    pub(super) fn recovered_height(&self) -> u64 {
+        match &self.worker {
+            Some(EpochWorker::Engine(engine)) => engine.recovered_height(),
+            Some(EpochWorker::Follower { .. }) | None => 0,
+        }
+    }
+
+    pub(super) fn run(mut self, wakeups: &Receiver<Wakeup>) {
+        let fault = self.context.role.fault.clone();
+        loop {
+            if fault.get().is_none()
+                && let Err(error) = self.step()
+            {
+                match error.downcast_ref::<StoreError>().is_some_and(StoreError::is_out_of_space) {
+                    true => fault.set(reason(&error)),
+                    false => self.term().fail(reason(&error)),
+                }
+            }
+            let is_settled = self.has_seat() && self.state.membership.agreed.is_empty();
+            match wakeups.recv_timeout(if is_settled { Duration::MAX } else { TICK }) {
+                Ok(Wakeup::Committed) | Err(RecvTimeoutError::Timeout) => {}
+                Ok(Wakeup::Stop) | Err(RecvTimeoutError::Disconnected) => return,
+            }
+        }
+    }
+
+    fn has_seat(&self) -> bool {
+        self.terms.borrow().engine().is_some()
+    }
+
+    fn step(&mut self) -> Result<()> {
+        let is_over = self.context.role.epochs.current().number > self.state.epoch.number;
+        self.clear_guard_if_proven()?;
+        if is_over {
+            self.worker = None;
+            // Syncing the boundary may have failed.
+            if self.context.role.fault.get().is_some() {
+                return Ok(());
+            }
+            self.enter_next_epoch()?;
+        }
+        let term = self.term();
+        let Self { context, state, .. } = self;
+        state.follow_membership(context)?;
+        match term.get().engine() {
+            Some(engine) => {
+                let timing = context.timing()?;
+                if std::mem::replace(&mut state.timing, timing) != timing {
+                    engine.set_timing(timing);
+                }
+            }
+            None => context.broadcast.repeat(context.clock.now().monotonic_ms),
+        }
+        let progress = state.declarer.declare(context, &term, &state.membership, &state.keys)?;
+        self.report(progress)
+    }
+
+    /// If a declaration of this process is committed, no later epoch had begun when the process started. So no earlier
+    /// process can have voted in one, whatever happened to the vote store (SPEC 3.16 E5).
+    fn clear_guard_if_proven(&mut self) -> Result<()> {
+        if !self.has_seat()
+            && !self.state.is_guard_cleared
+            && self.state.declarer.has_committed(&self.context)?
+        {
+            let file = self.context.home.vote_generation_file();
+            begin_incarnation(
+                &self.context.role.ledger,
+                &file,
+                &self.term().get().committee,
+                None,
+                Occasion::NoLostVotes,
+            )?;
+            self.state.is_guard_cleared = true;
+        }
+        Ok(())
+    }
+
+    fn enter_next_epoch(&mut self) -> Result<()> {
+        self.state = EpochState::read(&self.context, Some(&self.state))?;
+        let (worker, term) = self.state.begin(&self.context, Occasion::Boundary)?;
+        self.worker = Some(worker);
+        self.terms.send_replace(term);
+        // Until now, new batches were reported to the old engine, and not sent to new validators.
+        self.term().pool_changed();
+        self.context.broadcast.send_pending();
+        let Epoch { number, height, topology, .. } = &*self.state.epoch;
+        let validators = topology.validators().count();
+        tracing::info!(
+            epoch = number,
+            height,
+            validators,
+            is_validator = self.has_seat(),
+            "entered a new epoch"
+        );
+        Ok(())
+    }
+
+    /// Publishes this node's seat for `/status`, and logs when it reaches another stage.
+    fn report(&self, progress: Option<Transition>) -> Result<()> {
+        let EpochState { epoch, keys, departure, .. } = &self.state;
+        let status = match (&self.term().get().activity, progress) {
+            (Activity::Votes { .. }, progress) => SeatStatus {
+                place: keys.seat_in(&epoch.topology).map(|(own, _)| own),
+                change: progress.map(|progress| progress.detail),
+                ..SeatStatus::default()
+            },
+            (Activity::Follows { .. }, joining @ Some(_)) => SeatStatus { joining, ..SeatStatus::default() },
+            (Activity::Follows { source, .. }, None) => {
+                seat::of_outsider(&self.context, epoch, departure.as_ref(), source)?
+            }
+        };
+        let before = std::mem::replace(&mut *self.context.seat.lock(), status.clone());
+        let stage_before = before.joining.or(before.leaving).map(|transition| transition.stage);
+        if let Some(transition) =
+            status.joining.or(status.leaving).filter(|now| Some(now.stage) != stage_before)
+        {
+            tracing::info!("not in the committee: {}", transition.detail);
+        }
+        Ok(())
+    }
+}
+
+impl EpochState {
+    /// Reads the epoch of the ledger's head. Nothing may commit meanwhile.
+    fn read(context: &ValidatorContext, previous: Option<&Self>) -> Result<Self> {
+        let epoch = context.role.epochs.current();
+        let keys = VoteKeys::read(&context.home)?;
+        let departure = match (keys.seat_in(&epoch.topology), previous) {
+            (Some(_), _) => None,
+            (None, None) => Departure::find(&context.role.epochs, 0, &keys)?,
+            (None, Some(previous)) => Departure::find(&context.role.epochs, previous.epoch.number, &keys)?
+                .or(previous.departure.clone()),
+        };
+        Ok(Self {
+            epoch,
+            keys,
+            departure,
+            membership: context.membership()?,
+            stored_membership: context.state_of(setting::TOPOLOGY)?,
+            timing: context.timing()?,
+            declarer: Declarer::default(),
+            is_guard_cleared: false,
+        })
+    }
+
+    /// Starts the engine if this node has a seat, otherwise a follower.
+    fn begin(&self, context: &ValidatorContext, occasion: Occasion) -> Result<(EpochWorker, Arc<Term>)> {
+        let ValidatorContext { role, home, .. } = context;
+        let Epoch { number, topology, .. } = &*self.epoch;
+        // The marker comes first: without it, a start refuses a vote key that the network file does not list.
+        if *number > 0 && !home.changed_committee_marker().exists() {
+            write_line(
+                &home.changed_committee_marker(),
+                "The committee has changed since the network was created.",
+                0o644,
+            )?;
+        }
+        self.keys.finish_rotation(*number, topology)?;
+        self.set_roster(context)?;
+        role.pipeline.add_validators(topology.validators().map(|(id, _)| id));
+        let committee = Arc::new(Committee::of(role.lineage.clone(), &self.epoch));
+        let Some((own, key)) = self.keys.seat_in(topology) else {
+            return follow(context, committee, occasion);
+        };
+        let engine = Engine::start(Parts {
+            ledger: role.ledger.clone(),
+            pool: context.pool.clone(),
+            committee: committee.clone(),
+            own,
+            vote_key: key.private.clone(),
+            timing: self.timing,
+            clock: context.clock,
+            links: context.links.clone(),
+            broadcast: context.broadcast.clone(),
+            admission: context.admission.clone(),
+            vote_generation: home.vote_generation_file(),
+            occasion,
+            fault: role.fault.clone(),
+            head: role.head.clone(),
+            pipeline: role.pipeline.clone(),
+        })?;
+        let activity = Activity::Votes {
+            engine: engine.handle().clone(),
+            earlier_offenders: offenders::earlier(role, &self.epoch)?,
+        };
+        Ok((EpochWorker::Engine(engine), Term::new(committee, activity)))
+    }
+
+    /// Takes up new agreed changes, declarations and addresses.
+    fn follow_membership(&mut self, context: &ValidatorContext) -> Result<()> {
+        let stored = context.state_of(setting::TOPOLOGY)?;
+        // Another committee means that a boundary has just been committed. The next step handles that.
+        if stored != self.stored_membership
+            && let Some(membership) =
+                Membership::decode(&stored).filter(|it| it.committee == self.epoch.topology)
+        {
+            self.membership = membership;
+            self.stored_membership = stored;
+            self.set_roster(context)?;
+        }
+        Ok(())
+    }
+
+    fn set_roster(&self, context: &ValidatorContext) -> Result<()> {
+        let previous = context.role.epochs.get(self.epoch.number.saturating_sub(1))?;
+        let mut roster = roster::of(&self.epoch, &previous.topology, &self.membership, &context.settings);
+        let is_listed = roster.peers.remove(&context.net_key).is_some();
+        // The others refuse a node that is not listed. One without a source dials anyway, unless it has left: it may
+        // be listed in an epoch that it has not reached.
+        if !is_listed && (self.departure.is_some() || !context.settings.join.is_empty()) {
+            roster.peers.clear();
+        }
+        context.links.set_roster(roster);
+        Ok(())
+    }
+}
+
+fn follow(
+    context: &ValidatorContext,
+    committee: Arc<Committee>,
+    occasion: Occasion,
+) -> Result<(EpochWorker, Arc<Term>)> {
+    if let Occasion::Launch(_) = occasion {
+        // Records a restore now, so that it still counts when this node gets a seat.
+        begin_incarnation(
+            &context.role.ledger,
+            &context.home.vote_generation_file(),
+            &committee,
+            None,
+            occasion,
+        )?;
+    }
+    let source = Arc::new(LinkedSource::new(context.links.clone()));
+    let linked = Some((source.clone(), context.pool.clone()));
+    let (follower, services) = Follower::start(context.role.clone(), &context.settings.join, linked)?;
+    Ok((
+        EpochWorker::Follower { _threads: follower },
+        Term::new(committee, Activity::Follows { services, source }),
+    ))
+}

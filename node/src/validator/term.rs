@@ -1,0 +1,92 @@
+//! What a node does in one epoch, as the threads that outlast the epoch see it.
+
+use std::sync::Arc;
+
+use api::Offender;
+use consensus::{Committee, Ed25519Verifier};
+use tokio::sync::watch;
+
+use super::signatures::Remembering;
+use crate::batches::EngineHooks;
+use crate::engine::EngineHandle;
+use crate::fault::Fault;
+use crate::role::RoleServices;
+use crate::runs::LinkedSource;
+
+pub(crate) struct Term {
+    pub(super) committee: Arc<Committee>,
+    pub(super) verifier: Remembering<Ed25519Verifier>,
+    pub(super) activity: Activity,
+}
+
+pub(crate) enum Activity {
+    Votes {
+        engine: EngineHandle,
+        /// Validators of this epoch that equivocated in an earlier one.
+        earlier_offenders: Vec<Offender>,
+    },
+    Follows {
+        services: RoleServices,
+        source: Arc<LinkedSource>,
+    },
+}
+
+/// Always gives the newest term. Cheap to clone.
+#[derive(Clone)]
+pub(crate) struct CurrentTerm {
+    terms: watch::Receiver<Arc<Term>>,
+    fault: Arc<Fault>,
+}
+
+impl Term {
+    pub(crate) fn new(committee: Arc<Committee>, activity: Activity) -> Arc<Self> {
+        Arc::new(Self { verifier: Remembering::new(Ed25519Verifier, &committee), committee, activity })
+    }
+
+    pub(super) fn engine(&self) -> Option<&EngineHandle> {
+        match &self.activity {
+            Activity::Votes { engine, .. } => Some(engine),
+            Activity::Follows { .. } => None,
+        }
+    }
+}
+
+impl CurrentTerm {
+    pub(crate) fn new(terms: watch::Receiver<Arc<Term>>, fault: Arc<Fault>) -> Self {
+        Self { terms, fault }
+    }
+
+    pub(super) fn get(&self) -> Arc<Term> {
+        self.terms.borrow().clone()
+    }
+
+    /// Waits until the node has entered this epoch, or stops.
+    pub(super) async fn reached(&self, epoch: u64) {
+        let _ = self.terms.clone().wait_for(|term| term.committee.epoch() >= epoch).await;
+    }
+
+    pub(super) fn pool_changed(&self) {
+        self.get().engine().inspect(|engine| engine.pool_changed());
+    }
+
+    /// Shuts the process down gracefully after a fatal error.
+    pub(super) fn fail(&self, reason: String) {
+        self.fault.set_fatal(reason);
+        // Wakes the driver, which then looks for faults.
+        self.pool_changed();
+    }
+
+    /// The callbacks for batch admission.
+    pub(crate) fn hooks(&self) -> EngineHooks {
+        let changed = self.clone();
+        let refusing = self.clone();
+        let failing = self.clone();
+        EngineHooks {
+            pool_changed: Arc::new(move || changed.pool_changed()),
+            not_ready: Arc::new(move || {
+                refusing.fault.get().or_else(|| refusing.get().engine()?.takes_no_batches())
+            }),
+            fail: Arc::new(move |reason| failing.fail(reason)),
+        }
+    }
+}

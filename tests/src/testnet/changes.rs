@@ -1,0 +1,89 @@
+//! Changes of a test network's committee, as signed batches. Unlike a command, a batch can be posted again safely when
+//! a node dies.
+
+use data_encoding::HEXLOWER;
+use ledger_types::proto::client as proto;
+use ledger_types::signature::Curve;
+use ledger_types::{PrivateKey, PublicKey, ValidatorId, setting};
+use txfamilies::topology::{ChangeStep, Declaration, TopologyChange};
+use txfamilies::{settings, sign_batch};
+
+use super::{FOLDER, PORTS_PER_NODE, Seat, Testnet, free_ports};
+use crate::load::key;
+use crate::node::Home;
+
+impl Testnet {
+    /// Starts a new node that follows node 0, and returns the step that admits it. Clusters are numbered from 0.
+    pub fn start_newcomer(&mut self, cluster: u16) -> ChangeStep {
+        let index = self.len();
+        let node = u16::try_from(self.cluster(cluster).len()).expect("a small cluster");
+        let validator = ValidatorId { cluster, node };
+        let home = Home::within(&self.folder, format!("{FOLDER}/{validator}"));
+        let port = free_ports(PORTS_PER_NODE);
+        let [api, admin, address] = [0, 1, 2].map(|offset| format!("127.0.0.1:{}", port + offset));
+        let source = self.client(0).url();
+        let etc = home.path().join("etc");
+        std::fs::create_dir_all(&etc).expect("creating etc");
+        std::fs::copy(self.path().join("network.toml"), etc.join("network.toml"))
+            .expect("copying the network file");
+        let text = format!(
+            "[api]\naddress = '{api}'\n[admin]\naddress = '{admin}'\n[network]\naddress = '{address}'\njoin = '{source}'"
+        );
+        std::fs::write(etc.join("dgt.toml"), text).expect("writing the settings");
+        self.seats.push(Seat { validator, home, node: None, wrapper: Vec::new() });
+        let step = ChangeStep::Add {
+            name: validator.to_string(),
+            cluster: format!("c{}", cluster + 1),
+            vote_key: public(&self.make_key(index, "vote")),
+            net_key: public(&self.make_key(index, "net")),
+            address,
+            delegate: true,
+        };
+        self.start_node(index);
+        step
+    }
+
+    /// A proposal by the admin key of node 0.
+    pub fn proposal(&self, steps: Vec<ChangeStep>, force: bool) -> proto::Batch {
+        let change = TopologyChange { steps, force }.to_json();
+        let nonce = self.epoch(0).to_string();
+        sign_batch(&self.read_key(0, "admin"), &[settings::propose(setting::TOPOLOGY, &change, &nonce)])
+    }
+
+    /// Creates a node's next vote key, and returns the batch that rotates to it.
+    pub fn rotation(&self, index: usize) -> proto::Batch {
+        let old = self.read_key(index, "vote");
+        let new = self.make_key(index, "vote.next");
+        let proof = new.sign(&Declaration::rotation_bytes(self.lineage(index).current(), public(&old)));
+        sign_batch(&old, &[Declaration::Rotate { vote_key: public(&new), proof }.transaction()])
+    }
+
+    pub fn epoch(&self, index: usize) -> u64 {
+        self.status(index)["epoch"].as_str().and_then(|epoch| epoch.parse().ok()).expect("an epoch")
+    }
+
+    fn make_key(&self, index: usize, name: &str) -> PrivateKey {
+        let key = key(Curve::Ed25519, &format!("test key {name} of node {index}"));
+        let folder = self.home(index).path().join("keys");
+        std::fs::create_dir_all(&folder).expect("creating keys");
+        for (extension, text) in
+            [("priv", HEXLOWER.encode(key.secret_bytes())), ("pub", key.public_key().to_string())]
+        {
+            std::fs::write(folder.join(format!("{name}.{extension}")), text).expect("writing a key");
+        }
+        key
+    }
+
+    fn read_key(&self, index: usize, name: &str) -> PrivateKey {
+        let path = self.home(index).path().join("keys").join(name);
+        let read = |extension| std::fs::read_to_string(path.with_extension(extension)).expect("a key file");
+        let public: PublicKey = read("pub").trim().parse().expect("a public key");
+        let secret = HEXLOWER.decode(read("priv").trim().as_bytes()).expect("hex");
+        PrivateKey::from_bytes(public.curve(), secret.try_into().expect("32 bytes")).expect("a private key")
+    }
+}
+
+/// The public half as a vote key or net key.
+fn public<K: std::str::FromStr>(key: &PrivateKey) -> K {
+    key.public_key().to_string().parse().ok().expect("an ed25519 key")
+}
