@@ -18,6 +18,7 @@
 //! | 112 | 400 | the log filter is invalid (admin port) |
 //! | 113 | 404 | the state of the block is no longer kept |
 //! | 114 | 500 | the receipts of a block are too large for a run |
+//! | 115 | 400 | `from_epoch` is not a number |
 
 use std::any::Any;
 
@@ -132,6 +133,8 @@ error_table! {
         "This network keeps only the state of its newest blocks. The height of the oldest available state is: "
     RunTooLarge 114 INTERNAL_SERVER_ERROR "Run Too Large"
         "The receipts of this block exceed 256 MiB, the limit of a run."
+    EpochInvalid 115 BAD_REQUEST "Invalid Epoch"
+        "The 'from_epoch' query parameter must be a decimal number."
 }
 
 /// An error response.
@@ -318,6 +321,7 @@ The message of code 15 is only the reason. An unknown route returns 404 with the
             (112, 400),
             (113, 404),
             (114, 500),
+            (115, 400),
         ];
         let rows: Vec<_> = ErrorKind::ALL.iter().map(|kind| kind.row()).collect();
         assert!(rows.iter().map(|row| (row.0, row.1.as_u16())).eq(expected));

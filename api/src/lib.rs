@@ -19,6 +19,7 @@ mod connection;
 mod cors;
 mod deltas;
 mod envelope;
+mod epochs;
 mod error;
 mod finality;
 mod heights;

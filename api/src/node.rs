@@ -4,7 +4,7 @@ use ledger::Epochs;
 use ledger::reader::{FileUse, ReadError};
 use ledger_types::certificate::Certificate;
 use ledger_types::family::FamilyDescription;
-use ledger_types::{NetworkId, ValidatorId};
+use ledger_types::{Lineage, ValidatorId};
 use serde::Serialize;
 
 /// The properties of a node that do not change while it runs.
@@ -12,8 +12,9 @@ use serde::Serialize;
 pub struct NodeDescription {
     /// The address at which other nodes reach this one, for example `tcp://127.0.0.1:8101`.
     pub endpoint: String,
-
-    pub network_id: NetworkId,
+    pub lineage: Lineage,
+    /// The text of the network file.
+    pub network_file: String,
     pub epochs: Epochs,
     pub families: Vec<FamilyDescription>,
 }

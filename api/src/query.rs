@@ -115,6 +115,12 @@ impl Query {
         height.ok_or_else(|| ApiError::invalid_height(text))
     }
 
+    /// The first epoch whose proof the client needs: `from_epoch`, but at least 1. Epoch 0 needs no proof.
+    pub(crate) fn first_epoch(&self) -> ApiResult<u64> {
+        let number = self.get("from_epoch").map_or(Ok(1), str::parse::<u64>);
+        Ok(number.map_err(|_| ErrorKind::EpochInvalid)?.max(1))
+    }
+
     /// The prefixes of state addresses in `address`. An empty list stands for all addresses.
     ///
     /// # Errors

@@ -11,8 +11,8 @@ use tower_http::compression::CompressionLayer;
 
 use crate::limits::ApiLimits;
 use crate::routes::{
-    batches, blocks, certificates, dag, docs, events, health, metrics, network, proofs, receipts, runs,
-    state, status, statuses, subscriptions, transactions,
+    batches, blocks, certificates, dag, docs, events, health, history, metrics, network, proofs, receipts,
+    runs, state, status, statuses, subscriptions, transactions,
 };
 use crate::shared::{ApiContext, ApiState};
 use crate::{after, answers, error};
@@ -58,6 +58,7 @@ fn sawtooth_routes() -> Router<Arc<ApiContext>> {
 /// The routes that Sawtooth does not have.
 fn own_routes() -> Router<Arc<ApiContext>> {
     Router::new()
+        .route("/network", get(history::network))
         .route("/topology", get(network::topology))
         .route("/gates", get(network::gates))
         .route("/tx_families", get(network::families))

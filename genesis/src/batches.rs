@@ -20,6 +20,8 @@ pub const ALGORITHM: (&str, &str) = ("fbft", "1.0");
 /// Everything that block 0 is made of.
 #[derive(Clone, Debug)]
 pub struct Genesis {
+    /// The source of all other fields.
+    pub file: NetworkFile,
     /// The network's ids: the first one, which is in block 0, and one for each agreed rollback.
     pub lineage: Lineage,
     pub topology: Topology,
@@ -52,6 +54,7 @@ impl NetworkFile {
         let batch = Batch::from_proto(batch_of(&keys[0], signed.collect()))?.verify()?;
         self.try_out(&batch, &steps)?;
         Ok(Genesis {
+            file: self.clone(),
             lineage: self.lineage(),
             topology: self.topology.clone(),
             cfg_hash: self.cfg_hash(),

@@ -182,7 +182,8 @@ impl Node {
             metrics,
             description: Arc::new(NodeDescription {
                 endpoint: endpoint(&self.settings, listener.local_addr()?),
-                network_id: self.genesis.lineage.current(),
+                lineage: self.genesis.lineage.clone(),
+                network_file: self.genesis.file.to_toml(),
                 epochs,
                 families: txfamilies::registry().describe_all(),
             }),

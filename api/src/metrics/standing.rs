@@ -174,7 +174,7 @@ fn saturated(value: u64) -> i64 {
 fn labels_of(description: &NodeDescription, status: &NodeStatus) -> NodeLabels {
     NodeLabels {
         validator: status.seat.name(),
-        network_id: description.network_id.to_string(),
+        network_id: description.lineage.current().to_string(),
         version: env!("CARGO_PKG_VERSION"),
     }
 }

@@ -48,13 +48,14 @@ pub(super) enum Parameter {
     Prefixes,
     Proof,
     Height,
+    FromEpoch,
     LastEventId,
     After,
 }
 
 use Parameter::{
-    After, Head, Height, Ids, IdsRequired, LastEventId, Limit, PathAddress, PathHeight, PathId, Prefix,
-    Prefixes, Proof, Reverse, Start, Wait, WaitForBlock,
+    After, FromEpoch, Head, Height, Ids, IdsRequired, LastEventId, Limit, PathAddress, PathHeight, PathId,
+    Prefix, Prefixes, Proof, Reverse, Start, Wait, WaitForBlock,
 };
 
 impl Parameter {
@@ -145,6 +146,10 @@ impl Parameter {
                     "The block's height in decimal. The default is the newest block.",
                 )
             }
+            FromEpoch => {
+                let description = "Omit the proofs of earlier epochs. A long list of epochs ends early.";
+                ("query", "from_epoch", false, text("^[0-9]+$"), description)
+            }
             After => {
                 ("query", "after", false, id, "Wait up to 10 s until this batch is committed on the node.")
             }
@@ -229,9 +234,9 @@ pub(super) const OPERATIONS: &[Operation] = &[
             BatchNotFound]),
     get("/blocks/{id}", "getBlock", "A block", &[PathId], json("BlockAnswer", "The block with its batches."),
         &[InvalidResourceId, BlockNotFound]),
-    get("/blocks/{id}/certificate", "getCertificate", "The certificate that makes a block final", &[PathId],
+    get("/blocks/{id}/certificate", "getCertificate", "The certificate that makes a block final", &[PathId, FromEpoch],
         json("CertificateAnswer", "The certificate as JSON and in its canonical encoding."),
-        &[InvalidResourceId, BlockNotFound, CertificateNotFound]),
+        &[InvalidResourceId, BlockNotFound, CertificateNotFound, EpochInvalid]),
     get("/dag", "getDag", "Blocks as the vertices of a graph, newest first",
         &[Head, Start, Limit, Reverse("block_num")], json("VertexList", "A page of vertices."),
         &[CountInvalid, HeadNotFound, PagingInvalid, SortInvalid, InvalidResourceId]),
@@ -250,6 +255,8 @@ pub(super) const OPERATIONS: &[Operation] = &[
     get("/healthz", "getHealth", "Whether the process responds", &[], json("Health", "The process responds."), &[]),
     get("/metrics", "getMetrics", "Metrics for Prometheus", &[],
         text("application/openmetrics-text", "OpenMetrics text."), &[]),
+    get("/network", "getNetwork", "The network file, the proofs of later committees, and addresses", &[FromEpoch],
+        json("HistoryAnswer", "What a light client or a new node begins with."), &[EpochInvalid, CertificateNotFound]),
     get("/openapi.json", "getOpenApi", "This description", &[], json("Any", "An OpenAPI document."), &[]),
     get("/peers", "getPeers", "The endpoints of the connected peers", &[], json("Peers", "The endpoints."), &[]),
     get("/readyz", "getReadiness", "Whether the node accepts batches", &[], json("Health", "The node accepts batches."),
@@ -263,8 +270,8 @@ pub(super) const OPERATIONS: &[Operation] = &[
         errors: &[ReceiptWrongContentType, ReceiptBodyInvalid, InvalidResourceId, TooManyIds, AnswerTooLarge,
             ReceiptNotFound, BODY[0], BODY[1], BODY[2]],
     },
-    get("/receipts/{id}/proof", "getReceiptProof", "A proof that a transaction has this receipt", &[PathId],
-        json("InclusionAnswer", "The proof."), &[InvalidResourceId, ReceiptNotFound, CertificateNotFound]),
+    get("/receipts/{id}/proof", "getReceiptProof", "A proof that a transaction has this receipt", &[PathId, FromEpoch],
+        json("InclusionAnswer", "The proof."), &[InvalidResourceId, ReceiptNotFound, CertificateNotFound, EpochInvalid]),
     get("/runs/{height}", "getRun", "Final blocks with their receipts and proof, for replicas", &[PathHeight, WaitForBlock],
         text("application/octet-stream", "A run of 1 to 64 blocks, encoded as in ledger/FORMAT.md."),
         &[HeightInvalid, Busy, RunTooLarge]),
@@ -272,10 +279,10 @@ pub(super) const OPERATIONS: &[Operation] = &[
         &[Head, Prefix, Start, Limit, Reverse("default"), After], json("StateList", "A page of values."),
         &[CountInvalid, PagingInvalid, SortInvalid, InvalidResourceId, InvalidStateAddress, BlockNotFound, StateNotKept,
             BatchNotFound]),
-    get("/state/{address}", "getValue", "The value at an address", &[PathAddress, Head, Proof, After],
+    get("/state/{address}", "getValue", "The value at an address", &[PathAddress, Head, Proof, FromEpoch, After],
         json("ValueAnswer", "The value in base64, or the proof if requested."),
         &[InvalidResourceId, InvalidStateAddress, BlockNotFound, StateNotFound, StateNotKept, CertificateNotFound,
-            BatchNotFound]),
+            EpochInvalid, BatchNotFound]),
     get("/status", "getStatus", "The status of the node", &[], json("Status", "The status."), &[]),
     Operation {
         method: "get", path: "/subscriptions", id: "getSubscriptions",
@@ -289,8 +296,9 @@ pub(super) const OPERATIONS: &[Operation] = &[
         &[Head, Ids, Start, Limit, Reverse("default"), After], json("TransactionList", "A page of transactions."), LIST),
     get("/transactions/{id}", "getTransaction", "A committed transaction", &[PathId, After],
         json("TransactionAnswer", "The transaction."), &[InvalidResourceId, TransactionNotFound, BatchNotFound]),
-    get("/transactions/{id}/proof", "getTransactionProof", "A proof that a transaction is in a block", &[PathId],
-        json("InclusionAnswer", "The proof."), &[InvalidResourceId, TransactionNotFound, CertificateNotFound]),
+    get("/transactions/{id}/proof", "getTransactionProof", "A proof that a transaction is in a block",
+        &[PathId, FromEpoch],
+        json("InclusionAnswer", "The proof."), &[InvalidResourceId, TransactionNotFound, CertificateNotFound, EpochInvalid]),
     get("/tx_families", "getFamilies", "The transaction families that the node executes", &[],
         json("Families", "The families."), &[]),
     get("/votes", "getVotes", "The votes that made a block final", &[Height], json("Votes", "The votes."),

@@ -37,6 +37,7 @@ fn envelopes() -> Vec<(&'static str, Value)> {
         ("Families", answer(array(reference("Family")))),
         ("Gates", answer(array(object(json!({"cluster": text(), "gate": reference("Validator")}))))),
         ("Health", object(json!({"status": text()}))),
+        ("HistoryAnswer", answer(reference("History"))),
         ("InclusionAnswer", answer(reference("Inclusion"))),
         ("Link", object(json!({"link": text()}))),
         ("Paging", with_optional(
@@ -117,15 +118,31 @@ fn finality() -> Vec<(&'static str, Value)> {
             "block_id": id(), "block_num": number(), "cluster": text(), "from_view": number(), "kind": kind(), "name": text(),
             "signature": text(), "validator": text(), "view": number(), "vote_key": hash(),
         }))),
-        ("Certificate", object(json!({
-            "certificate": base64(), "epoch": number(), "headers": array(base64()),
+        ("Certificate", with_optional(json!({
+            "certificate": base64(), "epoch": number(), "epochs": array(reference("Epoch")), "headers": array(base64()),
             "sections": array(object(json!({
                 "cluster": {"type": "integer"}, "name": text(), "signers": array(reference("Vote")),
             }))),
             "statement": object(json!({"block_id": id(), "block_num": number(), "kind": kind(), "view": number()})),
+        }), &["epochs"])),
+        ("Committee", with_optional(json!({
+            "clusters": array(object(json!({"name": text(), "validators": array(object(json!({
+                "delegate": {"type": "boolean"}, "name": text(), "net_key": hash(), "vote_key": hash(),
+            })))}))),
+            "quorum": {"const": "nodes"},
+        }), &["quorum"])),
+        ("Epoch", object(json!({
+            "certificate": nullable("string"), "epoch": number(), "header": base64(), "topology": reference("Committee"),
         }))),
-        ("FinalBlock", object(json!({
-            "block_num": number(), "certificate": nullable("string"), "headers": array(base64()), "id": id(),
+        ("FinalBlock", with_optional(json!({
+            "block_num": number(), "certificate": nullable("string"), "epochs": array(reference("Epoch")),
+            "headers": array(base64()), "id": id(),
+        }), &["epochs"])),
+        ("History", object(json!({
+            "addresses": {"type": "object", "additionalProperties": text()}, "cfg_hash": hash(), "epoch": number(),
+            "epochs": array(reference("Epoch")), "first_network_id": hash(), "network_file": text(), "network_id": hash(),
+            "rollbacks": array(object(json!({"block_id": id(), "height": number(), "network_id": hash()}))),
+            "topology": reference("Committee"),
         }))),
         ("Inclusion", object(json!({
             "block": reference("FinalBlock"), "content": base64(), "domain": text(), "id": id(),
@@ -145,6 +162,7 @@ fn finality() -> Vec<(&'static str, Value)> {
 
 #[rustfmt::skip]
 fn node() -> Vec<(&'static str, Value)> {
+    let transition = |stages: &[&str]| object(json!({"detail": text(), "stage": {"type": "string", "enum": stages}}));
     let children = |schema: &str| json!({"type": "object", "additionalProperties": reference(schema)});
     vec![
         ("Cluster", object(json!({
@@ -164,6 +182,8 @@ fn node() -> Vec<(&'static str, Value)> {
                 "catching_up": json!({"oneOf": [{"type": "null"}, object(json!({
                     "blocks_per_second": {"type": "integer"}, "remaining_seconds": nullable("integer"),
                 }))]}),
+                "change": text(), "epoch": number(),
+                "joining": transition(&["waits", "follows", "ready"]), "leaving": transition(&["serves", "done"]),
                 "duty": {"type": "string", "enum": ["votes", "asks", "forgot", "silent", "follows", "observes"]},
                 "fault": nullable("string"), "final_height": number(), "head": id(), "heard": {"type": "integer"}, "height": number(),
                 "following": object(json!({
@@ -176,11 +196,13 @@ fn node() -> Vec<(&'static str, Value)> {
                     "trouble": nullable("string"), "validator": text(),
                 }))),
                 "name": text(), "network_id": hash(),
-                "offenders": array(object(json!({"validator": text(), "view": number()}))),
+                "offenders": array(object(json!({
+                    "epoch": number(), "evidence": text(), "name": text(), "validator": text(), "view": number(),
+                }))),
                 "pool_batches": {"type": "integer"}, "quorum": {"type": "integer"},
                 "role": {"type": "string", "enum": ["leader", "validator", "observer"]},
                 "time_ms": number(), "validators": {"type": "integer"}, "version": text(), "view": number(),
-            }), &["following"]),
+            }), &["change", "following", "joining", "leaving"]),
             "peers": array(object(json!({"endpoint": text()}))),
         }))),
         ("Validator", object(json!({

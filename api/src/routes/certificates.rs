@@ -9,6 +9,7 @@ use serde::Serialize;
 
 use crate::call::Call;
 use crate::envelope::Envelope;
+use crate::epochs::EpochShape;
 use crate::error::{ApiResult, ErrorKind};
 use crate::finality::FinalityProof;
 use crate::shapes::Base64;
@@ -23,7 +24,8 @@ pub(crate) async fn of_block(State(shared): State<Arc<ApiContext>>, call: Call) 
             let FinalityProof { certificate, headers } = FinalityProof::of(shared, height)?;
             let certificate = certificate.ok_or(ErrorKind::CertificateNotFound)?;
             let epoch = shared.api.description.epochs.get(certificate.epoch())?;
-            let shape = CertificateShape::of(&certificate, &headers, &epoch.topology)?;
+            let epochs = EpochShape::list(shared, call.query.first_epoch()?..=epoch.number)?;
+            let shape = CertificateShape::of(&certificate, &headers, &epoch.topology, epochs)?;
             Ok(Envelope::data(shape).link(call.link(&[])).ok())
         })
         .await
@@ -49,6 +51,8 @@ struct CertificateShape<'a> {
     /// The canonical encoding, which `dgt verify-certificate` reads.
     certificate: Base64<Vec<u8>>,
     epoch: String,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    epochs: Vec<EpochShape>,
     /// The header of the block, then those of its descendants up to the block that the votes are for.
     headers: Vec<Base64<Vec<u8>>>,
     sections: Vec<SectionShape<'a>>,
@@ -96,13 +100,19 @@ struct CastVoteShape<'a> {
 }
 
 impl<'a> CertificateShape<'a> {
-    fn of(certificate: &Certificate, headers: &[BlockHeader], topology: &'a Topology) -> ApiResult<Self> {
+    fn of(
+        certificate: &Certificate,
+        headers: &[BlockHeader],
+        topology: &'a Topology,
+        epochs: Vec<EpochShape>,
+    ) -> ApiResult<Self> {
         let candidate = certificate.certified().candidate().ok_or(ErrorKind::CertificateNotFound)?;
         let kind = certificate.certified().kind();
         let sections = certificate.sections();
         Ok(Self {
             certificate: Base64(certificate.to_bytes()),
             epoch: certificate.epoch().to_string(),
+            epochs,
             headers: headers.iter().map(|header| Base64(header.encode())).collect(),
             sections: sections
                 .iter()

@@ -7,6 +7,7 @@ pub(crate) mod dag;
 pub(crate) mod docs;
 pub(crate) mod events;
 pub(crate) mod health;
+pub(crate) mod history;
 pub(crate) mod metrics;
 pub(crate) mod network;
 pub(crate) mod proofs;

@@ -14,6 +14,7 @@ use serde::Serialize;
 
 use crate::call::Call;
 use crate::envelope::Envelope;
+use crate::epochs::EpochShape;
 use crate::error::{ApiResult, ErrorKind};
 use crate::finality::FinalityProof;
 use crate::shapes::Base64;
@@ -56,7 +57,7 @@ async fn of_inclusion(shared: Arc<ApiContext>, call: Call, kind: InclusionKind) 
             let inclusion = (kind.read)(&shared.api.reader, &id)?.ok_or(kind.missing)?;
             let height = inclusion.place.batch.height;
             let shape = InclusionShape {
-                block: FinalBlockShape::of(shared, height)?,
+                block: FinalBlockShape::of(shared, &call, height)?,
                 content: Base64(inclusion.content),
                 domain: String::from_utf8_lossy(kind.domain).into_owned(),
                 id,
@@ -83,7 +84,7 @@ pub(crate) async fn of_state(
             let reader = &shared.api.reader;
             let shape = StateProofShape {
                 address,
-                block: FinalBlockShape::of(shared, pin.height)?,
+                block: FinalBlockShape::of(shared, &call, pin.height)?,
                 proof: Base64(reader.state_proof(&address, pin.height)?.encode()),
                 value: reader.state(&address, pin.height)?.map(Base64),
             };
@@ -98,18 +99,21 @@ pub(crate) async fn of_state(
 struct FinalBlockShape {
     block_num: String,
     certificate: Option<Base64<Vec<u8>>>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    epochs: Vec<EpochShape>,
     /// The header of the block, then those of its descendants up to the block that the certificate names.
     headers: Vec<Base64<Vec<u8>>>,
     id: BlockId,
 }
 
 impl FinalBlockShape {
-    fn of(shared: &ApiContext, height: u64) -> ApiResult<Self> {
+    fn of(shared: &ApiContext, call: &Call, height: u64) -> ApiResult<Self> {
         let FinalityProof { certificate, headers } = FinalityProof::of(shared, height)?;
         let block = headers.first().ok_or(ErrorKind::BlockNotFound)?;
         Ok(Self {
             block_num: height.to_string(),
             certificate: certificate.map(|certificate| Base64(certificate.to_bytes())),
+            epochs: EpochShape::list(shared, call.query.first_epoch()?..=block.epoch)?,
             id: block.id(),
             headers: headers.iter().map(|header| Base64(header.encode())).collect(),
         })

@@ -107,7 +107,7 @@ impl<'a> NodeShape<'a> {
             leader: status.leader.to_string(),
             links: status.links.iter().map(LinkShape::of).collect(),
             name: status.seat.name(),
-            network_id: description.network_id,
+            network_id: description.lineage.current(),
             offenders: &status.offenders,
             pool_batches: status.pool_batches,
             quorum: status.quorum,

@@ -88,11 +88,17 @@ async fn metrics_count_requests_by_route_and_not_by_path() {
     assert!(!answer.body.contains("c10-10"), "a label for a validator outside the network");
     let memory = answer.body.lines().find_map(|line| line.strip_prefix("dgt_memory_bytes "));
     assert!(memory.unwrap().parse::<u64>().unwrap() > 1 << 20, "{memory:?}");
-    node.engine.status.lock().offenders.push(Offender { validator: "c1-3".into(), view: "12".into() });
+    node.engine.status.lock().offenders.push(Offender {
+        epoch: "0".into(),
+        evidence: "ab".into(),
+        name: "n3".into(),
+        validator: "c1-3".into(),
+        view: "12".into(),
+    });
     assert!(node.get("/metrics").await.body.contains("\ndgt_offenders 1\n"));
     assert_eq!(
         node.get("/status").await.json()["data"]["node"]["offenders"],
-        json!([{"validator": "c1-3", "view": "12"}])
+        json!([{"epoch": "0", "evidence": "ab", "name": "n3", "validator": "c1-3", "view": "12"}])
     );
     *node.engine.fault.lock() = Some("no room".into());
     assert!(node.get("/metrics").await.body.contains("\ndgt_ready 0\n"));

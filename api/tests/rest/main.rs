@@ -4,6 +4,7 @@
 mod administration;
 mod batch_statuses;
 mod client;
+mod epochs;
 mod errors;
 mod events;
 mod finality;

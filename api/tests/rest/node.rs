@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use api::{
     ApiLimits, ApiState, BatchIntake, FinalitySource, IntakeError, LinkTraffic, Metrics, NodeDescription,
-    NodeRole, NodeStatus, StatusSource, Submission, VotingState,
+    NodeRole, NodeStatus, SeatStatus, StatusSource, Submission, VotingState,
 };
 use bytes::Bytes;
 use ledger::execute::{BlockTemplate, PendingBatch};
@@ -16,11 +16,14 @@ use ledger::reader::{FileUse, ReadError};
 use ledger::{GenesisBlock, Ledger, OpenOptions};
 use ledger_types::certificate::{self, Certificate, CertificateVote, Certified};
 use ledger_types::family::{ApplyError, Context, FamilyDescription, FamilyRegistry, TransactionFamily};
+use ledger_types::proto::families::Setting;
+use ledger_types::proto::families::setting::Entry;
 use ledger_types::topology::{Cluster, NetKey, Validator};
 use ledger_types::{
-    Batch, BatchId, NetworkId, Signature, Topology, Transaction, ValidatorId, Verified, VoteKey,
+    Batch, BatchId, NetworkId, Signature, Topology, Transaction, ValidatorId, Verified, VoteKey, setting,
 };
 use parking_lot::Mutex;
+use prost::Message as _;
 use tokio::net::TcpListener;
 use tokio::sync::{oneshot, watch};
 
@@ -28,7 +31,7 @@ use crate::client::{self, Answer};
 use crate::signing::list;
 
 /// A family for these tests. The payload `ADDRESS VALUE` sets a value, `ADDRESS` deletes it, and any other payload is
-/// rejected with itself as the message.
+/// rejected with itself as the message, except that of [`crate::signing::setting_batch`].
 struct Put;
 
 impl TransactionFamily for Put {
@@ -38,6 +41,11 @@ impl TransactionFamily for Put {
 
     fn apply(&self, transaction: &Transaction, context: &mut dyn Context) -> Result<(), ApplyError> {
         let payload = std::str::from_utf8(&transaction.payload).unwrap();
+        if let Ok(entries) = serde_json::from_str::<Vec<(String, serde_json::Value)>>(payload) {
+            let address = setting::address(&entries[0].0);
+            let entries = entries.into_iter().map(|(key, value)| Entry { key, value: value.to_string() });
+            return Ok(context.set(address, Setting { entries: entries.collect() }.encode_to_vec().into())?);
+        }
         let (address, value) = payload.split_once(' ').unwrap_or((payload, ""));
         let address = address.parse().map_err(|_| ApplyError::invalid(payload))?;
         if value.is_empty() {
@@ -139,6 +147,7 @@ impl Default for Engine {
             following: None,
             is_quorum_heard: true,
             offenders: Vec::new(),
+            seat: SeatStatus { place: Some(ValidatorId { cluster: 0, node: 0 }), ..SeatStatus::default() },
         };
         Self {
             fault: Mutex::default(),
@@ -202,7 +211,6 @@ pub(crate) struct Node {
     held: Arc<Held>,
     pub(crate) engine: Arc<Engine>,
     pub(crate) api_state: ApiState,
-    topology: Topology,
     pub(crate) stop: Option<oneshot::Sender<()>>,
     pub(crate) served: Option<tokio::task::JoinHandle<std::io::Result<()>>>,
     _directory: tempfile::TempDir,
@@ -239,9 +247,9 @@ impl Node {
             status: engine.clone(),
             description: Arc::new(NodeDescription {
                 endpoint: "tcp://127.0.0.1:8101".into(),
-                name: "c1-1".into(),
-                network_id: NetworkId([9; 32]),
-                topology: topology.clone(),
+                lineage: NetworkId([9; 32]).into(),
+                network_file: "name = 'test'".into(),
+                epochs: ledger.reader().epochs(topology).unwrap(),
                 families: Families.describe_all(),
             }),
         };
@@ -256,7 +264,7 @@ impl Node {
         });
         let stop = Some(stop);
         let served = Some(served);
-        Self { ledger, address, head, held, engine, api_state, topology, stop, served, _directory: directory }
+        Self { ledger, address, head, held, engine, api_state, stop, served, _directory: directory }
     }
 
     pub(crate) async fn get(&self, path: &str) -> Answer {
@@ -276,10 +284,11 @@ impl Node {
     /// new head is published last, as in a real node.
     pub(crate) fn commit(&self) {
         let head = self.ledger.head();
+        let epoch = self.api_state.description.epochs.current();
         let slot = BlockTemplate {
             network_id: NetworkId([9; 32]),
-            cfg_hash: self.topology.cfg_hash(),
-            epoch: 0,
+            cfg_hash: epoch.topology.cfg_hash(),
+            epoch: epoch.number,
             view: 258 + head.height,
             proposer: ValidatorId { cluster: 0, node: 0 },
             time_ms: 1_000 + head.height,
@@ -290,19 +299,19 @@ impl Node {
         let candidates: Vec<PendingBatch> = candidates.into_iter().map(candidate).collect();
         let (executed, _) = self.ledger.build(&head.id, &slot, &candidates, usize::MAX).unwrap();
         self.ledger.commit(&[executed]).unwrap();
-        self.finalize();
+        self.finalize(&epoch.topology);
         self.held.batches.lock().clear();
         self.head.send_replace(head.height + 1);
     }
 
     /// Makes a certificate for the head with votes of all validators. The signatures are invalid, because this crate
     /// does not verify them.
-    fn finalize(&self) {
+    fn finalize(&self, committee: &Topology) {
         let head = self.ledger.reader().header(self.ledger.head().height).unwrap().unwrap();
         let candidate = certificate::Candidate { view: head.view, height: head.height, block: head.id() };
         let vote = CertificateVote { from_view: head.view, signature: Signature([0x5e; 64]) };
-        let votes = self.topology.validators().map(|(signer, _)| (signer, vote));
-        let certificate = Certificate::new(0, Certified::Finalization(candidate), votes).unwrap();
+        let votes = committee.validators().map(|(signer, _)| (signer, vote));
+        let certificate = Certificate::new(head.epoch, Certified::Finalization(candidate), votes).unwrap();
         self.engine.certificates.lock().insert(head.height, certificate);
     }
 
@@ -354,7 +363,7 @@ impl Node {
 }
 
 /// Clusters `c1`, `c2`, ... of these sizes, with validators `n1`, `n2`, ... The first of each cluster is a delegate.
-fn topology(sizes: &[u8]) -> Topology {
+pub(crate) fn topology(sizes: &[u8]) -> Topology {
     let mut count = 0;
     let mut validator = |node| {
         count += 1;

@@ -4,6 +4,7 @@ use std::path::Path;
 
 use serde_json::Value;
 
+use crate::epochs::in_epoch_3;
 use crate::node::Node;
 use crate::signing::{address, batch};
 
@@ -28,7 +29,7 @@ async fn the_description_matches_the_golden_copy() {
 
 #[tokio::test]
 async fn every_get_response_matches_its_schema() {
-    let node = Node::start().await;
+    let node = in_epoch_3(api::ApiLimits::default()).await;
     let batch = batch(1, &[format!("{} x", address(1)), address(2)]);
     node.commit_all(&[&batch]).await;
     let head = node.ledger.head().id;

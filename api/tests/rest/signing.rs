@@ -3,7 +3,7 @@
 use ledger_types::hash::sha512;
 use ledger_types::proto::client as proto;
 use ledger_types::signature::Curve;
-use ledger_types::{Batch, BatchId, PrivateKey};
+use ledger_types::{Batch, BatchId, PrivateKey, setting};
 use prost::Message as _;
 
 /// An address in the family's namespace.
@@ -18,6 +18,15 @@ pub(crate) fn batch(seed: u8, payloads: &[String]) -> Batch {
 
 /// Like [`batch`], with these dependencies for each transaction.
 pub(crate) fn batch_after(seed: u8, payloads: &[String], dependencies: &[String]) -> Batch {
+    batch_in("aabbcc", seed, payloads, dependencies)
+}
+
+/// A batch that stores settings, all at the address of the first one.
+pub(crate) fn setting_batch(entries: &[(&str, serde_json::Value)]) -> Batch {
+    batch_in(setting::NAMESPACE, 1, &[serde_json::to_string(entries).unwrap()], &[])
+}
+
+fn batch_in(namespace: &str, seed: u8, payloads: &[String], dependencies: &[String]) -> Batch {
     let key = PrivateKey::from_bytes(Curve::Ed25519, [seed; 32]).unwrap();
     let signer = key.public_key().to_string();
     let transactions: Vec<_> = payloads
@@ -29,8 +38,8 @@ pub(crate) fn batch_after(seed: u8, payloads: &[String], dependencies: &[String]
                 dependencies: dependencies.to_vec(),
                 family_name: "put".into(),
                 family_version: "1.0".into(),
-                inputs: vec!["aabbcc".into()],
-                outputs: vec!["aabbcc".into()],
+                inputs: vec![namespace.into()],
+                outputs: vec![namespace.into()],
                 nonce: format!("é{nonce}"),
                 payload_sha512: BatchId(sha512(&[payload.as_bytes()])).to_string(),
                 signer_public_key: signer.clone(),

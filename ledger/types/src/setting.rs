@@ -35,6 +35,8 @@ pub const PROTOCOL: &str = "dgt.protocol";
 pub const PROTOCOL_BEFORE: &str = "dgt.protocol.before";
 /// The committee that votes on the next block, as JSON. Under protocol 1 it is fixed at genesis.
 pub const TOPOLOGY: &str = "dgt.topology";
+/// The validators' `HOST:PORT` by name, as JSON. This entry is stored at the address of [`TOPOLOGY`].
+pub const TOPOLOGY_ADDRESSES: &str = "dgt.topology.addresses";
 
 /// An element of [`TRANSACTION_FAMILIES`].
 #[derive(Clone, Debug, Deserialize)]

@@ -12,6 +12,11 @@ pub(super) fn text_at<'a>(item: &'a Value, path: &str) -> Result<&'a str> {
     item.pointer(path).and_then(Value::as_str).with_context(|| format!("the answer has no text at {path}"))
 }
 
+/// A 64-bit number, which answers contain as text.
+pub(super) fn number_at(item: &Value, path: &str) -> Result<u64> {
+    text_at(item, path)?.parse().with_context(|| format!("the answer has no number at {path}"))
+}
+
 pub(super) fn cell_at(item: &Value, path: &str) -> Result<Cell> {
     Ok(Cell::Text(text_at(item, path)?.to_owned()))
 }

@@ -1,7 +1,7 @@
 //! `dgt transaction`.
 
 use std::io::Write;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 use clap::{Args, Subcommand};
@@ -11,9 +11,10 @@ use super::client::Connection;
 use super::item::{bytes_at, cell_at, id_at, part};
 use super::output::{Cell, Column, DocumentFormat, DocumentStyle, List, ListStyle, Row, print_document};
 use super::pages::{Window, path_of, read_list};
-use super::proof::{NETWORK, RECEIPT};
+use super::proof::{NETWORK, NetworkHistory, RECEIPT};
 use super::readable::{annotate, summary_of};
 use super::short_ids::{Kind, whole_id};
+use crate::network_file::read_network;
 use crate::text_file::read_text_file;
 
 const COLUMNS: &[Column] = &[
@@ -82,19 +83,24 @@ impl Transaction {
             }
             Command::Proof { transaction_id, network } => {
                 let id = whole_id(&self.connection, Kind::Transaction, &transaction_id)?;
-                let proof = |resource| {
-                    let path = path_of(resource, &id)? + "/proof";
-                    Ok::<_, anyhow::Error>(self.connection.get(&path, &[])?["data"].take())
-                };
-                let document = json!({
-                    "data": proof("transactions")?,
-                    NETWORK: read_text_file(&network)?,
-                    RECEIPT: proof("receipts")?,
-                });
-                print_document(out, DocumentFormat::Json, &document)
+                print_document(out, DocumentFormat::Json, &proof(&self.connection, &id, &network)?)
             }
         }
     }
+}
+
+/// Everything that `dgt verify-proof` needs besides the network's id.
+fn proof(node: &Connection, id: &str, network: &Path) -> Result<Value> {
+    let fetch = |resource| {
+        Ok::<_, anyhow::Error>(node.get(&(path_of(resource, id)? + "/proof"), &[])?["data"].take())
+    };
+    let mut transaction = fetch("transactions")?;
+    // A proof's own list of epochs may end early.
+    if let Some(epochs) = transaction.pointer_mut("/block/epochs") {
+        let trusted = read_network(network)?.lineage().current();
+        *epochs = NetworkHistory::fetch(node, trusted)?.answer["epochs"].take();
+    }
+    Ok(json!({"data": transaction, NETWORK: read_text_file(network)?, RECEIPT: fetch("receipts")?}))
 }
 
 fn row(transaction: &Value) -> Result<Row> {

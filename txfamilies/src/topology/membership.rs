@@ -21,7 +21,7 @@ pub const ROTATION_INTERVAL_MS: u64 = 600_000;
 
 // A vote on one of these keys would write to another address, so only this module writes these entries.
 const AGREED: &str = "dgt.topology.agreed";
-const ADDRESSES: &str = "dgt.topology.addresses";
+const ADDRESSES: &str = setting::TOPOLOGY_ADDRESSES;
 const ROTATED: &str = "dgt.topology.rotated";
 
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,31 +1,41 @@
-//! The trust anchor: checks with the network file alone whether a block is final.
+//! The trust anchor: a light client that follows the committees from the network file on, and checks whether a block
+//! is final (SPEC 3.16 E10).
 
 use anyhow::{Context as _, Result, bail, ensure};
 use consensus::{Committee, Ed25519Verifier, certificates};
-use genesis::Genesis;
+use genesis::{Genesis, NetworkFile};
 use ledger_types::certificate::{Certificate, Certified};
-use ledger_types::{BlockHeader, BlockId, NetworkId};
+use ledger_types::{BlockHeader, BlockId, Epoch, NetworkId, Topology};
+use serde::Deserialize as _;
+use serde_json::Value;
 
 use super::super::genesis::execute_block_0;
+use super::super::item::{bytes_at, number_at};
 
-/// A network as defined by its network file.
-pub(super) struct Anchor {
+/// A network as defined by its network file, and the epochs that have been proven since.
+#[derive(Clone)]
+pub(in crate::cli) struct Anchor {
     genesis: Genesis,
-    committee: Committee,
+    /// By number, from 0 on.
+    epochs: Vec<Epoch>,
 }
 
 #[derive(Debug)]
-pub(super) struct Final {
-    pub(super) header: BlockHeader,
-    /// The names of the validators whose votes made the block or a descendant final. Empty for block 0.
+pub(in crate::cli) struct Final {
+    pub(in crate::cli) header: BlockHeader,
+    /// The names of the validators whose votes made the block or a descendant final. Empty if the network file itself
+    /// makes it final.
     pub(super) signers: Vec<String>,
 }
 
 impl Anchor {
     pub(super) fn of(genesis: Genesis) -> Self {
         // The block id only determines the order of leaders, which does not matter for certificates.
-        let committee = Committee::new(genesis.lineage.clone(), 0, genesis.topology.clone(), &BlockId::ZERO);
-        Self { genesis, committee }
+        Self { epochs: vec![Epoch::first(genesis.topology.clone(), BlockId::ZERO)], genesis }
+    }
+
+    pub(in crate::cli) fn file(&self) -> &NetworkFile {
+        &self.genesis.file
     }
 
     /// The network's current id.
@@ -33,28 +43,52 @@ impl Anchor {
         self.genesis.lineage.current()
     }
 
+    /// The newest epoch that has been proven.
+    pub(in crate::cli) fn newest(&self) -> &Epoch {
+        self.epochs.last().expect("invariant: epoch 0 is always known")
+    }
+
+    /// Checks the `data` of a certificate, or the `block` of a proof, with the epochs that it contains.
+    pub(in crate::cli) fn check_answer(&mut self, answer: &Value) -> Result<Final> {
+        self.follow(answer)?;
+        let count = answer["headers"].as_array().map_or(0, Vec::len);
+        let headers = (0..count).map(|at| bytes_at(answer, &format!("/headers/{at}")));
+        self.check(certificate_of(answer)?, &headers.collect::<Result<Vec<_>>>()?)
+    }
+
+    /// Verifies and adds the `epochs` of an answer, except those that are already known.
+    pub(super) fn follow(&mut self, answer: &Value) -> Result<()> {
+        for proof in answer["epochs"].as_array().into_iter().flatten() {
+            let number = number_at(proof, "/epoch")?;
+            if number > self.newest().number {
+                let epoch = self.check_epoch(number, proof);
+                self.epochs.push(epoch.with_context(|| format!("invalid proof of epoch {number}"))?);
+            }
+        }
+        Ok(())
+    }
+
+    fn check_epoch(&self, number: u64, proof: &Value) -> Result<Epoch> {
+        let boundary = self.check(certificate_of(proof)?, &[bytes_at(proof, "/header")?])?.header;
+        let topology = Topology::deserialize(&proof["topology"]).context("invalid topology")?;
+        let epoch = Epoch::after(&boundary, topology).context("the block does not name this committee")?;
+        ensure!(epoch.number == number, "the block begins epoch {}", epoch.number);
+        Ok(epoch)
+    }
+
     /// Checks that the block of the first header is final: each header is the parent of the next, and the certificate
-    /// is a finalization of the last one. Block 0 needs no certificate, since the network file defines it.
+    /// is a finalization of the last one. Blocks that the network file defines need no certificate.
     pub(super) fn check(&self, certificate: Option<Vec<u8>>, headers: &[Vec<u8>]) -> Result<Final> {
         let headers = headers.iter().map(|bytes| BlockHeader::decode(bytes.clone().into()));
         let headers: Vec<BlockHeader> = headers.collect::<Result<_, _>>().context("invalid block header")?;
         for header in &headers {
-            let lineage = &self.genesis.lineage;
-            let network_id = lineage.of_height(header.height);
-            ensure!(
-                header.network_id == network_id,
-                "the block belongs to another network, or was rolled back"
-            );
-            let agreed = lineage.agreed(header.height);
-            ensure!(
-                agreed.is_none_or(|agreed| agreed == header.id()),
-                "the block is not the one that the members agreed on in a rollback"
-            );
-            ensure!(header.cfg_hash == self.genesis.cfg_hash, "the block belongs to another committee");
+            self.check_network(header)?;
+            self.check_committee(header)?;
         }
         for pair in headers.windows(2) {
-            let follows =
-                pair[1].parent == pair[0].id() && pair[0].height.checked_add(1) == Some(pair[1].height);
+            let follows = pair[1].parent == pair[0].id()
+                && pair[0].height.checked_add(1) == Some(pair[1].height)
+                && pair[0].next_epoch() == pair[1].epoch;
             ensure!(follows, "the headers are not consecutive");
         }
         let (Some(first), Some(last)) = (headers.first(), headers.last()) else {
@@ -62,28 +96,70 @@ impl Anchor {
         };
         let signers = match certificate {
             Some(certificate) => self.check_certificate(certificate, last)?,
-            None => self.check_block_0(last)?,
+            None => self.check_defined(last).map(|()| Vec::new())?,
         };
         Ok(Final { header: first.clone(), signers })
     }
 
+    fn check_network(&self, header: &BlockHeader) -> Result<()> {
+        let lineage = &self.genesis.lineage;
+        ensure!(
+            header.network_id == lineage.of_height(header.height),
+            "the block belongs to another network, or was rolled back"
+        );
+        ensure!(
+            lineage.agreed(header.height).is_none_or(|agreed| agreed == header.id()),
+            "the block is not the one that the members agreed on in a rollback"
+        );
+        Ok(())
+    }
+
+    /// A committee decides only the blocks between its boundaries, although its keys can sign others.
+    fn check_committee(&self, header: &BlockHeader) -> Result<()> {
+        let epoch = self.epoch_of(header)?;
+        ensure!(header.cfg_hash == epoch.topology.cfg_hash(), "the block belongs to another committee");
+        let has_begun = epoch.number == 0 || header.height > epoch.height;
+        let next = self.epoch(epoch.number + 1);
+        let has_ended = next.is_some_and(|next| header.height >= next.height && header.id() != next.block);
+        ensure!(has_begun && !has_ended, "block {} is outside epoch {}", header.height, epoch.number);
+        Ok(())
+    }
+
     fn check_certificate(&self, bytes: Vec<u8>, header: &BlockHeader) -> Result<Vec<String>> {
+        let epoch = self.epoch_of(header)?;
+        let committee = Committee::of(self.genesis.lineage.clone(), epoch);
         let certificate = Certificate::from_bytes(bytes.into()).context("invalid certificate")?;
-        certificates::check_history(&certificate, &self.committee, &Ed25519Verifier)
+        certificates::check_history(&certificate, &committee, &Ed25519Verifier)
             .context("invalid certificate")?;
-        let Certified::Finalization(candidate) = certificate.certified() else {
-            bail!("the certificate is not a finalization");
-        };
-        let is_of_header = (candidate.block, candidate.height) == (header.id(), header.height);
-        ensure!(is_of_header, "the certificate belongs to another block");
-        let name = |id| self.genesis.topology.validator(id).map_or_else(String::new, |it| it.name.clone());
+        let is_finalization = matches!(certificate.certified(), Certified::Finalization(_));
+        ensure!(is_finalization, "the certificate is not a finalization");
+        ensure!(certificate.finalizes(header), "the certificate belongs to another block");
+        let name = |id| epoch.topology.validator(id).map_or_else(String::new, |it| it.name.clone());
         Ok(certificate.signers().map(name).collect())
     }
 
-    fn check_block_0(&self, header: &BlockHeader) -> Result<Vec<String>> {
+    /// Checks that the network file defines this block: it is block 0, or that of a rollback.
+    fn check_defined(&self, header: &BlockHeader) -> Result<()> {
+        if self.genesis.lineage.agreed(header.height) == Some(header.id()) {
+            return Ok(());
+        }
         ensure!(header.height == 0, "there is no certificate");
-        let block_0 = execute_block_0(&self.genesis)?;
-        ensure!(block_0.id == header.id(), "this is not block 0 of the network file");
-        Ok(Vec::new())
+        ensure!(execute_block_0(&self.genesis)?.id == header.id(), "this is not block 0 of the network file");
+        Ok(())
     }
+
+    fn epoch(&self, number: u64) -> Option<&Epoch> {
+        self.epochs.get(usize::try_from(number).ok()?)
+    }
+
+    fn epoch_of(&self, header: &BlockHeader) -> Result<&Epoch> {
+        self.epoch(header.epoch).with_context(|| {
+            let missing = self.epochs.len();
+            format!("the block is in epoch {}, but the proof of epoch {missing} is missing", header.epoch)
+        })
+    }
+}
+
+fn certificate_of(answer: &Value) -> Result<Option<Vec<u8>>> {
+    (!answer["certificate"].is_null()).then(|| bytes_at(answer, "/certificate")).transpose()
 }

@@ -7,7 +7,7 @@ use clap::Args;
 use serde_json::json;
 
 use super::super::output::{DocumentStyle, print_document};
-use super::source::{Kind, Source, certificate_of, headers_of};
+use super::source::{Kind, Source};
 use crate::clock::utc;
 
 #[derive(Debug, Args)]
@@ -20,12 +20,12 @@ pub(in crate::cli) struct VerifyCertificate {
 
 impl VerifyCertificate {
     pub(in crate::cli) fn run(self, out: &mut dyn Write) -> Result<()> {
-        let (document, anchor) = self.source.read(Kind::Certificate)?;
-        let answer = &document["data"];
-        let found = anchor.check(certificate_of(answer)?, &headers_of(answer)?)?;
+        let (document, mut anchor) = self.source.read(Kind::Certificate)?;
+        let found = anchor.check_answer(&document["data"])?;
         let document = json!({
             "block_id": found.header.id().to_string(),
             "block_num": found.header.height,
+            "epoch": found.header.epoch,
             "network_id": anchor.network_id().to_string(),
             "signers": found.signers,
             "state_root": found.header.state_root.to_string(),

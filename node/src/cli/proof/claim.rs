@@ -16,7 +16,7 @@ use super::super::item::{bytes_at, text_at};
 use super::super::output::{DocumentStyle, print_document};
 use super::anchor::Anchor;
 use super::check::{Digest, Place, check_inclusion, check_state};
-use super::source::{Kind, RECEIPT, Source, certificate_of, headers_of};
+use super::source::{Kind, RECEIPT, Source};
 use crate::clock::utc;
 
 #[derive(Debug, Args)]
@@ -29,10 +29,10 @@ pub(in crate::cli) struct VerifyProof {
 
 impl VerifyProof {
     pub(in crate::cli) fn run(self, out: &mut dyn Write) -> Result<()> {
-        let (document, anchor) = self.source.read(Kind::Proof)?;
-        let mut claim = proven(&anchor, &document["data"])?;
+        let (document, mut anchor) = self.source.read(Kind::Proof)?;
+        let mut claim = proven(&mut anchor, &document["data"])?;
         if !document[RECEIPT].is_null() {
-            let receipt = proven(&anchor, &document[RECEIPT]).context("invalid proof of the receipt")?;
+            let receipt = proven(&mut anchor, &document[RECEIPT]).context("invalid proof of the receipt")?;
             ensure!(
                 receipt["transaction_id"] == claim["transaction_id"],
                 "the receipt belongs to another transaction"
@@ -45,15 +45,15 @@ impl VerifyProof {
 }
 
 /// Verifies an answer and returns the statement that it proves.
-pub(super) fn proven(anchor: &Anchor, answer: &Value) -> Result<Value> {
-    let block = &answer["block"];
-    let found = anchor.check(certificate_of(block)?, &headers_of(block)?)?;
+pub(super) fn proven(anchor: &mut Anchor, answer: &Value) -> Result<Value> {
+    let found = anchor.check_answer(&answer["block"])?;
     let mut claim = match answer["root"].as_str() {
         None => state_claim(answer, &found.header)?,
         Some(root) => inclusion_claim(answer, root, &found.header)?,
     };
     claim["block_id"] = found.header.id().to_string().into();
     claim["block_num"] = found.header.height.into();
+    claim["epoch"] = found.header.epoch.into();
     claim["network_id"] = anchor.network_id().to_string().into();
     claim["signers"] = found.signers.into();
     claim["time"] = utc(found.header.time_ms).into();

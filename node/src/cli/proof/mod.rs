@@ -1,18 +1,20 @@
 //! `dgt verify-certificate` and `dgt verify-proof`: verify a node's answers offline.
 //!
-//! Only the network file is trusted: it lists the validators' keys and defines block 0. The chain of trust
-//! runs from there to the certificate, down the headers to the block in question, and from a root in that
-//! block's header to the proof. [`check`] is the last step. It shares no code with the trees that create
+//! Only the network file is trusted: it lists the first committee and defines block 0. The chain of trust runs from
+//! there through the later committees to the certificate, down the headers to the block in question, and from a root
+//! in that block's header to the proof. [`check`] is the last step. It shares no code with the trees that create
 //! proofs, so a bug in them cannot mask itself.
 
 mod anchor;
 mod certificate;
 mod check;
 mod claim;
+mod history;
 mod source;
 #[cfg(test)]
 mod tests;
 
 pub(super) use certificate::VerifyCertificate;
 pub(super) use claim::VerifyProof;
+pub(super) use history::NetworkHistory;
 pub(super) use source::{NETWORK, RECEIPT};

@@ -8,7 +8,6 @@ use genesis::NetworkFile;
 use ledger_types::NetworkId;
 use serde_json::Value;
 
-use super::super::item::bytes_at;
 use super::anchor::Anchor;
 use crate::text_file::{read_text, read_text_file};
 use crate::wiring::read_network;
@@ -38,17 +37,16 @@ pub(in crate::cli) struct Source {
     /// The trusted network id. The network file that `dgt transaction proof` includes must match it.
     #[arg(long, value_name = "ID")]
     network_id: Option<NetworkId>,
+    /// An answer of GET /network, with epochs that the proof lacks. Repeat it for each page, in order.
+    #[arg(long, value_name = "FILE")]
+    epochs: Vec<PathBuf>,
 }
 
 impl Source {
     /// The document, with the node's answer under `data`, and the trusted network.
     pub(super) fn read(&self, wanted: Kind) -> Result<(Value, Anchor)> {
         let name = self.file.display();
-        let text = match self.file == Path::new("-") {
-            true => read_text(std::io::stdin(), ANSWER_BYTES).context("reading standard input")?,
-            false => read_text_file(&self.file)?,
-        };
-        let answer: Value = serde_json::from_str(&text).with_context(|| format!("{name} is not JSON"))?;
+        let answer = read_json(&self.file)?;
         match &answer["data"] {
             Value::Object(found) if wanted == Kind::Certificate && found.contains_key("block") => {
                 bail!("{name} is a proof: use `dgt verify-proof`")
@@ -59,7 +57,12 @@ impl Source {
             Value::Object(_) => {}
             _ => bail!("{name} is not a node's answer: it has no field `data`"),
         }
-        let anchor = self.anchor(answer[NETWORK].as_str())?;
+        let mut anchor = self.anchor(answer[NETWORK].as_str())?;
+        for path in &self.epochs {
+            let page = &read_json(path)?["data"];
+            ensure!(page["epochs"].is_array(), "{} is not an answer of GET /network", path.display());
+            anchor.follow(page).with_context(|| path.display().to_string())?;
+        }
         Ok((answer, anchor))
     }
 
@@ -86,14 +89,10 @@ impl Source {
     }
 }
 
-pub(super) fn certificate_of(answer: &Value) -> Result<Option<Vec<u8>>> {
-    match answer["certificate"].is_null() {
-        true => Ok(None),
-        false => bytes_at(answer, "/certificate").map(Some),
-    }
-}
-
-pub(super) fn headers_of(answer: &Value) -> Result<Vec<Vec<u8>>> {
-    let count = answer["headers"].as_array().map_or(0, Vec::len);
-    (0..count).map(|at| bytes_at(answer, &format!("/headers/{at}"))).collect()
+fn read_json(path: &Path) -> Result<Value> {
+    let text = match path == Path::new("-") {
+        true => read_text(std::io::stdin(), ANSWER_BYTES).context("reading standard input")?,
+        false => read_text_file(path)?,
+    };
+    serde_json::from_str(&text).with_context(|| format!("{} is not JSON", path.display()))
 }

@@ -27,7 +27,7 @@ fn block(header: &BlockHeader) -> Value {
 }
 
 fn refusal(answer: &Value) -> String {
-    format!("{:#}", proven(&ANCHOR, answer).unwrap_err())
+    format!("{:#}", proven(&mut ANCHOR.clone(), answer).unwrap_err())
 }
 
 /// The answer for an address in a state that has one value.
@@ -46,7 +46,7 @@ fn state_answer(address: Address) -> Value {
 fn a_value_and_its_absence_are_proven() {
     for address in [Address([1; 35]), Address([2; 35])] {
         let mut answer = state_answer(address);
-        let claim = proven(&ANCHOR, &answer).unwrap();
+        let claim = proven(&mut ANCHOR.clone(), &answer).unwrap();
         assert_eq!((claim["valid"].as_bool(), claim["block_num"].as_u64()), (Some(true), Some(3)));
         assert_eq!((&claim["value"], &claim["address"]), (&answer["value"], &answer["address"]));
         answer["value"] = if answer["value"].is_null() { base64(b"value") } else { Value::Null };
@@ -79,7 +79,7 @@ fn a_receipt_is_proven_under_its_own_root() {
         "block": block(&header), "content": base64(&contents[1]), "id": TransactionId([1; 64]).to_string(),
         "leaf_index": 1, "path": path, "root": "receipts_root",
     });
-    let claim = proven(&ANCHOR, &answer).unwrap();
+    let claim = proven(&mut ANCHOR.clone(), &answer).unwrap();
     assert_eq!((&claim["kind"], &claim["transaction_id"]), (&"receipt".into(), &answer["id"]));
     for (key, value, words) in [
         ("id", Value::from(TransactionId([2; 64]).to_string()), "another transaction"),

@@ -1,0 +1,87 @@
+//! `/network`: the network file, what has changed since, and the validators' addresses. A light client or a new node
+//! begins here. The network id proves everything but the addresses.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use axum::extract::State;
+use ledger_types::{BlockId, ConfigHash, NetworkId, Topology, setting};
+use serde::Serialize;
+
+use crate::call::Call;
+use crate::envelope::Envelope;
+use crate::epochs::EpochShape;
+use crate::error::ApiResult;
+use crate::shared::ApiContext;
+
+/// `GET /network?from_epoch=`.
+pub(crate) async fn network(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
+    let from_epoch = call.query.first_epoch()?;
+    shared
+        .heavy(move |shared| {
+            let description = &shared.api.description;
+            let first = description.epochs.get(0)?;
+            let current = description.epochs.current();
+            let rollbacks = description.lineage.rollbacks().iter().map(|(rollback, id)| RollbackShape {
+                block_id: rollback.block,
+                height: rollback.height.to_string(),
+                network_id: *id,
+            });
+            let shape = HistoryShape {
+                addresses: addresses(shared, &current.topology)?,
+                cfg_hash: first.topology.cfg_hash(),
+                epoch: current.number.to_string(),
+                epochs: EpochShape::list(shared, from_epoch..=current.number)?,
+                first_network_id: description.lineage.first(),
+                network_file: &description.network_file,
+                network_id: description.lineage.current(),
+                rollbacks: rollbacks.collect(),
+                topology: &first.topology,
+            };
+            Ok(Envelope::data(shape).link(call.link(&[])).ok())
+        })
+        .await
+}
+
+/// `HOST:PORT` by name: the address on the ledger, or else the one that this node uses. Unknown ones are omitted.
+fn addresses<'a>(shared: &ApiContext, committee: &'a Topology) -> ApiResult<BTreeMap<&'a str, String>> {
+    let api = &shared.api;
+    let stored = api.reader.state(&setting::address(setting::TOPOLOGY), api.reader.head().height)?;
+    let json = stored.and_then(|value| setting::value_of(setting::TOPOLOGY_ADDRESSES, &value));
+    let mut declared: BTreeMap<String, String> =
+        json.and_then(|json| serde_json::from_str(&json).ok()).unwrap_or_default();
+    let status = api.status.status();
+    let own = status.seat.place.map(|place| (place, &api.description.endpoint));
+    let endpoints: BTreeMap<_, _> =
+        status.links.iter().map(|link| (link.validator, &link.endpoint)).chain(own).collect();
+    let known = committee.validators().filter_map(|(place, validator)| {
+        let in_use = || Some(endpoints.get(&place)?.split_once("://")?.1.to_owned());
+        let address = declared.remove(&validator.name).or_else(in_use).filter(|it| !it.is_empty())?;
+        Some((validator.name.as_str(), address))
+    });
+    Ok(known.collect())
+}
+
+#[derive(Serialize)]
+struct HistoryShape<'a> {
+    addresses: BTreeMap<&'a str, String>,
+    /// The hash of `topology`.
+    cfg_hash: ConfigHash,
+    /// The current epoch. If `epochs` ends before it, the client asks for the rest.
+    epoch: String,
+    epochs: Vec<EpochShape>,
+    first_network_id: NetworkId,
+    network_file: &'a str,
+    network_id: NetworkId,
+    rollbacks: Vec<RollbackShape>,
+    /// The committee of epoch 0.
+    topology: &'a Topology,
+}
+
+#[derive(Serialize)]
+struct RollbackShape {
+    block_id: BlockId,
+    height: String,
+    /// The network's id after the rollback.
+    network_id: NetworkId,
+}
