@@ -24,7 +24,17 @@ fn build() -> PathBuf {
     let built = cargo()
         .current_dir(workspace::root())
         // Building the whole workspace gives dependencies the same features as `cargo test --workspace`.
-        .args(["build", "--workspace", "--bins", "--quiet", "--profile", profile, "--target-dir"])
+        // There are no examples, but asking for them also enables the features of dev-dependencies.
+        .args([
+            "build",
+            "--workspace",
+            "--bins",
+            "--examples",
+            "--quiet",
+            "--profile",
+            profile,
+            "--target-dir",
+        ])
         .arg(workspace::target_dir())
         .output()
         .expect("running cargo");
