@@ -1,6 +1,8 @@
 //! Changes of a test network's committee, as signed batches. Unlike a command, a batch can be posted again safely when
 //! a node dies.
 
+use std::path::Path;
+
 use data_encoding::HEXLOWER;
 use ledger_types::proto::client as proto;
 use ledger_types::signature::Curve;
@@ -43,16 +45,19 @@ impl Testnet {
         step
     }
 
-    /// A proposal by the admin key of node 0.
+    /// A proposal by the network's admin key.
     pub fn proposal(&self, steps: Vec<ChangeStep>, force: bool) -> proto::Batch {
         let change = TopologyChange { steps, force }.to_json();
         let nonce = self.epoch(0).to_string();
-        sign_batch(&self.read_key(0, "admin"), &[settings::propose(setting::TOPOLOGY, &change, &nonce)])
+        sign_batch(
+            &read_key(&self.path().join("keys/admin")),
+            &[settings::propose(setting::TOPOLOGY, &change, &nonce)],
+        )
     }
 
     /// Creates a node's next vote key, and returns the batch that rotates to it.
     pub fn rotation(&self, index: usize) -> proto::Batch {
-        let old = self.read_key(index, "vote");
+        let old = read_key(&self.home(index).path().join("keys/vote"));
         let new = self.make_key(index, "vote.next");
         let proof = new.sign(&Declaration::rotation_bytes(self.lineage(index).current(), public(&old)));
         sign_batch(&old, &[Declaration::Rotate { vote_key: public(&new), proof }.transaction()])
@@ -73,14 +78,13 @@ impl Testnet {
         }
         key
     }
+}
 
-    fn read_key(&self, index: usize, name: &str) -> PrivateKey {
-        let path = self.home(index).path().join("keys").join(name);
-        let read = |extension| std::fs::read_to_string(path.with_extension(extension)).expect("a key file");
-        let public: PublicKey = read("pub").trim().parse().expect("a public key");
-        let secret = HEXLOWER.decode(read("priv").trim().as_bytes()).expect("hex");
-        PrivateKey::from_bytes(public.curve(), secret.try_into().expect("32 bytes")).expect("a private key")
-    }
+fn read_key(path: &Path) -> PrivateKey {
+    let read = |extension| std::fs::read_to_string(path.with_extension(extension)).expect("a key file");
+    let public: PublicKey = read("pub").trim().parse().expect("a public key");
+    let secret = HEXLOWER.decode(read("priv").trim().as_bytes()).expect("hex");
+    PrivateKey::from_bytes(public.curve(), secret.try_into().expect("32 bytes")).expect("a private key")
 }
 
 /// The public half as a vote key or net key.
