@@ -1,7 +1,8 @@
-//! How costs grow: `cargo bench -p tests --bench growth [-- accounts nodes payloads sync replica history] [--large]`.
+//! How costs grow: `cargo bench -p tests --bench growth [-- accounts nodes payloads sync replica epochs history] [--large]`.
 //! `docs/benchmark.md` explains the parts and their figures.
 #![allow(clippy::print_stdout, clippy::panic, reason = "a benchmark prints and fails by panicking")]
 
+mod epochs;
 mod history;
 mod replica;
 mod sync;
@@ -31,7 +32,7 @@ const LOAD_OF_LARGE: &str = "--batch-size 100 --window 32";
 #[command(name = "growth")]
 struct Arguments {
     /// Parts to measure
-    #[arg(value_enum, default_values = ["accounts", "nodes", "payloads", "sync", "replica"])]
+    #[arg(value_enum, default_values = ["accounts", "nodes", "payloads", "sync", "replica", "epochs"])]
     parts: Vec<Part>,
     /// Network for the part `accounts`, as CLUSTERSxNODES
     #[arg(long, default_value = "1x4")]
@@ -56,6 +57,8 @@ enum Part {
     Sync,
     /// Catch-up rate of a new replica, and commit latency with and without a replica
     Replica,
+    /// Pause at a boundary, admission of a node, and rotation of all keys
+    Epochs,
     /// Growth of a long chain on one node under container limits; takes half an hour and is not run by default
     History,
 }
@@ -73,6 +76,7 @@ fn main() {
             Part::Payloads => growth.payloads(),
             Part::Sync => sync::measure(&mut growth),
             Part::Replica => replica::measure(&mut growth),
+            Part::Epochs => epochs::measure(&mut growth),
             Part::History => history::measure(&mut growth),
         }
     }
