@@ -122,7 +122,8 @@ impl Home {
         self.keys().join("vote-generation")
     }
 
-    /// Exists once this node has seen a boundary. From then on, its keys and peers need not be in the network file.
+    /// Names the newest epoch that this node has entered, once it has seen a boundary. From then on, its keys and peers
+    /// need not be in the network file.
     pub(crate) fn changed_committee_marker(&self) -> PathBuf {
         self.keys().join("committee-changed")
     }

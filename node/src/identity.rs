@@ -52,10 +52,9 @@ impl Seat {
         let vote_key = read_needed(home, "vote")?;
         let net_key = read_needed(home, "net")?;
         // Only the ledger knows later committees, and it may be empty.
-        if !settings.join.is_empty()
-            || operator == Operator::Restored
-            || home.changed_committee_marker().exists()
-        {
+        let has_restored_later_key =
+            operator == Operator::Restored && genesis.topology.find(&VoteKey(ed25519(&vote_key)?)).is_none();
+        if !settings.join.is_empty() || has_restored_later_key || home.changed_committee_marker().exists() {
             return Ok(Self { own: None, net_key });
         }
         let own = place(&genesis.topology, home, &vote_key, &net_key)?;

@@ -168,3 +168,24 @@ fn a_removal_waits_while_the_remaining_nodes_would_have_no_quorum() {
     network.commit(2, &sign_batch(&key(Curve::Ed25519, "alice"), &[set("after leaving", 1)]));
     check_stopped(network);
 }
+
+#[test]
+fn an_emptied_founder_does_not_continue_the_epoch_in_which_it_was_alone() {
+    let mut network = Testnet::start(1, 1);
+    let to_four = (0..3).map(|_| network.start_newcomer(0)).collect();
+    cross(&network, &network.proposal(to_four, true));
+    network.commit_until_all_vote("grown");
+    network.wipe(0);
+    std::fs::remove_file(network.home(0).path().join("keys/vote-generation")).unwrap();
+    network.start_node(0);
+    let fork = sign_batch(&key(Curve::Ed25519, "alice"), &[set("fork", 1)]);
+    assert_eq!(network.client(0).try_submit(&[fork]).unwrap().status, 503);
+    assert!(network.status(0)["joining"]["detail"].to_string().contains("set network.join"));
+
+    network.stop(0);
+    let join = format!("network.join={}", network.client(1).url());
+    network.start_with(0, &["--restored", "--set", &join]);
+    network.wait_same_head();
+    network.commit_until_all_vote("back");
+    check_stopped(network);
+}

@@ -127,7 +127,8 @@ pub(super) fn doubt(start: &Start, loaded: &LoadedRecords, topology: &Topology) 
                 false => format!(
                     "{cause}: start this node once with `dgt start --trust-vote-store`, and it continues \
                      from its newest block. What was committed after the backup is lost, since no other node \
-                     has it"
+                     has it. But if other validators joined after the backup, that would fork the chain: catch up \
+                     from one of them with `dgt start --follow URL` instead"
                 ),
                 true => format!(
                     "{cause}: this node does not vote until enough peers have told it how far it may have \

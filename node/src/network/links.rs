@@ -11,10 +11,11 @@ use parking_lot::RwLock;
 use tokio::sync::Notify;
 
 use super::peer::Peer;
-use super::roster::{PeerConfig, Roster};
+use super::roster::{Handover, PeerConfig, Roster};
 use super::streams::StreamKind;
 use super::transport::Transport;
 use super::trouble::LinkProblem;
+use crate::clock::wall_ms;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct LinkState {
@@ -87,8 +88,12 @@ impl Links {
     /// Links that report being up but have no connection.
     #[cfg(test)]
     pub(crate) fn to(peers: impl IntoIterator<Item = ValidatorId>) -> Self {
-        let config =
-            |id: ValidatorId| PeerConfig { name: id.to_string(), place: Some(id), addresses: Vec::new() };
+        let config = |id: ValidatorId| PeerConfig {
+            name: id.to_string(),
+            place: Some(id),
+            handover: None,
+            addresses: Vec::new(),
+        };
         let peers = (0..).zip(peers).map(|(index, id)| (NetKey([index; 32]), config(id))).collect();
         let links = Self::none();
         links.set_roster(Roster { peers, ..Roster::default() });
@@ -130,6 +135,11 @@ impl Links {
 
     pub(super) fn believed(&self) -> usize {
         self.table.read().believed
+    }
+
+    /// The handover of a former validator, once it has ended.
+    pub(crate) fn ended_handover(&self, key: &NetKey) -> Option<Handover> {
+        self.table.read().entries.get(key)?.config.handover.filter(|handover| handover.ends_ms < wall_ms())
     }
 
     pub(crate) fn has_peers(&self) -> bool {

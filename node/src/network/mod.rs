@@ -30,6 +30,6 @@ mod trouble;
 pub(crate) use link::Inbox;
 pub(crate) use links::{LinkState, Links};
 pub(crate) use open::{Config, open};
-pub(crate) use roster::{PeerConfig, Roster};
+pub(crate) use roster::{Handover, PeerConfig, Roster};
 pub(crate) use streams::StreamKind;
 pub(crate) use transport::Transport;

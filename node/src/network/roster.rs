@@ -23,4 +23,15 @@ pub(crate) struct PeerConfig {
     pub(crate) place: Option<ValidatorId>,
     /// `HOST:PORT`, tried in turn. Without any, the peer has to dial this node.
     pub(crate) addresses: Vec<String>,
+    /// `None` unless the node has left the committee.
+    pub(crate) handover: Option<Handover>,
+}
+
+/// The time after a boundary in which a removed validator may still read new blocks and pass on batches.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Handover {
+    /// The height of the boundary. Blocks up to there stay available, so that the node can learn of its removal.
+    pub(crate) height: u64,
+    /// In milliseconds since 1970.
+    pub(crate) ends_ms: u64,
 }

@@ -95,7 +95,7 @@ impl fmt::Display for LinkProblem {
                  `dgt rollback` was run on one side only",
             ),
             Self::OtherKey(_) => f.write_str(
-                "the node at its address has a different net key: correct the \
+                "the node at its address has another net key: correct the \
                  address in network.peers, or the keys of that node",
             ),
             Self::Own => f.write_str("its address in network.peers is that of this node: correct it"),

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use bytes::Bytes;
 use consensus::Message;
 use ledger::store::StoreError;
 use ledger_types::topology::NetKey;
@@ -19,6 +20,9 @@ use crate::votes::finalization;
 /// The least time between two answers of one kind to one peer.
 const PACE: Duration = Duration::from_millis(20);
 
+/// How many bytes of blocks a peer may request within [`PACE`].
+const PACE_BYTES: u32 = 1 << 20;
+
 pub(super) struct HistoryServer {
     role: RoleContext,
     links: Links,
@@ -33,25 +37,30 @@ impl HistoryServer {
 
     /// The peer's stream waits meanwhile, which limits its requests.
     pub(super) async fn send_run(&self, peer: NetKey, from_height: u64) {
-        let next_at = Instant::now() + PACE;
-        let read = move |role: &RoleContext| {
-            let run = range::read(&role.ledger, role.lineage.origin(), from_height)?;
-            Ok(run.map(|run| Message::Run(Box::new(run))))
+        let began = Instant::now();
+        let run = match self.links.ended_handover(&peer) {
+            Some(handover) if from_height > handover.height => None,
+            _ => self.read(move |role| range::read(&role.ledger, role.lineage.origin(), from_height)).await,
         };
-        if !self.answer(peer, read).await {
-            FollowerFrame::NoRun { head_height: self.role.ledger.head().height }.send(&self.links, &peer);
+        let bytes: usize = run.iter().flat_map(|run| &run.bodies).map(Bytes::len).sum();
+        match run {
+            Some(run) => self.links.send_to(&peer, &Message::Run(Box::new(run))),
+            None => {
+                FollowerFrame::NoRun { head_height: self.role.ledger.head().height }.send(&self.links, &peer)
+            }
         }
-        sleep_until(next_at).await;
+        sleep_until(began + PACE * (1 + u32::try_from(bytes).unwrap_or(u32::MAX) / PACE_BYTES)).await;
     }
 
     /// Sends the finalization of the last block of an epoch that has ended here.
     pub(super) async fn send_boundary(&self, peer: NetKey, epoch: u64) {
-        if self.take_turn(peer) {
-            let read = move |role: &RoleContext| {
-                let boundary = role.epochs.get(epoch + 1)?.height;
-                Ok(finalization(role.ledger.consensus(), boundary)?.map(Message::Certificate))
-            };
-            self.answer(peer, read).await;
+        let read = move |role: &RoleContext| {
+            finalization(role.ledger.consensus(), role.epochs.get(epoch + 1)?.height)
+        };
+        if self.take_turn(peer)
+            && let Some(certificate) = self.read(read).await
+        {
+            self.links.send_to(&peer, &Message::Certificate(certificate));
         }
     }
 
@@ -65,21 +74,13 @@ impl HistoryServer {
         is_due
     }
 
-    /// Reads an answer on a blocking thread and sends it. Returns whether there was one.
-    async fn answer(
+    /// Reads on a blocking thread. After an error, the peer will ask another node.
+    async fn read<T: Send + 'static>(
         &self,
-        peer: NetKey,
-        read: impl FnOnce(&RoleContext) -> Result<Option<Message>, StoreError> + Send + 'static,
-    ) -> bool {
+        read: impl FnOnce(&RoleContext) -> Result<Option<T>, StoreError> + Send + 'static,
+    ) -> Option<T> {
         let role = self.role.clone();
-        let links = self.links.clone();
-        let answer = move || match read(&role) {
-            Ok(message) => message.inspect(|message| links.send_to(&peer, message)).is_some(),
-            Err(error) => {
-                tracing::error!(peer = %links.name(&peer), %error, "cannot answer a peer's request");
-                false
-            }
-        };
-        spawn_blocking(answer).await.unwrap_or(false)
+        let found = spawn_blocking(move || read(&role)).await.ok()?;
+        found.inspect_err(|error| tracing::error!(%error, "cannot answer a peer's request")).ok()?
     }
 }

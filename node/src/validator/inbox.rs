@@ -34,6 +34,7 @@ pub(crate) struct PeerInbox {
     quotas: PeerQuotas,
     batches: PeerIntake,
     history: HistoryServer,
+    links: Links,
     /// The last epoch for which a frame of each peer has waited.
     awaited: Mutex<BTreeMap<NetKey, u64>>,
 }
@@ -41,7 +42,14 @@ pub(crate) struct PeerInbox {
 impl PeerInbox {
     pub(crate) fn new(term: CurrentTerm, batches: PeerIntake, role: RoleContext, links: Links) -> Self {
         let quotas = PeerQuotas::new(WAITING_MESSAGES, WAITING_BYTES);
-        Self { term, quotas, batches, history: HistoryServer::new(role, links), awaited: Mutex::default() }
+        Self {
+            term,
+            quotas,
+            batches,
+            history: HistoryServer::new(role, links.clone()),
+            links,
+            awaited: Mutex::default(),
+        }
     }
 
     async fn take_follower_frame(&self, from: NetKey, frame: FollowerFrame) {
@@ -119,6 +127,7 @@ impl PeerInbox {
 impl Inbox for PeerInbox {
     async fn take(&self, from: NetKey, way: StreamKind, frame: Bytes) -> Result<(), String> {
         match (way, FollowerFrame::decode(&frame)) {
+            (StreamKind::Batches, _) if self.links.ended_handover(&from).is_some() => Ok(()),
             (StreamKind::Batches, _) => self.batches.take(from, frame).await,
             (StreamKind::Consensus, Some(frame)) => {
                 self.take_follower_frame(from, frame).await;

@@ -8,6 +8,7 @@ mod declarer;
 mod history;
 pub(crate) mod inbox;
 mod offenders;
+mod reached;
 mod roster;
 mod seat;
 mod services;
@@ -70,8 +71,9 @@ impl RunningValidator {
         let supervisor = Supervisor::start(context.clone(), operator)?;
         let term = supervisor.term();
         let on_panic = {
-            let fail = term.hooks().fail;
-            move |reason| fail(reason)
+            // Threads that are never joined keep this, so it must not keep the files open.
+            let fault = context.role.fault.clone();
+            move |reason| fault.set_fatal(reason)
         };
 
         let verifiers = Arc::new(Verifiers::start(on_panic.clone())?);

@@ -9,10 +9,16 @@ use txfamilies::topology::Membership;
 
 use crate::config::Settings;
 use crate::names;
-use crate::network::{PeerConfig, Roster};
+use crate::network::{Handover, PeerConfig, Roster};
 
 /// The validators of this epoch and the previous one, and the new nodes of agreed changes. May include this node.
-pub(super) fn of(epoch: &Epoch, previous: &Topology, membership: &Membership, settings: &Settings) -> Roster {
+pub(super) fn of(
+    epoch: &Epoch,
+    previous: &Topology,
+    handover: Handover,
+    membership: &Membership,
+    settings: &Settings,
+) -> Roster {
     let mut peers: BTreeMap<NetKey, PeerConfig> = BTreeMap::new();
     for (id, validator) in epoch.topology.validators() {
         // The setting takes precedence, but it may still name a machine that has been replaced.
@@ -20,7 +26,10 @@ pub(super) fn of(epoch: &Epoch, previous: &Topology, membership: &Membership, se
             configured(settings, &epoch.topology, id),
             membership.addresses.get(&validator.name).map(String::as_str),
         );
-        peers.insert(validator.net_key, PeerConfig { name: id.to_string(), place: Some(id), addresses });
+        peers.insert(
+            validator.net_key,
+            PeerConfig { name: id.to_string(), place: Some(id), handover: None, addresses },
+        );
     }
     for (agreed, next) in membership.prospects() {
         let proposed: BTreeMap<&str, &str> = agreed.change.addresses().collect();
@@ -28,6 +37,7 @@ pub(super) fn of(epoch: &Epoch, previous: &Topology, membership: &Membership, se
             peers.entry(validator.net_key).or_insert_with(|| PeerConfig {
                 name: format!("{} (joining)", validator.name),
                 place: None,
+                handover: None,
                 addresses: in_order(
                     proposed.get(validator.name.as_str()).copied(),
                     configured(settings, &next, id),
@@ -36,7 +46,12 @@ pub(super) fn of(epoch: &Epoch, previous: &Topology, membership: &Membership, se
         }
     }
     for (id, validator) in previous.validators() {
-        let former = PeerConfig { name: format!("{id} (former)"), place: None, addresses: Vec::new() };
+        let former = PeerConfig {
+            name: format!("{id} (former)"),
+            place: None,
+            addresses: Vec::new(),
+            handover: Some(handover),
+        };
         peers.entry(validator.net_key).or_insert(former);
     }
     Roster { epoch: epoch.number, peers, believed: faulty(epoch.topology.validators().count()) + 1 }

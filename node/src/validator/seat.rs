@@ -21,7 +21,7 @@ use crate::vote_keys::VoteKeys;
 pub(super) struct Departure {
     name: String,
     /// The first epoch without this node.
-    epoch: Arc<Epoch>,
+    pub(super) epoch: Arc<Epoch>,
 }
 
 impl Departure {
@@ -37,12 +37,17 @@ impl Departure {
     }
 
     /// The next committee needs this node until a quorum of it has the boundary (SPEC 3.16 E8).
-    fn progress(&self, head_height: u64, source: &LinkedSource) -> Transition {
+    fn progress(&self, context: &ValidatorContext, source: &LinkedSource) -> Transition {
         let Epoch { height, topology, .. } = &*self.epoch;
         let is_replaced = topology.validators().any(|(_, validator)| validator.name == self.name);
         let what = if is_replaced { "replaced" } else { "removed" };
-        let is_done = head_height > *height || Quorum::of(topology).is_met_by(source.holders_of(*height));
-        let (stage, advice) = match is_done {
+        let has_begun = context.role.ledger.head().height > *height
+            || Quorum::of(topology).is_met_by(source.holders_of(*height));
+        let (stage, advice) = match has_begun {
+            true if context.pool.pending_since_ms().is_some() => (
+                TransitionStage::Serves,
+                "send its clients to other nodes, and let its pending batches be decided",
+            ),
             true => (TransitionStage::Done, "it may be switched off"),
             false => (
                 TransitionStage::Serves,
@@ -53,6 +58,19 @@ impl Departure {
             stage,
             detail: format!("this node, {}, was {what} in block {height}: {advice}", self.name),
         }
+    }
+}
+
+/// The status of a node whose blocks end before an epoch that it had already entered.
+pub(super) fn of_restored(epoch: &Epoch, reached: u64) -> SeatStatus {
+    let detail = format!(
+        "this node had reached epoch {reached}, but its blocks end in epoch {}, so it is catching up. If it has no \
+         links, set network.join to the URL of a validator. If no node has the later blocks, run `dgt rollback`",
+        epoch.number
+    );
+    SeatStatus {
+        joining: Some(Transition { stage: TransitionStage::Follows, detail }),
+        ..SeatStatus::default()
     }
 }
 
@@ -76,7 +94,7 @@ pub(super) fn of_outsider(
             context.home.keys().display()
         ),
         (None, None, Some(departure)) => {
-            let leaving = Some(departure.progress(context.role.ledger.head().height, source));
+            let leaving = Some(departure.progress(context, source));
             return Ok(SeatStatus { leaving, ..SeatStatus::default() });
         }
         (None, None, None) => {

@@ -15,6 +15,7 @@ use super::offenders;
 use super::shared::ValidatorContext;
 use super::term::{Activity, CurrentTerm};
 use crate::batches::ClientIntake;
+use crate::clock::wall_ms;
 use crate::engine::EngineHandle;
 use crate::network::LinkState;
 use crate::status::{catching_up, disk_free_bytes, files, quorum};
@@ -32,9 +33,14 @@ impl ValidatorIntake {
         let is_linked = || term.committee.quorum().is_met_by(self.context.links.reachable().into_keys());
         match &term.activity {
             Activity::Votes { .. } => self.pool.submit(batches).await,
-            Activity::Follows { .. } if is_linked() => self.pool.submit(batches).await,
+            Activity::Follows { handover, .. }
+                if is_linked() && handover.is_none_or(|it| wall_ms() < it.ends_ms) =>
+            {
+                self.pool.submit(batches).await
+            }
             Activity::Follows { .. } if self.context.settings.join.is_empty() => Err(IntakeError::NotReady(
-                "this node is not in the committee and has too few links to it: use another node".to_owned(),
+                "this node is not in the committee and cannot pass batches on to it: use another node"
+                    .to_owned(),
             )),
             Activity::Follows { services, .. } => services.intake.submit(batches).await,
         }

@@ -8,8 +8,8 @@ use bytes::Bytes;
 use consensus::Timing;
 use ledger::Pool;
 use ledger::store::StoreError;
-use ledger_types::setting;
 use ledger_types::topology::NetKey;
+use ledger_types::{Epoch, setting};
 use parking_lot::Mutex;
 use txfamilies::topology::Membership;
 
@@ -18,8 +18,11 @@ use crate::batches::{Admission, Broadcast, ClientAdmission};
 use crate::clock::Clock;
 use crate::config::Settings;
 use crate::home::Home;
-use crate::network::Links;
+use crate::network::{Handover, Links};
 use crate::role::RoleContext;
+
+/// The length of a [`Handover`].
+const HANDOVER_MS: u64 = 3_600_000;
 
 pub(super) struct ValidatorContext {
     pub(super) role: RoleContext,
@@ -66,6 +69,12 @@ impl ValidatorContext {
             broadcast: self.broadcast.clone(),
             pipeline: self.role.pipeline.clone(),
         }
+    }
+
+    /// The handover of the validators that left when this epoch began.
+    pub(super) fn handover(&self, epoch: &Epoch) -> Result<Handover> {
+        let boundary = self.role.ledger.reader().header(epoch.height)?.context("a boundary is missing")?;
+        Ok(Handover { height: epoch.height, ends_ms: boundary.time_ms.saturating_add(HANDOVER_MS) })
     }
 
     /// The value at a setting's address in the newest state; empty if there is none.

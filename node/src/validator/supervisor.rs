@@ -19,10 +19,9 @@ use super::declarer::Declarer;
 use super::seat::{self, Departure};
 use super::shared::ValidatorContext;
 use super::term::{Activity, CurrentTerm, Term};
-use super::{offenders, roster};
+use super::{offenders, reached, roster};
 use crate::engine::{Engine, Occasion, Parts, begin_incarnation};
 use crate::follower::Follower;
-use crate::keys::write_line;
 use crate::reason::reason;
 use crate::runs::LinkedSource;
 use crate::vote_keys::VoteKeys;
@@ -51,6 +50,8 @@ enum EpochWorker {
 
 struct EpochState {
     epoch: Arc<Epoch>,
+    /// The newest epoch that this node had entered before this one began. After a restore it may be a later one.
+    reached: u64,
     keys: VoteKeys,
     membership: Membership,
     /// The state value from which `membership` was read, to notice a change without decoding it.
@@ -127,6 +128,9 @@ impl Supervisor {
             }
             None => context.broadcast.repeat(context.clock.now().monotonic_ms),
         }
+        if state.is_past() {
+            return self.report(None);
+        }
         let progress = state.declarer.declare(context, &term, &state.membership, &state.keys)?;
         self.report(progress)
     }
@@ -180,6 +184,9 @@ impl Supervisor {
                 change: progress.map(|progress| progress.detail),
                 ..SeatStatus::default()
             },
+            (Activity::Follows { .. }, _) if self.state.is_past() => {
+                seat::of_restored(epoch, self.state.reached)
+            }
             (Activity::Follows { .. }, joining @ Some(_)) => SeatStatus { joining, ..SeatStatus::default() },
             (Activity::Follows { source, .. }, None) => {
                 seat::of_outsider(&self.context, epoch, departure.as_ref(), source)?
@@ -211,6 +218,7 @@ impl EpochState {
             epoch,
             keys,
             departure,
+            reached: reached::read(&context.home, context.role.lineage.current())?,
             membership: context.membership()?,
             stored_membership: context.state_of(setting::TOPOLOGY)?,
             timing: context.timing()?,
@@ -223,20 +231,16 @@ impl EpochState {
     fn begin(&self, context: &ValidatorContext, occasion: Occasion) -> Result<(EpochWorker, Arc<Term>)> {
         let ValidatorContext { role, home, .. } = context;
         let Epoch { number, topology, .. } = &*self.epoch;
-        // The marker comes first: without it, a start refuses a vote key that the network file does not list.
-        if *number > 0 && !home.changed_committee_marker().exists() {
-            write_line(
-                &home.changed_committee_marker(),
-                "The committee has changed since the network was created.",
-                0o644,
-            )?;
+        // Before the keys are renamed: without this file, a start refuses a key that the network file does not list.
+        if *number > self.reached {
+            reached::write(home, role.lineage.current(), *number)?;
         }
         self.keys.finish_rotation(*number, topology)?;
         self.set_roster(context)?;
         role.pipeline.add_validators(topology.validators().map(|(id, _)| id));
         let committee = Arc::new(Committee::of(role.lineage.clone(), &self.epoch));
-        let Some((own, key)) = self.keys.seat_in(topology) else {
-            return follow(context, committee, occasion);
+        let Some((own, key)) = self.keys.seat_in(topology).filter(|_| !self.is_past()) else {
+            return self.follow(context, committee, occasion);
         };
         let engine = Engine::start(Parts {
             ledger: role.ledger.clone(),
@@ -262,6 +266,11 @@ impl EpochState {
         Ok((EpochWorker::Engine(engine), Term::new(committee, activity)))
     }
 
+    /// Whether this epoch is known to be over.
+    fn is_past(&self) -> bool {
+        self.epoch.number < self.reached
+    }
+
     /// Takes up new agreed changes, declarations and addresses.
     fn follow_membership(&mut self, context: &ValidatorContext) -> Result<()> {
         let stored = context.state_of(setting::TOPOLOGY)?;
@@ -279,38 +288,47 @@ impl EpochState {
 
     fn set_roster(&self, context: &ValidatorContext) -> Result<()> {
         let previous = context.role.epochs.get(self.epoch.number.saturating_sub(1))?;
-        let mut roster = roster::of(&self.epoch, &previous.topology, &self.membership, &context.settings);
+        let mut roster = roster::of(
+            &self.epoch,
+            &previous.topology,
+            context.handover(&self.epoch)?,
+            &self.membership,
+            &context.settings,
+        );
         let is_listed = roster.peers.remove(&context.net_key).is_some();
-        // The others refuse a node that is not listed. One without a source dials anyway, unless it has left: it may
-        // be listed in an epoch that it has not reached.
-        if !is_listed && (self.departure.is_some() || !context.settings.join.is_empty()) {
+        // The others refuse a node that is not listed. It dials anyway if it may be listed in a later epoch and knows of
+        // that epoch, or has no other way to learn of it.
+        if !is_listed && !self.is_past() && (self.departure.is_some() || !context.settings.join.is_empty()) {
             roster.peers.clear();
         }
         context.links.set_roster(roster);
         Ok(())
     }
-}
 
-fn follow(
-    context: &ValidatorContext,
-    committee: Arc<Committee>,
-    occasion: Occasion,
-) -> Result<(EpochWorker, Arc<Term>)> {
-    if let Occasion::Launch(_) = occasion {
-        // Records a restore now, so that it still counts when this node gets a seat.
-        begin_incarnation(
-            &context.role.ledger,
-            &context.home.vote_generation_file(),
-            &committee,
-            None,
-            occasion,
-        )?;
+    fn follow(
+        &self,
+        context: &ValidatorContext,
+        committee: Arc<Committee>,
+        occasion: Occasion,
+    ) -> Result<(EpochWorker, Arc<Term>)> {
+        if let Occasion::Launch(_) = occasion {
+            // Records a restore now, so that it still counts when this node gets a seat.
+            begin_incarnation(
+                &context.role.ledger,
+                &context.home.vote_generation_file(),
+                &committee,
+                None,
+                occasion,
+            )?;
+        }
+        let handover =
+            self.departure.as_ref().map(|departure| context.handover(&departure.epoch)).transpose()?;
+        let source = Arc::new(LinkedSource::new(context.links.clone()));
+        let linked = Some((source.clone(), context.pool.clone()));
+        let (follower, services) = Follower::start(context.role.clone(), &context.settings.join, linked)?;
+        Ok((
+            EpochWorker::Follower { _threads: follower },
+            Term::new(committee, Activity::Follows { services, source, handover }),
+        ))
     }
-    let source = Arc::new(LinkedSource::new(context.links.clone()));
-    let linked = Some((source.clone(), context.pool.clone()));
-    let (follower, services) = Follower::start(context.role.clone(), &context.settings.join, linked)?;
-    Ok((
-        EpochWorker::Follower { _threads: follower },
-        Term::new(committee, Activity::Follows { services, source }),
-    ))
 }

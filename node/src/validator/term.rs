@@ -10,6 +10,7 @@ use super::signatures::Remembering;
 use crate::batches::EngineHooks;
 use crate::engine::EngineHandle;
 use crate::fault::Fault;
+use crate::network::Handover;
 use crate::role::RoleServices;
 use crate::runs::LinkedSource;
 
@@ -28,6 +29,8 @@ pub(crate) enum Activity {
     Follows {
         services: RoleServices,
         source: Arc<LinkedSource>,
+        /// `None` unless this node has left the committee.
+        handover: Option<Handover>,
     },
 }
 

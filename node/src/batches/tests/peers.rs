@@ -34,7 +34,6 @@ async fn frames_that_no_honest_peer_sends_are_errors() {
         let refused = intake.take(net_key(2), frame).await.unwrap_err();
         assert!(refused.contains(reason), "{refused}");
     }
-    assert!(intake.take(net_key(5), Bytes::new()).await.is_err(), "not a member");
     // A forgery is detected asynchronously: the sender's next frame is refused, and other batches are unaffected.
     let refused = intake.take(net_key(3), Bytes::new()).await.unwrap_err();
     assert!(refused.contains("signature") && refused.contains(&batch(2).id.to_string()), "{refused}");

@@ -13,7 +13,7 @@ use tokio::sync::watch;
 
 use super::{Bench, EngineEvent, EngineHandle};
 use crate::batches::{PeerIntake, Verifiers};
-use crate::network::{Inbox as _, Links, StreamKind};
+use crate::network::{Handover, Inbox as _, Links, PeerConfig, Roster, StreamKind};
 use crate::role::RoleContext;
 use crate::testing::{batch, net_key, validator};
 use crate::validator::inbox::{PeerInbox, WAITING_BYTES, WAITING_MESSAGES};
@@ -24,6 +24,10 @@ fn inbox(bench: &Bench) -> PeerInbox {
 }
 
 fn inbox_of(bench: &Bench, handle: EngineHandle) -> PeerInbox {
+    inbox_with(bench, handle, Links::none())
+}
+
+fn inbox_with(bench: &Bench, handle: EngineHandle, links: Links) -> PeerInbox {
     let verifiers = Arc::new(Verifiers::start(|reason| panic!("{reason}")).unwrap());
     let role = RoleContext {
         ledger: bench.ledger.clone(),
@@ -39,7 +43,7 @@ fn inbox_of(bench: &Bench, handle: EngineHandle) -> PeerInbox {
     );
     let term = CurrentTerm::new(watch::channel(term).1, role.fault.clone());
     let batches = PeerIntake::start(verifiers, bench.admission.clone(), term.hooks()).unwrap();
-    PeerInbox::new(term, batches, role, Links::none())
+    PeerInbox::new(term, batches, role, links)
 }
 
 fn entries(bytes: usize) -> Bytes {
@@ -154,4 +158,17 @@ fn batches_go_to_the_pool() {
     assert_eq!(inbox.take(net_key(2), StreamKind::Batches, frame).now_or_never(), Some(Ok(())));
     assert!(matches!(bench.events.recv(), Ok(EngineEvent::PoolChanged)));
     assert!(bench.pool.contains(&batch(1).id));
+}
+
+#[tokio::test]
+async fn batches_of_a_removed_validator_are_read_only_during_its_handover() {
+    let bench = Bench::new(4);
+    for (ends_ms, is_read) in [(u64::MAX, true), (0, false)] {
+        let handover = Some(Handover { height: 0, ends_ms });
+        let former = PeerConfig { name: String::new(), place: None, addresses: Vec::new(), handover };
+        let links = Links::none();
+        links.set_roster(Roster { peers: [(net_key(5), former)].into(), ..Roster::default() });
+        let inbox = inbox_with(&bench, bench.handle(4, true), links);
+        assert_eq!(inbox.take(net_key(5), StreamKind::Batches, "junk".into()).await.is_err(), is_read);
+    }
 }

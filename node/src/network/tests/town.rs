@@ -111,6 +111,7 @@ impl Town {
                 PeerConfig {
                     name: place(node).to_string(),
                     place: Some(place(node)),
+                    handover: None,
                     addresses: vec![address.to_string()],
                 },
             )

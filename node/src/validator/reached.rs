@@ -1,0 +1,28 @@
+//! The newest epoch that this node has entered. It is kept with the keys, so it survives a restore of the data.
+//!
+//! The node takes no seat in an earlier epoch. That matters most for an epoch in which it was the only validator: no
+//! peer could tell it that the epoch is over, so it would continue alone and fork the chain.
+
+use anyhow::{Context as _, Result};
+use ledger_types::NetworkId;
+
+use crate::home::Home;
+use crate::keys::write_line;
+use crate::text_file::read_text_file;
+
+/// An epoch from before a rollback does not count.
+pub(super) fn read(home: &Home, network_id: NetworkId) -> Result<u64> {
+    let path = home.changed_committee_marker();
+    if !path.exists() {
+        return Ok(0);
+    }
+    let text = read_text_file(&path)?;
+    let fields = text.trim().split_once(' ').and_then(|(epoch, id)| epoch.parse().ok().zip(id.parse().ok()));
+    let (epoch, id): (u64, NetworkId) = fields
+        .with_context(|| format!("{} is damaged: remove it and start with --restored", path.display()))?;
+    Ok(if id == network_id { epoch } else { 0 })
+}
+
+pub(super) fn write(home: &Home, network_id: NetworkId, epoch: u64) -> Result<()> {
+    write_line(&home.changed_committee_marker(), &format!("{epoch} {network_id}"), 0o644)
+}
