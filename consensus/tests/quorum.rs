@@ -1,10 +1,11 @@
 //! Checks quorums by brute force for every cluster shape with at most 16 nodes.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use consensus::Quorum;
 use consensus::quorum::faulty;
-use ledger_types::ValidatorId;
+use consensus::{Committee, Quorum};
+use ledger_types::topology::{Cluster, NetKey, QuorumRule, Validator};
+use ledger_types::{BlockId, NetworkId, Topology, ValidatorId, VoteKey};
 
 /// Every way to divide up to `nodes` nodes into clusters. The order of the clusters does not matter.
 fn shapes(nodes: usize) -> Vec<Vec<usize>> {
@@ -188,4 +189,89 @@ fn thresholds_match_the_specification() {
     assert_eq!([1, 4, 8, 12, 16].map(|size| thresholds(&[size]).flat), [1, 3, 6, 9, 11]);
     let large = |clusters: usize, size: usize| thresholds(&vec![size; clusters]);
     assert_eq!((large(6, 6).flat, large(16, 16).flat, large(16, 16).clusters), (25, 171, 11));
+}
+
+/// The members whose bit is set.
+fn subset(members: &[ValidatorId], bits: usize) -> Vec<ValidatorId> {
+    (0..members.len()).filter(|bit| bits >> bit & 1 == 1).map(|bit| members[bit]).collect()
+}
+
+/// A topology in which only some places have validators; `None` if it is not valid.
+fn occupied(shape: &[usize], taken: &[ValidatorId]) -> Option<Topology> {
+    let cluster = |(index, size): (usize, &usize)| Cluster {
+        name: format!("c{index}"),
+        validators: vec![Validator::VACANT; *size],
+    };
+    let mut clusters: Vec<Cluster> = shape.iter().enumerate().map(cluster).collect();
+    for (number, place) in (1u8..).zip(taken) {
+        let (vote_key, net_key) = (VoteKey([number; 32]), NetKey([!number; 32]));
+        clusters[usize::from(place.cluster)].validators[usize::from(place.node)] =
+            Validator { name: format!("n{number}"), vote_key, net_key, delegate: true };
+    }
+    Topology::new(clusters).ok()
+}
+
+#[test]
+fn may_fail_is_one_less_than_the_fewest_failures_that_break_the_quorum() {
+    for shape in shapes(10) {
+        let members = members(&shape);
+        let by_nodes = occupied(&shape, &members).map(|it| Quorum::of(&it.with_rule(QuorumRule::Nodes)));
+        for quorum in by_nodes.into_iter().chain([Quorum::new(shape.clone())]) {
+            let mut fatal = vec![0usize; 1 << members.len()];
+            for up in 0..fatal.len() {
+                let nodes = subset(&members, up);
+                if quorum.is_met_by(nodes.iter().copied()) {
+                    let smaller = (0..members.len()).map(|bit| up & !(1 << bit)).filter(|rest| *rest != up);
+                    fatal[up] = 1 + smaller.map(|rest| fatal[rest]).min().unwrap();
+                }
+                assert_eq!(quorum.may_fail(nodes), fatal[up].checked_sub(1), "{quorum:?} {up:b}");
+            }
+        }
+    }
+}
+
+#[test]
+fn by_nodes_is_safe_exactly_if_no_overlap_of_two_quorums_can_be_faulty_or_within_one_cluster() {
+    for shape in shapes(12) {
+        let members = members(&shape);
+        let by_nodes = Thresholds { clusters: 0, ..thresholds(&shape) };
+        let shared = least_overlap(&shape, &by_nodes, |overlap, _| overlap);
+        let overlaps = (0..1usize << members.len()).filter(|bits| bits.count_ones() as usize == shared);
+        let can_fork = overlaps.map(|bits| subset(&members, bits)).any(|nodes| {
+            may_be_faulty(&shape, &nodes) || nodes.iter().all(|node| node.cluster == nodes[0].cluster)
+        });
+        assert_eq!(Quorum::new(shape.clone()).is_safe_by_nodes(), !can_fork, "{shape:?}");
+    }
+}
+
+#[test]
+fn vacant_places_and_empty_clusters_neither_count_nor_lead() {
+    for shape in shapes(7) {
+        let places = members(&shape);
+        for taken in (0..1 << places.len()).map(|bits| subset(&places, bits)) {
+            let Some(topology) = occupied(&shape, &taken) else { continue };
+            let sizes: Vec<usize> = topology.shape().into_iter().filter(|size| *size > 0).collect();
+            let (renumbered, dense) = (members(&sizes), Quorum::new(sizes));
+            let committee = Committee::new(NetworkId::ZERO, 1, topology, &BlockId::ZERO);
+            let leaders: BTreeSet<_> = (0..16).map(|view| committee.leader(view)).collect();
+            assert_eq!(Vec::from_iter(leaders), taken);
+            let facts = |quorum: &Quorum, nodes: Vec<ValidatorId>| {
+                (
+                    quorum.is_met_by(nodes.clone()),
+                    quorum.has_honest(nodes.clone()),
+                    quorum.may_fail(nodes),
+                    quorum.is_safe_by_nodes(),
+                )
+            };
+            for bits in 0..1 << taken.len() {
+                let mut padded = subset(&taken, bits);
+                padded.extend(places.iter().filter(|place| !taken.contains(place)));
+                assert_eq!(
+                    facts(committee.quorum(), padded),
+                    facts(&dense, subset(&renumbered, bits)),
+                    "{taken:?}"
+                );
+            }
+        }
+    }
 }

@@ -23,6 +23,16 @@ impl Replica {
         self.blocks.header(&tip.block).is_some_and(|header| self.ends_epoch(header)).then_some(tip)
     }
 
+    /// Whether anything is undecided here that may turn out to be a boundary of an earlier view.
+    pub(super) fn may_end_before(&self, view: u64) -> bool {
+        let head_view = self.blocks.head().header.view;
+        let is_busy = self.pending_since_ms.is_some()
+            || self.open_tip().is_some()
+            || self.safety.floor() > head_view
+            || self.blocks.iter().any(|(_, block)| block.header().is_boundary());
+        head_view < view && is_busy
+    }
+
     /// Votes for a boundary again if it did not become final, since no child can make it final (E3).
     pub(super) fn notarize_again(&mut self) -> bool {
         if !self.is_tip_overdue() || self.safety.has_voted(VoteKind::Notarize, self.view) {

@@ -199,7 +199,11 @@ impl Replica {
             Phase::Asking => self.end_of_asking(),
             Phase::Forgot => self.end_of_forgetting(),
             // The peers have left these views without this node, so the bound stays.
-            Phase::Patient { .. } if self.view > self.guard.quiet => Some(Phase::Voting),
+            Phase::Patient { .. } if self.view > self.guard.quiet => {
+                // The node votes in either phase. But a recorded bound above a boundary's view would guard it in the next
+                // epoch, whose committee may have no quorum without it (SPEC 3.16 E5).
+                (!self.may_end_before(self.guard.quiet)).then_some(Phase::Voting)
+            }
             Phase::Patient { .. } if self.patience_ends_ms() <= Some(self.now.monotonic_ms) => {
                 // A new network has no vote history to lose.
                 if !self.is_network_new() {
@@ -442,7 +446,7 @@ impl Replica {
 
     fn patience_ends_ms(&self) -> Option<u64> {
         match self.guard.phase {
-            Phase::Patient { since_ms } => {
+            Phase::Patient { since_ms } if self.view <= self.guard.quiet => {
                 // In a new network, the other nodes may be waiting for this one.
                 let is_new = self.is_network_new();
                 let patience_ms = if is_new { 2 * self.timers.delta_ms() } else { PATIENCE_MS };

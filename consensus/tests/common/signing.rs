@@ -50,7 +50,8 @@ impl Subject {
             let signature = self.vote(*place, statement).signature;
             (*place, CertificateVote { from_view, signature })
         };
-        Certificate::new(0, certified, by.iter().map(part)).expect("only validators of the committee")
+        Certificate::new(self.committee.epoch(), certified, by.iter().map(part))
+            .expect("only validators of the committee")
     }
 
     /// A PROPOSE without certificates.

@@ -232,6 +232,9 @@ impl Subject {
             proposer: self.committee.leader(view),
             time_ms: self.now.wall_ms.max(parent.time_ms + 1),
             entry_count: 3,
+            epoch: self.committee.epoch(),
+            cfg_hash: self.committee.cfg_hash(),
+            next_cfg_hash: None,
             entries_root: sha256(&[BODY]),
             ..parent.clone()
         }

@@ -1,7 +1,7 @@
 //! Fuzz bodies for the messages and records of validators.
 
 use bytes::Bytes;
-use consensus::{Ed25519Verifier, Message, Record};
+use consensus::{Ed25519Verifier, Frame, Record, Route};
 use ledger_types::certificate::{Certificate, Statement};
 use ledger_types::codec::{Decoder, Encoder};
 
@@ -29,12 +29,14 @@ pub fn certificate(input: &[u8]) -> bool {
     })
 }
 
-/// A message, which is also verified for a committee of four.
+/// A frame, which is also routed and verified for a committee of four.
 pub fn consensus_message(input: &[u8]) -> bool {
-    let message = Message::decode(Bytes::copy_from_slice(input)).ok();
-    has_one_encoding(input, message, |message| {
-        let _ = message.clone().verify(seeds::committee(), &Ed25519Verifier);
-        message.encode()
+    let frame = Frame::decode(Bytes::copy_from_slice(input)).ok();
+    has_one_encoding(input, frame, |frame| {
+        assert_ne!(frame.route(seeds::committee(), false), Route::Core);
+        let _ = frame.route(seeds::committee(), true);
+        let _ = frame.message.clone().verify(seeds::committee(), &Ed25519Verifier);
+        frame.message.encode_frame(frame.epoch)
     })
 }
 

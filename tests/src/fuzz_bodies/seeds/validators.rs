@@ -178,7 +178,7 @@ fn messages() -> Vec<Message> {
 }
 
 pub(in super::super) fn consensus_message() -> Vec<Vec<u8>> {
-    messages().iter().map(Message::encode).collect()
+    messages().iter().flat_map(|message| [0, 1].map(|epoch| message.encode_frame(epoch))).collect()
 }
 
 fn evidence() -> [Evidence; 3] {
