@@ -3,7 +3,7 @@
 
 use std::time::Instant;
 
-use tests::sim::{Family, Model, Scenario, Summary, Verbosity, play, run};
+use tests::sim::{Family, Model, Scenario, Step, Summary, Verbosity, play, run};
 
 /// Prints directly to stdout, since the test runner hides what a passing test prints: the counts are the result.
 macro_rules! say {
@@ -21,78 +21,118 @@ const JOBS: usize = 2;
 /// Seeds that once revealed a bug, with the model in which they did.
 const REGRESSIONS: [(u64, Option<Model>); 0] = [];
 
-#[test]
-fn no_seed_violates_the_protocol() {
+/// What must happen in some seed.
+const WITH_ONE_COMMITTEE: &[&str] = &[
+    "drill: damage",
+    "drill: restore",
+    "drill: rollback",
+    "fault: bit flipped",
+    "fault: block backdated",
+    "fault: cut off",
+    "fault: delayed more than a second",
+    "fault: duplicated",
+    "fault: generation file lost",
+    "fault: killed",
+    "fault: lost",
+    "fault: machine rolled back",
+    "fault: no room",
+    "fault: executed late",
+    "fault: old files restored",
+    "fault: old files restored on a new machine",
+    "fault: power lost",
+    "fault: sync failed",
+    "fault: unsynced writes lost",
+    "refused: unreadable",
+    "refused: unverified",
+    "rule: assembled with a peer's entries",
+    "rule: block abandoned",
+    "rule: built on a block that was abandoned",
+    "rule: empty block built",
+    "rule: entries served",
+    "rule: executed and refused",
+    "rule: run served",
+    "rule: stored block checked",
+    "rule: unassemblable",
+    "sent: NULLIFY of a range",
+    "sent: REQUEST blocks",
+    "sent: REQUEST entries",
+    "sent: REQUEST proposal",
+    "sent: REQUEST range",
+    "start: observer",
+    "start: old",
+    "start: unproven",
+];
+const WITH_CHANGES: &[&str] = &[
+    "act: forking leader: built on a boundary",
+    "epoch: after a repeated vote",
+    "epoch: down to one validator",
+    "epoch: from one validator",
+    "epoch: key rotated",
+    "epoch: quorum rule changed",
+    "epoch: under M2 but not M1",
+    "epoch: validators added",
+    "epoch: validators removed",
+    "epoch: validators replaced",
+    "epoch: with an empty cluster",
+    "fault: cut off",
+    "fault: files of an earlier epoch restored",
+    "fault: old block store restored",
+    "fault: old vote store restored",
+    "fault: rollback below a boundary",
+    "fault: rollback to a boundary",
+    "rule: boundary served",
+    "rule: early frame held",
+    "rule: older boundary served",
+    "rule: removed validator switched off",
+    "rule: stranded validator follows",
+    "start: newcomer trusted",
+];
+
+/// Plays the seeds of the gate and checks that none has a violation.
+fn play_all(family: &Family) -> Summary {
     let seeds = match std::env::var("DGT_SIM_SEEDS") {
         Ok(text) => text.parse().expect("DGT_SIM_SEEDS must be a number"),
         Err(_) => SEEDS,
     };
     let began = Instant::now();
-    let summary = play(0..seeds, &Family::default(), JOBS);
+    let summary = play(0..seeds, family, JOBS);
     say!("{summary}");
-    summary.shrink(&Family::default()).for_each(|shrunk| say!("{shrunk}"));
+    summary.shrink(family).for_each(|shrunk| say!("{shrunk}"));
     say!("{seeds} seeds in {:.0} s", began.elapsed().as_secs_f64());
     assert_eq!(summary.violations.len(), 0, "see above; `sim replay` shows the events");
     assert!(summary.get("not run") * 100 <= seeds, "more than one seed in a hundred was not run");
-    if seeds >= 1_000 {
-        assert_reach(&summary);
-    }
+    summary
+}
+
+#[test]
+fn no_seed_violates_the_protocol() {
+    assert_reach(&play_all(&Family::default()), WITH_ONE_COMMITTEE);
+}
+
+#[test]
+fn no_seed_with_changes_of_the_committee_violates_the_protocol() {
+    let summary = play_all(&Family { changes: true, ..Family::default() });
+    assert_eq!(summary.get("seeds with a boundary"), summary.get("seeds"));
+    assert_reach(&summary, &[WITH_CHANGES, &Step::ALL.map(Step::counter)].concat());
 }
 
 /// Checks that the seeds reach the situations in which bugs can show.
-fn assert_reach(summary: &Summary) {
+fn assert_reach(summary: &Summary, wanted: &[&str]) {
     let seeds = summary.get("seeds");
+    if seeds < 1_000 {
+        return;
+    }
     for model in ["model: m1", "model: m2"] {
         assert!(summary.get(model) * 5 >= seeds, "fewer than a fifth of all seeds have {model}");
     }
-    let wanted = [
-        "drill: damage",
-        "drill: restore",
-        "drill: rollback",
-        "fault: bit flipped",
-        "fault: block backdated",
-        "fault: cut off",
-        "fault: delayed more than a second",
-        "fault: duplicated",
-        "fault: generation file lost",
-        "fault: killed",
-        "fault: lost",
-        "fault: machine rolled back",
-        "fault: no room",
-        "fault: executed late",
-        "fault: old files restored",
-        "fault: old files restored on a new machine",
-        "fault: power lost",
-        "fault: sync failed",
-        "fault: unsynced writes lost",
-        "refused: unreadable",
-        "refused: unverified",
-        "rule: assembled with a peer's entries",
-        "rule: block abandoned",
-        "rule: built on a block that was abandoned",
-        "rule: empty block built",
-        "rule: entries served",
-        "rule: executed and refused",
-        "rule: run served",
-        "rule: stored block checked",
-        "rule: unassemblable",
-        "sent: NULLIFY of a range",
-        "sent: REQUEST blocks",
-        "sent: REQUEST entries",
-        "sent: REQUEST proposal",
-        "sent: REQUEST range",
-        "start: observer",
-        "start: old",
-        "start: unproven",
-    ];
-    let never: Vec<&str> = wanted.into_iter().filter(|name| summary.get(name) == 0).collect();
+    let never: Vec<&str> = wanted.iter().copied().filter(|name| summary.get(name) == 0).collect();
     assert!(never.is_empty(), "never happened: {never:?}");
 }
 
 #[test]
 fn each_seed_gives_one_reproducible_and_distinct_run() {
-    let family = Family::default();
     let trace = |seed| {
+        let family = Family { changes: seed >= 10, ..Family::default() };
         let outcome = run(&Scenario::draw(seed, &family), Verbosity::Figures);
         (outcome.trace, outcome.counters)
     };

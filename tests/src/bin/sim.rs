@@ -88,6 +88,9 @@ impl FromStr for Subject {
 /// Restricts the scenarios. By default all are allowed.
 #[derive(Args, Debug)]
 struct FamilyArgs {
+    /// Short scenarios in which the committee changes, with faults aimed at the boundaries
+    #[arg(long)]
+    changes: bool,
     /// Sizes of the clusters, as in `4,4,4,4`
     #[arg(long, value_delimiter = ',')]
     shape: Option<Vec<usize>>,
@@ -126,6 +129,7 @@ impl FamilyArgs {
             shape: self.shape.clone(),
             model: model.transpose()?,
             liars: self.liars,
+            changes: self.changes,
             castings: castings.transpose()?,
             ..Family::default()
         };
@@ -135,6 +139,10 @@ impl FamilyArgs {
         {
             set(&mut family, name, share)?;
         }
+        ensure!(
+            !family.changes || family.model != Some(Model::Beyond),
+            "the committee can change only within the fault bounds"
+        );
         Ok(family)
     }
 }
@@ -222,7 +230,7 @@ fn main() -> Result<ExitCode> {
 fn run(seeds: std::ops::Range<u64>, family: &Family, jobs: usize, state: Option<&Path>) -> Result<Summary> {
     let began = Instant::now();
     let (mut next, mut summary) = match state.filter(|path| path.exists()) {
-        Some(path) => load(path, &seeds)?,
+        Some(path) => load(path, &seeds, family)?,
         None => (seeds.start, Summary::default()),
     };
     let first = next;
@@ -231,7 +239,7 @@ fn run(seeds: std::ops::Range<u64>, family: &Family, jobs: usize, state: Option<
         summary.merge(sim::play(next..end, family, jobs));
         next = end;
         if let Some(path) = state {
-            save(path, &seeds, next, &summary)?;
+            save(path, &seeds, family, next, &summary)?;
             let rate = (next - first) as f64 / began.elapsed().as_secs_f64();
             println!("{next} of {}, {} violations, {rate:.0} seeds/s", seeds.end, summary.violations.len());
         }
@@ -241,9 +249,16 @@ fn run(seeds: std::ops::Range<u64>, family: &Family, jobs: usize, state: Option<
 }
 
 /// Replaces the state file atomically.
-fn save(path: &Path, seeds: &std::ops::Range<u64>, next: u64, summary: &Summary) -> Result<()> {
+fn save(
+    path: &Path,
+    seeds: &std::ops::Range<u64>,
+    family: &Family,
+    next: u64,
+    summary: &Summary,
+) -> Result<()> {
     let value = json!({
         "from": seeds.start,
+        "changes": family.changes,
         "next": next,
         "sums": summary.sums,
         "distributions": summary.distributions,
@@ -257,10 +272,17 @@ fn save(path: &Path, seeds: &std::ops::Range<u64>, next: u64, summary: &Summary)
     std::fs::rename(&beside, path).with_context(|| format!("{}", path.display()))
 }
 
-fn load(path: &Path, seeds: &std::ops::Range<u64>) -> Result<(u64, Summary)> {
+fn load(path: &Path, seeds: &std::ops::Range<u64>, family: &Family) -> Result<(u64, Summary)> {
     let mut value: Value = serde_json::from_slice(&std::fs::read(path)?)?;
     if value["from"] != seeds.start {
         bail!("{}: belongs to a run with another first seed", path.display());
+    }
+    if value["changes"].as_bool().unwrap_or(false) != family.changes {
+        bail!(
+            "{}: belongs to a run {} --changes",
+            path.display(),
+            if family.changes { "without" } else { "with" }
+        );
     }
     let next = value["next"].as_u64().context("next")?;
     let summary = Summary {

@@ -152,8 +152,10 @@ impl Face {
             Effect::BuildProposal { view, parent, time_ms, .. } => {
                 let Some(on) = self.headers.get(&parent) else { return };
                 let order = Order { view, proposer: stage.own, parent, time_ms };
-                let (header, body) = execution::build(order, on, &[]);
-                let refs = execution::refs(&[]);
+                let change = stage.handover.map(|handover| handover.batch);
+                let (header, body) =
+                    execution::build(stage.committee, stage.handover, order, on, change.as_slice());
+                let refs = execution::refs(change.as_slice());
                 self.learn(&header, &body);
                 inputs.push_back(Input::ProposalBuilt { view, header, refs, body });
             }
@@ -163,7 +165,9 @@ impl Face {
                 let body = execution::body(&execution::read_refs(&refs).unwrap_or_default());
                 self.learn(&header, &body);
                 inputs.push_back(Input::ProposalAssembled { block, body });
-                inputs.push_back(Input::ProposalChecked { block, valid: true });
+                // The replica would stop proposing after a false boundary.
+                let valid = !header.is_boundary() || stage.handover.is_some();
+                inputs.push_back(Input::ProposalChecked { block, valid });
             }
             Effect::CheckStored { header, body } => {
                 let block = header.id();

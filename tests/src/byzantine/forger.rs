@@ -65,7 +65,7 @@ impl Forger {
         }
         let (proposer, time_ms) = (stage.own, header.time_ms.saturating_add(1));
         let order = Order { view, proposer, parent: header.id(), time_ms };
-        let (header, _) = execution::build(order, header, &[]);
+        let (header, _) = execution::build(stage.committee, None, order, header, &[]);
         let (refs, nullifications) = (execution::refs(&[]), Vec::new());
         let unsigned = Propose { header, refs, parent: None, nullifications, signature: Signature::ZERO };
         let usurping = stage.propose(unsigned);

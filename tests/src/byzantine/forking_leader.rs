@@ -8,7 +8,7 @@
 
 use consensus::{Message, Propose, Recipients};
 use ledger_types::certificate::Statement;
-use ledger_types::{BlockHeader, ValidatorId};
+use ledger_types::{BlockHeader, Signature, ValidatorId};
 
 use super::Stage;
 use super::face::{Face, Word};
@@ -97,11 +97,34 @@ impl Twist for ForkingLeader {
         }
     }
 
-    fn on_heard(&mut self, _: &mut Stage<'_>, _: &Face, _: ValidatorId, message: &Message) {
-        if let Message::Propose(propose) = message {
-            self.proposals.note(propose);
+    fn on_heard(&mut self, stage: &mut Stage<'_>, _: &Face, _: ValidatorId, message: &Message) {
+        if let Message::Propose(propose) = message
+            && self.proposals.note(propose)
+            && propose.header.is_boundary()
+        {
+            extend_boundary(stage, &propose.header);
         }
     }
+}
+
+/// Proposes a child of a boundary in the boundary's own epoch, against E3, if this validator leads the next view.
+fn extend_boundary(stage: &mut Stage<'_>, boundary: &BlockHeader) {
+    let view = boundary.view.saturating_add(1);
+    if stage.handover.is_none() || stage.committee.leader(view) != stage.own {
+        return;
+    }
+    let order = Order {
+        view,
+        proposer: stage.own,
+        parent: boundary.id(),
+        time_ms: boundary.time_ms.saturating_add(1),
+    };
+    let (header, _) = execution::build(stage.committee, None, order, boundary, &[]);
+    let (refs, nullifications) = (execution::refs(&[]), Vec::new());
+    let child =
+        stage.propose(Propose { header, refs, parent: None, nullifications, signature: Signature::ZERO });
+    stage.send(&stage.honest(), &Message::Propose(Box::new(child)));
+    stage.act("built on a boundary");
 }
 
 /// The block some steps before the parent of a proposal.
@@ -118,11 +141,11 @@ fn on_parent(stage: &Stage<'_>, face: &Face, right: &Propose, parent: &BlockHead
     let id = parent.id();
     let time_ms = right.header.time_ms.max(parent.time_ms.saturating_add(1));
     let order = Order { view: right.header.view, proposer: stage.own, parent: id, time_ms };
-    let (header, _) = execution::build(order, parent, &[]);
+    let (header, _) = execution::build(stage.committee, None, order, parent, &[]);
     let held = face.decided().rev().find(|(decided, _)| decided == parent);
     let certificate = held
         .map(|(_, certificate)| certificate.clone())
         .filter(|certificate| certificate.certified().candidate().is_some_and(|it| it.block == id));
     // The nullifications of the correct proposal are valid, but do not cover the views that this one skips.
-    stage.propose(Propose { header, parent: certificate, ..right.clone() })
+    stage.propose(Propose { header, refs: execution::refs(&[]), parent: certificate, ..right.clone() })
 }

@@ -41,12 +41,15 @@ use ledger_types::{BlockHeader, Signature, ValidatorId};
 pub use casting::{Casting, cast};
 
 use crate::random::Random;
+use crate::sim::execution::Handover;
 
 /// What a character can see and do in one turn.
 pub struct Stage<'a> {
     pub committee: &'a Arc<Committee>,
     /// The newest block that was final at this node when it became faulty. Genesis if it never was honest.
     pub genesis: &'a BlockHeader,
+    /// The change of the committee that a leader may propose now.
+    pub handover: Option<Handover>,
     /// The timing of honest nodes.
     pub timing: Timing,
     /// The validator that the character replaces.

@@ -120,6 +120,7 @@ impl Theatre {
         let played = play(&mut Stage {
             committee: &self.committee,
             genesis: &self.genesis,
+            handover: None,
             timing: Timing::LAN,
             own,
             liars: &self.liars,

@@ -4,16 +4,18 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use consensus::{Committee, Now, Verifier};
-use ledger_types::topology::{Cluster, NetKey, TopologyError, Validator};
-use ledger_types::{BlockHeader, BlockId, ConfigHash, Hash, NetworkId, Topology, ValidatorId};
+
+use ledger_types::{BlockHeader, BlockId, ConfigHash, Hash, Lineage, NetworkId, Topology, ValidatorId};
 
 use super::clock::WALL_START_MS;
 use super::disk::Committed;
-use super::mixing;
+use super::execution::{FIRST_CHANGE, Handover};
+use super::membership::{BoundaryFault, Moment};
 use super::network::{Fate, Network};
 use super::oracle::{Oracle, Terms};
 use super::queue::{Event, Queue};
 use super::record::{Recorder, Verbosity};
+use super::roster::Roster;
 use super::scenario::{Drill, Model, Scenario};
 use crate::random::Random;
 
@@ -25,12 +27,37 @@ pub(super) struct Progress {
     pub(super) at_ms: u64,
 }
 
+/// An epoch that has begun, under the network's current id.
+pub(super) struct Era {
+    pub(super) committee: Arc<Committee>,
+    /// Genesis, or the boundary that ended the previous epoch.
+    pub(super) first: BlockHeader,
+    /// The block on which voting begins: the first one, or the origin.
+    pub(super) base: BlockHeader,
+    /// The planned change that ends the epoch.
+    pub(super) handover: Option<Handover>,
+    /// The nodes that are READY for that change, one bit per node.
+    pub(super) ready: u64,
+    /// Whether they are enough, so that leaders may propose it.
+    pub(super) is_ending: bool,
+}
+
 pub(super) struct Common {
     pub(super) scenario: Scenario,
-    pub(super) committee: Arc<Committee>,
+    pub(super) lineage: Lineage,
+    /// The planned committees, by epoch.
+    pub(super) rosters: Vec<Roster>,
+    /// The epochs that have begun.
+    pub(super) eras: Vec<Era>,
+    /// The faults that wait for their moment.
+    pub(super) aimed: Vec<BoundaryFault>,
+    /// The honest nodes whose process runs, one bit per node.
+    pub(super) running: u64,
+    /// The view from which the views to progress are counted.
+    pub(super) waits_from: u64,
     pub(super) verifier: Arc<dyn Verifier>,
     pub(super) genesis: Arc<Committed>,
-    /// All validators, ordered by cluster.
+    /// The place of each node. A newcomer may get that of a removed validator.
     pub(super) places: Vec<ValidatorId>,
     pub(super) now_ms: u64,
     pub(super) queue: Queue,
@@ -46,29 +73,24 @@ pub(super) struct Common {
 
 impl Common {
     pub(super) fn new(scenario: Scenario, verbosity: Verbosity, random: &mut Random) -> Self {
-        let topology = topology(&scenario).expect("scenarios have valid shapes");
-        let header = genesis(&topology);
+        let rosters = scenario.rosters();
+        let header = genesis(&rosters[0].topology(scenario.signatures).expect("scenarios have valid shapes"));
         let id = header.id();
-        let places: Vec<ValidatorId> = topology.validators().map(|(place, _)| place).collect();
-        let keys = topology.validators().map(|(_, validator)| validator.vote_key).collect();
-        let committee = Arc::new(Committee::new(header.network_id, 0, topology, &id));
+        let places = scenario.places();
         let verifier = scenario.signatures.verifier();
-        let oracle = Oracle::new(Terms {
-            shape: scenario.shape.clone(),
-            places: places.clone(),
-            keys,
-            verifier: Arc::clone(&verifier),
-            genesis: header.clone(),
-            liars: scenario.liars(),
-            is_beyond: scenario.model == Model::Beyond,
-        });
-        Self {
+        let oracle = Oracle::new(&places, id, scenario.model == Model::Beyond);
+        let mut common = Self {
+            lineage: header.network_id.into(),
+            rosters,
+            eras: Vec::new(),
+            aimed: scenario.membership.faults.clone(),
+            running: 0,
+            waits_from: 0,
             network: Network::new(scenario.network.clone(), scenario.heal_ms, random.fork()),
             recorder: Recorder::new(scenario.seed, verbosity),
             scenario,
-            committee,
             verifier,
-            genesis: Arc::new(Committed { id, header, body: Bytes::new() }),
+            genesis: Arc::new(Committed { id, header: header.clone(), body: Bytes::new() }),
             places,
             now_ms: 0,
             queue: Queue::default(),
@@ -76,6 +98,71 @@ impl Common {
             lying: 0,
             late_batch: None,
             progress: None,
+        };
+        common.begin_epoch(&header, &header);
+        common
+    }
+
+    /// Begins the next epoch. See [`Era`] for the two blocks.
+    pub(super) fn begin_epoch(&mut self, first: &BlockHeader, base: &BlockHeader) {
+        let topology = |roster: &Roster| {
+            roster.topology(self.scenario.signatures).expect("scenarios have valid committees")
+        };
+        let epoch = first.next_epoch();
+        let roster = &self.rosters[epoch as usize];
+        let committee = Arc::new(Committee::new(self.lineage.clone(), epoch, topology(roster), &first.id()));
+        let next = self.rosters.get(epoch as usize + 1);
+        let handover =
+            next.map(|next| Handover { batch: FIRST_CHANGE + epoch, cfg_hash: topology(next).cfg_hash() });
+        self.oracle.begin_epoch(Terms {
+            network: self.lineage.current(),
+            roster,
+            topology: committee.topology(),
+            verifier: Arc::clone(&self.verifier),
+            base,
+            liars: self.scenario.liars(),
+        });
+        self.eras.push(Era {
+            committee,
+            first: first.clone(),
+            base: base.clone(),
+            handover,
+            ready: 0,
+            is_ending: false,
+        });
+        self.await_progress();
+    }
+
+    /// Counts the views to progress from the highest one ever entered, because a node may be down at this moment.
+    pub(super) fn await_progress(&mut self) {
+        (self.progress, self.waits_from) = (None, self.oracle.entered());
+    }
+
+    /// The newest epoch.
+    pub(super) fn epoch(&self) -> u64 {
+        self.eras.len() as u64 - 1
+    }
+
+    pub(super) fn era(&self, epoch: u64) -> &Era {
+        &self.eras[epoch as usize]
+    }
+
+    pub(super) fn roster(&self, epoch: u64) -> &Roster {
+        &self.rosters[epoch as usize]
+    }
+
+    /// The height of the last rollback, or 0.
+    pub(super) fn origin(&self) -> u64 {
+        self.lineage.origin().map_or(0, |origin| origin.height)
+    }
+
+    /// Schedules the faults that wait for this moment.
+    pub(super) fn reach(&mut self, epoch: u64, moment: Moment) {
+        for fault in self.aimed.extract_if(.., |fault| fault.epoch == epoch && fault.moment == moment) {
+            let at_ms = self.now_ms + fault.delay_ms;
+            if at_ms < self.scenario.heal_ms {
+                self.queue.plan(at_ms, Event::Harm(fault.harm));
+            }
         }
     }
 
@@ -97,10 +184,6 @@ impl Common {
         slowest_ms.checked_sub(timing.drift_ms + longest_view_ms + TRANSIT_MS)
     }
 
-    pub(super) fn index(&self, place: ValidatorId) -> Option<usize> {
-        self.places.binary_search(&place).ok()
-    }
-
     pub(super) fn plan_in(&mut self, delay_ms: u64, event: Event) {
         self.queue.plan(self.now_ms + delay_ms, event);
     }
@@ -120,6 +203,11 @@ impl Common {
         for at_ms in self.arrivals(from, to).into_iter().flatten() {
             self.queue.plan(at_ms, Event::Batch { to, batch, is_forwarded: true });
         }
+    }
+
+    /// Draws whether a single request gets through.
+    pub(super) fn connects(&mut self, from: usize, to: usize) -> bool {
+        self.arrivals(from, to)[0].is_some()
     }
 
     fn arrivals(&mut self, from: usize, to: usize) -> [Option<u64>; 2] {
@@ -144,21 +232,6 @@ impl Common {
             }
         }
     }
-}
-
-pub(super) fn topology(scenario: &Scenario) -> Result<Topology, TopologyError> {
-    let mut index = 0;
-    let mut validator = || {
-        let (vote_key, name) = (scenario.signatures.vote_key(index), format!("n{index}"));
-        let net_key = NetKey(mixing::digest(index as u64, b"net key"));
-        index += 1;
-        Validator { name, vote_key, net_key, delegate: true }
-    };
-    let clusters = scenario.shape.iter().enumerate().map(|(cluster, size)| Cluster {
-        name: format!("c{cluster}"),
-        validators: (0..*size).map(|_| validator()).collect(),
-    });
-    Topology::new(clusters.collect())
 }
 
 fn genesis(topology: &Topology) -> BlockHeader {

@@ -5,9 +5,11 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use consensus::guard::Incarnation;
+use consensus::message::{BlockRange, RUN_HEADERS};
 use consensus::record::ARCHIVE_TAG;
 use consensus::store::{LoadedRecords, VoteStore};
-use consensus::{Change, Record};
+use consensus::{Change, Record, RecordKey};
+use ledger_types::certificate::Certificate;
 use ledger_types::{BlockHeader, BlockId};
 
 use super::mixing;
@@ -39,6 +41,15 @@ impl Store {
     pub(super) fn get(&self, key: &[u8]) -> Option<&Bytes> {
         let sealed = self.records.get(key)?;
         (sealed.checksum == checksum(key, &sealed.value)).then_some(&sealed.value)
+    }
+
+    pub(super) fn record(&self, key: RecordKey) -> Option<Record> {
+        let key = key.encode();
+        Record::decode(&key, self.get(&key)?.clone()).ok()
+    }
+
+    pub(super) fn put(&mut self, record: Record) {
+        self.write(&[Change::Put(record)]).expect("writing into memory cannot fail");
     }
 
     /// Counts the live records, without the archive.
@@ -108,6 +119,10 @@ pub(super) enum Return {
     Elsewhere,
     /// As a snapshot of the whole machine, including `vote-generation`. The start cannot detect it.
     Snapshot,
+    /// Only the vote store, on the same machine.
+    VotesOnly,
+    /// Only the block store.
+    BlocksOnly,
 }
 
 /// All files of a node.
@@ -173,7 +188,64 @@ impl Disk {
             Return::BesideItsKeys => Self { file: self.file, store_id, ..copy },
             Return::Elsewhere => Self { file: None, store_id, ..copy },
             Return::Snapshot => copy,
+            Return::VotesOnly => {
+                Self { store: copy.store, store_id, has_new_damage: copy.has_new_damage, ..self.copy() }
+            }
+            Return::BlocksOnly => Self { chain: copy.chain, synced: copy.synced, ..self.clone() },
         };
+    }
+
+    /// Does what `dgt rollback` does. A shorter chain stays as it is.
+    pub(super) fn roll_back(&mut self, origin: u64) {
+        self.chain.truncate(origin as usize + 1);
+        let mut store = Store::default();
+        for height in 1..=self.sync_chain() {
+            if let Some((_, certificate)) = self.finalization(height).filter(|(last, _)| *last <= origin) {
+                store.put(Record::FinalizedAt { height, certificate });
+            }
+        }
+        let BlockHeader { epoch, view, .. } = self.head().header;
+        store.put(Record::Floor { epoch, view });
+        (self.store, self.file) = (store, None);
+    }
+
+    /// The epoch of the next block.
+    pub(super) fn epoch(&self) -> u64 {
+        self.head().header.next_epoch()
+    }
+
+    /// The epoch that the node is certain to reach again after a power loss.
+    pub(super) fn durable_epoch(&self) -> u64 {
+        self.chain[self.synced - 1].header.next_epoch()
+    }
+
+    /// The finalization that proves a height, and the height of the block that it names.
+    fn finalization(&self, height: u64) -> Option<(u64, Certificate)> {
+        let Record::FinalizedAt { certificate, .. } = self.store.record(RecordKey::FinalizedAt { height })?
+        else {
+            return None;
+        };
+        Some((certificate.certified().candidate()?.height, certificate))
+    }
+
+    /// The finalization of the boundary that ended an epoch.
+    pub(super) fn end_of(&self, epoch: u64) -> Option<Certificate> {
+        let boundary = self.chain.iter().find(|block| block.header.next_epoch() > epoch)?;
+        Some(self.finalization(boundary.header.height)?.1)
+    }
+
+    /// The committed blocks from a height up to the block that proves it: one with a finalization, or the origin.
+    pub(super) fn run(&self, from_height: u64, origin: u64) -> Option<BlockRange> {
+        let (last, certificate) =
+            self.finalization(from_height).filter(|(last, _)| self.at(*last).is_some()).unzip();
+        let blocks: Vec<_> =
+            (from_height..=last.unwrap_or(origin)).map(|height| self.at(height)).collect::<Option<_>>()?;
+        let is_one_epoch = blocks.first()?.header.epoch == blocks.last()?.header.epoch;
+        (from_height > 0 && is_one_epoch && blocks.len() <= RUN_HEADERS).then(|| BlockRange {
+            headers: blocks.iter().map(|block| block.header.clone()).collect(),
+            bodies: blocks.iter().map(|block| block.body.clone()).collect(),
+            certificate,
+        })
     }
 
     pub(super) fn at(&self, height: u64) -> Option<&Arc<Committed>> {

@@ -3,7 +3,8 @@
 //! these pure functions.
 
 use bytes::Bytes;
-use ledger_types::{BlockHeader, BlockId, Hash, ValidatorId};
+use consensus::Committee;
+use ledger_types::{BlockHeader, BlockId, ConfigHash, Hash, ValidatorId};
 
 use super::mixing;
 
@@ -11,6 +12,21 @@ use super::mixing;
 pub const ENTRY_BYTES: usize = 16;
 /// A block with more batches is invalid.
 pub const BLOCK_BATCHES: usize = 4;
+
+/// The batch that changes the committee of epoch e is this number plus e. Batches of clients are far below.
+pub const FIRST_CHANGE: u64 = 1 << 40;
+
+/// A change of the committee. The block that contains its batch is a boundary.
+#[derive(Clone, Copy, Debug)]
+pub struct Handover {
+    pub batch: u64,
+    pub cfg_hash: ConfigHash,
+}
+
+/// The `next_cfg_hash` of a block with these batches (E1).
+pub fn next_cfg_hash(handover: Option<Handover>, batches: &[u64]) -> Option<ConfigHash> {
+    handover.filter(|it| batches.contains(&it.batch)).map(|it| it.cfg_hash)
+}
 
 pub fn entry(batch: u64) -> [u8; ENTRY_BYTES] {
     let mut entry = [0; ENTRY_BYTES];
@@ -62,9 +78,20 @@ pub struct Order {
     pub time_ms: u64,
 }
 
-pub fn build(order: Order, parent: &BlockHeader, batches: &[u64]) -> (BlockHeader, Bytes) {
+/// Builds a block of a committee, even on a boundary: refusing that is left to the core.
+pub fn build(
+    committee: &Committee,
+    handover: Option<Handover>,
+    order: Order,
+    parent: &BlockHeader,
+    batches: &[u64],
+) -> (BlockHeader, Bytes) {
     let body = body(batches);
     let header = BlockHeader {
+        network_id: committee.network_id(),
+        epoch: committee.epoch(),
+        cfg_hash: committee.cfg_hash(),
+        next_cfg_hash: next_cfg_hash(handover, batches),
         view: order.view,
         height: parent.height + 1,
         parent: order.parent,

@@ -1,8 +1,8 @@
 //! A node's executor: builds, assembles and executes blocks, and serves entries and runs to peers.
 
 use bytes::Bytes;
-use consensus::message::{BlockRange, Entries, RUN_HEADERS};
-use consensus::{Input, Message, Recipients, Record, RecordKey};
+use consensus::message::Entries;
+use consensus::{Input, Message, Recipients};
 use ledger_types::{BlockHeader, BlockId, ValidatorId};
 
 use super::common::Common;
@@ -75,7 +75,7 @@ impl Shell {
         if self.pool.executed(&order.parent).is_none() {
             common.recorder.count("rule: built on a block that was abandoned");
         }
-        let Some(block) = self.pool.build(order, allow_empty) else {
+        let Some(block) = self.pool.build(common.era(self.epoch), order, allow_empty) else {
             common.recorder.count("rule: nothing to propose");
             return self.handle(common, Input::NothingToPropose { view: order.view });
         };
@@ -116,7 +116,7 @@ impl Shell {
 
     fn execute(&mut self, common: &mut Common, block: BlockId, header: &BlockHeader, body: &Bytes) {
         // If the parent was abandoned meanwhile, the child cannot become final.
-        let valid = self.pool.execute(block, header, body).unwrap_or(false);
+        let valid = self.pool.execute(common.era(self.epoch), block, header, body).unwrap_or(false);
         if !valid {
             common.recorder.count("rule: executed and refused");
         }
@@ -137,22 +137,10 @@ impl Shell {
         self.send(common, Recipients::One(to), &Message::Entries(Entries { block, entries }));
     }
 
-    /// Sends the committed blocks from a height up to the block whose finalization proves that height.
-    pub(super) fn send_run(&mut self, common: &mut Common, to: ValidatorId, from_height: u64) {
-        let key = RecordKey::FinalizedAt { height: from_height }.encode();
-        let record = self.disk.store.get(&key).and_then(|value| Record::decode(&key, value.clone()).ok());
-        let Some(Record::FinalizedAt { certificate, .. }) = record else { return };
-        let last = certificate.certified().candidate().map_or(0, |candidate| candidate.height);
-        let blocks: Option<Vec<_>> = (from_height..=last).map(|height| self.disk.at(height)).collect();
-        let Some(blocks) = blocks.filter(|blocks| (1..=RUN_HEADERS).contains(&blocks.len())) else { return };
-        let headers = blocks.iter().map(|block| block.header.clone()).collect();
-        let certificate = Some(certificate);
-        let bodies = blocks.iter().take(RUN_BODIES).map(|block| block.body.clone()).collect();
+    pub(super) fn send_run(&mut self, common: &mut Common, to: usize, from_height: u64) {
+        let Some(mut run) = self.disk.run(from_height, common.origin()) else { return };
+        run.bodies.truncate(RUN_BODIES);
         common.recorder.count("rule: run served");
-        self.send(
-            common,
-            Recipients::One(to),
-            &Message::Run(Box::new(BlockRange { headers, bodies, certificate })),
-        );
+        self.reply(common, to, &Message::Run(Box::new(run)));
     }
 }

@@ -1,12 +1,15 @@
 //! Draws a scenario from a seed, within the limits of a family.
 
+mod changes;
 mod clocks;
 mod drills;
 mod mishaps;
+mod rosters;
 
 use consensus::Timing;
 
 use super::crypto::Signatures;
+use super::membership::Membership;
 use super::network::{Cut, Delay, NetworkPlan};
 use super::oracle::{Arithmetic, tolerated};
 use super::scenario::{Load, Model, Role, Scenario, Slowness};
@@ -62,6 +65,8 @@ pub struct Family {
     /// Fixed sequences of faults in an idle network: see [`super::Drill`].
     pub drills: Share,
     pub signatures: Option<Signatures>,
+    /// Draws short scenarios in which the committee changes, instead of long ones with a fixed committee.
+    pub changes: bool,
 }
 
 impl Family {
@@ -112,6 +117,9 @@ const SHAPES: [(u64, &[usize]); 21] = [
 impl Scenario {
     /// Derives all parts of a scenario from a seed, within the limits of the family.
     pub fn draw(seed: u64, family: &Family) -> Self {
+        if family.changes {
+            return Self::draw_with_changes(seed, family);
+        }
         let random = &mut Random::new(mixing::mix(seed, 0x5ce0));
         let model = family.model.unwrap_or_else(|| match random.below(0..100) {
             0..=27 => Model::Honest,
@@ -135,6 +143,7 @@ impl Scenario {
             heal_ms: draw_duration(size, random),
             least_blocks: LEAST_BLOCKS + random.below(0..10),
             drill: None,
+            membership: Membership::default(),
             signatures: family.signatures.unwrap_or(signatures),
             shape,
         };

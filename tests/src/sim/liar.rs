@@ -1,64 +1,93 @@
 //! A faulty validator: one of the characters of [`crate::byzantine`], with the key and connections of a node.
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
-use consensus::{Committee, Signer};
+use consensus::{Committee, Message, Signer};
 use ledger_types::certificate::Statement;
 use ledger_types::{BlockHeader, Signature, ValidatorId};
 
 use super::common::Common;
+use super::membership::Moment;
 use super::mixing;
+use super::oracle::open_frame;
 use super::queue::Event;
+use super::roster::has;
 use super::scenario::Role;
-use crate::byzantine::{Character, Stage, cast};
+use crate::byzantine::{Casting, Character, Stage, cast};
 use crate::random::Random;
 
 pub(super) struct Liar {
     node: usize,
-    head: BlockHeader,
-    character: Box<dyn Character>,
+    casting: Casting,
+    /// The node's committed head when it became faulty. `None` after a rollback.
+    head: Option<BlockHeader>,
+    /// One for each epoch in which it has a seat. Those of earlier epochs keep answering nodes that lag.
+    characters: BTreeMap<u64, Box<dyn Character>>,
     random: Random,
 }
 
 impl Liar {
     /// Takes over a node with its committed head.
     pub(super) fn new(role: &Role, head: BlockHeader, common: &mut Common, random: Random) -> Self {
-        // All faulty validators of a run share one random stream, which gives them the same plan.
-        let plot = Random::new(mixing::mix(common.scenario.seed, 0x706c_6f74));
-        let character = cast(role.casting, &plot);
         common.plan_in(1, Event::LiarTick { node: role.node });
-        Self { node: role.node, head, character, random }
+        Self { node: role.node, casting: role.casting, head: Some(head), characters: BTreeMap::new(), random }
+    }
+
+    pub(super) fn roll_back(&mut self) {
+        self.head = None;
+        self.characters.clear();
     }
 
     pub(super) fn on_message(&mut self, common: &mut Common, from: usize, bytes: &Bytes) {
-        let from = common.places[from];
-        self.play(common, |character, stage| character.on_message(stage, from, bytes));
+        // A character knows one epoch only, and reads and writes messages without frames.
+        let (epoch, message) = match open_frame(bytes) {
+            Some((epoch, rest)) => (epoch, [&[1], rest].concat().into()),
+            None => (common.epoch(), bytes.clone()),
+        };
+        if epoch <= common.epoch() && has(common.roster(epoch).nodes(), from) {
+            let from = common.places[from];
+            self.play(common, epoch, |character, stage| character.on_message(stage, from, &message));
+        }
     }
 
     pub(super) fn on_tick(&mut self, common: &mut Common) {
-        self.play(common, |character, stage| character.on_tick(stage));
+        let is_backward = common.epoch() > 0 && self.random.once_in(4);
+        self.play(common, common.epoch() - u64::from(is_backward), |character, stage| {
+            character.on_tick(stage)
+        });
         let pause_ms = self.random.below(20..101);
         common.plan_in(pause_ms, Event::LiarTick { node: self.node });
     }
 
-    fn play(&mut self, common: &mut Common, turn: impl FnOnce(&mut dyn Character, &mut Stage<'_>)) {
+    fn play(
+        &mut self,
+        common: &mut Common,
+        epoch: u64,
+        turn: impl FnOnce(&mut dyn Character, &mut Stage<'_>),
+    ) {
+        let (era, roster) = (common.era(epoch), common.roster(epoch));
+        let Some(own) = roster.seat_of(self.node) else { return };
+        // All faulty validators of a run share one random stream, which gives them the same plan.
+        let plot = Random::new(mixing::mix(common.scenario.seed, 0x706c_6f74));
+        let character = self.characters.entry(epoch).or_insert_with(|| cast(self.casting, &plot));
         let (signatures, lying) = (common.scenario.signatures, common.lying);
         let (mut outbox, mut acts) = (Vec::new(), Vec::new());
-        let places = &common.places;
-        let is_liar = |node: &usize| lying >> node & 1 == 1;
-        let liars: Vec<ValidatorId> = (0..places.len()).filter(is_liar).map(|node| places[node]).collect();
-        let index = |place: ValidatorId| places.binary_search(&place).ok();
+        let liars = roster.places_of(lying);
         let signer = |place: ValidatorId| -> Option<Box<dyn Signer>> {
-            index(place).filter(is_liar).map(|node| signatures.signer(node))
+            roster.at(place).filter(|seat| has(lying, seat.node)).map(|seat| signatures.signer(seat.key()))
         };
         let elsewhere = |place: ValidatorId, committee: &Committee, statement: &Statement| -> Signature {
-            let node = index(place).unwrap_or(self.node);
-            signatures.signer(node).sign(&committee.statement_bytes(statement))
+            signatures
+                .signer(roster.at(place).unwrap_or(own).key())
+                .sign(&committee.statement_bytes(statement))
         };
         let mut stage = Stage {
-            committee: &common.committee,
-            genesis: &self.head,
+            committee: &era.committee,
+            genesis: self.head.as_ref().filter(|head| head.next_epoch() == epoch).unwrap_or(&era.base),
+            handover: era.handover.filter(|_| era.is_ending),
             timing: common.scenario.timing,
-            own: places[self.node],
+            own: common.places[self.node],
             liars: &liars,
             now_ms: common.now_ms,
             random: &mut self.random,
@@ -67,23 +96,38 @@ impl Liar {
             outbox: &mut outbox,
             acts: &mut acts,
         };
-        turn(&mut *self.character, &mut stage);
-        let name = self.character.name();
+        turn(&mut **character, &mut stage);
+        let name = character.name();
         for act in acts {
             common.recorder.act(name, act);
             common.recorder.tell(|| format!("{} ({name}): {act}", common.places[self.node]));
         }
-        for (to, bytes) in outbox {
-            if common
-                .oldest_block_ms()
-                .is_some_and(|oldest_ms| common.oracle.note_backdated(&bytes, oldest_ms))
-            {
+        for (to, message) in outbox {
+            self.send(common, epoch, to, message);
+        }
+    }
+
+    fn send(&self, common: &mut Common, epoch: u64, to: ValidatorId, message: Bytes) {
+        let is_boundary = |message| matches!(message, Message::Propose(it) if it.header.is_boundary());
+        if epoch == common.epoch()
+            && common.era(epoch).is_ending
+            && Message::decode(message.clone()).is_ok_and(is_boundary)
+        {
+            common.reach(epoch, Moment::Proposed);
+        }
+        let bytes = match message.split_first() {
+            Some((1, rest)) if epoch > 0 => [&[2], &epoch.to_be_bytes()[..], rest].concat().into(),
+            _ => message,
+        };
+        let oldest_ms = common.oldest_block_ms();
+        common.oracle.check(epoch, |tally| {
+            if oldest_ms.is_some_and(|oldest_ms| tally.note_backdated(&bytes, oldest_ms)) {
                 common.recorder.count("fault: block backdated");
             }
-            common.oracle.on_lie(&bytes);
-            if let Some(to) = common.index(to).filter(|to| *to != self.node) {
-                common.transmit(self.node, to, &bytes);
-            }
+            tally.on_lie(&bytes);
+        });
+        if let Some(seat) = common.roster(epoch).at(to).filter(|seat| seat.node != self.node) {
+            common.transmit(self.node, seat.node, &bytes);
         }
     }
 }

@@ -2,17 +2,19 @@
 
 use std::sync::Arc;
 
-use consensus::guard::{Host, Standing};
+use consensus::guard::{Host, Standing, Start};
 use consensus::store::{Operator, begin};
-use consensus::{CommittedHead, Params, Replica};
+use consensus::{CommittedHead, Input, Params, Record, Replica};
 
 use super::common::Common;
 use super::crypto::RecordingSigner;
 use super::disk::Return;
+use super::membership::Step;
 use super::pool::Pool;
 use super::queue::Event;
+use super::roster::has;
 use super::scenario::{Mishap, Trouble};
-use super::shell::{Failure, Shell};
+use super::shell::{Failure, Process, Shell};
 
 /// How long the operator takes to notice that a node runs as an observer.
 const OPERATOR_MS: u64 = 1_500;
@@ -20,7 +22,7 @@ const OPERATOR_MS: u64 = 1_500;
 impl Shell {
     /// Applies a planned fault.
     pub(super) fn suffer(&mut self, common: &mut Common, mishap: &Mishap) {
-        if self.has_halted {
+        if self.has_halted || self.process == Process::Off {
             return;
         }
         match mishap.trouble {
@@ -64,6 +66,8 @@ impl Shell {
             }
             Trouble::Restored => self.go_back(common, mishap, Return::BesideItsKeys),
             Trouble::RestoredElsewhere => self.go_back(common, mishap, Return::Elsewhere),
+            Trouble::VotesRestored => self.go_back(common, mishap, Return::VotesOnly),
+            Trouble::BlocksRestored => self.go_back(common, mishap, Return::BlocksOnly),
             Trouble::MachineRolledBack => self.go_back(common, mishap, Return::Snapshot),
         }
     }
@@ -73,10 +77,20 @@ impl Shell {
         common.recorder.count(match to {
             Return::BesideItsKeys => "fault: old files restored",
             Return::Elsewhere => "fault: old files restored on a new machine",
+            Return::VotesOnly => "fault: old vote store restored",
+            Return::BlocksOnly => "fault: old block store restored",
             Return::Snapshot => "fault: machine rolled back",
         });
         self.stop(common, None, mishap.down_ms);
+        if copy.epoch() < self.disk.epoch() {
+            common.recorder.count("fault: files of an earlier epoch restored");
+        }
         self.disk.restore(copy, to);
+        // Without `vote-generation`, a start takes a copy for the newest store if it has only an incarnation, or if the node was alone then. The operator must say that it is restored (SPEC 3.14).
+        let looks_new = self.disk.store.live() <= 1 || !self.has_peers(common);
+        if common.scenario.has_changes() && self.disk.file.is_none() && looks_new {
+            self.operator = Operator::Restored;
+        }
         self.is_restored = true;
         self.is_watched &= to != Return::Snapshot || common.scenario.drill.is_some();
         common.recorder.tell(|| format!("{}: files restored at height {}", self.place, self.height()));
@@ -89,7 +103,7 @@ impl Shell {
 
     /// Stops the process. A running sync may or may not complete; with [`Failure::NoRoom`] it does not.
     pub(super) fn stop(&mut self, common: &mut Common, failure: Option<Failure>, down_ms: u64) {
-        if self.has_halted {
+        if self.has_halted || self.process == Process::Off {
             return;
         }
         let is_written = failure != Some(Failure::NoRoom) && self.random.once_in(2);
@@ -106,14 +120,21 @@ impl Shell {
         if lost > 0 {
             common.recorder.count("fault: unsynced writes lost");
         }
-        self.halt_process();
+        self.halt_process(common);
         let start = Event::Start { node: self.node, life: self.life };
         let latest_ms = common.scenario.heal_ms.max(common.now_ms + 1);
         common.queue.plan((common.now_ms + down_ms.max(1)).min(latest_ms), start);
     }
 
     /// Ends the process and clears everything that it kept in memory.
-    pub(super) fn halt_process(&mut self) {
+    pub(super) fn halt_process(&mut self, common: &mut Common) {
+        self.stop_core();
+        (self.process, self.is_joining) = (Process::Down, false);
+        self.early.clear();
+        common.running &= !(1 << self.node);
+    }
+
+    pub(super) fn stop_core(&mut self) {
         self.life += 1;
         self.replica = None;
         self.unsynced.clear();
@@ -123,22 +144,72 @@ impl Shell {
         self.view = 0;
     }
 
-    pub(super) fn start(&mut self, common: &mut Common) {
-        if self.replica.is_some() || self.has_halted {
-            return;
-        }
-        self.life += 1;
-        let host = Host {
+    fn has_peers(&self, common: &Common) -> bool {
+        common.roster(self.disk.epoch()).nodes() != 1 << self.node
+    }
+
+    pub(super) fn host(&mut self, common: &Common) -> Host {
+        Host {
             file: self.disk.file,
             store_id: self.disk.store_id.to_be_bytes(),
             random: self.random.draw().to_be_bytes(),
-            has_peers: common.places.len() > 1,
-            epoch: 0,
-        };
+            has_peers: self.has_peers(common),
+            epoch: self.disk.epoch(),
+        }
+    }
+
+    /// Starts the process, or its next epoch.
+    pub(super) fn start(&mut self, common: &mut Common) {
+        if matches!(self.process, Process::Running | Process::Off) || self.has_halted {
+            return;
+        }
+        if has(common.scenario.membership.dead, self.node) {
+            self.process = Process::Off;
+            return;
+        }
+        self.life += 1;
+        let (left, is_warm) = (self.epoch, self.process == Process::Crossing);
+        self.disk.sync_chain();
+        if self.crashes_after(common, left, Step::BlockSynced) {
+            return;
+        }
+        let Some((start, records)) = self.begin_incarnation(common) else { return };
+        if self.is_watched {
+            common.oracle.on_start(self.node, &self.disk, std::mem::take(&mut self.is_restored));
+        }
+        if !is_warm {
+            self.pool = Pool::new(&self.disk.chain);
+        }
+        self.epoch = self.disk.epoch();
+        common.running |= 1 << self.node;
+        self.restore_core(common, start, records);
+        if self.crashes_after(common, left, Step::CoreRestored) {
+            return;
+        }
+        self.process = Process::Running;
+        if start.standing == Standing::Observer {
+            self.operator = Operator::Restored;
+            let delay_ms = OPERATOR_MS.min(common.scenario.heal_ms.saturating_sub(common.now_ms));
+            common.plan_in(delay_ms, Event::Operator { node: self.node, life: self.life });
+        }
+        if is_warm {
+            let peers = common.roster(self.epoch).places_of(common.running | common.lying);
+            self.handle(common, Input::Reachable(peers));
+            self.tell_pending(common);
+            self.receive_early(common);
+        }
+    }
+
+    /// Writes a new incarnation to the vote store and to `vote-generation`. Returns `None` if the process stops.
+    fn begin_incarnation(&mut self, common: &mut Common) -> Option<(Start, Vec<Record>)> {
+        let host = self.host(common);
         let operator = std::mem::take(&mut self.operator);
         let (start, loaded) = match begin(&mut self.disk.store, &host, operator) {
             Ok(begun) => begun,
-            Err(error) => return common.oracle.violate(format!("{} cannot start: {error}", self.place)),
+            Err(error) => {
+                common.oracle.violate(format!("{} cannot start: {error}", self.place));
+                return None;
+            }
         };
         if operator == Operator::Restored {
             self.disk.has_new_damage = false;
@@ -147,11 +218,14 @@ impl Shell {
             common.oracle.violate(format!("{} starts as an observer without new damage", self.place));
         }
         // A crash between the two writes leaves `vote-generation` one behind. Nothing was signed in between.
-        if self.random.once_in(20) {
+        if self.crashes_after(common, self.epoch, Step::StoreBegun) {
+            return None;
+        }
+        if self.process == Process::Down && self.random.once_in(20) {
             common.recorder.count("fault: crash while starting");
             let again = Event::Start { node: self.node, life: self.life };
             common.queue.plan(common.now_ms + 1, again);
-            return;
+            return None;
         }
         self.disk.file = Some(start.current);
         common.recorder.count(match start.standing {
@@ -165,30 +239,26 @@ impl Shell {
             let (height, records) = (self.height(), loaded.records.len());
             format!("{} starts at height {height} with {records} records, {:?}", self.place, start.standing)
         });
-        if self.is_watched {
-            common.oracle.on_start(self.node, &self.disk, std::mem::take(&mut self.is_restored));
-        }
-        self.pool = Pool::new(&self.disk.chain);
+        (!self.crashes_after(common, self.epoch, Step::FileWritten)).then_some((start, loaded.records))
+    }
+
+    /// Starts a core if this node has a seat.
+    fn restore_core(&mut self, common: &mut Common, start: Start, records: Vec<Record>) {
+        let Some(seat) = common.roster(self.epoch).seat_of(self.node) else { return };
         let head = Arc::clone(self.disk.head());
         let tip = CommittedHead { height: head.header.height, block: head.id, header: head.header.clone() };
         let params = Params {
-            committee: Arc::clone(&common.committee),
+            committee: Arc::clone(&common.era(self.epoch).committee),
             own: self.place,
             timing: common.scenario.timing,
             start,
         };
-        let inner = common.scenario.signatures.signer(self.node);
+        let inner = common.scenario.signatures.signer(seat.key());
         let signer = RecordingSigner { inner, signed: Arc::clone(&self.signed) };
         let now = common.clocks(self.node);
-        let (replica, effects) = Replica::restore(params, Box::new(signer), loaded.records, tip, now);
+        let (replica, effects) = Replica::restore(params, Box::new(signer), records, tip, now);
         self.replica = Some(replica);
         self.after(common, effects);
-        // The blocks that the previous process wrote last are synced first.
         self.on_chain_due(common);
-        if start.standing == Standing::Observer {
-            self.operator = Operator::Restored;
-            let delay_ms = OPERATOR_MS.min(common.scenario.heal_ms.saturating_sub(common.now_ms));
-            common.plan_in(delay_ms, Event::Operator { node: self.node, life: self.life });
-        }
     }
 }

@@ -7,6 +7,7 @@
 //! Replicas, message codec, verification, records and the start from a vote store are production code. Network, disks,
 //! clocks, executor and clients are simulated.
 
+mod boundary;
 mod clock;
 mod common;
 mod crypto;
@@ -14,8 +15,11 @@ mod disk;
 pub mod execution;
 mod executor;
 mod family;
+mod follower;
 mod liar;
 mod lifecycle;
+mod links;
+mod membership;
 pub mod mixing;
 mod names;
 mod network;
@@ -24,6 +28,7 @@ mod outcome;
 mod pool;
 mod queue;
 mod record;
+mod roster;
 mod runner;
 mod scenario;
 mod shell;
@@ -37,9 +42,11 @@ mod world;
 pub use clock::ClockPlan;
 pub use crypto::Signatures;
 pub use family::{Family, Share};
+pub use membership::{BoundaryFault, Harm, Membership, Moment, PlannedChange, Step};
 pub use network::{Cut, Delay, NetworkPlan};
 pub use outcome::{LEAST_BLOCKS, Outcome, Violation};
 pub use record::{Acts, Counters, Verbosity};
+pub use roster::{Roster, Seat};
 pub use runner::play;
 pub use scenario::{Drill, Load, Mishap, Model, Role, Scenario, Slowness, Trouble};
 pub use shrink::{Shrunk, shrink};

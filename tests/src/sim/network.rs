@@ -94,6 +94,10 @@ impl Network {
         Fate::Arrives(first)
     }
 
+    pub(super) fn cut(&mut self, cut: Cut) {
+        self.plan.cuts.push(cut);
+    }
+
     fn is_cut(&self, now_ms: u64, from: usize, to: usize) -> bool {
         let separates = |cut: &Cut| {
             (cut.begin_ms..cut.end_ms).contains(&now_ms) && cut.from >> from & 1 == 1 && cut.to >> to & 1 == 1

@@ -47,11 +47,15 @@ pub struct Outcome {
     pub story: Vec<String>,
 }
 
-/// A run with fewer blocks does not count, because too little happened in it.
+/// A run with fewer blocks and no boundary does not count, because too little happened in it.
 pub const LEAST_BLOCKS: u64 = 5;
 
 impl Outcome {
     pub fn was_run(&self) -> bool {
-        self.blocks >= LEAST_BLOCKS
+        self.blocks >= LEAST_BLOCKS || self.has_boundary()
+    }
+
+    pub fn has_boundary(&self) -> bool {
+        self.counters.contains_key("epochs begun")
     }
 }

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use ledger_types::{BlockHeader, BlockId};
 
+use super::common::Era;
 use super::disk::Committed;
 use super::execution::{self, BLOCK_BATCHES, ENTRY_BYTES, Order};
 
@@ -75,7 +76,7 @@ impl Pool {
 
     /// Builds a block. Returns `None` if the parent is unknown, or if no batch is available and the block may not be
     /// empty.
-    pub(super) fn build(&mut self, order: Order, allow_empty: bool) -> Option<Arc<Committed>> {
+    pub(super) fn build(&mut self, era: &Era, order: Order, allow_empty: bool) -> Option<Arc<Committed>> {
         let taken = self.taken(order.parent);
         let free = self.pending.keys().filter(|batch| !taken.contains(batch));
         let batches: Vec<u64> = free.copied().take(BLOCK_BATCHES).collect();
@@ -83,7 +84,7 @@ impl Pool {
             return None;
         }
         let parent = self.executed.get(&order.parent)?;
-        let (header, body) = execution::build(order, &parent.header, &batches);
+        let (header, body) = execution::build(&era.committee, era.handover, order, &parent.header, &batches);
         let block = Arc::new(Committed { id: header.id(), header, body });
         self.executed.insert(block.id, Arc::clone(&block));
         Some(block)
@@ -111,12 +112,19 @@ impl Pool {
     }
 
     /// Executes a block and returns whether the results match its header, or `None` if its parent is unknown.
-    pub(super) fn execute(&mut self, id: BlockId, header: &BlockHeader, body: &Bytes) -> Option<bool> {
+    pub(super) fn execute(
+        &mut self,
+        era: &Era,
+        id: BlockId,
+        header: &BlockHeader,
+        body: &Bytes,
+    ) -> Option<bool> {
         let parent = self.executed.get(&header.parent)?;
         let taken = self.taken(header.parent);
         let batches = execution::batches(body).unwrap_or_default();
         let distinct: BTreeSet<u64> = batches.iter().copied().collect();
         let is_valid = execution::is_executed_right(header, &parent.header, body)
+            && header.next_cfg_hash == execution::next_cfg_hash(era.handover, &batches)
             && distinct.len() == batches.len()
             && batches.iter().all(|batch| !taken.contains(batch) && !self.committed.contains(batch));
         if is_valid {

@@ -5,6 +5,8 @@ use std::collections::BinaryHeap;
 
 use bytes::Bytes;
 
+use super::membership::Harm;
+
 #[derive(Clone, Debug)]
 pub(super) enum Event {
     /// A message arrives.
@@ -35,6 +37,10 @@ pub(super) enum Event {
     Resubmit,
     /// All faults end.
     Heal,
+    /// Nodes without a seat copy blocks, and nodes declare themselves READY.
+    Poll,
+    /// A fault that is aimed at a boundary.
+    Harm(Harm),
 }
 
 struct Entry {
@@ -74,6 +80,10 @@ impl Queue {
     pub(super) fn plan(&mut self, at_ms: u64, event: Event) {
         self.sequence += 1;
         self.heap.push(Reverse(Entry { at_ms, sequence: self.sequence, event }));
+    }
+
+    pub(super) fn drop_messages(&mut self) {
+        self.heap.retain(|Reverse(entry)| !matches!(entry.event, Event::Deliver { .. }));
     }
 
     pub(super) fn next(&mut self) -> Option<(u64, Event)> {

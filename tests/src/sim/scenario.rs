@@ -5,8 +5,9 @@ use serde::{Deserialize, Serialize};
 
 use super::clock::ClockPlan;
 use super::crypto::Signatures;
+use super::membership::Membership;
 use super::network::NetworkPlan;
-use super::oracle::Arithmetic;
+use super::roster::Roster;
 use crate::byzantine::Casting;
 
 /// The bounds on the number of faulty validators.
@@ -110,6 +111,10 @@ pub enum Trouble {
     Restored,
     /// The copy is restored on a new machine, with the keys but without `vote-generation`.
     RestoredElsewhere,
+    /// Only the vote store of the copy is restored.
+    VotesRestored,
+    /// Only the block store of the copy is restored.
+    BlocksRestored,
     /// The copy is restored together with `vote-generation`. No start can detect that, so the node counts as faulty
     /// from now on, except in a drill.
     MachineRolledBack,
@@ -164,7 +169,7 @@ pub struct Scenario {
     /// Determines all random choices of the run. It also determines all fields below, unless the scenario was shrunk or
     /// edited.
     pub seed: u64,
-    /// The sizes of the clusters.
+    /// The sizes of the clusters in the first epoch.
     pub shape: Vec<usize>,
     pub model: Model,
     pub cast: Vec<Role>,
@@ -184,11 +189,13 @@ pub struct Scenario {
     /// How many blocks must be committed before the run may end.
     pub least_blocks: u64,
     pub signatures: Signatures,
+    #[serde(default)]
+    pub membership: Membership,
 }
 
 impl Scenario {
     pub fn size(&self) -> usize {
-        self.shape.iter().sum()
+        self.shape.iter().sum::<usize>() + self.membership.newcomers
     }
 
     /// The nodes that are faulty at any time, including those whose machine is rolled back, one bit per node.
@@ -203,12 +210,19 @@ impl Scenario {
     /// The honest nodes that need not take part after the faults end, because their vote history is lost or their clock
     /// stays inaccurate.
     pub fn absent(&self) -> u64 {
-        let is_lost = |it: &&Mishap| {
-            matches!(it.trouble, Trouble::BitFlips | Trouble::Restored | Trouble::RestoredElsewhere)
+        let is_lost = |(_, trouble): &(usize, Trouble)| {
+            matches!(
+                trouble,
+                Trouble::BitFlips
+                    | Trouble::Restored
+                    | Trouble::RestoredElsewhere
+                    | Trouble::VotesRestored
+                    | Trouble::BlocksRestored
+            )
         };
         // In a drill all restored nodes vote again.
-        let lost = self.mishaps.iter().filter(is_lost).filter(|_| self.drill.is_none());
-        let set = lost.fold(0, |set, it| set | 1u64 << it.node);
+        let lost = self.troubles().filter(is_lost).filter(|_| self.drill.is_none());
+        let set = lost.fold(0, |set, (node, _)| set | 1u64 << node);
         let limit = i64::try_from(self.timing.drift_ms / 2).unwrap_or(i64::MAX);
         let is_wrong =
             |clock: &ClockPlan| clock.jumps.last().map_or(clock.skew_ms, |(_, error)| *error).abs() > limit;
@@ -219,17 +233,17 @@ impl Scenario {
     /// The honest nodes that must make progress after the faults end.
     pub fn live(&self) -> u64 {
         let all = (0..self.size()).fold(0u64, |set, node| set | 1 << node);
-        all & !self.liars() & !self.absent()
+        all & !self.liars() & !self.absent() & !self.membership.dead
     }
 
     /// Whether progress is required after the faults end: M1 or M2 holds, and the live nodes are a quorum.
     pub fn must_progress(&self) -> bool {
-        let arithmetic = Arithmetic::new(&self.shape);
-        self.is_safe() && arithmetic.is_quorum(self.live())
+        self.live_epochs() > self.membership.changes.len()
     }
 
+    /// Whether M1 or M2 holds for every committee.
     pub fn is_safe(&self) -> bool {
-        let arithmetic = Arithmetic::new(&self.shape);
-        arithmetic.is_m1(self.liars()) || arithmetic.is_m2(self.liars())
+        let liars = self.liars();
+        self.rosters().iter().map(Roster::arithmetic).all(|it| it.is_m1(liars) || it.is_m2(liars))
     }
 }

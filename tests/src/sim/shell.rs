@@ -1,12 +1,12 @@
 //! An honest node: a replica and the shell that performs its effects on simulated files, pool and executor.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex};
 
 use bytes::Bytes;
-use consensus::message::MESSAGE_BYTES;
+
 use consensus::store::{Operator, VoteStore as _};
-use consensus::{Change, Effect, Input, Message, PersistId, Recipients, Replica};
+use consensus::{Change, Duty, Effect, Input, PersistId, Replica};
 use ledger_types::certificate::Certificate;
 use ledger_types::{BlockHeader, BlockId, ValidatorId};
 
@@ -15,7 +15,7 @@ use super::crypto::Signed;
 use super::disk::Disk;
 use super::execution::{self, Order};
 use super::executor::Task;
-use super::names;
+
 use super::pool::Pool;
 use super::queue::Event;
 use super::scenario::Model;
@@ -33,12 +33,31 @@ pub(super) enum Failure {
 /// The limit of effects for one input. A start may resend everything signed since the last final block.
 const MOST_EFFECTS: usize = 1_000;
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Process {
+    /// Stopped, and not going to start.
+    Off,
+    Down,
+    /// Between the commit of a boundary and the next epoch. Links and pool stay.
+    Crossing,
+    Running,
+}
+
 pub(super) struct Shell {
+    pub(super) process: Process,
+    /// The epoch that the process is in.
+    pub(super) epoch: u64,
+    /// Frames of the next epoch, with their arrival time and sender.
+    pub(super) early: Vec<(u64, usize, Bytes)>,
+    /// When each lagging node was last sent a boundary's finalization.
+    pub(super) answered_ms: BTreeMap<usize, u64>,
+    /// Whether this process has declared itself READY as a newcomer and waits for the commit.
+    pub(super) is_joining: bool,
     pub(super) node: usize,
     pub(super) place: ValidatorId,
     pub(super) disk: Disk,
     pub(super) pool: Pool,
-    /// `None` while the node is down.
+    /// `None` while the node is down or has no seat.
     pub(super) replica: Option<Replica>,
     /// Incremented at every start and stop, so that events planned for an earlier process are ignored.
     pub(super) life: u64,
@@ -76,6 +95,11 @@ impl Shell {
             pool: Pool::new(&disk.chain),
             disk,
             replica: None,
+            process: Process::Down,
+            epoch: 0,
+            early: Vec::new(),
+            answered_ms: BTreeMap::new(),
+            is_joining: false,
             life: 0,
             view: 0,
             signed: Arc::new(Mutex::new(Vec::new())),
@@ -113,7 +137,7 @@ impl Shell {
             _ => None,
         });
         self.view = entered.fold(self.view, u64::max);
-        common.oracle.on_enter(self.view);
+        common.oracle.check(self.epoch, |tally| tally.on_enter(self.view));
         if effects.len() > MOST_EFFECTS {
             common.oracle.violate(format!("{} emitted {} effects for one input", self.place, effects.len()));
         }
@@ -123,6 +147,9 @@ impl Shell {
             self.perform(common, effect);
         }
         self.check_signed(common);
+        if self.disk.epoch() > self.epoch {
+            return self.cross(common);
+        }
         self.begin_sync(common);
         self.plan_tick(common);
         if has_committed {
@@ -146,7 +173,9 @@ impl Shell {
         let writes: Vec<&Change> =
             self.in_flight.iter().chain(&self.unsynced).flat_map(|(_, changes)| changes).collect();
         for bytes in &signed {
-            common.oracle.on_signed(self.node, bytes, self.view, &self.disk, &writes);
+            common
+                .oracle
+                .check(self.epoch, |tally| tally.on_signed(self.node, bytes, self.view, &self.disk, &writes));
         }
     }
 
@@ -161,22 +190,20 @@ impl Shell {
             }
             Effect::CheckStored { header, body } => self.order(common, Task::CheckStored(header, body)),
             Effect::SendEntries { to, block, indices } => self.send_entries(common, to, block, &indices),
-            Effect::SendRun { to, from_height } => self.send_run(common, to, from_height),
+            Effect::SendRun { to, from_height } => {
+                if let Some(peer) = self.peer_at(common, to) {
+                    self.send_run(common, peer, from_height);
+                }
+            }
             Effect::Persist { id, changes } => {
                 if self.is_watched {
-                    common.oracle.on_write(self.node, &changes);
+                    common.oracle.check(self.epoch, |tally| tally.on_write(self.node, &changes));
                 }
                 self.unsynced.push((id, changes));
             }
             Effect::Send { to, message } => self.send(common, to, &message),
             Effect::Commit { block, header, certificate } => {
-                // The simulator has no rollbacks.
-                let Some(certificate) = certificate else {
-                    return common
-                        .oracle
-                        .violate(format!("{} commits a block without a certificate", self.place));
-                };
-                self.commit(common, block, &header, &certificate);
+                self.commit(common, block, &header, certificate.as_ref());
             }
             Effect::Abandon { block } => {
                 common.recorder.count("rule: block abandoned");
@@ -197,34 +224,13 @@ impl Shell {
         }
     }
 
-    pub(super) fn send(&mut self, common: &mut Common, to: Recipients, message: &Message) {
-        let bytes = Bytes::from(message.encode());
-        if bytes.len() > MESSAGE_BYTES {
-            common.oracle.violate(format!("{} sends a message of {} bytes", self.place, bytes.len()));
-        }
-        if self.is_watched {
-            common.oracle.on_send(self.node, &bytes, &self.disk);
-        } else {
-            common.oracle.on_lie(&bytes);
-        }
-        common.recorder.count(names::sent(message));
-        names::tell_sent(&mut common.recorder, self.place, to, message);
-        match to {
-            Recipients::Others => {
-                for peer in (0..common.places.len()).filter(|peer| *peer != self.node) {
-                    common.transmit(self.node, peer, &bytes);
-                }
-            }
-            Recipients::One(place) => match common.index(place) {
-                Some(peer) if peer != self.node => common.transmit(self.node, peer, &bytes),
-                _ => common
-                    .oracle
-                    .violate(format!("{} sends to itself or to an unknown validator", self.place)),
-            },
-        }
-    }
-
-    fn commit(&mut self, common: &mut Common, id: BlockId, header: &BlockHeader, certificate: &Certificate) {
+    pub(super) fn commit(
+        &mut self,
+        common: &mut Common,
+        id: BlockId,
+        header: &BlockHeader,
+        certificate: Option<&Certificate>,
+    ) {
         common.recorder.count("rule: committed");
         let Some(block) = self.pool.commit(&id) else {
             return common.oracle.violate(format!("{} commits a block that it did not execute", self.place));
@@ -233,8 +239,12 @@ impl Shell {
             common.oracle.on_commit(self.node, id, header, certificate, &self.disk);
             common.oracle.check_execution(self.node, &self.disk.head().header, header, &block.body);
             let batches = execution::batches(&block.body).unwrap_or_default();
-            let is_late = common.late_batch.is_some_and(|late| batches.iter().any(|batch| *batch >= late));
-            if is_late && common.progress.is_none() {
+            let is_late = common.late_batch.is_some_and(|late| {
+                batches.iter().any(|batch| (late..execution::FIRST_CHANGE).contains(batch))
+            });
+            // Once a change may be proposed, only its boundary counts as progress.
+            let counts = header.epoch == common.epoch() && !common.era(header.epoch).is_ending;
+            if is_late && counts && common.progress.is_none() {
                 let (height, view, at_ms) = (header.height, header.view, common.now_ms);
                 common.progress = Some(Progress { height, view, at_ms });
             }
@@ -243,6 +253,9 @@ impl Shell {
             .recorder
             .tell(|| format!("{} commits block {} of view {}", self.place, header.height, header.view));
         self.disk.chain.push(block);
+        if header.next_epoch() > common.epoch() {
+            common.end_epoch(header, certificate);
+        }
         if !std::mem::replace(&mut self.is_chain_due, true) {
             let delay_ms = self.random.below(1..common.scenario.slowness.chain_sync_ms.max(1) + 1);
             common.plan_in(delay_ms, Event::SyncChain { node: self.node, life: self.life });
@@ -294,6 +307,10 @@ impl Shell {
         let Some(status) = self.replica.as_ref().map(Replica::status) else { return };
         // Writes in flight may delete records, and beyond the fault bounds a view may have two final blocks.
         if !self.in_flight.is_empty() || common.scenario.model == Model::Beyond {
+            return;
+        }
+        // The records of a later epoch stay while the node catches up to it.
+        if status.duty == Duty::Follows {
             return;
         }
         let views = status.view.saturating_sub(status.final_view) + 1;

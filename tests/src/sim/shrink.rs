@@ -18,7 +18,9 @@ const OTHER_SEEDS: u64 = 3;
 type List = (fn(&Scenario) -> usize, fn(&mut Scenario, Range<usize>));
 
 /// The largest parts first, because small networks run faster.
-const LISTS: [List; 6] = [
+const LISTS: [List; 8] = [
+    (|it| it.membership.changes.len(), |it, range| it.membership.changes.truncate(range.start.max(1))),
+    (|it| it.membership.faults.len(), |it, range| drop(it.membership.faults.drain(range))),
     (|it| it.shape.len(), Scenario::remove_clusters),
     (Scenario::size, Scenario::remove_nodes),
     (|it| it.mishaps.len(), |it, range| drop(it.mishaps.drain(range))),

@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use super::membership::Membership;
 use super::scenario::Scenario;
 
 impl Scenario {
@@ -26,7 +27,10 @@ impl Scenario {
 
     /// Removes nodes and their planned faults, and renumbers the remaining nodes.
     pub(super) fn remove_nodes(&mut self, range: Range<usize>) {
-        range.rev().for_each(|node| self.remove_node(node));
+        // Later committees are built on the first one, so it must stay as it is.
+        if self.membership == Membership::default() {
+            range.rev().for_each(|node| self.remove_node(node));
+        }
     }
 
     fn remove_node(&mut self, node: usize) {

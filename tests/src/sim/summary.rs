@@ -36,6 +36,9 @@ impl Summary {
         if let Some(drill) = scenario.drill {
             self.sum(&format!("drill: {}", drill.name()), 1);
         }
+        if scenario.has_changes() {
+            self.sum("seeds with a boundary", outcome.has_boundary().into());
+        }
         self.sum("events", outcome.events);
         self.sum("virtual ms", outcome.virtual_ms);
         self.sum("blocks", outcome.blocks);
@@ -133,8 +136,9 @@ fn quantile(values: &BTreeMap<u64, u64>, permille: u64) -> u64 {
 
 impl fmt::Display for Summary {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let flag = if self.sums.contains_key("seeds with a boundary") { " --changes" } else { "" };
         for (seed, text) in &self.violations {
-            writeln!(f, "VIOLATION in seed {seed} at {text}\n  replay: sim replay {seed}")?;
+            writeln!(f, "VIOLATION in seed {seed} at {text}\n  replay: sim replay {seed}{flag}")?;
         }
         writeln!(f, "violations: {}", self.violations.len())?;
         writeln!(f, "not run (fewer than 5 blocks): {} {:?}", self.get("not run"), self.not_run)?;

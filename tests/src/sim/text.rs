@@ -2,7 +2,7 @@
 
 use std::str::FromStr;
 
-use super::common::topology;
+use super::roster::Roster;
 use super::scenario::{Model, Scenario, Trouble};
 
 impl Scenario {
@@ -13,15 +13,15 @@ impl Scenario {
 
     /// Checks that the parts fit together, and that a correct network passes the oracle.
     pub(super) fn check(&self) -> Result<(), String> {
-        topology(self).map_err(|error| error.to_string())?;
         let size = self.size();
         if size > 64 {
             return Err("at most 64 nodes can be simulated".into());
         }
-        let named = self.mishaps.iter().map(|it| it.node).chain(self.cast.iter().map(|it| it.node));
+        let named = self.troubles().map(|(node, _)| node).chain(self.cast.iter().map(|it| it.node));
         if self.clocks.len() != size || named.into_iter().any(|node| node >= size) {
             return Err(format!("`clocks`, `mishaps` or `cast` do not fit {size} nodes"));
         }
+        self.check_committees()?;
         if self.model != Model::Beyond && !self.is_safe() {
             return Err(format!("more faulty validators than {} allows", self.model.name()));
         }
@@ -34,6 +34,24 @@ impl Scenario {
             return Err("files may be copied while an honest node runs only to roll its machine back".into());
         }
         Ok(())
+    }
+
+    fn check_committees(&self) -> Result<(), String> {
+        let rosters = self.rosters();
+        let seats = || rosters.iter().flat_map(Roster::seats);
+        if seats().any(|(_, seat)| seat.node >= self.size()) {
+            return Err(format!("`changes` do not fit {} nodes", self.size()));
+        }
+        let places = self.places();
+        if seats().any(|(place, seat)| places[seat.node] != place) {
+            return Err("a node must keep its place".into());
+        }
+        if self.has_changes() && self.model == Model::Beyond {
+            return Err("the committee can change only within the fault bounds".into());
+        }
+        rosters.iter().try_for_each(|roster| {
+            roster.topology(self.signatures).map(drop).map_err(|error| error.to_string())
+        })
     }
 }
 
@@ -53,8 +71,8 @@ mod tests {
 
     #[test]
     fn every_drawn_scenario_can_be_read_from_its_text() {
-        for seed in 0..2_000 {
-            let scenario = Scenario::draw(seed, &Family::default());
+        for seed in 0..4_000 {
+            let scenario = Scenario::draw(seed, &Family { changes: seed >= 2_000, ..Family::default() });
             assert_eq!(scenario.to_text().parse(), Ok(scenario), "seed {seed}");
         }
     }

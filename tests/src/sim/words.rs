@@ -3,7 +3,7 @@
 use std::fmt;
 
 use super::clock::ClockPlan;
-use super::common::topology;
+use super::membership::{BoundaryFault, Harm, PlannedChange};
 use super::network::Delay;
 use super::record::stamp;
 use super::scenario::{Load, Mishap, Scenario, Slowness, Trouble};
@@ -24,8 +24,10 @@ impl fmt::Display for Scenario {
 impl Scenario {
     /// The planned events with their times.
     fn events(&self) -> Vec<(u64, String)> {
-        let topology = topology(self).expect("scenarios have valid shapes");
-        let names: Vec<String> = topology.validators().map(|(place, _)| place.to_string()).collect();
+        let name = |(node, place): (usize, _)| {
+            if self.has_changes() { format!("n{node} ({place})") } else { format!("{place}") }
+        };
+        let names: Vec<String> = self.places().into_iter().enumerate().map(name).collect();
         let named = |set: u64| {
             let chosen = names.iter().enumerate().filter(|(node, _)| set >> node & 1 == 1);
             chosen.map(|(_, name)| name.as_str()).collect::<Vec<_>>().join(" ")
@@ -62,6 +64,34 @@ impl Scenario {
         }
         for mishap in &self.mishaps {
             events.push((mishap.at_ms, format!("{} {}", names[mishap.node], happens(mishap))));
+        }
+        events.extend(self.membership_events(named));
+        events
+    }
+
+    fn membership_events(&self, named: impl Fn(u64) -> String) -> Vec<(u64, String)> {
+        let plan = &self.membership;
+        let mut events =
+            Vec::from_iter((plan.dead != 0).then(|| (0, format!("{} never starts", named(plan.dead)))));
+        for (epoch, PlannedChange { at_ms, roster }) in (0..).zip(&plan.changes) {
+            let (next, nodes, rule) = (epoch + 1, named(roster.nodes()), roster.rule);
+            events.push((*at_ms, format!("members agree on epoch {next}: {nodes}, quorum by {rule:?}")));
+            for BoundaryFault { moment, delay_ms, harm, .. } in
+                plan.faults.iter().filter(|it| it.epoch == epoch)
+            {
+                let harm = match *harm {
+                    Harm::Node { node, trouble, down_ms } => format!(
+                        "{} {}",
+                        named(1 << node),
+                        happens(&Mishap { at_ms: 0, node, trouble, down_ms })
+                    ),
+                    Harm::Cut { from, to, lasts_ms } => {
+                        format!("for {lasts_ms} ms no messages from {} to {}", named(from), named(to))
+                    }
+                    Harm::Rollback { offset } => format!("rollback to the boundary's height {offset:+}"),
+                };
+                events.push((*at_ms, format!("  {delay_ms} ms after {moment:?}: {harm}")));
+            }
         }
         events
     }
@@ -121,6 +151,8 @@ fn happens(mishap: &Mishap) -> String {
         Trouble::Copied => "has its files copied while it runs".into(),
         Trouble::CopiedAtRest => format!("is stopped and has its files copied, down for {down_ms} ms"),
         Trouble::Restored => format!("gets its copied files back, down for {down_ms} ms"),
+        Trouble::VotesRestored => format!("gets its copied vote store back, down for {down_ms} ms"),
+        Trouble::BlocksRestored => format!("gets its copied block store back, down for {down_ms} ms"),
         Trouble::RestoredElsewhere => {
             format!("gets its copied files back on a new machine, down for {down_ms} ms")
         }

@@ -1,6 +1,8 @@
 //! The simulated world: honest nodes, faulty validators, and the loop that handles one event after the other.
 
-use consensus::{Duty, Input, Message};
+mod changes;
+
+use consensus::Duty;
 
 use super::common::Common;
 use super::liar::Liar;
@@ -8,6 +10,7 @@ use super::mixing;
 use super::outcome::{Outcome, Violation};
 use super::queue::Event;
 use super::record::Verbosity;
+use super::roster::has;
 use super::scenario::{Drill, Scenario};
 use super::shell::Shell;
 use crate::random::Random;
@@ -35,12 +38,12 @@ pub(super) struct World {
     random: Random,
     events: u64,
     next_batch: u64,
-    /// Whether the scenario requires progress after the faults end.
-    must_progress: bool,
+    /// See [`Scenario::live_epochs`].
+    live_epochs: usize,
+    /// See [`Scenario::due_changes`].
+    due_changes: usize,
     /// The nodes that must make progress, one bit per node.
     live: u64,
-    /// The highest view that any node had entered when the faults ended.
-    healed_in: u64,
 }
 
 impl World {
@@ -60,6 +63,9 @@ impl World {
             common.queue.plan(random.below(0..20), Event::Start { node, life: 0 });
         }
         common.queue.plan(20, Event::Submit);
+        if scenario.has_changes() {
+            common.queue.plan(20, Event::Poll);
+        }
         common.queue.plan(RESUBMIT_MS, Event::Resubmit);
         common.queue.plan(scenario.heal_ms, Event::Heal);
         Self {
@@ -68,9 +74,9 @@ impl World {
             random,
             events: 0,
             next_batch: 1,
-            must_progress: scenario.must_progress(),
+            live_epochs: scenario.live_epochs(),
+            due_changes: scenario.due_changes(),
             live: scenario.live(),
-            healed_in: 0,
         }
     }
 
@@ -115,6 +121,8 @@ impl World {
             Event::Submit => [12, 0, 0],
             Event::Resubmit => [13, 0, 0],
             Event::Heal => [14, 0, 0],
+            Event::Poll => [15, 0, 0],
+            Event::Harm(_) => [16, 0, 0],
         };
         self.common.recorder.trace(numbers);
     }
@@ -123,7 +131,7 @@ impl World {
         let common = &mut self.common;
         match event {
             Event::Deliver { from, to, bytes } => match &mut self.actors[to] {
-                Actor::Honest(shell) => deliver(shell, common, from, &bytes),
+                Actor::Honest(shell) => shell.receive(common, from, &bytes),
                 Actor::Liar(liar) => liar.on_message(common, from, &bytes),
             },
             Event::Batch { to, batch, is_forwarded } => self.on_batch(to, batch, is_forwarded),
@@ -173,6 +181,8 @@ impl World {
             Event::Submit => self.submit(),
             Event::Resubmit => self.resubmit(),
             Event::Heal => self.heal(),
+            Event::Poll => self.poll(),
+            Event::Harm(harm) => self.harm(harm),
         }
     }
 
@@ -209,19 +219,33 @@ impl World {
     fn heal(&mut self) {
         self.check_recovery();
         self.common.late_batch = Some(self.next_batch);
-        // The highest view ever entered, because a node may be down at this moment.
-        self.healed_in = self.common.oracle.entered();
-        let view = self.healed_in;
+        self.common.await_progress();
+        let view = self.common.waits_from;
         self.common.recorder.tell(|| format!("all faults end in view {view}"));
         self.common.plan_in(10, Event::Submit);
     }
 
-    fn live(&self) -> impl Iterator<Item = &Shell> {
-        let live = self.live;
-        self.actors.iter().enumerate().filter_map(move |(node, actor)| match actor {
-            Actor::Honest(shell) if live >> node & 1 == 1 => Some(&**shell),
+    fn must_progress(&self) -> bool {
+        self.common.eras.len() <= self.live_epochs
+    }
+
+    fn is_change_due(&self) -> bool {
+        self.common.eras.len() <= self.due_changes
+    }
+
+    /// The honest nodes of a set.
+    fn shells(&self, set: u64) -> impl Iterator<Item = &Shell> {
+        self.actors.iter().filter_map(move |actor| match actor {
+            Actor::Honest(shell) if has(set, shell.node) => Some(&**shell),
             _ => None,
         })
+    }
+
+    /// The validators that must get new blocks. Across epochs, that includes those with restored files.
+    fn live(&self) -> impl Iterator<Item = &Shell> {
+        let scenario = &self.common.scenario;
+        let live = if scenario.has_changes() { !scenario.membership.dead } else { self.live };
+        self.shells(live & self.common.roster(self.common.epoch()).nodes())
     }
 
     fn submit(&mut self) {
@@ -256,6 +280,7 @@ impl World {
     /// Clients resubmit batches that stay uncommitted, because pools do not survive a crash.
     fn resubmit(&mut self) {
         self.check_liveness();
+        self.rescue_stranded();
         let oldest = self.live().filter_map(|shell| shell.pool.first_missing(self.next_batch)).max();
         if let Some(batch) = oldest {
             for missing in batch..self.next_batch.min(batch + 8) {
@@ -268,7 +293,7 @@ impl World {
     fn on_batch(&mut self, to: usize, batch: u64, is_forwarded: bool) {
         let Actor::Honest(shell) = &mut self.actors[to] else { return };
         let now = self.common.clocks(to);
-        if shell.replica.is_none() || !shell.pool.add(batch, now.monotonic_ms) {
+        if !has(self.common.running, to) || !shell.pool.add(batch, now.monotonic_ms) {
             return;
         }
         shell.tell_pending(&mut self.common);
@@ -284,17 +309,21 @@ impl World {
     /// After the faults end, a block must be committed within some views and then reach every live node.
     fn check_liveness(&mut self) {
         let scenario = &self.common.scenario;
-        if self.common.late_batch.is_none() || !self.must_progress {
+        if self.common.late_batch.is_none() || !self.must_progress() {
             return;
         }
         let waited_ms = self.common.now_ms - scenario.heal_ms;
+        let current = self.live().filter(|shell| shell.epoch == self.common.epoch());
         let views =
-            self.live().filter_map(|shell| Some(shell.replica.as_ref()?.status().view)).max().unwrap_or(0);
-        let views = views.saturating_sub(self.healed_in);
+            current.filter_map(|shell| Some(shell.replica.as_ref()?.status().view)).max().unwrap_or(0);
+        let views = views.saturating_sub(self.common.waits_from);
         match self.common.progress {
             None if views > VIEWS_TO_PROGRESS || waited_ms > PATIENCE_MS => {
                 let text = format!("no progress in {views} views and {waited_ms} ms after the faults ended");
                 self.common.oracle.violate(text);
+            }
+            Some(_) if self.is_change_due() && waited_ms > PATIENCE_MS => {
+                self.common.oracle.violate("a change of the committee never becomes READY".to_owned());
             }
             Some(progress) if self.common.now_ms > progress.at_ms + PATIENCE_MS => {
                 let late: Vec<String> = self
@@ -316,16 +345,19 @@ impl World {
         if common.late_batch.is_none() {
             return false;
         }
-        if !self.must_progress {
-            return common.now_ms > common.scenario.heal_ms + EPILOGUE_MS;
+        if !self.must_progress() {
+            let epilogue_ms = if common.scenario.has_changes() { RESUBMIT_MS } else { EPILOGUE_MS };
+            return common.now_ms > common.scenario.heal_ms + epilogue_ms;
         }
         common.progress.is_some_and(|progress| {
-            common.oracle.height() >= common.scenario.least_blocks
+            !self.is_change_due()
+                && common.oracle.height() >= common.scenario.least_blocks
                 && self.live().all(|shell| shell.height() >= progress.height)
         })
     }
 
     fn outcome(mut self, violation: Option<Violation>) -> Outcome {
+        let must_progress = self.must_progress();
         let common = &mut self.common;
         let forks = common.oracle.forks();
         if forks > 0 {
@@ -342,8 +374,8 @@ impl World {
             events: self.events,
             has_forked: forks > 0,
             halted: halts as u64,
-            must_progress: self.must_progress,
-            views_to_progress: common.progress.map(|it| it.view.saturating_sub(self.healed_in)),
+            must_progress,
+            views_to_progress: common.progress.map(|it| it.view.saturating_sub(common.waits_from)),
             progress_ms: common.progress.map(|it| it.at_ms.saturating_sub(common.scenario.heal_ms)),
             counters: std::mem::take(&mut common.recorder.counters),
             acts: std::mem::take(&mut common.recorder.acts),
@@ -357,26 +389,5 @@ fn living(actors: &mut [Actor], node: usize, life: u64) -> Option<&mut Shell> {
     match &mut actors[node] {
         Actor::Honest(shell) if shell.life == life => Some(shell),
         _ => None,
-    }
-}
-
-/// Delivers a message to an honest node, which drops it if it cannot be decoded or verified.
-fn deliver(shell: &mut Shell, common: &mut Common, from: usize, bytes: &bytes::Bytes) {
-    if shell.replica.is_none() {
-        return;
-    }
-    let verified = match Message::decode(bytes.clone()) {
-        Ok(message) => message.verify(&common.committee, &*common.verifier),
-        Err(_) => return common.recorder.count("refused: unreadable"),
-    };
-    match verified {
-        Ok(message) => {
-            let from = common.places[from];
-            shell.handle(common, Input::Message { from, message });
-        }
-        Err(error) => {
-            common.recorder.count("refused: unverified");
-            common.recorder.tell(|| format!("{} drops a message from node {from}: {error}", shell.place));
-        }
     }
 }

@@ -1,10 +1,12 @@
 //! The attacks that expose broken rules.
 
+mod boundaries;
 mod families;
 mod pasts;
 
 use crate::sim::Scenario;
 
+pub use boundaries::*;
 pub use families::*;
 pub use pasts::*;
 

@@ -24,6 +24,7 @@ pub(crate) struct Arithmetic {
     node_quorums: Vec<u32>,
     cluster_quorum: usize,
     flat_quorum: u32,
+    is_by_nodes: bool,
 }
 
 impl Arithmetic {
@@ -35,19 +36,29 @@ impl Arithmetic {
             clusters.push((0..*size).fold(0u64, |bits, node| bits | 1 << (first + node)));
             first += size;
         }
+        Self::of(clusters, false)
+    }
+
+    /// Takes the members of each cluster. A cluster may be empty.
+    pub(crate) fn of(clusters: Vec<u64>, is_by_nodes: bool) -> Self {
         let count = |size: usize| u32::try_from(size).expect("at most 64 nodes");
+        let sizes = || clusters.iter().map(|cluster| cluster.count_ones() as usize);
         Self {
+            node_quorums: sizes().map(|size| count(group(size).max(1))).collect(),
+            cluster_quorum: if is_by_nodes { 0 } else { group(sizes().filter(|size| *size > 0).count()) },
+            flat_quorum: count(flat(sizes().sum())),
             clusters,
-            node_quorums: shape.iter().map(|size| count(group(*size))).collect(),
-            cluster_quorum: group(shape.len()),
-            flat_quorum: count(flat(first)),
+            is_by_nodes,
         }
     }
 
+    fn all(&self) -> u64 {
+        self.clusters.iter().fold(0, |all, cluster| all | cluster)
+    }
+
     pub(crate) fn is_quorum(&self, nodes: u64) -> bool {
-        let all = self.clusters.iter().fold(0, |all, cluster| all | cluster);
         let has_quorum = |(cluster, least): (&u64, &u32)| (cluster & nodes).count_ones() >= *least;
-        (nodes & all).count_ones() >= self.flat_quorum
+        (nodes & self.all()).count_ones() >= self.flat_quorum
             && self.clusters.iter().zip(&self.node_quorums).filter(|it| has_quorum(*it)).count()
                 >= self.cluster_quorum
     }
@@ -56,22 +67,24 @@ impl Arithmetic {
     pub(crate) fn has_section(&self, cluster: u16, nodes: u64) -> bool {
         let cluster = usize::from(cluster);
         let parts = self.clusters.get(cluster).zip(self.node_quorums.get(cluster));
-        parts.is_some_and(|(members, least)| (members & nodes).count_ones() >= *least)
+        self.is_by_nodes || parts.is_some_and(|(members, least)| (members & nodes).count_ones() >= *least)
     }
 
     /// Whether M1 holds: in total, no more nodes are faulty than the whole network tolerates.
     pub(crate) fn is_m1(&self, liars: u64) -> bool {
-        let size: u32 = self.clusters.iter().map(|cluster| cluster.count_ones()).sum();
-        liars.count_ones() as usize <= tolerated(size as usize)
+        (liars & self.all()).count_ones() as usize <= tolerated(self.all().count_ones() as usize)
     }
 
     /// Whether M2 holds: at most `f(C)` clusters are broken. A cluster is broken if more than `f(n)` of its nodes are
-    /// faulty.
+    /// faulty. With the quorum by nodes, two quorums must also share more nodes than are faulty.
     pub(crate) fn is_m2(&self, liars: u64) -> bool {
         let is_broken = |cluster: &&u64| {
             (*cluster & liars).count_ones() as usize > tolerated(cluster.count_ones() as usize)
         };
-        self.clusters.iter().filter(is_broken).count() <= tolerated(self.clusters.len())
+        let occupied = self.clusters.iter().filter(|cluster| **cluster != 0).count();
+        let shared = 2 * self.flat_quorum - self.all().count_ones();
+        self.clusters.iter().filter(is_broken).count() <= tolerated(occupied)
+            && (!self.is_by_nodes || shared > (liars & self.all()).count_ones())
     }
 }
 

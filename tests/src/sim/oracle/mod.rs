@@ -3,54 +3,26 @@
 
 mod arithmetic;
 mod chain;
+mod epochs;
+mod tally;
 mod votes;
 mod wire;
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
+use std::collections::BTreeSet;
 
-use consensus::Verifier;
-use ledger_types::{BlockHeader, BlockId, ValidatorId, VoteKey};
+use ledger_types::{BlockId, ValidatorId};
 
 pub(crate) use arithmetic::{Arithmetic, tolerated};
-
-use self::votes::Past;
-use self::wire::{Header, Place};
-
-/// What the oracle needs to know about a scenario.
-pub(super) struct Terms {
-    pub(super) shape: Vec<usize>,
-    pub(super) places: Vec<ValidatorId>,
-    pub(super) keys: Vec<VoteKey>,
-    pub(super) verifier: Arc<dyn Verifier>,
-    pub(super) genesis: BlockHeader,
-    /// All nodes that are faulty at any time, one bit per node.
-    pub(super) liars: u64,
-    /// Whether there are so many that forks are expected.
-    pub(super) is_beyond: bool,
-}
+pub(super) use tally::{Tally, Terms};
+pub(super) use wire::open_frame;
 
 pub(super) struct Oracle {
-    arithmetic: Arithmetic,
-    places: Vec<Place>,
-    keys: Vec<VoteKey>,
-    verifier: Arc<dyn Verifier>,
-    network: [u8; 32],
-    cfg_hash: [u8; 32],
-    liars: u64,
+    places: Vec<ValidatorId>,
     is_beyond: bool,
-    pasts: Vec<Past>,
-    /// Every proposed block.
-    headers: BTreeMap<BlockId, Header>,
-    /// The blocks that were already too old for a vote when they were first proposed.
-    backdated: BTreeSet<BlockId>,
-    /// The leader whose block honest nodes notarized in a view.
-    leaders: BTreeMap<u64, Place>,
-    entered: u64,
-    /// Votes of honest nodes, one bit per node.
-    notarized: BTreeMap<(u64, BlockId), u64>,
-    finalized: BTreeMap<(u64, BlockId), u64>,
-    nullified: BTreeMap<u64, Vec<(u64, u64)>>,
+    /// One for each epoch that has begun.
+    tallies: Vec<Tally>,
+    /// The height of the last rollback.
+    origin: u64,
     /// The chain by height, as first committed by an honest node.
     chain: Vec<BlockId>,
     /// The height of every honest node's committed head.
@@ -65,33 +37,40 @@ pub(super) struct Oracle {
 
 impl Oracle {
     /// Knows only genesis.
-    pub(super) fn new(terms: Terms) -> Self {
-        let Terms { shape, places, keys, verifier, genesis, liars, is_beyond } = terms;
-        let (id, header) = (genesis.id(), &genesis);
-        let header =
-            Header { view: 0, height: 0, parent: header.parent, proposer: (0, 0), time_ms: header.time_ms };
+    pub(super) fn new(places: &[ValidatorId], genesis: BlockId, is_beyond: bool) -> Self {
         Self {
-            arithmetic: Arithmetic::new(&shape),
-            places: places.iter().map(|place| (place.cluster, place.node)).collect(),
-            keys,
-            verifier,
-            network: genesis.network_id.0,
-            cfg_hash: genesis.cfg_hash.0,
-            liars,
+            places: places.to_vec(),
             is_beyond,
-            pasts: places.iter().map(|_| Past::default()).collect(),
-            headers: BTreeMap::from([(id, header)]),
-            backdated: BTreeSet::new(),
-            leaders: BTreeMap::new(),
-            entered: 0,
-            notarized: BTreeMap::new(),
-            finalized: BTreeMap::new(),
-            nullified: BTreeMap::new(),
-            chain: vec![id],
+            tallies: Vec::new(),
+            origin: 0,
+            chain: vec![genesis],
             heads: vec![0; places.len()],
             fetched: vec![BTreeSet::new(); places.len()],
             violation: None,
             forks: 0,
+        }
+    }
+
+    pub(super) fn begin_epoch(&mut self, terms: Terms<'_>) {
+        self.tallies.push(Tally::new(terms, &self.places, self.is_beyond));
+    }
+
+    /// Discards the blocks above a height, and all votes. The remaining epochs must be begun again.
+    pub(super) fn roll_back(&mut self, height: u64) {
+        self.origin = height;
+        self.chain.truncate(height as usize + 1);
+        self.heads.fill(0);
+        self.tallies.clear();
+    }
+
+    /// Checks or records something that happens in an epoch.
+    pub(super) fn check(&mut self, epoch: u64, check: impl FnOnce(&mut Tally)) {
+        let Some(tally) = self.tallies.get_mut(epoch as usize) else {
+            return self.violate(format!("E4: epoch {epoch} is in use before its boundary is final"));
+        };
+        check(tally);
+        if let Some(text) = tally.violation.take() {
+            self.violate(text);
         }
     }
 
@@ -109,9 +88,9 @@ impl Oracle {
         self.chain.len() as u64 - 1
     }
 
-    /// The highest view that any honest node entered.
+    /// The highest view that any honest node entered in the newest epoch.
     pub(super) fn entered(&self) -> u64 {
-        self.entered
+        self.tallies.last().map_or(0, |tally| tally.entered)
     }
 
     /// Records a violation. After a fork, which only too many faulty validators can cause, nothing is checked any more.
@@ -122,7 +101,6 @@ impl Oracle {
     }
 
     fn name(&self, node: usize) -> String {
-        let (cluster, node) = self.places[node];
-        ValidatorId { cluster, node }.to_string()
+        self.places[node].to_string()
     }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use consensus::{Change, Record};
 use ledger_types::BlockId;
 
-use super::Oracle;
+use super::Tally;
 use super::wire::{self, Header, Said, Wire};
 use crate::sim::disk::Disk;
 use crate::sim::mixing;
@@ -21,6 +21,8 @@ pub(super) struct Past {
     votes: BTreeMap<(u8, u64), (Said, [u8; 64])>,
     /// Whether its files were ever replaced by older or damaged ones.
     pub(super) has_forgotten: bool,
+    /// Whether it began the epoch with a guard record that still counts (E5).
+    pub(super) owes_guard: bool,
 }
 
 impl Past {
@@ -45,7 +47,7 @@ impl Past {
     }
 }
 
-impl Oracle {
+impl Tally {
     /// Checks a signature of a node. `entered` is the highest view that the node entered since its last start, and
     /// `writes` are the changes of its vote store that are not synced yet, oldest first.
     pub(in crate::sim) fn on_signed(
@@ -58,21 +60,32 @@ impl Oracle {
     ) {
         let Some((kind, from_view, view)) = wire::signed_views(bytes) else { return };
         let name = self.name(node);
+        if wire::signed_epoch(bytes) != Some(self.epoch) {
+            self.violate(format!("E2: {name} signed kind {kind} without its epoch"));
+        }
+        if disk.durable_epoch() < self.epoch {
+            self.violate(format!("E4: {name} signed kind {kind} before the boundary was durable"));
+        }
         if kind != FINALIZE && view > entered {
             self.violate(format!("V0: {name} signed kind {kind} in view {view} while in view {entered}"));
         }
-        let floor = stored_floor(disk);
+        let floor = self.stored_floor(disk);
         if from_view <= floor {
             self.violate(format!(
                 "V6: {name} signed kind {kind} for views {from_view}..{view} at floor {floor}"
             ));
         }
-        let written = writes.iter().rev().find(|change| change.key() == guard_key());
+        let written = writes.iter().rev().find(|change| change.key() == guard_key(self.epoch));
         let guard = match written {
             Some(change) => change.value(),
-            None => disk.store.get(&guard_key()).map(|value| value.to_vec()),
+            None => disk.store.get(&guard_key(self.epoch)).map(|value| value.to_vec()),
         };
         match guard {
+            None if self.pasts[node].owes_guard => {
+                self.violate(format!(
+                    "E5: {name} signed kind {kind} in view {view} after dropping its guard"
+                ));
+            }
             None => {}
             Some(value) if stored_bound(&value).is_some() => {
                 let bound = stored_bound(&value).unwrap_or(0);
@@ -128,7 +141,7 @@ impl Oracle {
 
     /// A node's answer to a starting peer must cover all its own votes and its own bound.
     fn check_mark(&mut self, node: usize, mark: u64, disk: &Disk) {
-        let bound = disk.store.get(&guard_key()).and_then(|value| stored_bound(value)).unwrap_or(0);
+        let bound = disk.store.get(&guard_key(self.epoch)).and_then(|value| stored_bound(value)).unwrap_or(0);
         let past = &self.pasts[node];
         let said = if past.has_forgotten { 0 } else { past.highest() };
         if mark < bound.max(said) {
@@ -160,8 +173,9 @@ impl Oracle {
             Some(_) => self.violate(format!("{} proposed twice in view {view}", self.name(node))),
             None => {}
         }
-        let is_durable = disk.store.get(&key(0x01, view)).is_some_and(|value| value[..] == block.0);
-        if !is_durable && view > stored_floor(disk) {
+        let is_durable =
+            disk.store.get(&key(0x01, self.epoch, view)).is_some_and(|value| value[..] == block.0);
+        if !is_durable && view > self.stored_floor(disk) {
             self.violate(format!("V5: {} proposed in view {view} before it was durable", self.name(node)));
         }
     }
@@ -193,10 +207,10 @@ impl Oracle {
         if let Some(contradiction) = contradiction {
             self.violate(format!("{name}: {contradiction}"));
         }
-        if view <= stored_floor(disk) {
+        if view <= self.stored_floor(disk) {
             return;
         }
-        if disk.store.get(&key(0x01 + kind, view)).is_none_or(|value| value[..] != *body) {
+        if disk.store.get(&key(0x01 + kind, self.epoch, view)).is_none_or(|value| value[..] != *body) {
             self.violate(format!("V5: {name} sent kind {kind} of view {view} before it was durable"));
         }
         // Beyond the fault bounds a finalization of another branch can make a node abandon a block and delete its body
@@ -208,6 +222,7 @@ impl Oracle {
             NOTARIZE if self.backdated.contains(&block) => {
                 self.violate(format!("V2: {name} notarized a backdated block in view {view}"));
             }
+            NOTARIZE if self.is_repeated(&said) => self.check_repeated(&name, &said, disk),
             NOTARIZE => {
                 self.check_parent(&name, &said);
                 self.check_proposer(node, &name, &said);
@@ -230,13 +245,13 @@ impl Oracle {
     }
 
     /// Whether the honest votes so far and all faulty validators together could have notarized a block.
-    fn may_be_notarized(&self, view: u64, block: &BlockId) -> bool {
+    pub(super) fn may_be_notarized(&self, view: u64, block: &BlockId) -> bool {
         let honest = self.notarized.get(&(view, *block)).copied().unwrap_or(0);
         self.arithmetic.is_quorum(honest | self.liars)
     }
 
     /// Whether they could have nullified `view`, alone or in a range that ends below `before`.
-    fn may_be_nullified(&self, view: u64, before: u64) -> bool {
+    pub(super) fn may_be_nullified(&self, view: u64, before: u64) -> bool {
         let by_liars = self.arithmetic.is_quorum(self.liars);
         by_liars
             || self.nullified.range(view..before).any(|(_, votes)| {
@@ -266,13 +281,16 @@ impl Oracle {
             return self.violate(format!("V2: {name} notarized an unproposed block in view {view}"));
         };
         let parent_view = match self.headers.get(&header.parent) {
+            Some(parent) if parent.is_boundary && header.parent != self.base => {
+                return self.violate(format!("E3: {name} notarized a child of a boundary in view {view}"));
+            }
             Some(parent) if parent.height + 1 == header.height && header.height == said.height => parent.view,
             _ => {
                 return self
                     .violate(format!("V2: {name} notarized a block of invalid height in view {view}"));
             }
         };
-        let is_certified = parent_view == 0 || self.may_be_notarized(parent_view, &header.parent);
+        let is_certified = header.parent == self.base || self.may_be_notarized(parent_view, &header.parent);
         let bare = (parent_view + 1..view).find(|between| !self.may_be_nullified(*between, view));
         if header.view != view || parent_view >= view || !is_certified {
             self.violate(format!("V2: {name} notarized in view {view} on a parent without a notarization"));
@@ -282,25 +300,18 @@ impl Oracle {
     }
 }
 
-fn key(tag: u8, view: u64) -> Vec<u8> {
-    let epoch = 0u64.to_be_bytes();
-    [&[tag][..], &epoch, &view.to_be_bytes()].concat()
+pub(super) fn key(tag: u8, epoch: u64, view: u64) -> Vec<u8> {
+    [&[tag][..], &epoch.to_be_bytes(), &view.to_be_bytes()].concat()
 }
 
 /// Decodes the bound in a guard record: a flag, then a view.
-fn stored_bound(value: &[u8]) -> Option<u64> {
+pub(super) fn stored_bound(value: &[u8]) -> Option<u64> {
     let bound = value.get(1..9)?.try_into().ok().map(u64::from_be_bytes);
     bound.filter(|_| value.first() == Some(&1))
 }
 
-fn guard_key() -> Vec<u8> {
-    [&[0x08][..], &0u64.to_be_bytes()].concat()
-}
-
-/// The floor as stored: an epoch, then a view.
-fn stored_floor(disk: &Disk) -> u64 {
-    let value = disk.store.get(&[0x06]).and_then(|value| value.get(8..16)?.try_into().ok());
-    value.map_or(0, u64::from_be_bytes)
+pub(super) fn guard_key(epoch: u64) -> Vec<u8> {
+    [&[0x08][..], &epoch.to_be_bytes()].concat()
 }
 
 fn has_body(disk: &Disk, block: &BlockId) -> bool {

@@ -1,7 +1,7 @@
 //! An independent decoder of the messages in SPEC 3.4.
 
-use ledger_types::BlockId;
 use ledger_types::hash::sha512;
+use ledger_types::{BlockHeader, BlockId};
 
 /// The statement of a vote. Kinds: 1 NOTARIZE, 2 FINALIZE, 3 NULLIFY.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -33,6 +33,13 @@ pub(super) struct Header {
     pub(super) parent: BlockId,
     pub(super) proposer: Place,
     pub(super) time_ms: u64,
+    pub(super) is_boundary: bool,
+}
+
+impl From<&BlockHeader> for Header {
+    fn from(header: &BlockHeader) -> Self {
+        read_header(&header.encode()).expect("a complete header")
+    }
 }
 
 pub(super) struct Signer {
@@ -85,27 +92,36 @@ impl<'a> Cursor<'a> {
     }
 }
 
-pub(super) fn read(message: &[u8]) -> Option<Wire<'_>> {
-    let mut cursor = Cursor(message);
-    let (version, tag) = (cursor.u8()?, cursor.u8()?);
-    match (version, tag) {
-        (1, 1) => {
+/// Splits a frame into its epoch and the rest, which begins with the tag.
+pub(in crate::sim) fn open_frame(frame: &[u8]) -> Option<(u64, &[u8])> {
+    let mut cursor = Cursor(frame);
+    let epoch = match cursor.u8()? {
+        1 => 0,
+        2 => cursor.u64()?,
+        _ => return None,
+    };
+    Some((epoch, cursor.0))
+}
+
+pub(super) fn read(frame: &[u8]) -> Option<Wire<'_>> {
+    let mut cursor = Cursor(open_frame(frame)?.1);
+    match cursor.u8()? {
+        1 => {
             let header = cursor.bytes()?;
             let (block, header, refs) = (block_id(header), read_header(header)?, cursor.bytes()?);
             Some(Wire::Propose { block, header, refs })
         }
-        (1, 2) => {
+        2 => {
             let body = cursor.0;
             let (place, said, signature) = (cursor.place()?, cursor.said()?, cursor.array()?);
             Some(Wire::Vote { place, said, signature, body })
         }
-        (1, 9) => {
+        9 => {
             let place = cursor.place()?;
             cursor.take(4 + 32 + 1)?;
             Some(Wire::GuardAnswer { place, mark: cursor.u64()? })
         }
-        (1, _) => Some(Wire::Other),
-        _ => None,
+        _ => Some(Wire::Other),
     }
 }
 
@@ -113,12 +129,21 @@ pub(super) fn block_id(header: &[u8]) -> BlockId {
     BlockId(sha512(&[b"dgt-block", header]))
 }
 
-/// Decodes a header: version, network id (32), epoch, view, height, parent (64), proposer, time. Ignores the rest.
+/// Decodes a header: version, network id (32), epoch, view, height, parent (64), proposer, time, two counts, four hashes, and whether the hash of the next committee follows.
 pub(super) fn read_header(bytes: &[u8]) -> Option<Header> {
     let mut cursor = Cursor(bytes);
     cursor.take(1 + 32 + 8)?;
     let (view, height, parent) = (cursor.u64()?, cursor.u64()?, BlockId(cursor.array()?));
-    Some(Header { view, height, parent, proposer: cursor.place()?, time_ms: cursor.u64()? })
+    let (proposer, time_ms) = (cursor.place()?, cursor.u64()?);
+    cursor.take(2 * 4 + 4 * 32)?;
+    Some(Header {
+        view,
+        height,
+        parent,
+        proposer,
+        time_ms,
+        is_boundary: cursor.0.iter().any(|byte| *byte != 0),
+    })
 }
 
 /// Decodes a certificate into its statement, with `from_view` set to 0, and its signers.
@@ -139,12 +164,12 @@ pub(super) fn read_certificate(bytes: &[u8]) -> Option<(Said, Vec<Signer>)> {
 }
 
 /// The bytes that a vote's signature covers.
-pub(super) fn signed_bytes(network: &[u8; 32], cfg_hash: &[u8; 32], said: &Said) -> Vec<u8> {
+pub(super) fn signed_bytes(network: &[u8; 32], epoch: u64, cfg_hash: &[u8; 32], said: &Said) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(166);
     bytes.extend(b"FBFT1");
     bytes.push(said.kind);
     bytes.extend(network);
-    bytes.extend(0u64.to_be_bytes());
+    bytes.extend(epoch.to_be_bytes());
     bytes.extend(cfg_hash);
     bytes.extend(said.view.to_be_bytes());
     bytes.extend(said.height.to_be_bytes());
@@ -168,4 +193,9 @@ pub(super) fn signed_views(bytes: &[u8]) -> Option<(u8, u64, u64)> {
         4 => Some((kind, view, view)),
         _ => None,
     }
+}
+
+/// The epoch that signed bytes name.
+pub(super) fn signed_epoch(bytes: &[u8]) -> Option<u64> {
+    Cursor(bytes.get(5 + 1 + 32..)?).u64()
 }

@@ -4,6 +4,7 @@
 //! build fails. In the replacement, `MUTANT` stands for the mutant's switch.
 
 mod durability;
+mod epochs;
 mod guard;
 mod kept;
 mod progress;
@@ -42,6 +43,7 @@ pub fn mutants() -> impl Iterator<Item = &'static Mutant> {
         signatures::MUTANTS,
         guard::MUTANTS,
         progress::MUTANTS,
+        epochs::MUTANTS,
     ];
     themes.into_iter().flatten()
 }

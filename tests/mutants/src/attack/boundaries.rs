@@ -1,0 +1,61 @@
+//! Attacks on changes of the committee.
+
+use super::Attack;
+use crate::byzantine::Casting;
+use crate::sim::{BoundaryFault, Family, Harm, Model, Moment, Scenario, Share};
+
+pub const CHANGES: Attack = Attack { name: "changes, 1x4", draw: |seed| Scenario::draw(seed, &changing(4)) };
+
+/// Some validators are down at a boundary, and one may be dead for good.
+pub const BOUNDARY_CRASHES: Attack = Attack {
+    name: "changes, crashes, 1x4",
+    draw: |seed| Scenario::draw(seed, &Family { crashes: Share::Always, ..changing(4) }),
+};
+
+pub const BOUNDARY_RESTORES: Attack = Attack {
+    name: "changes, restores, crashes, 1x5",
+    draw: |seed| {
+        Scenario::draw(seed, &Family { restores: Share::Always, crashes: Share::Always, ..changing(5) })
+    },
+};
+
+pub const BOUNDARY_EXTENDED: Attack = Attack {
+    name: "changes, forking leader, 1x4",
+    draw: |seed| {
+        let castings = Some(vec![Casting::ForkingLeader]);
+        Scenario::draw(seed, &Family { model: Some(Model::M1), castings, ..changing(4) })
+    },
+};
+
+/// Half of the nodes get a boundary's proposal but no votes, so they give up the view that the others finalize.
+pub const BOUNDARY_SPLIT: Attack = Attack {
+    name: "half miss the votes for a boundary, 1x4",
+    draw: |seed| {
+        let mut scenario = Scenario::draw(seed, &changing(4));
+        scenario.membership.faults.push(cut(0, u64::MAX, 0b0011, 1_000));
+        scenario
+    },
+};
+
+/// Only node 0 sees the notarization of a boundary. The others give the view up and go on without it, and so many messages are lost that node 0 skips views.
+pub const BOUNDARY_WITNESS: Attack = Attack {
+    name: "one node sees a boundary notarized, losses, 1x4",
+    draw: |seed| {
+        let mut scenario = Scenario::draw(seed, &changing(4));
+        scenario.membership.faults = vec![cut(0, u64::MAX, !1, 300), cut(0, 1, !1, 20_000)];
+        if seed % 2 == 1 {
+            scenario.membership.faults.push(cut(300, !1, 1, 500 + 10 * (seed % 300)));
+        }
+        (scenario.network.loss_permille, scenario.heal_ms) = (200, 20_000);
+        scenario
+    },
+};
+
+/// A cut after the proposal of the first boundary.
+fn cut(delay_ms: u64, from: u64, to: u64, lasts_ms: u64) -> BoundaryFault {
+    BoundaryFault { epoch: 0, moment: Moment::Proposed, delay_ms, harm: Harm::Cut { from, to, lasts_ms } }
+}
+
+fn changing(nodes: usize) -> Family {
+    Family { changes: true, shape: Some(vec![nodes]), ..Family::calm() }
+}

@@ -1,0 +1,149 @@
+//! The plan for changes of the committee, and for the faults that are aimed at their boundaries.
+
+use ledger_types::ValidatorId;
+use serde::{Deserialize, Serialize};
+
+use super::roster::Roster;
+use super::scenario::{Scenario, Trouble};
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Membership {
+    /// The number of nodes outside the first committee.
+    pub newcomers: usize,
+    /// The change at index e ends epoch e.
+    pub changes: Vec<PlannedChange>,
+    pub faults: Vec<BoundaryFault>,
+    /// The nodes that never start, one bit per node.
+    pub dead: u64,
+    /// Whether removed validators are switched off as soon as the next committee has committed a block.
+    pub retires: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct PlannedChange {
+    /// When the members agree on it. It also waits for the previous change, and for READY.
+    pub at_ms: u64,
+    pub roster: Roster,
+}
+
+/// A fault that happens once, when the end of an epoch reaches a certain point, unless all faults have ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct BoundaryFault {
+    pub epoch: u64,
+    pub moment: Moment,
+    /// Ignored for [`Moment::Step`].
+    pub delay_ms: u64,
+    pub harm: Harm,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub enum Moment {
+    /// The change enters the pools.
+    Ready,
+    /// A boundary was proposed.
+    Proposed,
+    /// The first node has committed the boundary.
+    Final,
+    /// The harmed node has completed a step of its own restart (E4).
+    Step(Step),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub enum Step {
+    BlockWritten,
+    BlockSynced,
+    /// The new incarnation is in the vote store, but not in `vote-generation`.
+    StoreBegun,
+    FileWritten,
+    /// The new core runs, but its first records are not synced.
+    CoreRestored,
+}
+
+impl Step {
+    pub const ALL: [Self; 5] =
+        [Self::BlockWritten, Self::BlockSynced, Self::StoreBegun, Self::FileWritten, Self::CoreRestored];
+
+    pub fn counter(self) -> &'static str {
+        match self {
+            Self::BlockWritten => "fault: crash after writing a boundary",
+            Self::BlockSynced => "fault: crash after syncing a boundary",
+            Self::StoreBegun => "fault: crash after storing an epoch's incarnation",
+            Self::FileWritten => "fault: crash after writing an epoch's generation file",
+            Self::CoreRestored => "fault: crash after restoring an epoch's core",
+        }
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub enum Harm {
+    Node {
+        node: usize,
+        trouble: Trouble,
+        down_ms: u64,
+    },
+    /// Drops the messages from one set of nodes to another.
+    Cut {
+        from: u64,
+        to: u64,
+        lasts_ms: u64,
+    },
+    /// The members roll the network back to the block at this distance from the newest boundary.
+    Rollback {
+        offset: i64,
+    },
+}
+
+impl Scenario {
+    pub(super) fn has_changes(&self) -> bool {
+        !self.membership.changes.is_empty()
+    }
+
+    /// The planned committees, by epoch.
+    pub(super) fn rosters(&self) -> Vec<Roster> {
+        let later = self.membership.changes.iter().map(|change| change.roster.clone());
+        [Roster::of_shape(&self.shape)].into_iter().chain(later).collect()
+    }
+
+    /// The place that each node has while it is a validator.
+    pub(super) fn places(&self) -> Vec<ValidatorId> {
+        let mut places = vec![ValidatorId { cluster: 0, node: 0 }; self.size()];
+        for (place, seat) in self.rosters().iter().flat_map(Roster::seats) {
+            places[seat.node] = place;
+        }
+        places
+    }
+
+    /// All planned faults of single nodes.
+    pub(super) fn troubles(&self) -> impl Iterator<Item = (usize, Trouble)> {
+        let aimed = self.membership.faults.iter().filter_map(|fault| match fault.harm {
+            Harm::Node { node, trouble, .. } => Some((node, trouble)),
+            Harm::Cut { .. } | Harm::Rollback { .. } => None,
+        });
+        self.mishaps.iter().map(|mishap| (mishap.node, mishap.trouble)).chain(aimed)
+    }
+
+    /// The number of epochs, from the first on, in which the network must make progress. A committee with too many dead nodes is no excuse: READY must keep it from taking over.
+    pub(super) fn live_epochs(&self) -> usize {
+        let is_live = |(epoch, roster): &(usize, &Roster)| {
+            let arithmetic = roster.arithmetic();
+            arithmetic.is_quorum(self.live()) || (*epoch > 0 && !arithmetic.is_quorum(!self.membership.dead))
+        };
+        if self.is_safe() { self.rosters().iter().enumerate().take_while(is_live).count() } else { 0 }
+    }
+
+    /// The number of changes, from the first on, for which enough nodes are certain to become READY.
+    pub(super) fn due_changes(&self) -> usize {
+        let is_due = |pair: &&[Roster]| {
+            let newcomers = pair[1].nodes() & !pair[0].nodes();
+            newcomers & self.membership.dead == 0
+                && pair[1].arithmetic().is_quorum(self.live() | self.liars())
+        };
+        self.rosters().windows(2).take_while(is_due).count()
+    }
+}
