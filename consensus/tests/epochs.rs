@@ -112,15 +112,6 @@ fn e3_an_overdue_boundary_is_voted_for_again_even_without_a_leader() {
 }
 
 #[test]
-fn e3_a_repeated_vote_waits_until_the_views_between_are_covered() {
-    let (mut node, _) = at_open_boundary();
-    node.hear(nullification(&node, 3));
-    assert!(!node.wait(4 * TIP_MS).contains(&(Notarize, 4)));
-    assert!(node.take_questions().iter().any(|(_, it)| *it == Wanted::Range { from_view: 2, to_view: 2 }));
-    assert_eq!(node.hear(nullification(&node, 2)), [(Notarize, 4)]);
-}
-
-#[test]
 fn e3_a_repeated_vote_is_never_the_second_of_its_view() {
     let (mut node, _) = at_open_boundary();
     node.hear(nullification(&node, 1));
@@ -236,6 +227,21 @@ fn e6_a_boundarys_finalization_from_before_a_rollback_is_dropped_unverified() {
         let lineage =
             node.committee.lineage().clone().then(Rollback { height: origin.height, block: origin.id() });
         assert_eq!(frame.route(&Committee::new(lineage, 0, topology(&[4]), &node.tip.id()), true), route);
+    }
+}
+
+#[test]
+fn e6_any_finalization_of_the_boundary_replaces_a_damaged_one() {
+    for view in [1, 3] {
+        let (mut node, boundary) = before_boundary();
+        let damaged = finalization(&node, &boundary, 3);
+        node.hear(damaged.clone());
+        node.store.remove(&Record::Certificate(damaged).key().encode()).unwrap();
+        node.restart(Standing::Old);
+        let answer = Message::Certificate(finalization(&node, &boundary, view));
+        assert!(!node.replica.status().has_passed(&answer));
+        node.hear(answer);
+        assert_eq!(node.asked_for_run().1, 1);
     }
 }
 

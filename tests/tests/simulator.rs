@@ -20,6 +20,8 @@ const JOBS: usize = 2;
 
 /// Seeds that once revealed a bug, with the model in which they did.
 const REGRESSIONS: [(u64, Option<Model>); 0] = [];
+/// The same for seeds with changes of the committee.
+const REGRESSIONS_WITH_CHANGES: [u64; 3] = [3409, 4148, 8287];
 
 /// What must happen in some seed.
 const WITH_ONE_COMMITTEE: &[&str] = &[
@@ -166,8 +168,9 @@ fn too_many_faulty_validators_can_fork_the_chain_and_the_fork_is_detected() {
 
 #[test]
 fn seeds_that_once_failed_pass() {
-    for (seed, model) in REGRESSIONS {
-        let family = Family { model, ..Family::default() };
+    let plain = REGRESSIONS.map(|(seed, model)| (seed, Family { model, ..Family::default() }));
+    let changing = REGRESSIONS_WITH_CHANGES.map(|seed| (seed, Family { changes: true, ..Family::default() }));
+    for (seed, family) in plain.into_iter().chain(changing) {
         let outcome = run(&Scenario::draw(seed, &family), Verbosity::Figures);
         assert!(outcome.violation.is_none(), "seed {seed}: {:?}", outcome.violation);
     }

@@ -18,6 +18,10 @@ impl Replica {
         candidate: Candidate,
         certificate: Certificate,
     ) -> Result<(), Ignored> {
+        if self.replaces_lost_finalization(candidate) {
+            self.keep_finalization(certificate);
+            return Ok(());
+        }
         if candidate.view < self.safety.floor() {
             return Err(Ignored::Stale);
         }
@@ -46,6 +50,14 @@ impl Replica {
         self.finalizations.insert(candidate.height, certificate);
         self.timers.on_final();
         Ok(())
+    }
+
+    /// Whether a finalization up to the floor is news, because the record of the floor's own was damaged. If that was
+    /// a boundary's, no higher one will ever come.
+    fn replaces_lost_finalization(&self, candidate: Candidate) -> bool {
+        let (floor, head) = (self.safety.floor(), &self.blocks.head().header);
+        let known_view = self.highest_finalization().map_or(0, Certificate::view).max(head.view);
+        known_view < candidate.view && candidate.view <= floor && !self.has_finalization_of(candidate)
     }
 
     /// Whether a finalization of the block itself is held, of any view.

@@ -17,9 +17,11 @@ impl ReplicaStatus {
     pub fn has_passed(&self, message: &Message) -> bool {
         match message {
             Message::Certificate(certificate) => {
-                // Another finalization of a boundary that is still missing here shows that its sender can provide it.
-                let is_of_goal = self.decided_height < self.final_height
-                    && matches!(certificate.certified(), Certified::Finalization(it) if it.height == self.final_height);
+                // A boundary can be finalized in several views. While it is missing here, an earlier finalization
+                // shows that its sender can provide it, and may replace a damaged one.
+                let goal = self.final_height.max(self.decided_height + 1);
+                let is_of_goal =
+                    matches!(certificate.certified(), Certified::Finalization(it) if it.height >= goal);
                 certificate.view() < self.final_view && !is_of_goal
             }
             Message::Propose(propose) => {
