@@ -7,7 +7,7 @@ mod common;
 use common::{Answer, Store, Subject, candidate};
 use consensus::guard::Standing;
 use consensus::{Duty, Input, RecordKey};
-use ledger_types::certificate::{Certified, Statement};
+use ledger_types::certificate::{Certified, Statement, VoteKind};
 
 #[test]
 pub fn the_body_of_a_decided_block_stays_until_the_block_file_has_it() {
@@ -52,4 +52,16 @@ pub fn lost_votes_up_to_the_bound_do_not_guard_the_node_again() {
     let lost = node.vote(node.own, Statement::Nullify { from_view: 9, view: 9 });
     node.hear(lost);
     assert_eq!(node.replica.status().duty, Duty::SilentUpTo(10));
+}
+
+#[test]
+pub fn a_repeated_vote_waits_until_the_views_between_are_covered() {
+    let mut node = Subject::new(&[4], |committee, place| committee.leader(1) != place);
+    let mut boundary = node.child_of_genesis(1);
+    boundary.next_cfg_hash = Some(common::topology(&[5]).cfg_hash());
+    node.hear_block(&boundary);
+    node.hear(node.certificate(Certified::Notarization(candidate(&boundary))));
+    node.hear(node.certificate(Certified::Nullification { view: 3 }));
+    assert!(!node.wait(400).contains(&(VoteKind::Notarize, 4)), "another block may be final in view 2");
+    assert_eq!(node.hear(node.certificate(Certified::Nullification { view: 2 })), [(VoteKind::Notarize, 4)]);
 }

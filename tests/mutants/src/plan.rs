@@ -65,10 +65,11 @@ pub fn plan(name: &str) -> Option<Plan> {
         "runs-not-asked-for" | "timers-off" => violation(&[attack::ROUGH]),
         "epoch-child-on-boundary" => violation(&[attack::BOUNDARY_EXTENDED]),
         "epoch-entered-by-notarization" | "epoch-not-signed" => violation(&[attack::CHANGES]),
-        "epoch-again-uncovered" | "epoch-again-second-vote" => violation(&[attack::BOUNDARY_WITNESS]),
+        "epoch-again-second-vote" => violation(&[attack::BOUNDARY_WITNESS]),
         "epoch-no-again" => violation(&[attack::BOUNDARY_SPLIT]),
         "epoch-late-not-answered" | "ready-without-quorum" => violation(&[attack::BOUNDARY_CRASHES]),
-        "guard-not-carried" | "guard-ends-with-epoch" => violation(&[attack::BOUNDARY_RESTORES]),
+        "guard-ends-with-epoch" => violation(&[attack::CROSSES_GUARDED]),
+        "guard-not-carried" => violation(&[attack::BOUNDARY_RESTORES]),
         _ => None,
     }
 }

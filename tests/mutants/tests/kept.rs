@@ -11,7 +11,8 @@ use consensus::{mutant, table};
 
 type Test = fn();
 
-const TESTS: [(&str, Test); 3] = [
+const TESTS: [(&str, Test); 4] = [
+    ("epoch-again-uncovered", kept::a_repeated_vote_waits_until_the_views_between_are_covered),
     ("bodies-deleted-early", kept::the_body_of_a_decided_block_stays_until_the_block_file_has_it),
     ("guard-repeats-below-bound", kept::stored_votes_up_to_the_bound_are_not_resent),
     ("guard-forgives-nothing", kept::lost_votes_up_to_the_bound_do_not_guard_the_node_again),

@@ -86,7 +86,8 @@ impl Shell {
             common.recorder.count("fault: files of an earlier epoch restored");
         }
         self.disk.restore(copy, to);
-        // Without `vote-generation`, a start takes a copy for the newest store if it has only an incarnation, or if the node was alone then. The operator must say that it is restored (SPEC 3.14).
+        // Without `vote-generation`, a start takes a copy for the newest store if it has only an incarnation, or if
+        // the node was alone then. The operator must say that it is restored (SPEC 3.14).
         let looks_new = self.disk.store.live() <= 1 || !self.has_peers(common);
         if common.scenario.has_changes() && self.disk.file.is_none() && looks_new {
             self.operator = Operator::Restored;

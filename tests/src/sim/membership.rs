@@ -128,7 +128,8 @@ impl Scenario {
         self.mishaps.iter().map(|mishap| (mishap.node, mishap.trouble)).chain(aimed)
     }
 
-    /// The number of epochs, from the first on, in which the network must make progress. A committee with too many dead nodes is no excuse: READY must keep it from taking over.
+    /// The number of epochs, from the first on, in which the network must make progress. A committee with too many
+    /// dead nodes is no excuse: READY must keep it from taking over.
     pub(super) fn live_epochs(&self) -> usize {
         let is_live = |(epoch, roster): &(usize, &Roster)| {
             let arithmetic = roster.arithmetic();

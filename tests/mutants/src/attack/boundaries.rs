@@ -2,7 +2,7 @@
 
 use super::Attack;
 use crate::byzantine::Casting;
-use crate::sim::{BoundaryFault, Family, Harm, Model, Moment, Scenario, Share};
+use crate::sim::{BoundaryFault, Cut, Family, Harm, Mishap, Model, Moment, Scenario, Share, Trouble};
 
 pub const CHANGES: Attack = Attack { name: "changes, 1x4", draw: |seed| Scenario::draw(seed, &changing(4)) };
 
@@ -37,7 +37,8 @@ pub const BOUNDARY_SPLIT: Attack = Attack {
     },
 };
 
-/// Only node 0 sees the notarization of a boundary. The others give the view up and go on without it, and so many messages are lost that node 0 skips views.
+/// Only node 0 sees the notarization of a boundary. The others give the view up and go on without it, and so many
+/// messages are lost that node 0 skips views.
 pub const BOUNDARY_WITNESS: Attack = Attack {
     name: "one node sees a boundary notarized, losses, 1x4",
     draw: |seed| {
@@ -47,6 +48,20 @@ pub const BOUNDARY_WITNESS: Attack = Attack {
             scenario.membership.faults.push(cut(300, !1, 1, 500 + 10 * (seed % 300)));
         }
         (scenario.network.loss_permille, scenario.heal_ms) = (200, 20_000);
+        scenario
+    },
+};
+
+/// A restored node passes a boundary while no peer hears its questions, and is killed before it learns its bound.
+pub const CROSSES_GUARDED: Attack = Attack {
+    name: "a guarded node is killed after a boundary, 1x5",
+    draw: |seed| {
+        let mut scenario = Scenario::draw(seed, &changing(5));
+        let troubles = [(30, Trouble::CopiedAtRest), (60, Trouble::Restored), (2_000, Trouble::Killed)];
+        scenario.mishaps =
+            troubles.map(|(at_ms, trouble)| Mishap { at_ms, node: 0, trouble, down_ms: 5 }).into();
+        scenario.network.cuts.push(Cut { from: 1, to: !1, begin_ms: 0, end_ms: 2_400 });
+        (scenario.network.begin_ms, scenario.load.batches) = (0, 0);
         scenario
     },
 };

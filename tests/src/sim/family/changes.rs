@@ -113,7 +113,8 @@ impl Draft<'_> {
         }
     }
 
-    /// A removal leaves a faulty cluster with a third of all validators, which M2 allows and M1 does not. Then a key is rotated.
+    /// A removal leaves a faulty cluster with a third of all validators, which M2 allows and M1 does not. Then a key
+    /// is rotated.
     fn draw_faulty_cluster(&mut self) {
         self.scenario.shape = vec![2, 2, 2, 1];
         let mut smaller = Roster::of_shape(&self.scenario.shape);

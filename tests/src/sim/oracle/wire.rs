@@ -129,7 +129,8 @@ pub(super) fn block_id(header: &[u8]) -> BlockId {
     BlockId(sha512(&[b"dgt-block", header]))
 }
 
-/// Decodes a header: version, network id (32), epoch, view, height, parent (64), proposer, time, two counts, four hashes, and whether the hash of the next committee follows.
+/// Decodes a header: version, network id (32), epoch, view, height, parent (64), proposer, time, two counts, four
+/// hashes, and whether the hash of the next committee follows.
 pub(super) fn read_header(bytes: &[u8]) -> Option<Header> {
     let mut cursor = Cursor(bytes);
     cursor.take(1 + 32 + 8)?;

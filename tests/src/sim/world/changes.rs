@@ -1,4 +1,5 @@
-//! What members and operators do while the committee changes: they wait for READY, switch removed validators off, help stranded ones, and roll the network back.
+//! What members and operators do while the committee changes: they wait for READY, switch removed validators off,
+//! help stranded ones, and roll the network back.
 
 use std::cmp::Ordering;
 

@@ -41,15 +41,6 @@ pub(super) const MUTANTS: &[Mutant] = &[
         }],
     },
     Mutant {
-        name: "epoch-again-uncovered",
-        breaks: "E3: a boundary is voted for again over views that are not covered",
-        patches: &[Patch {
-            file: "replica/boundary.rs",
-            find: "self.uncovered_view(boundary.view)",
-            replace: "self.uncovered_view(boundary.view).filter(|_| !MUTANT)",
-        }],
-    },
-    Mutant {
         name: "epoch-again-second-vote",
         breaks: "E3 and V1: a boundary is voted for again after a vote for the view's proposal",
         patches: &[

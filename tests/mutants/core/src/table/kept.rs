@@ -1,4 +1,4 @@
-//! Mutants that the simulator cannot detect; tests of a single replica do (`consensus/tests/kept.rs`).
+//! Mutants that the simulator does not detect; tests of a single replica do (`consensus/tests/kept.rs`).
 
 use super::{Mutant, Patch};
 
@@ -10,6 +10,15 @@ pub(super) const MUTANTS: &[Mutant] = &[
             file: "replica/decide.rs",
             find: "self.blocks.take_decided(height)",
             replace: "self.blocks.take_decided(if MUTANT { u64::MAX - 1 } else { height })",
+        }],
+    },
+    Mutant {
+        name: "epoch-again-uncovered",
+        breaks: "E3: a boundary is voted for again over views that are not covered",
+        patches: &[Patch {
+            file: "replica/boundary.rs",
+            find: "self.uncovered_view(boundary.view)",
+            replace: "self.uncovered_view(boundary.view).filter(|_| !MUTANT)",
         }],
     },
     Mutant {
