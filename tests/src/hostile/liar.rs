@@ -138,6 +138,7 @@ impl Liar {
         };
         let mut turn = Turn::default();
         act(&mut Stage {
+            handover: None,
             committee: &self.committee,
             genesis: &self.genesis,
             timing: Timing::LAN,

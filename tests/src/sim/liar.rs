@@ -54,7 +54,7 @@ impl Liar {
     pub(super) fn on_tick(&mut self, common: &mut Common) {
         let is_backward = common.epoch() > 0 && self.random.once_in(4);
         self.play(common, common.epoch() - u64::from(is_backward), |character, stage| {
-            character.on_tick(stage)
+            character.on_tick(stage);
         });
         let pause_ms = self.random.below(20..101);
         common.plan_in(pause_ms, Event::LiarTick { node: self.node });

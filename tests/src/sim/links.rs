@@ -83,7 +83,7 @@ impl Shell {
             Route::SendRun { from_height } => self.send_run(common, from, from_height),
             Route::SendBoundary { epoch } => self.send_boundary(common, from, epoch),
             Route::Early if frame.epoch == self.epoch + 1 => {
-                self.early.push((common.now_ms, from, bytes.clone()))
+                self.early.push((common.now_ms, from, bytes.clone()));
             }
             Route::Early | Route::Drop => {}
         }

@@ -36,7 +36,7 @@ impl Roster {
             14..=15 => self.clusters[cluster].fill(None),
             16 => self.clusters[cluster].fill_with(|| newcomers.next()),
             17 => {
-                self.clusters.iter_mut().flatten().for_each(|other| *other = other.filter(|it| *it == seat))
+                self.clusters.iter_mut().flatten().for_each(|other| *other = other.filter(|it| *it == seat));
             }
             _ if self.rule == QuorumRule::Nodes => self.rule = QuorumRule::Clusters,
             _ => self.rule = QuorumRule::Nodes,
