@@ -22,7 +22,7 @@ pub enum Route {
     SendRun {
         from_height: u64,
     },
-    /// Answer with the finalization of the boundary that ended this epoch, at most once per delta. The sender then
+    /// Answer with the finalization of the boundary that ended this epoch, at a limited rate. The sender then
     /// catches up as after any finalization that it missed.
     SendBoundary {
         epoch: u64,
