@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use ledger::Reader;
+use ledger::permissions::HeadPermissions;
 use ledger::reader::Head;
 use ledger_types::BlockId;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
@@ -37,6 +38,7 @@ pub struct ApiState {
 pub(crate) struct ApiContext {
     pub(crate) api: ApiState,
     pub(crate) limits: ApiLimits,
+    pub(crate) permissions: HeadPermissions,
     /// Memory for request bodies, in permits of [`PERMIT_BYTES`].
     bodies: Arc<Semaphore>,
     /// Memory for unread responses, in permits of [`PERMIT_BYTES`].
@@ -59,6 +61,7 @@ impl ApiContext {
         let messages = permits(limits.stream_bytes).max(1) as usize;
         let semaphore = |permits| Arc::new(Semaphore::new(permits));
         Self {
+            permissions: HeadPermissions::new(api.reader.clone()),
             api,
             limits,
             bodies: semaphore(bodies),

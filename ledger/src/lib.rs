@@ -11,6 +11,7 @@ pub mod durable;
 pub mod execute;
 mod index;
 pub mod memory;
+pub mod permissions;
 mod place;
 mod pool;
 pub mod reader;

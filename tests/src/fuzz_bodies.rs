@@ -12,6 +12,7 @@
 mod consensus;
 mod families;
 mod mutation;
+mod permissions;
 mod seeds;
 mod signed;
 mod state;
@@ -23,6 +24,7 @@ pub use families::{
     bgt_payload, bgt_wallets, intkey_payload, setting_value, settings_payload, settings_proposals, xo_payload,
 };
 pub use mutation::mutate;
+pub use permissions::{identity_payload, identity_state, xcert_payload, xcert_state};
 pub use signed::{batch_list, transaction_header};
 pub use state::{presence_record, state_node, state_node_key, state_proof};
 pub use stored::{batch, batch_frame, block, block_header, entry, pages, receipt, rejection};
@@ -48,8 +50,9 @@ macro_rules! bodies {
 
 bodies! {
     batch, batch_frame, batch_list, bgt_payload, bgt_wallets, block, block_header, certificate, consensus_message,
-    consensus_record, entry, presence_record, ids, intkey_payload, network_file, pages, receipt, rejection, setting_value, settings_payload,
-    settings_proposals, state_node, state_node_key, state_proof, statement, transaction_header, xo_payload,
+    consensus_record, entry, presence_record, identity_payload, identity_state, ids, intkey_payload, network_file,
+    pages, receipt, rejection, setting_value, settings_payload, settings_proposals, state_node, state_node_key,
+    state_proof, statement, transaction_header, xcert_payload, xcert_state, xo_payload,
 }
 
 /// Checks that an encoding is canonical: an accepted input must equal the encoding of its value.

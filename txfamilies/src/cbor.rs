@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
 use ledger_types::Protocol;
-use minicbor::data::Type;
+use minicbor::data::{Int, Type};
 use minicbor::decode::Decoder;
 
 /// The deepest nesting of maps and arrays, counting the outermost map.
@@ -15,14 +15,21 @@ const DEPTH: usize = 16;
 
 pub(crate) type Map<'a> = BTreeMap<Cow<'a, str>, Item<'a>>;
 
-/// A value in the map. Families only use integers, texts and byte strings.
+/// A value in the map.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Item<'a> {
     Unsigned(u64),
     Text(Cow<'a, str>),
     Bytes(Cow<'a, [u8]>),
-    /// Any other valid value: a negative integer, a boolean, null, an array or a map.
+    Map(Map<'a>),
+    /// Stands for any valid value of the following kinds, which only [`read_tree`] returns.
     Other,
+    Negative(Int),
+    /// The bits of a double, so that nobody computes with it.
+    Double(u64),
+    Bool(bool),
+    Null,
+    Array(Vec<Item<'a>>),
 }
 
 impl Item<'_> {
@@ -53,18 +60,25 @@ enum Lengths {
 
 /// Decodes a value that a family wrote to state. All lengths must be definite.
 pub(crate) fn read_state(bytes: &[u8]) -> Result<Map<'_>, InvalidCbor> {
-    CborReader { decoder: Decoder::new(bytes), lengths: Lengths::Definite }.whole()
+    CborReader { decoder: Decoder::new(bytes), lengths: Lengths::Definite, is_tree: false }.whole()
 }
 
 /// Decodes a payload. Some client libraries write indefinite lengths; only protocol 2 and later accept them.
 pub(crate) fn read_payload(bytes: &[u8], protocol: Protocol) -> Result<Map<'_>, InvalidCbor> {
     let lengths = if protocol >= Protocol::V2 { Lengths::Any } else { Lengths::Definite };
-    CborReader { decoder: Decoder::new(bytes), lengths }.whole()
+    CborReader { decoder: Decoder::new(bytes), lengths, is_tree: false }.whole()
+}
+
+/// Decodes a payload with all its nested values, and also accepts doubles. The result can be many times larger than
+/// the input, so the caller must limit that.
+pub(crate) fn read_tree(bytes: &[u8]) -> Result<Map<'_>, InvalidCbor> {
+    CborReader { decoder: Decoder::new(bytes), lengths: Lengths::Any, is_tree: true }.whole()
 }
 
 struct CborReader<'a> {
     decoder: Decoder<'a>,
     lengths: Lengths,
+    is_tree: bool,
 }
 
 impl<'a> CborReader<'a> {
@@ -110,24 +124,28 @@ impl<'a> CborReader<'a> {
     }
 
     fn item(&mut self, depth: usize) -> Result<Item<'a>, InvalidCbor> {
-        match self.decoder.datatype()? {
+        let item = match self.decoder.datatype()? {
             Type::U8 | Type::U16 | Type::U32 | Type::U64 => return Ok(Item::Unsigned(self.decoder.u64()?)),
             Type::String | Type::StringIndef => return Ok(Item::Text(self.text()?)),
             Type::Bytes | Type::BytesIndef => return Ok(Item::Bytes(self.bytes()?)),
-            Type::I8 | Type::I16 | Type::I32 | Type::I64 | Type::Int => drop(self.decoder.int()?),
-            Type::Bool => drop(self.decoder.bool()?),
-            Type::Null => self.decoder.null()?,
-            Type::Map | Type::MapIndef => drop(self.map(depth)?),
+            Type::I8 | Type::I16 | Type::I32 | Type::I64 | Type::Int => Item::Negative(self.decoder.int()?),
+            Type::F64 if self.is_tree => Item::Double(self.decoder.f64()?.to_bits()),
+            Type::Bool => Item::Bool(self.decoder.bool()?),
+            Type::Null => self.decoder.null().map(|()| Item::Null)?,
+            Type::Map | Type::MapIndef => Item::Map(self.map(depth)?),
             Type::Array | Type::ArrayIndef => {
                 let deeper = depth.checked_sub(1).ok_or(InvalidCbor)?;
                 let mut left = self.decoder.array()?;
+                let mut items = Vec::new();
                 while self.has_next(&mut left)? {
-                    self.item(deeper)?;
+                    let item = self.item(deeper)?;
+                    items.extend(self.is_tree.then_some(item));
                 }
+                Item::Array(items)
             }
             _ => return Err(InvalidCbor),
-        }
-        Ok(Item::Other)
+        };
+        Ok(if self.is_tree { item } else { Item::Other })
     }
 
     fn text(&mut self) -> Result<Cow<'a, str>, InvalidCbor> {

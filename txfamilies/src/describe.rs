@@ -3,13 +3,18 @@
 
 use std::fmt::Display;
 
-use ledger_types::proto::families::Setting;
+use ledger_types::identity::{ANY_KEY, POLICY_PREFIX};
+use ledger_types::proto::families::policy::EntryType;
+use ledger_types::proto::families::{Policy, PolicyList, Role, RoleList, Setting};
 use ledger_types::{Address, Protocol, setting};
 use prost::Message as _;
 
 use crate::cbor::{Item, read_state};
 use crate::topology::{self, Declaration};
-use crate::{bgt, intkey, settings, xo};
+use crate::{bgt, identity, intkey, settings, xcert, xo};
+
+/// How many entries of a policy are described.
+const POLICY_ENTRIES: usize = 5;
 
 /// Describes a transaction's payload, or returns `None` if the family is unknown or the payload invalid.
 pub fn transaction(family: &str, version: &str, payload: &[u8]) -> Option<String> {
@@ -22,6 +27,14 @@ pub fn transaction(family: &str, version: &str, payload: &[u8]) -> Option<String
             let text = of_settings(&settings::Payload::decode(payload).ok()?);
             return Some(format!("settings: {text}"));
         }
+        (identity::FAMILY, "1.0") => {
+            let text = match identity::Payload::decode(payload).ok()? {
+                identity::Payload::Policy(policy) => of_policy(&policy),
+                identity::Payload::Role(role) => of_role(&role),
+            };
+            return Some(format!("identity: {text}"));
+        }
+        ("xcert", "1.0") => of_xcert(&xcert::Payload::decode(payload, Protocol::NEWEST).ok()?),
         _ => return None,
     };
     Some(format!("{family}: {text}"))
@@ -43,6 +56,16 @@ pub fn state(address: &Address, value: &[u8]) -> Option<String> {
         setting::NAMESPACE => {
             let entries = Setting::decode(value).ok()?.entries;
             ("settings", entries.iter().map(|it| format!("{} = {:?}", word(&it.key), it.value)).collect())
+        }
+        identity::NAMESPACE if address.starts_with(POLICY_PREFIX) => {
+            ("identity", PolicyList::decode(value).ok()?.policies.iter().map(of_policy).collect())
+        }
+        identity::NAMESPACE => {
+            ("identity", RoleList::decode(value).ok()?.roles.iter().map(of_role).collect())
+        }
+        xcert::NAMESPACE => {
+            let owners = xcert::decode_certificates(value).ok()?.into_keys();
+            ("xcert", owners.map(|owner| holds(&owner, "a certificate")).collect())
         }
         xo::NAMESPACE => ("xo", vec![format!("{:?}", std::str::from_utf8(value).ok()?)]),
         _ => return None,
@@ -101,6 +124,33 @@ fn of_settings(payload: &settings::Payload) -> String {
             format!("{} proposal {}", if *accept { "accept" } else { "reject" }, word(proposal_id))
         }
     }
+}
+
+fn of_policy(policy: &Policy) -> String {
+    let entries = policy.entries.iter().take(POLICY_ENTRIES).map(|entry| {
+        let verb = match entry.r#type() {
+            EntryType::PermitKey => "permits",
+            EntryType::DenyKey => "denies",
+            EntryType::Unset => "ignores",
+        };
+        if entry.key == ANY_KEY { format!("{verb} all keys") } else { format!("{verb} {}", word(&entry.key)) }
+    });
+    let omitted = policy.entries.len().saturating_sub(POLICY_ENTRIES);
+    let parts: Vec<String> = entries.chain((omitted > 0).then(|| format!("and {omitted} more"))).collect();
+    format!("policy {} {}", word(&policy.name), parts.join(", "))
+}
+
+fn of_role(role: &Role) -> String {
+    format!("role {} uses policy {}", word(&role.name), word(&role.policy_name))
+}
+
+fn of_xcert(payload: &xcert::Payload) -> String {
+    let verb = match payload.verb {
+        xcert::Verb::Set => "add",
+        xcert::Verb::Upd => "replace",
+        xcert::Verb::Crt => "add or replace",
+    };
+    format!("{verb} the certificate of {}", word(&payload.owner))
 }
 
 /// The name itself if it is one plain word, otherwise quoted and escaped.

@@ -9,13 +9,16 @@
 pub mod bgt;
 pub mod client;
 pub mod describe;
+pub mod identity;
 pub mod intkey;
 pub mod memory;
 pub mod settings;
 pub mod topology;
+pub mod xcert;
 pub mod xo;
 
 mod cbor;
+mod message_map;
 mod named_value;
 mod registry;
 

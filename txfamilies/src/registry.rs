@@ -3,9 +3,11 @@
 use ledger_types::family::{FamilyDescription, FamilyRegistry, TransactionFamily};
 
 use crate::bgt::Bgt;
+use crate::identity::IdentityFamily;
 use crate::intkey::Intkey;
 use crate::settings::SettingsFamily;
 use crate::topology::TopologyFamily;
+use crate::xcert::Xcert;
 use crate::xo::Xo;
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -15,7 +17,8 @@ pub fn registry() -> Registry {
     Registry
 }
 
-static FAMILIES: [&dyn TransactionFamily; 5] = [&SettingsFamily, &Bgt, &Intkey, &Xo, &TopologyFamily];
+static FAMILIES: [&dyn TransactionFamily; 7] =
+    [&SettingsFamily, &Bgt, &Intkey, &Xo, &TopologyFamily, &IdentityFamily, &Xcert];
 
 impl FamilyRegistry for Registry {
     fn find(&self, name: &str, version: &str) -> Option<&dyn TransactionFamily> {
@@ -38,7 +41,8 @@ mod tests {
 
     #[test]
     fn families_are_found_by_exact_name_and_version() {
-        for name in ["sawtooth_settings", "dgt_settings", "bgt", "intkey", "xo"] {
+        for name in ["sawtooth_settings", "dgt_settings", "bgt", "intkey", "xo", "sawtooth_identity", "xcert"]
+        {
             let family = registry();
             let family = family.find(name, "1.0").unwrap();
             assert!(family.describe().names.contains(&name), "{name}");
@@ -46,6 +50,6 @@ mod tests {
         }
         assert!(registry().find("", "1.0").is_none());
         assert!(registry().find("Intkey", "1.0").is_none());
-        assert_eq!(registry().describe_all().len(), 4);
+        assert_eq!(registry().describe_all().len(), 7);
     }
 }

@@ -33,17 +33,35 @@ pub(crate) async fn submit(State(shared): State<Arc<ApiContext>>, request: Reque
     }
     let body = body::read(&shared, &parts.headers, body).await?;
     let list = body.bytes.clone();
-    let most = shared.limits.batches_per_list;
     let batches = if list.len() <= INLINE_BODY_BYTES {
-        decode(list, most)?
+        decode_permitted(&shared, list)?
     } else {
-        Arc::clone(&shared).heavy(move |_| decode(list, most)).await?
+        Arc::clone(&shared).heavy(move |shared| decode_permitted(shared, list)).await?
     };
     let ids: Vec<BatchId> = batches.iter().map(|batch| batch.id).collect();
     shared.api.intake.submit(batches).await.map_err(|error| refusal(error, &ids))?;
     tracing::debug!(count = ids.len(), first = %ids[0], "batches admitted");
     let ids = ids.iter().map(ToString::to_string).collect::<Vec<_>>().join(",");
     Ok(envelope::accepted(call.link_to("/batch_statuses", &[("id", &ids)])))
+}
+
+/// Decodes a BatchList and checks its signers against the roles. This comes before the signatures are verified, which
+/// costs far more.
+fn decode_permitted(shared: &ApiContext, list: Bytes) -> ApiResult<Vec<Batch>> {
+    let batches = decode(list, shared.limits.batches_per_list)?;
+    for (at, batch) in batches.iter().enumerate() {
+        let Some(denial) = shared.permissions.denial(batch)? else { continue };
+        // A client that retries must not be told that its committed batch is invalid.
+        if shared.api.reader.batch_place(&batch.id)?.is_some() {
+            continue;
+        }
+        return Err(match shared.api.status.not_ready() {
+            // This node's policies may be outdated, so the client should try again.
+            Some(reason) => ApiError::batches_refused(&reason),
+            None => ApiError::invalid_batches(&format!("{}{}", place(at, batches.len()), denial.message)),
+        });
+    }
+    Ok(batches)
 }
 
 /// Decodes a BatchList of at least one batch. Decodes one batch at a time, so that a large invalid list is refused

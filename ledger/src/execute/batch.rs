@@ -58,6 +58,10 @@ impl BlockScope<'_> {
             let first = batch.transactions.first().map_or(TransactionId::ZERO, |first| first.id);
             return Ok(Err(reject(batch, first, Invalid::new(RejectionReason::Limit, message))));
         }
+        if let Some(denial) = self.rules.denial(before.past, batch)? {
+            let invalid = Invalid::new(RejectionReason::SignerNotPermitted, denial.message);
+            return Ok(Err(reject(batch, denial.transaction, invalid)));
+        }
         let effects = BatchEffects::default();
         let mut run = Execution { scope: self, before, effects, contents: HashSet::new() };
         for (index, transaction) in batch.transactions.iter().enumerate() {

@@ -1,14 +1,15 @@
-//! The network settings that apply to one block. They are read from its parent's state.
+//! The network settings and permissions that apply to one block. They are read from its parent's state.
 
 use std::num::NonZeroU64;
 
 use ledger_types::setting::PermittedFamily;
-use ledger_types::{Protocol, limits, setting};
+use ledger_types::{Batch, Protocol, identity, limits, setting};
 
 use super::view::Past;
+use crate::permissions::{Denial, Permissions};
 use crate::store::StoreError;
 
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub(super) struct Rules {
     pub(super) protocol: Protocol,
     pub(super) max_entries: usize,
@@ -17,6 +18,7 @@ pub(super) struct Rules {
     /// How many versions of the state the network keeps; `None` means all.
     pub(super) keep_versions: Option<NonZeroU64>,
     permitted: Option<Vec<PermittedFamily>>,
+    permissions: Permissions,
 }
 
 impl Rules {
@@ -35,21 +37,35 @@ impl Rules {
                 .map_or(limits::BLOCK_BYTES, |bytes| bytes.min(limits::BLOCK_BYTES)),
             keep_versions: past.setting(setting::KEEP_VERSIONS)?.and_then(|text| text.trim().parse().ok()),
             permitted: permitted.filter(|list: &Vec<_>| !list.is_empty()),
+            permissions: Permissions::default(),
         })
+    }
+
+    /// Why the roles do not permit the batch, or `None` if they do. `past` must have the parent of these rules.
+    pub(super) fn denial(&self, past: &Past<'_>, batch: &Batch) -> Result<Option<Denial>, StoreError> {
+        if self.protocol < Protocol::V2 {
+            return Ok(None);
+        }
+        self.permissions.denial(batch, &|address| past.state(address))
     }
 
     /// Whether the network permits the family to write to these outputs.
     pub(super) fn permits(&self, family: &str, version: &str, outputs: &[String]) -> bool {
         let Some(permitted) = &self.permitted else { return true };
-        // Settings must stay changeable, or an invalid list could never be fixed.
-        if outputs.iter().all(|output| output.starts_with(setting::NAMESPACE))
-            && family.ends_with("_settings")
-        {
+        if self.is_always_permitted(family, version, outputs) {
             return true;
         }
         permitted.iter().filter(|rule| rule.family == family && rule.version == version).any(|rule| {
             rule.namespaces.is_empty()
                 || outputs.iter().all(|output| rule.namespaces.iter().any(|space| output.starts_with(space)))
         })
+    }
+
+    /// Settings must stay changeable, or a wrong list of permitted families could never be corrected.
+    fn is_always_permitted(&self, family: &str, version: &str, outputs: &[String]) -> bool {
+        if self.protocol >= Protocol::V2 {
+            return identity::is_governance(family, version);
+        }
+        family.ends_with("_settings") && outputs.iter().all(|output| output.starts_with(setting::NAMESPACE))
     }
 }

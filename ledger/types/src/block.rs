@@ -115,7 +115,7 @@ impl BlockHeader {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Rejection {
     pub batch: BatchId,
-    /// The first invalid transaction of the batch.
+    /// The first invalid transaction of the batch; zero if the batch is empty.
     pub transaction: TransactionId,
     pub reason: RejectionReason,
     /// The explanation for clients; at most [`limits::REJECTION_MESSAGE_BYTES`] bytes.
@@ -144,6 +144,8 @@ pub enum RejectionReason {
     Limit = 8,
     /// The network's settings do not permit the family.
     FamilyNotPermitted = 9,
+    /// A policy does not permit the signer of the batch or of a transaction.
+    SignerNotPermitted = 10,
 }
 
 impl RejectionReason {
@@ -160,6 +162,7 @@ impl RejectionReason {
             R::Panic,
             R::Limit,
             R::FamilyNotPermitted,
+            R::SignerNotPermitted,
         ]
         .into_iter()
         .find(|reason| *reason as u16 == code)

@@ -12,6 +12,7 @@ pub mod codec;
 pub mod epoch;
 pub mod family;
 pub mod hash;
+pub mod identity;
 pub mod ids;
 pub mod limits;
 pub mod lineage;

@@ -9,9 +9,9 @@ use clap::{CommandFactory as _, Parser, Subcommand};
 use super::output::Stdout;
 use super::proof::{VerifyCertificate, VerifyProof};
 use super::{
-    archive, backup, batch, bgt, block, completions, config, digest, doctor, dumps, export, genesis, init,
-    keygen, mdb, peer, proposal, receipt, rollback, settings, start, state, status, testnet, topology,
-    transaction, verify,
+    archive, backup, batch, bgt, block, completions, config, digest, doctor, dumps, export, genesis,
+    identity, init, keygen, mdb, peer, proposal, receipt, rollback, settings, start, state, status, testnet,
+    topology, transaction, verify,
 };
 use crate::log;
 use crate::reason::reason;
@@ -56,6 +56,8 @@ enum Command {
     Settings(settings::Settings),
     /// Propose changes to the network's settings and vote on them.
     Proposal(proposal::Proposal),
+    /// Control who may submit batches, with policies and roles.
+    Identity(identity::Identity),
     /// Show the network's clusters and validators.
     Topology(topology::Topology),
     /// Show a node's status.
@@ -139,6 +141,7 @@ fn execute(command: Command, out: &mut dyn Write) -> Result<()> {
         Command::Peer(peer) => peer.run(out),
         Command::Settings(settings) => settings.run(out),
         Command::Proposal(proposal) => proposal.run(out),
+        Command::Identity(identity) => identity.run(out),
         Command::Topology(topology) => topology.run(out),
         Command::Status(status) => status.run(out),
         Command::Bgt(bgt) => bgt.run(out),

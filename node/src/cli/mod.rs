@@ -4,6 +4,7 @@
 //! the reader of stdout closes it early, as `head` does, a command ends without an error.
 #![allow(clippy::print_stderr, reason = "commands print warnings and hints to stderr")]
 
+mod admin_key;
 mod archive;
 mod backup;
 mod batch;
@@ -18,6 +19,7 @@ mod doctor;
 mod dumps;
 mod export;
 mod genesis;
+mod identity;
 mod init;
 mod item;
 mod keygen;

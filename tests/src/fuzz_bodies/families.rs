@@ -88,7 +88,7 @@ fn accepted_later<T: PartialEq + std::fmt::Debug>(
 
 /// A payload that cannot be decoded must be rejected by the family with the same error. Every error must have a
 /// message.
-fn accepted_or_refused<T>(
+pub(super) fn accepted_or_refused<T>(
     decoded: Result<T, ApplyError>,
     applied: &Result<(), ApplyError>,
 ) -> Result<T, ApplyError> {
@@ -124,7 +124,7 @@ fn apply(family: &str, payload: &[u8]) -> Result<(), ApplyError> {
 }
 
 /// Creates a transaction that may read and write all addresses.
-fn transaction(family: &str, payload: &[u8]) -> Transaction {
+pub(super) fn transaction(family: &str, payload: &[u8]) -> Transaction {
     let signer = key(Curve::Ed25519, "fuzz").public_key().to_string();
     let header = proto::TransactionHeader {
         batcher_public_key: signer.clone(),

@@ -1,5 +1,6 @@
 //! Valid inputs for the fuzz bodies: a few values of each kind, with real keys and signatures.
 
+mod permissions;
 mod validators;
 
 use std::collections::BTreeMap;
@@ -28,6 +29,7 @@ use txfamilies::{MemoryContext, UnsignedTransaction, bgt, intkey, registry, sett
 
 use crate::load::{inc, key, set};
 
+pub(super) use permissions::{identity_payload, identity_state, xcert_payload, xcert_state};
 pub(super) use validators::{certificate, consensus_message, consensus_record, statement};
 
 const EPOCH: u64 = 0;

@@ -3,6 +3,7 @@
 
 mod batches;
 mod config;
+mod permissions;
 mod proofs;
 mod reads;
 mod shell;

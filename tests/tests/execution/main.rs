@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 mod chain;
+mod permissions;
 mod rejections;
 
 use chain::{Chain, PROBE_ADDRESS, probe};

@@ -29,6 +29,9 @@ const SOURCES: [&str; 5] = [
 /// Files that produce no rejections.
 const NO_RULES: [&str; 4] = ["client.rs", "describe.rs", "memory.rs", "registry.rs"];
 
+/// The folders of families that protocol version 1 does not have. Their own tests compare their messages.
+const LATER_FAMILIES: [&str; 3] = ["identity", "topology", "xcert"];
+
 /// String literals that contain a space but appear in no rejection under protocol version 1.
 const NO_REJECTION: [&str; 7] = [
     "invariant: ",
@@ -136,7 +139,8 @@ fn the_golden_file_covers_every_message() {
     for source in SOURCES {
         let source = workspace::root().join(source);
         for path in if source.is_dir() { workspace::sources(&source) } else { vec![source] } {
-            if NO_RULES.iter().any(|name| path.ends_with(name)) {
+            let is_later = LATER_FAMILIES.iter().any(|name| path.parent().unwrap().ends_with(name));
+            if is_later || NO_RULES.iter().any(|name| path.ends_with(name)) {
                 continue;
             }
             let mut texts = texts(&std::fs::read_to_string(&path).unwrap());

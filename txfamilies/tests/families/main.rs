@@ -1,16 +1,19 @@
 //! Tests the families with known answers, invalid payloads and simple reference models.
 
 mod hostile_payloads;
+mod identity_rules;
 mod known_answers;
 mod named_values;
 mod protocol;
 mod settings_rules;
 mod settings_voting;
+mod xcert_rules;
 mod xo_game;
 
 use ledger_types::family::ApplyError;
 use ledger_types::signature::Curve;
-use ledger_types::{PrivateKey, Transaction};
+use ledger_types::{PrivateKey, Transaction, setting};
+use txfamilies::settings::propose;
 use txfamilies::{MemoryContext, UnsignedTransaction, registry};
 
 pub(crate) fn key(number: u8) -> PrivateKey {
@@ -20,6 +23,16 @@ pub(crate) fn key(number: u8) -> PrivateKey {
 /// The hex public key of [`key`].
 pub(crate) fn public(number: u8) -> String {
     key(number).public_key().to_string()
+}
+
+/// A state under protocol 2, in which key 1 may change settings.
+pub(crate) fn under_protocol_2() -> MemoryContext {
+    let mut context = MemoryContext::new(0);
+    for (key, value) in [(setting::AUTHORIZED_KEYS, &*public(1)), (setting::PROTOCOL, "2")] {
+        apply(&mut context, 1, &propose(key, value, "")).expect("a valid setting");
+    }
+    context.begin_block().expect("protocol 2 is known");
+    context
 }
 
 /// Signs and applies a transaction. Returns the message of the error if it is rejected.

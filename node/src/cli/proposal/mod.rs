@@ -15,10 +15,11 @@ use txfamilies::UnsignedTransaction;
 use txfamilies::settings::{decode_candidates, proposal_id, propose, vote};
 
 use self::decided::{Decided, decide};
-use self::voter::{Voter, Voters};
+use self::voter::Voters;
+use super::admin_key::AdminKey;
 use super::client::Connection;
-use super::item::bytes_at;
 use super::output::{Cell, Column, List, ListStyle, Row, printable};
+use super::settings::read_setting;
 use super::submit::nonce;
 
 const COLUMNS: &[Column] = &[
@@ -70,7 +71,7 @@ enum Command {
 #[derive(Debug, Args)]
 struct Voting {
     #[command(flatten)]
-    by: Voter,
+    by: AdminKey,
     /// Wait up to this many seconds for the result; 0 does not wait.
     #[arg(long, default_value_t = 30, value_name = "SECONDS")]
     wait: u64,
@@ -124,7 +125,12 @@ impl Voting {
         voters: &Voters,
         transactions: &[UnsignedTransaction],
     ) -> Result<Option<Vec<Decided>>> {
-        decide(connection, &self.by.key(voters)?, transactions, Duration::from_secs(self.wait))
+        decide(
+            connection,
+            &self.by.among(&voters.keys, "change settings")?,
+            transactions,
+            Duration::from_secs(self.wait),
+        )
     }
 }
 
@@ -245,10 +251,4 @@ fn open_proposals(connection: &Connection) -> Result<SettingCandidates> {
 fn candidates(value: Option<String>) -> Result<SettingCandidates> {
     let Some(value) = value else { return Ok(SettingCandidates::default()) };
     decode_candidates(&value).map_err(|error| anyhow::anyhow!("{error}"))
-}
-
-fn read_setting(connection: &Connection, key: &str) -> Result<Option<String>> {
-    let found = connection.find(&format!("/state/{}", setting::address(key)), &[])?;
-    let value = found.as_ref().map(|found| bytes_at(found, "/data")).transpose()?;
-    Ok(value.and_then(|value| setting::value_of(key, &value)))
 }

@@ -1,0 +1,43 @@
+//! The permissions after the newest committed block.
+
+use std::sync::Arc;
+
+use ledger_types::Batch;
+use parking_lot::Mutex;
+
+use super::check::{Denial, Permissions};
+use crate::reader::{ReadError, Reader};
+
+/// Follows the head. Roles and policies are read once per block, however many batches are checked.
+pub struct HeadPermissions {
+    reader: Reader,
+    /// A height, and the permissions of its state.
+    cached: Mutex<(u64, Arc<Permissions>)>,
+}
+
+impl HeadPermissions {
+    pub fn new(reader: Reader) -> Self {
+        Self { reader, cached: Mutex::default() }
+    }
+
+    /// Why the next block would not permit the batch, or `None` if it would. Does not verify signatures.
+    pub fn denial(&self, batch: &Batch) -> Result<Option<Denial>, ReadError> {
+        loop {
+            let (height, permissions) = self.at_head();
+            match permissions.denial(batch, &|address| self.reader.state(address, height)) {
+                // Commits have pruned that state in the meantime.
+                Err(ReadError::NoState { .. }) if self.reader.head().height > height => {}
+                checked => return checked,
+            }
+        }
+    }
+
+    fn at_head(&self) -> (u64, Arc<Permissions>) {
+        let height = self.reader.head().height;
+        let mut cached = self.cached.lock();
+        if cached.0 < height {
+            *cached = (height, Arc::default());
+        }
+        cached.clone()
+    }
+}

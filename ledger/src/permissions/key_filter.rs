@@ -1,0 +1,36 @@
+//! A policy, indexed so that checking a key does not scan its entries.
+
+use std::collections::HashMap;
+
+use ledger_types::PublicKey;
+use ledger_types::identity::ANY_KEY;
+use ledger_types::proto::families::policy::{Entry, EntryType};
+
+#[derive(Debug, Default)]
+pub(super) struct KeyFilter {
+    /// Whether each listed key is permitted.
+    listed: HashMap<PublicKey, bool>,
+    permits_others: bool,
+}
+
+impl KeyFilter {
+    /// The first entry that matches a key decides. As in Sawtooth, an entry without a type or a valid key matches none.
+    pub(super) fn new(entries: &[Entry]) -> Self {
+        let mut filter = Self::default();
+        for entry in entries.iter().filter(|entry| entry.r#type() != EntryType::Unset) {
+            let permits = entry.r#type() == EntryType::PermitKey;
+            if entry.key == ANY_KEY {
+                filter.permits_others = permits;
+                break;
+            }
+            if let Ok(key) = entry.key.parse() {
+                filter.listed.entry(key).or_insert(permits);
+            }
+        }
+        filter
+    }
+
+    pub(super) fn permits(&self, key: &PublicKey) -> bool {
+        self.listed.get(key).copied().unwrap_or(self.permits_others)
+    }
+}

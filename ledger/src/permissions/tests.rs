@@ -1,0 +1,58 @@
+use std::cell::Cell;
+
+use ledger_types::proto::families::policy::{Entry, EntryType};
+use ledger_types::{Address, PublicKey, identity};
+use proptest::prelude::*;
+
+use super::key_filter::KeyFilter;
+use super::roles::{CACHED_ROLES, RoleCache};
+
+/// How many values the cache reads from an empty state to resolve the role.
+fn reads(cache: &mut RoleCache, role: &str) -> usize {
+    let count = Cell::new(0);
+    let state = |_: &Address| {
+        count.set(count.get() + 1);
+        Ok(None)
+    };
+    assert!(cache.restriction(role, &state).unwrap().is_none());
+    count.get()
+}
+
+#[test]
+fn absent_roles_are_read_only_once() {
+    let mut cache = RoleCache::default();
+    let roles = [identity::BATCH_SIGNER, &identity::family_role("intkey"), &identity::family_role("xo")];
+    assert_eq!(roles.map(|role| reads(&mut cache, role)), [3, 2, 1]);
+    assert_eq!(roles.map(|role| reads(&mut cache, role)), [0, 0, 0]);
+}
+
+#[test]
+fn invented_families_do_not_grow_the_cache_beyond_its_limit() {
+    let mut cache = RoleCache::default();
+    for family in 0..CACHED_ROLES {
+        reads(&mut cache, &identity::family_role(&family.to_string()));
+    }
+    let role = identity::family_role("one more");
+    assert_eq!([reads(&mut cache, &role), reads(&mut cache, &role)], [1, 1]);
+}
+
+fn key(number: u8) -> PublicKey {
+    PublicKey::Ed25519([0xa0 + number; 32])
+}
+
+fn entry() -> impl Strategy<Value = Entry> {
+    let keys = vec![key(0).to_string(), key(1).to_string(), key(2).to_string().to_uppercase(), "*".into()];
+    (0..4, prop::sample::select(keys)).prop_map(|(r#type, key)| Entry { r#type, key })
+}
+
+proptest! {
+    #[test]
+    fn the_first_matching_entry_decides(entries in prop::collection::vec(entry(), 0..6)) {
+        let filter = KeyFilter::new(&entries);
+        for key in (0..3).map(key) {
+            let matching = entries.iter().filter(|entry| entry.key == "*" || entry.key == key.to_string());
+            let first = matching.map(Entry::r#type).find(|kind| *kind != EntryType::Unset);
+            prop_assert_eq!(filter.permits(&key), first == Some(EntryType::PermitKey));
+        }
+    }
+}

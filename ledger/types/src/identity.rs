@@ -1,0 +1,72 @@
+//! The addresses of policies and roles, and the names that the ledger itself reads. A policy is a list of permitted
+//! and denied keys; a role says what a policy applies to.
+
+use prost::Message as _;
+
+use crate::address::Address;
+use crate::hash::sha256;
+use crate::proto::families::{Policy, PolicyList, Role, RoleList};
+
+pub const FAMILY: &str = "sawtooth_identity";
+pub const NAMESPACE: &str = "00001d";
+pub const POLICY_PREFIX: &str = "00001d00";
+pub const ROLE_PREFIX: &str = "00001d01";
+
+/// The setting with the public keys that may change policies and roles, comma-separated.
+pub const ALLOWED_KEYS: &str = "sawtooth.identity.allowed_keys";
+/// The key of a policy entry that matches every key.
+pub const ANY_KEY: &str = "*";
+/// The policy that applies where no role does.
+pub const DEFAULT_POLICY: &str = "default";
+/// The role for all signers that have no more specific one.
+pub const TRANSACTOR: &str = "transactor";
+/// The role for signers of batches.
+pub const BATCH_SIGNER: &str = "transactor.batch_signer";
+/// The role for signers of transactions whose family has no [role of its own](family_role).
+pub const TRANSACTION_SIGNER: &str = "transactor.transaction_signer";
+
+/// The role for signers of one family's transactions.
+pub fn family_role(family: &str) -> String {
+    format!("{TRANSACTION_SIGNER}.{family}")
+}
+
+/// Whether the family governs the network. Neither roles nor the list of permitted families restrict these, or a
+/// mistake could never be corrected. Each of them checks its signers itself.
+pub fn is_governance(family: &str, version: &str) -> bool {
+    matches!((family, version), ("sawtooth_settings" | "dgt_settings" | FAMILY | "dgt_topology", "1.0"))
+}
+
+/// Splits the value of [`ALLOWED_KEYS`].
+pub fn allowed_keys(value: &str) -> impl Iterator<Item = &str> {
+    value.split(',').map(str::trim).filter(|key| !key.is_empty())
+}
+
+pub fn policy_address(name: &str) -> Address {
+    address(POLICY_PREFIX, [(name, 62)])
+}
+
+/// The name is split into four parts, as [for settings](crate::setting::address).
+pub fn role_address(name: &str) -> Address {
+    let mut parts = name.splitn(4, '.');
+    address(ROLE_PREFIX, [14, 16, 16, 16].map(|length| (parts.next().unwrap_or(""), length)))
+}
+
+/// The prefix, followed by the given number of hex characters from the SHA-256 of each part.
+fn address<const N: usize>(prefix: &str, parts: [(&str, usize); N]) -> Address {
+    let mut address = prefix.to_owned();
+    for (part, length) in parts {
+        address.push_str(&sha256(&[part.as_bytes()]).to_string()[..length]);
+    }
+    address.parse().expect("invariant: prefix and parts have 70 hex characters")
+}
+
+/// Finds a policy in the state value at its address. An invalid value counts as absent: only the identity family
+/// writes there.
+pub fn policy_of(name: &str, state_value: &[u8]) -> Option<Policy> {
+    PolicyList::decode(state_value).ok()?.policies.into_iter().find(|policy| policy.name == name)
+}
+
+/// As [`policy_of`], for a role.
+pub fn role_of(name: &str, state_value: &[u8]) -> Option<Role> {
+    RoleList::decode(state_value).ok()?.roles.into_iter().find(|role| role.name == name)
+}

@@ -1,0 +1,36 @@
+//! Valid payloads and state values of the families identity and xcert.
+
+use ledger_types::proto::families::policy::{Entry, EntryType};
+use ledger_types::proto::families::{Policy, PolicyList, Role, RoleList};
+use prost::Message as _;
+use txfamilies::{identity, xcert};
+
+fn policy() -> Policy {
+    let entries = [(EntryType::DenyKey, "02".repeat(33)), (EntryType::PermitKey, "*".to_owned())];
+    Policy { name: "a".into(), entries: entries.map(|(kind, key)| Entry { r#type: kind.into(), key }).into() }
+}
+
+pub(crate) fn identity_payload() -> Vec<Vec<u8>> {
+    let role = identity::Payload::role("transactor.batch_signer", "a");
+    vec![identity::Payload::Policy(policy()).encode(), role.encode()]
+}
+
+pub(crate) fn identity_state() -> Vec<Vec<u8>> {
+    let roles = ["a", "a."].map(|name| Role { name: name.into(), policy_name: "a".into() }).into();
+    vec![PolicyList { policies: vec![policy()] }.encode_to_vec(), RoleList { roles }.encode_to_vec()]
+}
+
+pub(crate) fn xcert_payload() -> Vec<Vec<u8>> {
+    let payload = |verb, owner: &str, value: &[u8]| {
+        xcert::Payload { verb, owner: owner.into(), value: value.into() }.encode()
+    };
+    vec![
+        payload(xcert::Verb::Set, "b", b"PEM"),
+        payload(xcert::Verb::Upd, "a", b"PEM"),
+        payload(xcert::Verb::Crt, "a", b"\xa1\x67payload\xa1\x65xcert\x6650454d"),
+    ]
+}
+
+pub(crate) fn xcert_state() -> Vec<Vec<u8>> {
+    vec![b"\xa1\x61a\x4b\x0a\x01a\x12\x03PEM\x1a\x01k".to_vec()]
+}

@@ -1,0 +1,187 @@
+//! `dgt identity`, the requests of `sawtooth identity`, and what denied clients see.
+
+use data_encoding::HEXLOWER;
+use ledger_types::proto::client as proto;
+use ledger_types::signature::Curve;
+use ledger_types::{PrivateKey, Transaction};
+use prost::Message as _;
+use serde_json::{Value, json};
+use tests::binary::{self, Ran, run};
+use tests::client::{Client, Outcome};
+use tests::load::{key, set};
+use tests::node::{self, Home, Node, Start};
+use tests::testnet::wait;
+use tests::workspace;
+use txfamilies::identity::Payload;
+use txfamilies::sign_batch;
+
+/// A node in the default folder.
+struct Operator {
+    node: Node,
+    home: Home,
+}
+
+impl Operator {
+    fn start() -> Self {
+        let home = Home::within(&node::folder(), "dgt_clust/c1/dgt1");
+        Self { node: home.start(), home }
+    }
+
+    /// Runs a shell script until a command fails.
+    fn shell(&self, script: &str) -> Ran {
+        let path = format!("{}:/usr/bin:/bin", binary::dgt().parent().unwrap().display());
+        let mut shell = self.home.at_home("sh");
+        run(shell.args(["-ec", script]).env("PATH", path).env("DGT_API_URL", self.node.client().url()))
+    }
+
+    fn allow(&self, key: &str) {
+        self.shell(&format!("dgt proposal create sawtooth.identity.allowed_keys={key}")).ok();
+    }
+
+    /// Replays the recorded requests. Afterwards only the key "teller" is a transactor.
+    fn replay_sawtooth(&self) {
+        self.allow(&test_key("officer").public_key().to_string());
+        recorded_batches().iter().for_each(|batch| self.node.client().commit(batch));
+    }
+}
+
+fn test_key(name: &str) -> PrivateKey {
+    key(Curve::Secp256k1, name)
+}
+
+fn by(signer: &str, name: &str) -> proto::Batch {
+    sign_batch(&test_key(signer), &[set(name, 1)])
+}
+
+/// The batches that `sawtooth identity` posted.
+fn recorded_batches() -> [proto::Batch; 4] {
+    let vectors: Value = serde_json::from_str(include_str!("../../vectors/identity.json")).unwrap();
+    let batches = vectors["requests"].as_array().unwrap().iter().flat_map(|request| {
+        let body = HEXLOWER.decode(request["body_hex"].as_str().unwrap().as_bytes()).unwrap();
+        let list = proto::BatchList::decode(&body[..]).unwrap();
+        assert_eq!(list.encode_to_vec(), body, "a replay must post the same bytes");
+        list.batches
+    });
+    batches.collect::<Vec<_>>().try_into().unwrap()
+}
+
+fn denial(signer: &str) -> String {
+    let key = test_key(signer).public_key();
+    format!("The batch signer {key} is not permitted by policy \"clients\" of role \"transactor\"")
+}
+
+fn assert_refused(client: &Client, batches: &[proto::Batch], reason: &str) {
+    let answer = client.try_submit(batches).unwrap();
+    let error = &answer.json()["error"];
+    assert_eq!((answer.status, &error["code"]), (400, &json!(30)), "{error}");
+    assert!(error["message"].as_str().unwrap().ends_with(&format!("Reason: {reason}")), "{error}");
+}
+
+#[test]
+fn our_batches_equal_those_of_sawtooth() {
+    for recorded in recorded_batches() {
+        let theirs = Transaction::from_proto(recorded.transactions[0].clone()).unwrap();
+        let ours = Payload::decode(&theirs.payload).unwrap().transaction().with_nonce(theirs.header.nonce);
+        assert_eq!(sign_batch(&test_key("officer"), &[ours]), recorded);
+    }
+}
+
+#[test]
+fn after_sawtooths_requests_an_unknown_key_is_refused_and_its_pending_batch_rejected() {
+    let operator = Operator::start();
+    let client = operator.node.client();
+    let (early, dependency) = (by("stranger", "early"), by("teller", "dependency"));
+    let waiting = set("pending", 1).after(&dependency.transactions[0].header_signature);
+    let pending = sign_batch(&test_key("stranger"), &[waiting]);
+    client.commit(&early);
+    client.submit(std::slice::from_ref(&pending));
+
+    operator.replay_sawtooth();
+    assert_refused(client, &[by("stranger", "late")], &denial("stranger"));
+    let list = [by("teller", "first"), by("stranger", "second")];
+    assert_refused(client, &list, &format!("batch 1: {}", denial("stranger")));
+    assert_eq!(client.try_outcomes(&[list[0].header_signature.clone()], 0).unwrap(), [Outcome::Unknown]);
+    assert_eq!(client.decide(&early), Outcome::Committed, "a retry");
+
+    client.commit(&dependency);
+    let transaction = pending.transactions[0].header_signature.clone();
+    assert_eq!(
+        client.outcome(&pending.header_signature),
+        Outcome::Invalid { transaction, message: denial("stranger") }
+    );
+    operator.node.stop();
+}
+
+#[test]
+fn a_replica_refuses_unknown_keys_and_forwards_permitted_ones() {
+    let operator = Operator::start();
+    operator.replay_sawtooth();
+    let (source, home) = (operator.node.client(), Home::new());
+    let start = Start::new(&home).arg("--network").arg(operator.home.path().join("etc/network.toml"));
+    let replica = start.arg("--follow").arg(source.url()).serve();
+    wait("the replica has caught up", || {
+        let ready = replica.client().try_get("/readyz").unwrap();
+        (ready.status == 200 && replica.client().head() == source.head()).then_some(()).ok_or(ready.text)
+    });
+    assert_refused(replica.client(), &[by("stranger", "a")], &denial("stranger"));
+    replica.client().commit(&by("teller", "a"));
+    replica.stop();
+    operator.node.stop();
+}
+
+#[test]
+fn policies_and_roles_are_listed_by_name() {
+    let operator = Operator::start();
+    assert_eq!(operator.shell("dgt identity policy list").ok(), "POLICY  TYPE  KEY\n");
+    operator.replay_sawtooth();
+    let [teller, notary] = ["teller", "notary"].map(|name| test_key(name).public_key());
+    assert_eq!(
+        operator.shell("dgt identity policy list --format csv").ok(),
+        format!(
+            "POLICY,TYPE,KEY\nclients,PERMIT_KEY,{teller}\nclients,DENY_KEY,*\nnotaries,PERMIT_KEY,{notary}\n"
+        )
+    );
+    let roles: Value = operator.shell("dgt identity role list --format json").ok().parse().unwrap();
+    let expected = json!([
+        {"role": "transactor", "policy": "clients"},
+        {"role": "transactor.transaction_signer.xcert", "policy": "notaries"},
+    ]);
+    assert_eq!(roles, expected);
+    operator.node.stop();
+}
+
+#[test]
+fn mistakes_are_explained() {
+    let operator = Operator::start();
+    let assert_says = |words: &str, code, text: &str| {
+        let ran = operator.shell(&format!("dgt identity {words}"));
+        assert!(ran.code == Some(code) && ran.stderr.contains(text), "{words}: {ran:?}");
+    };
+    assert_says("policy create p PERMIT_KEY '*'", 2, "in quotes");
+    assert_says("policy create p 'DENY_KEY 02ab'", 2, "a public key is");
+    assert_says("role create transactor p", 1, "dgt proposal create sawtooth.identity.allowed_keys=");
+    operator.allow(&test_key("officer").public_key().to_string());
+    assert_says("role create transactor p", 1, "is not authorized to change policies and roles");
+    operator.allow("$(cat dgt_clust/c1/dgt1/keys/admin.pub)");
+    assert_says("role create transactor p", 1, "the Policy: p is not set");
+    operator.shell("dgt identity policy create p 'DENY_KEY *'").ok();
+    assert_says("role create transactors p", 0, "the role \"transactors\" has no effect");
+    assert_eq!(operator.shell("dgt identity role create transactor.transaction_signer.xo p").stderr, "");
+    operator.node.stop();
+}
+
+#[test]
+fn the_recipe_in_the_manual_works() {
+    let page = std::fs::read_to_string(workspace::root().join("docs/permissions.md")).unwrap();
+    let scripts: Vec<&str> = page.split("```").skip(1).step_by(2).collect();
+    let [authorize, restrict, try_guest, add_guest, open] = scripts.try_into().unwrap();
+    let operator = Operator::start();
+    operator.shell(authorize).ok();
+    operator.shell(restrict).ok();
+    let refusal = operator.shell(try_guest).failed(1);
+    assert!(refusal.contains("is not permitted by policy \"clients\" of role \"transactor\""), "{refusal}");
+    assert!(operator.shell(add_guest).ok().ends_with("transactor  clients\n"));
+    operator.shell(open).ok();
+    operator.node.client().commit(&by("stranger", "a"));
+    operator.node.stop();
+}
