@@ -18,6 +18,7 @@ mod signed;
 mod state;
 mod stored;
 mod texts;
+mod topology;
 
 pub use consensus::{certificate, consensus_message, consensus_record, statement};
 pub use families::{
@@ -29,6 +30,7 @@ pub use signed::{batch_list, transaction_header};
 pub use state::{presence_record, state_node, state_node_key, state_proof};
 pub use stored::{batch, batch_frame, block, block_header, entry, pages, receipt, rejection};
 pub use texts::{ids, network_file};
+pub use topology::{topology_change, topology_payload};
 
 /// A fuzz body with valid inputs, which the drivers mutate.
 #[derive(Clone, Copy)]
@@ -52,7 +54,8 @@ bodies! {
     batch, batch_frame, batch_list, bgt_payload, bgt_wallets, block, block_header, certificate, consensus_message,
     consensus_record, entry, presence_record, identity_payload, identity_state, ids, intkey_payload, network_file,
     pages, receipt, rejection, setting_value, settings_payload, settings_proposals, state_node, state_node_key,
-    state_proof, statement, transaction_header, xcert_payload, xcert_state, xo_payload,
+    state_proof, statement, topology_change, topology_payload,
+    transaction_header, xcert_payload, xcert_state, xo_payload,
 }
 
 /// Checks that an encoding is canonical: an accepted input must equal the encoding of its value.

@@ -37,6 +37,12 @@ impl MemoryContext {
         Ok(())
     }
 
+    /// Like [`Self::begin_block`], with another time.
+    pub fn begin_block_at(&mut self, block_time_ms: u64) -> Result<(), UnknownProtocol> {
+        self.block_time_ms = block_time_ms;
+        self.begin_block()
+    }
+
     /// Applies a transaction atomically: a failed one changes nothing.
     pub fn apply(
         &mut self,

@@ -27,6 +27,7 @@ use ledger_types::{
 use prost::Message as _;
 use txfamilies::{MemoryContext, UnsignedTransaction, bgt, intkey, registry, settings, sign_batch};
 
+pub(super) use super::topology::{valid_changes as topology_change, valid_payloads as topology_payload};
 use crate::load::{inc, key, set};
 
 pub(super) use permissions::{identity_payload, identity_state, xcert_payload, xcert_state};

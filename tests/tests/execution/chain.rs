@@ -13,7 +13,8 @@ use ledger_types::proto::client as proto;
 use ledger_types::signature::Curve;
 use ledger_types::topology::NetKey;
 use ledger_types::{
-    Address, Batch, BatchId, Block, Rejection, Transaction, ValidatorId, Verified, VoteKey, limits,
+    Address, Batch, BatchId, Block, BlockHeader, Rejection, Transaction, ValidatorId, Verified, VoteKey,
+    limits,
 };
 use tempfile::TempDir;
 use tests::load::key;
@@ -153,10 +154,11 @@ impl Chain {
 
     fn build_and_commit(&mut self, batches: &[proto::Batch], waited_enough: bool) -> Vec<BatchId> {
         let head = self.head();
+        let parent = self.header();
         let slot = BlockTemplate {
             network_id: self.genesis.lineage.current(),
-            cfg_hash: self.genesis.cfg_hash,
-            epoch: 0,
+            cfg_hash: parent.next_cfg_hash.unwrap_or(parent.cfg_hash),
+            epoch: parent.next_epoch(),
             view: head.height + 1,
             proposer: ValidatorId { cluster: 0, node: 0 },
             time_ms: TIME_MS + 1_000 * (head.height + 1),
@@ -185,6 +187,11 @@ impl Chain {
 
     pub(crate) fn head(&self) -> Head {
         self.ledger().head()
+    }
+
+    /// The header of the head.
+    pub(crate) fn header(&self) -> BlockHeader {
+        self.reader().header(self.head().height).unwrap().unwrap()
     }
 
     pub(crate) fn is_committed(&self, batch: &proto::Batch) -> bool {
@@ -278,9 +285,13 @@ impl Chain {
     }
 }
 
+pub(crate) fn vote_key(name: &str) -> VoteKey {
+    key(Curve::Ed25519, name).public_key().to_string().parse().unwrap()
+}
+
 fn new_network() -> NetworkFile {
     let admin = key(Curve::Ed25519, "admin").public_key();
-    NetworkFile::lone(VoteKey([1; 32]), NetKey([2; 32]), admin, TIME_MS).unwrap()
+    NetworkFile::lone(vote_key("vote"), NetKey([2; 32]), admin, TIME_MS).unwrap()
 }
 
 fn verified(batch: &proto::Batch) -> Verified<Batch> {

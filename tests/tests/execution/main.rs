@@ -1,6 +1,7 @@
 //! Execution through the ledger's public interface, with the real families and files.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
+mod boundaries;
 mod chain;
 mod permissions;
 mod rejections;

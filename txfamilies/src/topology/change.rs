@@ -3,6 +3,7 @@
 use ledger_types::topology::{Cluster, NetKey, QuorumRule, Validator};
 use ledger_types::{PublicKey, Quorum, Topology, ValidatorId, VoteKey};
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 
 use super::endpoint::check_endpoint;
 
@@ -62,6 +63,14 @@ fn is_delegate_by_default() -> bool {
     true
 }
 
+/// Serde also reads an array as a struct, so `[[...], true]` would force a change without showing voters that word.
+fn has_documented_form(json: &str) -> bool {
+    let is_step =
+        |step: &Value| step.as_object().is_some_and(|fields| !fields.values().any(Value::is_object));
+    let change: Value = serde_json::from_str(json).unwrap_or_default();
+    change["changes"].as_array().is_some_and(|steps| steps.iter().all(is_step))
+}
+
 /// The validators of `next` whose vote keys `current` does not have.
 pub fn newcomers<'a>(
     current: &'a Topology,
@@ -76,7 +85,7 @@ impl TopologyChange {
             return Err(format!("A change of dgt.topology may have at most {CHANGE_BYTES} bytes"));
         }
         // The parser's own message may differ between versions of its library.
-        serde_json::from_str(json).map_err(|_| {
+        serde_json::from_str(json).ok().filter(|_| has_documented_form(json)).ok_or_else(|| {
             r#"A change of dgt.topology must be JSON of the form {"changes": [{"do": "remove", "name": "c1-4"}], "force": false}"#.to_owned()
         })
     }

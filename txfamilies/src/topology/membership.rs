@@ -153,6 +153,7 @@ impl Membership {
         }
         for (name, address) in self.agreed.remove(index).change.addresses() {
             self.addresses.insert(name.to_owned(), address.to_owned());
+            self.rotated_ms.remove(name);
         }
         // Each node vouched for its links to a committee that the other changes no longer lead to.
         self.agreed.iter_mut().for_each(|other| other.ready.clear());
@@ -180,8 +181,13 @@ impl Membership {
         let mut clusters = self.committee.clusters().to_vec();
         named(&mut clusters, &name)?.vote_key = new;
         let next = committee_of(clusters, self.committee.rule())?;
+        // A change that moves or renames the validator lists its old key, which may have been stolen.
+        let mut dropped = self.drop_changes(|change| {
+            change.keys().any(|key| key == old.0).then(|| format!("{name} has rotated its key"))
+        });
         self.rotated_ms.insert(name, now_ms);
-        Ok(self.install(next))
+        dropped.extend(self.install(next));
+        Ok(dropped)
     }
 
     pub(super) fn set_address(&mut self, node: VoteKey, address: String) -> Result<(), String> {

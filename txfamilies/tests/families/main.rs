@@ -7,6 +7,7 @@ mod named_values;
 mod protocol;
 mod settings_rules;
 mod settings_voting;
+mod topology;
 mod xcert_rules;
 mod xo_game;
 
