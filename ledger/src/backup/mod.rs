@@ -13,4 +13,4 @@ pub use dump::{
 };
 pub use rollback::{Rollbacks, Undone, Votes};
 pub use set::{Manifest, NewSet, Restoring, SetError, SetFile, Staged, check_set, create_set};
-pub use verify::{CertificateCheck, Finalized, Summary, VerifyOptions, VerifyStep, verify};
+pub use verify::{CertificateCheck, CheckedChain, Finalized, Summary, VerifyOptions, VerifyStep, verify};

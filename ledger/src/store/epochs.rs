@@ -1,13 +1,15 @@
 //! The committees that a block store records, one with each boundary (`ledger/FORMAT.md`). The state has only the
 //! newest one, and its old versions may be pruned.
 
+use std::path::Path;
 use std::sync::LazyLock;
 
 use bytes::Bytes;
 use ledger_types::codec::{CodecError, Decoder, Encoder};
-use ledger_types::{Address, BlockId, Epoch, Topology, setting};
+use ledger_types::{Address, BlockHeader, BlockId, Epoch, Topology, setting};
 
-use super::{File, StoreError, Writer, schema};
+use super::{File, FileKind, FileOptions, StoreError, Writer, pages, read_block, schema};
+use crate::place::Head;
 
 /// Where the state has the committee of the next block.
 pub static COMMITTEE_ADDRESS: LazyLock<Address> = LazyLock::new(|| setting::address(setting::TOPOLOGY));
@@ -18,11 +20,25 @@ pub fn committee_in(state_value: &[u8]) -> Option<Topology> {
 }
 
 pub(crate) fn put(writer: &mut Writer<'_>, epoch: &Epoch) -> Result<(), StoreError> {
-    let topology = serde_json::to_vec(&epoch.topology).expect("invariant: a topology always serializes");
-    let mut value = Encoder::new();
-    value.u64(epoch.height).raw(&epoch.block.0).bytes(&topology);
-    writer.put(&schema::epoch(epoch.number), &value.finish())?;
+    writer.put(&schema::epoch(epoch.number), &encode(epoch))?;
     schema::raise_format(writer)
+}
+
+/// The epoch that follows the newest block of a stopped node, whatever the state of its other files. `None` stands for
+/// epoch 0. The caller holds the folder's lock.
+pub fn newest_in(directory: &Path) -> Result<Option<Epoch>, StoreError> {
+    let path = directory.join(FileKind::Block.file_name());
+    // A damaged page could crash LMDB.
+    pages::check_structure(&path)?;
+    let file = File::open(&path, FileOptions::EXISTING)?;
+    let Some(head) = Head::of(&file)? else { return Ok(None) };
+    after(&file, &read_block(&file, head.height)?.header)
+}
+
+/// The epoch of a stored block's children. `None` stands for epoch 0.
+pub(crate) fn after(file: &File, header: &BlockHeader) -> Result<Option<Epoch>, StoreError> {
+    let number = header.next_epoch();
+    (number > 0).then(|| read(file, number)).transpose()
 }
 
 /// Reads an epoch after the first, whose boundary is in the file.
@@ -33,7 +49,14 @@ pub(crate) fn read(file: &File, number: u64) -> Result<Epoch, StoreError> {
     decode(number, value).map_err(|error| damaged(error.to_string()))
 }
 
-fn decode(number: u64, value: Bytes) -> Result<Epoch, CodecError> {
+pub(crate) fn encode(epoch: &Epoch) -> Vec<u8> {
+    let topology = serde_json::to_vec(&epoch.topology).expect("invariant: a topology always serializes");
+    let mut value = Encoder::new();
+    value.u64(epoch.height).raw(&epoch.block.0).bytes(&topology);
+    value.finish()
+}
+
+pub(crate) fn decode(number: u64, value: Bytes) -> Result<Epoch, CodecError> {
     let mut reader = Decoder::new(value);
     let height = reader.u64("height")?;
     let block = BlockId(reader.array("block id")?);

@@ -5,7 +5,7 @@ use std::ops::{Deref, Range};
 use ledger_types::codec::{Decoder, Encoder};
 use ledger_types::{Address, BatchId, BlockId, Hash, NetworkId, TransactionId};
 
-use super::{File, StoreError, Writer};
+use super::{File, Snapshot, StoreError, Writer};
 use crate::place::{Head, TransactionPlace};
 use crate::state::{NodeKey, presence};
 
@@ -109,8 +109,18 @@ pub(crate) fn is_known_format(version: u32) -> bool {
 
 /// Whether a meta record names a format that this program reads.
 pub(super) fn is_of_this_format(meta: &[u8]) -> bool {
-    let version = meta.get(META_VERSION).and_then(|version| version.try_into().ok());
-    meta.starts_with(MAGIC) && version.map(u32::from_be_bytes).is_some_and(is_known_format)
+    format_in(meta).is_some_and(is_known_format)
+}
+
+pub(crate) fn format_of(view: &Snapshot<'_>) -> Result<u32, StoreError> {
+    view.get(META)?
+        .and_then(format_in)
+        .ok_or_else(|| StoreError::Foreign { file: view.file_name().to_owned() })
+}
+
+fn format_in(meta: &[u8]) -> Option<u32> {
+    let version = meta.get(META_VERSION)?.try_into().ok()?;
+    meta.starts_with(MAGIC).then(|| u32::from_be_bytes(version))
 }
 
 /// Sets the format of a block store to [`EPOCHS_FORMAT_VERSION`].

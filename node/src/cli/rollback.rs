@@ -9,11 +9,13 @@ use clap::Args;
 use consensus::Record;
 use genesis::NetworkFile;
 use ledger::backup::{Rollbacks, Undone, Votes};
-use ledger_types::{BlockHeader, BlockId, Lineage, NetworkId};
+use ledger_types::{BlockHeader, BlockId, Lineage, NetworkId, Topology};
 
 use super::node_flags::NodeFlags;
 use crate::home::Home;
+use crate::names;
 use crate::text_file::read_text_file;
+use crate::vote_keys::VoteKeys;
 use crate::wiring::{read_network, write_whole};
 
 #[derive(Debug, Args)]
@@ -49,7 +51,8 @@ impl Rollback {
         let home = Home::new(&self.node.home)?;
         let map_bytes = self.node.resolve()?.settings.map_gib << 30;
         let network = home.network_file();
-        let told = read_network(&network)?.lineage();
+        let network_file = read_network(&network)?;
+        let told = network_file.lineage();
         let files = Rollbacks::open(&home.data(), map_bytes, &told)?;
         let rollback = ledger_types::Rollback { height: self.to_height, block: self.to_block };
         let step = step(files.stored(), &told, &rollback, self.from_network)?;
@@ -59,8 +62,10 @@ impl Rollback {
         let before = files.stored().current();
         let after = files.stored().clone().then(rollback).current();
         let undone = files.check(&rollback)?;
+        let committee = undone.epoch.as_ref().map_or(network_file.topology(), |epoch| &epoch.topology);
         if self.dry_run {
-            return report(out, "would roll", &undone, before, after);
+            report(out, "would roll", &undone, before, after)?;
+            return report_committee(out, committee, &home);
         }
         // This comes first: from here on, a node does not start until the rollback is complete.
         if step == Step::Whole {
@@ -68,6 +73,7 @@ impl Rollback {
         }
         files.run(&rollback, &VoidVotes)?;
         report(out, "rolled", &undone, before, after)?;
+        report_committee(out, committee, &home)?;
         writeln!(out, "Run this on every other node. Start them when all have printed the same network.")?;
         Ok(())
     }
@@ -123,12 +129,26 @@ fn report(
     before: NetworkId,
     after: NetworkId,
 ) -> Result<()> {
-    let Undone { to, blocks, batches, transactions } = undone;
+    let Undone { to, blocks, batches, transactions, .. } = undone;
     writeln!(out, "{verb} back to height {}, block {}", to.height, to.id())?;
     writeln!(out, "undone          {blocks} blocks, {batches} batches, {transactions} transactions")?;
     writeln!(out, "network before  {before}")?;
     writeln!(out, "network         {after}")?;
+    writeln!(out, "epoch           {}", to.next_epoch())?;
     Ok(())
+}
+
+/// Names the validators that vote after the rollback, and whether this node is one of them (SPEC 3.16 E11).
+fn report_committee(out: &mut dyn Write, committee: &Topology, home: &Home) -> Result<()> {
+    let validators: Vec<String> = committee.validators().map(|(id, _)| names::both(committee, id)).collect();
+    writeln!(out, "committee       {}", validators.join(", "))?;
+    // A rollback needs no keys, so it must not fail for lack of them.
+    let seat = match VoteKeys::read(home).as_ref().map(|keys| keys.seat_in(committee)) {
+        Ok(Some((id, key))) => format!("votes as {} with keys/{}.priv", names::both(committee, id), key.name),
+        Ok(None) => "has no vote key of this committee".to_owned(),
+        Err(error) => format!("has no readable vote keys: {error:#}"),
+    };
+    Ok(writeln!(out, "this node       {seat}")?)
 }
 
 fn report_done(
@@ -149,32 +169,74 @@ fn report_done(
     Ok(())
 }
 
-/// Removes the votes, which are void under the new network id. Keeps finalizations and evidence of equivocation.
+/// Removes the votes, which are void under the new network id. Keeps the finalizations of the remaining blocks, and
+/// the evidence of the remaining epochs: later epoch numbers will stand for other committees.
 struct VoidVotes;
 
 impl Votes for VoidVotes {
-    fn outlives(&self, key: &[u8], record: Bytes, height: u64) -> bool {
+    fn outlives(&self, key: &[u8], record: Bytes, last: &BlockHeader) -> bool {
         match Record::decode(key, record) {
             Ok(Record::FinalizedAt { certificate, .. }) => {
-                certificate.certified().candidate().is_some_and(|block| block.height <= height)
+                certificate.certified().candidate().is_some_and(|block| block.height <= last.height)
             }
-            Ok(Record::Evidence { .. }) => true,
+            Ok(Record::Evidence { epoch, .. }) => epoch <= last.next_epoch(),
             _ => false,
         }
     }
 
     fn fresh(&self, last: &BlockHeader) -> Vec<(Vec<u8>, Vec<u8>)> {
         // Without a floor at the last block's view, the first start would assume that votes were lost.
-        let floor = Record::Floor { epoch: last.epoch, view: last.view };
+        let floor = Record::Floor { epoch: last.next_epoch(), view: last.view };
         vec![(floor.key().encode(), floor.value())]
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use ledger_types::{BlockId, Lineage, NetworkId, Rollback};
+    use consensus::Record;
+    use consensus::evidence::Evidence;
+    use consensus::message::Vote;
+    use ledger::backup::Votes as _;
+    use ledger_types::certificate::{Candidate, Statement};
+    use ledger_types::{
+        BlockHeader, BlockId, ConfigHash, Hash, Lineage, NetworkId, Rollback, Signature, ValidatorId,
+    };
 
-    use super::{Step, step};
+    use super::{Step, VoidVotes, step};
+
+    #[test]
+    fn floor_and_evidence_end_with_the_epoch_after_the_last_block() {
+        let signer = ValidatorId { cluster: 0, node: 0 };
+        let evidence = Evidence::Votes([1, 2].map(|byte| {
+            let statement = Statement::Notarize(Candidate { view: 1, height: 1, block: BlockId([byte; 64]) });
+            Vote { signer, statement, signature: Signature([0; 64]) }
+        }));
+        for (next_cfg_hash, epoch) in [(None, 1), (Some(ConfigHash::ZERO), 2)] {
+            let last = BlockHeader {
+                network_id: NetworkId::ZERO,
+                epoch: 1,
+                view: 7,
+                height: 5,
+                parent: BlockId::ZERO,
+                proposer: signer,
+                time_ms: 0,
+                entry_count: 0,
+                receipt_count: 0,
+                entries_root: Hash::ZERO,
+                state_root: Hash::ZERO,
+                receipts_root: Hash::ZERO,
+                cfg_hash: ConfigHash::ZERO,
+                next_cfg_hash,
+            };
+            let kept = [0, epoch, epoch + 1].map(|epoch| {
+                let record = Record::Evidence { epoch, evidence };
+                VoidVotes.outlives(&record.key().encode(), record.value().into(), &last)
+            });
+            assert_eq!(kept, [true, true, false]);
+            let floor = Record::Floor { epoch, view: 7 };
+            assert_eq!(VoidVotes.fresh(&last), [(floor.key().encode(), floor.value())]);
+        }
+    }
 
     #[test]
     fn a_complete_rollback_is_not_repeated_and_an_interrupted_one_comes_first() {

@@ -10,7 +10,7 @@ use bytes::Bytes;
 use clap::Args;
 use consensus::{Committee, Ed25519Verifier, Record, certificates};
 use ledger::GenesisBlock;
-use ledger::backup::{CertificateCheck, Finalized, Summary, VerifyOptions, VerifyStep, verify};
+use ledger::backup::{CertificateCheck, CheckedChain, Finalized, Summary, VerifyOptions, VerifyStep, verify};
 use ledger::store::FileKind;
 use ledger_types::BlockId;
 use ledger_types::certificate::Certified;
@@ -104,18 +104,24 @@ impl Network {
     }
 }
 
-/// Checks certificates by the rules of consensus.
+/// Checks certificates by the rules of consensus. Holds the committee of epoch 0.
 struct Certificates(Committee);
 
 impl CertificateCheck for Certificates {
-    fn check(&self, key: &[u8], record: Bytes) -> Result<Option<Finalized>, String> {
+    fn check(&self, key: &[u8], record: Bytes, chain: &CheckedChain) -> Result<Option<Finalized>, String> {
         let record = Record::decode(key, record).map_err(|error| error.to_string())?;
         let Record::FinalizedAt { height, certificate } = record else { return Ok(None) };
-        certificates::check_history(&certificate, &self.0, &Ed25519Verifier)
-            .map_err(|error| error.to_string())?;
         let Certified::Finalization(candidate) = certificate.certified() else {
             return Err("the certificate is not a finalization".to_owned());
         };
+        // A vote store that is newer than the block store may have votes of committees that are unknown here.
+        if height > chain.height && certificate.epoch() > chain.epochs.len() as u64 {
+            return Ok(None);
+        }
+        let later =
+            chain.epoch_at(candidate.height).map(|epoch| Committee::of(self.0.lineage().clone(), epoch));
+        certificates::check_history(&certificate, later.as_ref().unwrap_or(&self.0), &Ed25519Verifier)
+            .map_err(|error| error.to_string())?;
         Ok(Some(Finalized { height, block_height: candidate.height, block: candidate.block }))
     }
 }
@@ -131,6 +137,7 @@ fn print(
     writeln!(out, "{}: clean", directory.display())?;
     writeln!(out, "  pages          {}, each in use once or free", summary.pages)?;
     writeln!(out, "  head           {} {}", head.height, head.id)?;
+    writeln!(out, "  epoch          {}", summary.epoch)?;
     writeln!(out, "  batches        {}", summary.batches)?;
     writeln!(out, "  transactions   {}", summary.transactions)?;
     writeln!(out, "  rejections     {}", summary.rejections)?;

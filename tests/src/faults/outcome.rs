@@ -10,7 +10,7 @@ use consensus::record::ARCHIVE_TAG;
 use consensus::{Committee, Ed25519Verifier, Record, certificates};
 use data_encoding::HEXLOWER;
 use genesis::{Genesis, NetworkFile};
-use ledger::backup::{CertificateCheck, Finalized, VerifyOptions, verify};
+use ledger::backup::{CertificateCheck, CheckedChain, Finalized, VerifyOptions, verify};
 use ledger::{GenesisBlock, Ledger, OpenOptions};
 use ledger_types::certificate::{Certified, VoteKind};
 use ledger_types::{BatchId, Block, BlockId};
@@ -147,7 +147,7 @@ fn finish(ledger: &Ledger, records: &[Record]) -> Result<(), String> {
 struct Certificates(Committee);
 
 impl CertificateCheck for Certificates {
-    fn check(&self, key: &[u8], record: Bytes) -> Result<Option<Finalized>, String> {
+    fn check(&self, key: &[u8], record: Bytes, _: &CheckedChain) -> Result<Option<Finalized>, String> {
         let record = Record::decode(key, record).map_err(|error| error.to_string())?;
         let Record::FinalizedAt { height, certificate } = record else { return Ok(None) };
         certificates::check(&certificate, &self.0, &Ed25519Verifier).map_err(|error| error.to_string())?;

@@ -16,20 +16,20 @@ mod votes;
 use std::path::Path;
 
 use bytes::Bytes;
-use ledger_types::{BlockHeader, Lineage, NetworkId, Rollback};
+use ledger_types::{BlockHeader, Epoch, Lineage, NetworkId, Rollback};
 
 use crate::chain::LedgerError;
 use crate::place::Head;
 use crate::store::read_block;
 use crate::store::{
-    ConsensusFile, Durability, File, FileKind, FileLock, FileOptions, StoreError, Writer, lineage, pages,
-    schema,
+    ConsensusFile, Durability, File, FileKind, FileLock, FileOptions, StoreError, Writer, epochs, lineage,
+    pages, schema,
 };
 
 /// Decides which records of the vote store survive a rollback. The consensus crate knows what they mean.
 pub trait Votes {
-    /// Whether an intact record is kept after a rollback to a height.
-    fn outlives(&self, key: &[u8], record: Bytes, height: u64) -> bool;
+    /// Whether an intact record is kept after a rollback to block `last`.
+    fn outlives(&self, key: &[u8], record: Bytes, last: &BlockHeader) -> bool;
 
     /// The first records under the new network id, for a chain that ends with block `last`.
     fn fresh(&self, last: &BlockHeader) -> Vec<(Vec<u8>, Vec<u8>)>;
@@ -52,6 +52,8 @@ pub struct Rollbacks {
 pub struct Undone {
     /// The block that becomes the head.
     pub to: BlockHeader,
+    /// The epoch in which the network continues. `None` stands for epoch 0.
+    pub epoch: Option<Epoch>,
     /// Blocks that are removed.
     pub blocks: u64,
     /// Committed batches in these blocks.
@@ -128,8 +130,9 @@ impl Rollbacks {
         ] {
             self.is_done(file, kind, &after)?;
         }
+        let epoch = epochs::after(&self.block, &to.header)?;
         let mut undone =
-            Undone { to: to.header, blocks: self.head.height - height, batches: 0, transactions: 0 };
+            Undone { to: to.header, epoch, blocks: self.head.height - height, batches: 0, transactions: 0 };
         for height in height + 1..=self.head.height {
             let block = read_block(&self.block, height)?;
             undone.batches += block.batches().count() as u64;

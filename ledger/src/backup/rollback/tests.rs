@@ -40,8 +40,8 @@ fn stopped(height: usize) -> (TempDir, Vec<BlockId>) {
 struct TestVotes;
 
 impl Votes for TestVotes {
-    fn outlives(&self, key: &[u8], record: Bytes, height: u64) -> bool {
-        key[0] == PROOF && u64::from_be_bytes(record[..].try_into().unwrap()) <= height
+    fn outlives(&self, key: &[u8], record: Bytes, last: &BlockHeader) -> bool {
+        key[0] == PROOF && u64::from_be_bytes(record[..].try_into().unwrap()) <= last.height
     }
 
     fn fresh(&self, last: &BlockHeader) -> Vec<(Vec<u8>, Vec<u8>)> {

@@ -16,7 +16,7 @@ pub(super) fn changes(
     let mut changes = Vec::new();
     file.file().read()?.for_each_stored(&[], |key, _| {
         let outlives = || match file.get(key) {
-            Ok(record) => Ok(record.is_some_and(|record| votes.outlives(key, record, last.height))),
+            Ok(record) => Ok(record.is_some_and(|record| votes.outlives(key, record, last))),
             Err(StoreError::Damaged { .. }) => Ok(false),
             Err(error) => Err(error),
         };

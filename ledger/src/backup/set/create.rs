@@ -8,7 +8,7 @@ use super::{Manifest, SetError, SetFile, digest_of_dump, moment};
 use crate::backup::dump::{Encoding, write_dump};
 use crate::backup::verify::{Files, check_presence};
 use crate::durable::{TempFolder, temp_path};
-use crate::store::{File, FileKind, FileLock, pages};
+use crate::store::{File, FileKind, FileLock, pages, schema};
 
 /// A backup set to create.
 #[derive(Clone, Debug)]
@@ -54,6 +54,7 @@ pub fn create_set(new: &NewSet<'_>, progress: &mut dyn FnMut(FileKind, u64)) -> 
         height: head.height,
         block_id: head.id,
         state_root: head.state_root,
+        record_format: schema::format_of(&files.of(FileKind::Block).read()?)?,
         files: set,
     };
     write_manifest(&manifest, folder.path())?;

@@ -27,6 +27,8 @@ pub struct Manifest {
     pub block_id: BlockId,
     /// The state root after the newest block.
     pub state_root: Hash,
+    /// The format version of the block store (`ledger/FORMAT.md`).
+    pub record_format: u32,
     /// The dumps, in the order of [`FileKind::ALL`].
     pub files: Vec<SetFile>,
 }
@@ -50,7 +52,6 @@ struct Document {
     height: u64,
     block_id: BlockId,
     state_root: Hash,
-    /// The format version of the records (`ledger/FORMAT.md`).
     record_format: u32,
     files: Vec<ManifestFile>,
 }
@@ -97,7 +98,7 @@ impl Manifest {
             height: self.height,
             block_id: self.block_id,
             state_root: self.state_root,
-            record_format: schema::FORMAT_VERSION,
+            record_format: self.record_format,
             files: self.files.iter().map(entry).collect(),
         };
         let text = serde_json::to_string_pretty(&document);
@@ -115,9 +116,9 @@ impl Document {
         if self.format != FORMAT {
             return Err(format!("format {:?} is not supported; this dgt supports {FORMAT:?}", self.format));
         }
-        if self.record_format != schema::FORMAT_VERSION {
+        if !schema::is_known_format(self.record_format) {
             let found = self.record_format;
-            let known = schema::FORMAT_VERSION;
+            let known = schema::EPOCHS_FORMAT_VERSION;
             return Err(format!("record format {found} is not supported; this dgt supports {known}"));
         }
         let mut files = Vec::new();
@@ -134,7 +135,7 @@ impl Document {
         if self.files.len() != files.len() {
             return Err("a file is listed twice or is not a dgt file".to_owned());
         }
-        let Self { time, network_id, height, block_id, state_root, .. } = self;
-        Ok(Manifest { time, network_id, height, block_id, state_root, files })
+        let Self { time, network_id, height, block_id, state_root, record_format, .. } = self;
+        Ok(Manifest { time, network_id, height, block_id, state_root, record_format, files })
     }
 }

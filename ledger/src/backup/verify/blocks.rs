@@ -1,8 +1,9 @@
 //! Checks the block store: the blocks and their index.
 
-use ledger_types::{Block, BlockId, Entry, Lineage};
+use ledger_types::{Block, BlockId, Entry, Epoch, Lineage};
 
 use super::audit::Audit;
+use super::epochs::EpochCheck;
 use crate::chain::GenesisBlock;
 use crate::index::{ChainPosition as _, Id, written_at};
 use crate::place::{BatchPlace, Head, TransactionPlace};
@@ -13,6 +14,7 @@ use crate::store::{File, StoreError, schema};
 pub(super) struct BlockCheck<'a> {
     audit: Audit<'a>,
     lineage: &'a Lineage,
+    epochs: EpochCheck,
     head: Head,
     /// The id of the previous block.
     parent: BlockId,
@@ -23,7 +25,7 @@ impl<'a> BlockCheck<'a> {
         let mut audit = Audit::new(file)?;
         audit.count(schema::ROLLBACK, lineage.rollbacks().len() as u64);
         let head = audit.head().ok_or_else(|| audit.damaged("head".to_owned(), "missing"))?;
-        Ok(Self { audit, lineage, head, parent: BlockId::ZERO })
+        Ok(Self { audit, lineage, epochs: EpochCheck::default(), head, parent: BlockId::ZERO })
     }
 
     pub(super) fn head(&self) -> Head {
@@ -44,6 +46,7 @@ impl<'a> BlockCheck<'a> {
         self.check_header(height, &id, &block).map_err(|reason| self.audit.damaged(name(), reason))?;
         self.audit.count(key[0], 1);
         self.audit.expect_head(&Head { height, id, state_root: block.header.state_root })?;
+        self.epochs.check(&mut self.audit, &block.header)?;
         self.check_index(&id, &block)?;
         self.parent = id;
         Ok(block)
@@ -115,9 +118,10 @@ impl<'a> BlockCheck<'a> {
         }
     }
 
-    /// Completes the check. Call it after the head block.
-    pub(super) fn finish(self) -> Result<(), StoreError> {
-        self.audit.finish()
+    /// Completes the check and returns the epochs from 1 on. Call it after the head block.
+    pub(super) fn finish(self) -> Result<Vec<Epoch>, StoreError> {
+        let epochs = self.epochs.finish(&self.audit)?;
+        self.audit.finish().map(|()| epochs)
     }
 }
 

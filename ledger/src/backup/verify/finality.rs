@@ -2,9 +2,10 @@
 //! height.
 
 use bytes::Bytes;
-use ledger_types::BlockId;
+use ledger_types::{BlockId, Epoch};
 
-use crate::store::{ConsensusFile, File, StoreError, schema};
+use super::files::Files;
+use crate::store::{StoreError, schema};
 
 /// The content of a valid finalization record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -17,13 +18,29 @@ pub struct Finalized {
     pub block: BlockId,
 }
 
+/// What the check of the block store has found.
+#[derive(Clone, Debug)]
+pub struct CheckedChain {
+    /// The height of the head.
+    pub height: u64,
+    /// From epoch 1 on.
+    pub epochs: Vec<Epoch>,
+}
+
+impl CheckedChain {
+    /// The epoch of the block at a height. `None` stands for epoch 0.
+    pub fn epoch_at(&self, height: u64) -> Option<&Epoch> {
+        self.epochs[..self.epochs.partition_point(|epoch| epoch.height < height)].last()
+    }
+}
+
 /// Decodes and verifies records of the vote store. The consensus crate implements this.
 pub trait CertificateCheck {
     /// Checks an intact record. Returns its content if it is the finalization of a height.
     ///
     /// # Errors
     /// Why the record is invalid, or why its certificate proves nothing.
-    fn check(&self, key: &[u8], record: Bytes) -> Result<Option<Finalized>, String>;
+    fn check(&self, key: &[u8], record: Bytes, chain: &CheckedChain) -> Result<Option<Finalized>, String>;
 }
 
 /// The number of finalizations found.
@@ -37,13 +54,18 @@ pub(super) struct FinalityCheck {
 
 /// Checks every record of the vote store. Without a [`CertificateCheck`], checks only the seals.
 pub(super) fn check(
-    consensus: &ConsensusFile,
-    blocks: &File,
-    head: u64,
+    files: &Files,
+    chain: &CheckedChain,
     certificates: Option<&dyn CertificateCheck>,
 ) -> Result<FinalityCheck, StoreError> {
+    let Files { consensus, committed, lineage } = files;
+    let head = chain.height;
     let file = consensus.file();
-    let blocks = blocks.read()?;
+    let blocks = committed.block.read()?;
+    // Anyone can append a boundary that names their own keys. So a committee counts only if the previous one
+    // finalized its boundary, or the members agreed on a descendant. Finalizations come in the order of heights.
+    let agreed = lineage.origin().map(|origin| origin.height).filter(|height| *height <= head);
+    let mut unproven = chain.epochs.iter().skip_while(|epoch| Some(epoch.height) <= agreed).peekable();
     let mut finality = FinalityCheck::default();
     file.read()?.for_each(&[], |key, _| {
         if key == schema::META {
@@ -53,7 +75,7 @@ pub(super) fn check(
             |reason: String| StoreError::damaged(file.name(), data_encoding::HEXLOWER.encode(key), reason);
         let record = consensus.get(key)?.ok_or_else(|| damaged("missing".to_owned()))?;
         let Some(certificates) = certificates else { return Ok(()) };
-        let Some(found) = certificates.check(key, record).map_err(damaged)? else { return Ok(()) };
+        let Some(found) = certificates.check(key, record, chain).map_err(damaged)? else { return Ok(()) };
         if found.block_height < found.height {
             return Err(damaged(format!("it finalizes only height {}", found.block_height)));
         }
@@ -63,6 +85,13 @@ pub(super) fn check(
             if stored.and_then(|stored| stored.first_chunk()) != Some(&found.block.0) {
                 return Err(damaged(format!("block {} is not the one it finalizes", found.block_height)));
             }
+        }
+        if let Some(Epoch { number, height, block, .. }) =
+            unproven.next_if(|it| it.height <= found.block_height)
+            && *block != found.block
+        {
+            let reason = format!("missing, so nothing proves the committee of epoch {number}");
+            return Err(StoreError::damaged(file.name(), format!("finalization of height {height}"), reason));
         }
         match found.height {
             0 => return Err(damaged("block 0 is not voted on".to_owned())),

@@ -14,6 +14,7 @@
 
 mod audit;
 mod blocks;
+mod epochs;
 mod files;
 mod finality;
 mod merged;
@@ -26,5 +27,5 @@ mod state;
 mod tests;
 
 pub(super) use files::{Files, check_presence};
-pub use finality::{CertificateCheck, Finalized};
+pub use finality::{CertificateCheck, CheckedChain, Finalized};
 pub use run::{Summary, VerifyOptions, VerifyStep, verify};

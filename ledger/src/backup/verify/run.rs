@@ -7,7 +7,7 @@ use ledger_types::family::FamilyRegistry;
 
 use super::blocks::BlockCheck;
 use super::files::{self, Files};
-use super::finality::{self, CertificateCheck};
+use super::finality::{self, CertificateCheck, CheckedChain};
 use super::receipts::ReceiptCheck;
 use super::state::StateCheck;
 use super::{merged, pages, replay};
@@ -44,6 +44,8 @@ pub struct Summary {
     /// Pages of the four files.
     pub pages: u64,
     pub head: Head,
+    /// The epoch of the next block.
+    pub epoch: u64,
     /// Committed batches.
     pub batches: u64,
     /// Committed transactions.
@@ -78,9 +80,9 @@ pub fn verify(
     let pages = pages::check(&options.directory, &mut |done, all| progress(VerifyStep::Pages, done, all))?;
     let files = Files::open(lock, &options.directory, options.genesis.map(|genesis| &genesis.lineage))?;
     let checked = check_chain(&files, options.genesis, progress);
-    let mut summary = checked.map_err(|error| merged::explain(&files, error))?;
-    let head = summary.head.height;
-    let finality = finality::check(&files.consensus, &files.committed.block, head, options.certificates)?;
+    let (mut summary, chain) = checked.map_err(|error| merged::explain(&files, error))?;
+    let finality = finality::check(&files, &chain, options.certificates)?;
+    summary.epoch = chain.epochs.len() as u64;
     summary.pages = pages;
     summary.finalizations = options.certificates.map(|_| finality.committed);
     summary.finalized_ahead = finality.ahead;
@@ -96,7 +98,7 @@ fn check_chain(
     files: &Files,
     genesis: Option<&GenesisBlock>,
     progress: &mut dyn FnMut(VerifyStep, u64, u64),
-) -> Result<Summary, LedgerError> {
+) -> Result<(Summary, CheckedChain), LedgerError> {
     let CommittedStores { block, receipts, merkle, .. } = &*files.committed;
     let mut blocks = BlockCheck::new(block, &files.lineage)?;
     let mut receipts = ReceiptCheck::new(receipts)?;
@@ -107,6 +109,7 @@ fn check_chain(
     let mut summary = Summary {
         pages: 0,
         head,
+        epoch: 0,
         batches: 0,
         transactions: 0,
         rejections: 0,
@@ -131,10 +134,10 @@ fn check_chain(
         summary.rejections += block.rejections().count() as u64;
         progress(VerifyStep::Records, height + 1, head.height.saturating_add(1));
     }
-    blocks.finish()?;
+    let epochs = blocks.finish()?;
     receipts.finish()?;
     summary.state_values = state.finish()?;
-    Ok(summary)
+    Ok((summary, CheckedChain { height: head.height, epochs }))
 }
 
 fn check_ahead(kind: FileKind, head: Option<Head>, blocks: u64) -> Result<(), LedgerError> {

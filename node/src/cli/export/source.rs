@@ -2,8 +2,8 @@
 
 use anyhow::{Context as _, Result, bail};
 use ledger::reader::StateQuery;
-use ledger::{LedgerError, Reader};
-use ledger_types::{AddressPrefix, Topology};
+use ledger::{Epochs, LedgerError, Reader};
+use ledger_types::AddressPrefix;
 use serde_json::Value;
 
 use crate::cli::client::Connection;
@@ -32,7 +32,7 @@ pub(super) trait Source {
 /// The files of a stopped node.
 pub(super) struct Stopped {
     reader: Reader,
-    topology: Topology,
+    epochs: Epochs,
 }
 
 impl Stopped {
@@ -47,7 +47,7 @@ impl Stopped {
             }
             reader => reader?,
         };
-        Ok(Self { reader, topology: genesis.topology })
+        Ok(Self { epochs: reader.epochs(genesis.topology)?, reader })
     }
 }
 
@@ -59,8 +59,8 @@ impl Source for Stopped {
     fn blocks(&self, from: u64, to: u64, take: Take<'_>) -> Result<()> {
         for height in from..=to {
             let block = self.reader.block(height)?.with_context(|| format!("block {height} is missing"))?;
-            let block = api::render::block(&block, &self.topology);
-            take(block.with_context(|| format!("the leader of block {height} is not in the network file"))?)?;
+            let block = api::render::block(&block, &self.epochs.get(block.header.epoch)?.topology);
+            take(block.with_context(|| format!("the leader of block {height} is not in its committee"))?)?;
         }
         Ok(())
     }

@@ -8,7 +8,7 @@ use ledger_types::family::FamilyRegistry;
 use ledger_types::{Batch, BlockId, Verified};
 use tempfile::TempDir;
 
-use crate::backup::verify::{CertificateCheck, Finalized, Summary, VerifyOptions, verify};
+use crate::backup::verify::{CertificateCheck, CheckedChain, Finalized, Summary, VerifyOptions, verify};
 use crate::chain::{Ledger, LedgerError};
 use crate::index::SLICES;
 use crate::store::{Durability, File, FileKind, FileOptions};
@@ -128,7 +128,7 @@ pub(super) fn finalization(height: u64, block_height: u64, block: BlockId) -> (V
 pub(super) struct Certificates;
 
 impl CertificateCheck for Certificates {
-    fn check(&self, key: &[u8], record: Bytes) -> Result<Option<Finalized>, String> {
+    fn check(&self, key: &[u8], record: Bytes, _: &CheckedChain) -> Result<Option<Finalized>, String> {
         let number =
             |bytes: &[u8]| bytes.try_into().map(u64::from_be_bytes).map_err(|_| "not a number".to_owned());
         if key[0] != FINALIZED {

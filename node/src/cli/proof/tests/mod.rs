@@ -3,4 +3,5 @@
 mod anchor;
 mod check;
 mod claim;
+mod epochs;
 mod network;

@@ -7,7 +7,7 @@ use genesis::{Genesis, NetworkFile};
 use ledger_types::certificate::{Certificate, CertificateVote, Certified, Statement};
 use ledger_types::hash::sha256;
 use ledger_types::signature::Curve;
-use ledger_types::{BlockHeader, BlockId, Hash, PrivateKey, ValidatorId};
+use ledger_types::{BlockHeader, BlockId, Hash, PrivateKey, Topology, ValidatorId};
 
 use super::super::anchor::Anchor;
 
@@ -44,8 +44,18 @@ pub(super) fn header(height: u64, parent: BlockId) -> BlockHeader {
 
 /// A certificate signed by the given validators, which are numbered consecutively across both clusters.
 pub(super) fn certificate(certified: Certified, signers: &[usize]) -> Vec<u8> {
-    let committee = Committee::new(GENESIS.lineage.clone(), 0, GENESIS.topology.clone(), &BlockId::ZERO);
-    let all: Vec<_> = GENESIS.topology.validators().collect();
+    certificate_in(0, &GENESIS.topology, certified, signers)
+}
+
+/// Like [`certificate`], for any committee of these validators.
+pub(super) fn certificate_in(
+    epoch: u64,
+    topology: &Topology,
+    certified: Certified,
+    signers: &[usize],
+) -> Vec<u8> {
+    let committee = Committee::new(GENESIS.lineage.clone(), epoch, topology.clone(), &BlockId::ZERO);
+    let all: Vec<_> = topology.validators().collect();
     let votes = signers.iter().map(|at| {
         let (id, validator) = all[*at];
         let secret = sha256(&[b"dgt example key: ", format!("{} vote", validator.name).as_bytes()]);
@@ -54,5 +64,5 @@ pub(super) fn certificate(certified: Certified, signers: &[usize]) -> Vec<u8> {
         let signature = key.sign(&committee.statement_bytes(&statement));
         (id, CertificateVote { from_view: certified.view(), signature })
     });
-    Certificate::new(0, certified, votes).unwrap().to_bytes()
+    Certificate::new(epoch, certified, votes).unwrap().to_bytes()
 }

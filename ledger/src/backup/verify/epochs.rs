@@ -1,0 +1,57 @@
+//! Checks that each block names its epoch and committee, and that the block store records every new committee.
+
+use ledger_types::{BlockHeader, ConfigHash, Epoch};
+
+use super::audit::Audit;
+use crate::store::{StoreError, epochs, schema};
+
+#[derive(Default)]
+pub(super) struct EpochCheck {
+    /// The committee of the next block. `None` before block 0.
+    cfg_hash: Option<ConfigHash>,
+    /// From epoch 1 on.
+    epochs: Vec<Epoch>,
+}
+
+impl EpochCheck {
+    /// Checks the next block (SPEC 3.16 E2).
+    pub(super) fn check(&mut self, audit: &mut Audit<'_>, header: &BlockHeader) -> Result<(), StoreError> {
+        let rules = [
+            (header.epoch == self.epochs.len() as u64, "the header is of another epoch"),
+            (self.cfg_hash.is_none_or(|hash| hash == header.cfg_hash), "the header names another committee"),
+            (header.height > 0 || !header.is_boundary(), "it cannot be a boundary"),
+        ];
+        if let Some((_, reason)) = rules.iter().find(|(holds, _)| !holds) {
+            return Err(audit.damaged(format!("block {}", header.height), reason));
+        }
+        self.cfg_hash = header.next_cfg_hash.or(Some(header.cfg_hash));
+        if header.is_boundary() {
+            self.epochs.push(check_record(audit, header)?);
+        }
+        Ok(())
+    }
+
+    /// Checks the file's format version, and returns the epochs from 1 on.
+    pub(super) fn finish(self, audit: &Audit<'_>) -> Result<Vec<Epoch>, StoreError> {
+        let found = schema::format_of(audit.view())?;
+        let expected =
+            if self.epochs.is_empty() { schema::FORMAT_VERSION } else { schema::EPOCHS_FORMAT_VERSION };
+        if found != expected {
+            let reason = format!("the format version is {found}, but the blocks require {expected}");
+            return Err(audit.damaged("meta".to_owned(), reason));
+        }
+        Ok(self.epochs)
+    }
+}
+
+fn check_record(audit: &mut Audit<'_>, boundary: &BlockHeader) -> Result<Epoch, StoreError> {
+    let number = boundary.next_epoch();
+    let key = schema::epoch(number);
+    let name = || format!("epoch {number}");
+    let stored =
+        epochs::decode(number, audit.get(&key, name)?).map_err(|error| audit.damaged(name(), error))?;
+    let epoch = Epoch::after(boundary, stored.topology)
+        .ok_or_else(|| audit.damaged(name(), "not the committee that its boundary names"))?;
+    audit.expect(&key, &epochs::encode(&epoch), name)?;
+    Ok(epoch)
+}
