@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result};
 use clap::Args;
 use genesis::Genesis;
-use ledger::store::FileLock;
+use ledger::store::{FileLock, epochs};
 
 use crate::home::Home;
 use crate::{engine, unused, wiring};
@@ -48,5 +48,7 @@ pub(super) fn read_network(file: &Path) -> Result<Genesis> {
 pub(super) fn next_start(data: &Path, genesis: &Genesis) -> Result<Option<String>> {
     let _lock = FileLock::take(&data.join("node.lock"))?;
     let (votes, _) = unused::votes(data)?;
-    engine::foresee(&votes, &Home::new(data.parent().unwrap_or(data))?, genesis)
+    let epoch = epochs::newest_in(data)?;
+    let committee = epoch.as_ref().map_or(&genesis.topology, |epoch| &epoch.topology);
+    engine::foresee(&votes, &Home::new(data.parent().unwrap_or(data))?, genesis.lineage.current(), committee)
 }

@@ -29,10 +29,9 @@ use std::thread::JoinHandle;
 use anyhow::{Context as _, Result};
 use api::Pipeline;
 use consensus::{CommittedHead, Committee, Ed25519Signer, Input, Params, Replica, Timing};
-use genesis::Genesis;
 use ledger::store::ConsensusFile;
 use ledger::{Ledger, Pool};
-use ledger_types::{PrivateKey, ValidatorId};
+use ledger_types::{NetworkId, PrivateKey, Topology, ValidatorId};
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
@@ -79,10 +78,14 @@ pub(crate) struct Engine {
 ///
 /// # Errors
 /// If the next start will be refused.
-pub(crate) fn foresee(votes: &ConsensusFile, home: &Home, genesis: &Genesis) -> Result<Option<String>> {
-    let network_id = genesis.lineage.current();
+pub(crate) fn foresee(
+    votes: &ConsensusFile,
+    home: &Home,
+    network_id: NetworkId,
+    committee: &Topology,
+) -> Result<Option<String>> {
     halt::HaltFile::new(&home.keys(), network_id).check()?;
-    vote_store::foresee(votes, &home.vote_generation_file(), network_id, &genesis.topology)
+    vote_store::foresee(votes, &home.vote_generation_file(), network_id, committee)
 }
 
 impl Engine {

@@ -1,0 +1,133 @@
+use std::path::{Path, PathBuf};
+
+use data_encoding::HEXLOWER;
+use ledger_types::proto::client as proto;
+use ledger_types::signature::Curve;
+use ledger_types::{BlockHeader, PrivateKey, VoteKey};
+use serde_json::{Value, json};
+use tests::binary::{Ran, run};
+use tests::client::Client;
+use tests::load::{key, set};
+use tests::node::{Home, Node, Start};
+use tests::testnet::wait;
+use txfamilies::sign_batch;
+use txfamilies::topology::Declaration;
+
+/// A batch that sets a new name.
+pub(crate) fn batch(name: &str) -> proto::Batch {
+    sign_batch(&key(Curve::Ed25519, "alice"), &[set(name, 1)])
+}
+
+/// The batch that [`in_epoch_3`] commits in an epoch.
+pub(crate) fn batch_of_epoch(epoch: u64) -> proto::Batch {
+    batch(&format!("epoch {epoch}"))
+}
+
+/// Starts a network of one, and commits a batch in each epoch up to 3. The node has another vote key from epoch 2 on.
+pub(crate) fn in_epoch_3(home: &Home) -> Node {
+    let node = home.start();
+    let client = node.client();
+    client.commit(&batch_of_epoch(0));
+    change_quorum(home, client, "nodes");
+    client.commit(&batch_of_epoch(1));
+    rotate(home, client, "second");
+    client.commit(&batch_of_epoch(2));
+    change_quorum(home, client, "clusters");
+    client.commit(&batch_of_epoch(3));
+    node
+}
+
+/// Ends the epoch of a network of one by a vote.
+pub(crate) fn change_quorum(home: &Home, client: &Client, by: &str) {
+    let next = epoch(client) + 1;
+    let change = json!({"changes": [{"do": "quorum", "by": by}]});
+    propose(home, client, &home.path(), &format!("dgt.topology={change}"));
+    wait_epoch(client, next);
+}
+
+/// `owner` is the folder that has `keys/admin.priv`.
+pub(crate) fn propose(home: &Home, client: &Client, owner: &Path, setting: &str) {
+    let words = ["proposal", "create", setting, "--url", client.url(), "--key"];
+    run(home.command().args(words).arg(owner.join("keys/admin.priv"))).ok();
+}
+
+/// Ends the epoch: gives a node the vote key that is derived from `name`.
+pub(crate) fn rotate(home: &Home, client: &Client, name: &str) {
+    let next = epoch(client) + 1;
+    let keys = home.path().join("keys");
+    let secret = HEXLOWER.decode(std::fs::read(keys.join("vote.priv")).unwrap().trim_ascii()).unwrap();
+    let old = PrivateKey::from_bytes(Curve::Ed25519, secret.try_into().unwrap()).unwrap();
+    let new = key(Curve::Ed25519, name);
+    // The running node must never see half of the file.
+    std::fs::write(keys.join("new"), HEXLOWER.encode(new.secret_bytes())).unwrap();
+    std::fs::rename(keys.join("new"), keys.join("vote.next.priv")).unwrap();
+    let public = |key: &PrivateKey| key.public_key().to_string().parse::<VoteKey>().unwrap();
+    let proof = new.sign(&Declaration::rotation_bytes(network_id(client).parse().unwrap(), public(&old)));
+    client.commit(&sign_batch(&old, &[Declaration::Rotate { vote_key: public(&new), proof }.transaction()]));
+    wait_epoch(client, next);
+}
+
+pub(crate) fn epoch(client: &Client) -> u64 {
+    client.get("/status")["data"]["node"]["epoch"].as_str().unwrap().parse().unwrap()
+}
+
+pub(crate) fn wait_epoch(client: &Client, number: u64) {
+    wait(&format!("epoch {number} begins"), || {
+        (epoch(client) == number).then_some(()).ok_or_else(|| client.get("/status").to_string())
+    });
+}
+
+pub(crate) fn network_id(client: &Client) -> String {
+    client.get("/network")["data"]["network_id"].as_str().unwrap().to_owned()
+}
+
+/// The block on which an epoch begins.
+pub(crate) fn boundary(client: &Client, epoch: u64) -> BlockHeader {
+    let network = client.get(&format!("/network?from_epoch={epoch}"));
+    let header = network["data"]["epochs"][0]["header"].as_str().unwrap();
+    BlockHeader::decode(data_encoding::BASE64.decode(header.as_bytes()).unwrap().into()).unwrap()
+}
+
+pub(crate) fn network_file(home: &Home) -> PathBuf {
+    home.path().join("etc/network.toml")
+}
+
+/// Runs a command, whose words are separated by spaces, on a node's folder.
+pub(crate) fn on_folder(home: &Home, words: &str) -> Ran {
+    run(home.command().args(words.split(' ')).arg("--home").arg(home.path()))
+}
+
+/// Runs `verify-proof` or `verify-certificate` on an answer, with the node's network file.
+pub(crate) fn check_offline(home: &Home, words: &str, answer: &Value) -> Ran {
+    std::fs::write(home.scratch("answer.json"), answer.to_string()).unwrap();
+    run(home.command().args(words.split(' ')).args(["answer.json", "--network"]).arg(network_file(home)))
+}
+
+pub(crate) fn certificate(client: &Client, block: impl std::fmt::Display) -> Value {
+    client.get(&format!("/blocks/{block}/certificate"))
+}
+
+/// Starts a replica of the network to which `validator` belongs.
+pub(crate) fn follow(home: &Home, validator: &Home, source: impl AsRef<std::ffi::OsStr>) -> Node {
+    Start::new(home).arg("--network").arg(network_file(validator)).arg("--follow").arg(source).serve()
+}
+
+pub(crate) fn wait_same_head(replica: &Node, source: &Node) {
+    let [replica, source] = [replica, source].map(Node::client);
+    wait("the replica has the head of its source", || {
+        (replica.head() == source.head()).then_some(()).ok_or_else(|| replica.get("/status").to_string())
+    });
+}
+
+/// Verifies stopped nodes, and compares their blocks, states and receipts.
+pub(crate) fn assert_equal(homes: &[&Home]) {
+    for home in homes {
+        on_folder(home, "verify").ok();
+        assert_eq!(home.digests()[..3], homes[0].digests()[..3]);
+    }
+}
+
+#[track_caller]
+pub(crate) fn assert_says(text: &str, words: &str) {
+    assert!(text.contains(words), "{words:?} is not in:\n{text}");
+}

@@ -1,0 +1,9 @@
+//! Everything that reads old blocks, on chains whose committee has changed.
+#![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
+
+mod common;
+mod files;
+mod followers;
+mod proofs;
+mod released;
+mod rollback;
