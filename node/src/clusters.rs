@@ -1,50 +1,58 @@
 //! How many nodes of each cluster may be down, and which clusters lack votes.
 
-use consensus::Quorum;
-use ledger_types::{Topology, ValidatorId};
+use ledger_types::topology::Cluster;
+use ledger_types::{Quorum, Topology, ValidatorId};
 
 /// A cluster of at least this size tolerates one node that is down.
 const SIZE_WITH_SPARE: usize = 4;
 
-/// How many nodes of each cluster may be down while all others are up: `a: 1 of 4, b: 0 of 2`.
-pub(crate) fn spare(topology: &Topology) -> String {
-    let quorum = Quorum::new(topology.shape());
-    let shape = topology.shape();
-    let of_cluster = |(index, cluster): (usize, &ledger_types::topology::Cluster)| {
-        let is_met_without = |down: &usize| {
-            let mut up = shape.clone();
-            up[index] -= down;
-            quorum.is_met(&up)
-        };
-        let down = (0..=shape[index]).take_while(is_met_without).last().unwrap_or(0);
-        format!("{}: {down} of {}", cluster.name, shape[index])
-    };
-    topology.clusters().iter().enumerate().map(of_cluster).collect::<Vec<_>>().join(", ")
+/// The clusters that have validators, with their indices.
+fn occupied(topology: &Topology) -> impl Iterator<Item = (u16, &Cluster)> {
+    (0..).zip(topology.clusters()).filter(|(_, cluster)| cluster.size() > 0)
 }
 
-/// For each cluster, whether the network still has a quorum when one of its nodes is down.
-fn quorums_without_one(topology: &Topology) -> impl Iterator<Item = bool> {
-    let quorum = Quorum::new(topology.shape());
-    let shape = topology.shape();
-    (0..shape.len()).map(move |index| {
-        let mut up = shape.clone();
-        up[index] -= 1;
+/// The number of clusters that have validators.
+pub(crate) fn count(topology: &Topology) -> usize {
+    occupied(topology).count()
+}
+
+/// How many nodes of a cluster may be down while all others are up.
+fn spare_in(topology: &Topology, cluster: u16) -> usize {
+    let quorum = Quorum::of(topology);
+    let index = usize::from(cluster);
+    let is_met_without = |down: &usize| {
+        let mut up = quorum.shape().to_vec();
+        up[index] -= down;
         quorum.is_met(&up)
-    })
+    };
+    (1..=quorum.shape()[index]).take_while(is_met_without).count()
+}
+
+/// How many nodes of each cluster may be down while all others are up: `a: 1 of 4, b: 0 of 2`.
+pub(crate) fn spare(topology: &Topology) -> String {
+    let of_cluster = |(index, cluster): (u16, &Cluster)| {
+        format!("{}: {} of {}", cluster.name, spare_in(topology, index), cluster.size())
+    };
+    occupied(topology).map(of_cluster).collect::<Vec<_>>().join(", ")
+}
+
+/// How many nodes may be down, whichever they are.
+pub(crate) fn spare_anywhere(topology: &Topology) -> usize {
+    Quorum::of(topology).may_fail(topology.validators().map(|(id, _)| id)).unwrap_or(0)
 }
 
 /// Whether some node can be down without the network losing its quorum.
 pub(crate) fn has_spare(topology: &Topology) -> bool {
-    quorums_without_one(topology).any(|is_met| is_met)
+    occupied(topology).any(|(index, _)| spare_in(topology, index) > 0)
 }
 
 /// A warning if a single node failure would halt the network. `None` for a network of one.
 pub(crate) fn advice(topology: &Topology) -> Option<String> {
-    let is_alone = topology.validators().count() == 1;
-    let is_fragile = !is_alone && quorums_without_one(topology).any(|is_met| !is_met);
-    is_fragile.then(|| {
+    let validators = topology.validators().count();
+    let group = if validators < SIZE_WITH_SPARE { "network" } else { "cluster" };
+    (validators > 1 && spare_anywhere(topology) == 0).then(|| {
         format!(
-            "a cluster of fewer than {SIZE_WITH_SPARE} nodes has none to spare: when one of its nodes is \
+            "a {group} of fewer than {SIZE_WITH_SPARE} nodes has none to spare: when one of its nodes is \
              down or being restored, the whole network waits for it. With few nodes, put {SIZE_WITH_SPARE} \
              of them into one cluster, whichever members run them"
         )
@@ -54,19 +62,19 @@ pub(crate) fn advice(topology: &Topology) -> Option<String> {
 /// Names the clusters that lack votes, if the available validators do not form a quorum:
 /// `b: 1 of 2 heard, 2 must vote`. If no single cluster lacks votes, gives the totals.
 pub(crate) fn lacking(topology: &Topology, is_there: impl Fn(ValidatorId) -> bool) -> Option<String> {
-    let quorum = Quorum::new(topology.shape());
+    let quorum = Quorum::of(topology);
     let there: Vec<ValidatorId> =
         topology.validators().map(|(id, _)| id).filter(|id| is_there(*id)).collect();
     if quorum.is_met_by(there.iter().copied()) {
         return None;
     }
-    let of_cluster = |(index, cluster): (u16, &ledger_types::topology::Cluster)| {
+    let of_cluster = |(index, cluster): (u16, &Cluster)| {
         let heard = there.iter().filter(|id| id.cluster == index).count();
         let needed = quorum.node_quorum(index).unwrap_or_default();
-        let size = cluster.validators.len();
+        let size = cluster.size();
         (heard < needed).then(|| format!("{}: {heard} of {size} heard, {needed} must vote", cluster.name))
     };
-    let short: Vec<String> = (0..).zip(topology.clusters()).filter_map(of_cluster).collect();
+    let short: Vec<String> = occupied(topology).filter_map(of_cluster).collect();
     let all = topology.validators().count();
     Some(match short.is_empty() {
         true => format!("{} of {all} heard, {} must vote", there.len(), quorum.flat_quorum()),
@@ -76,7 +84,7 @@ pub(crate) fn lacking(topology: &Topology, is_there: impl Fn(ValidatorId) -> boo
 
 #[cfg(test)]
 mod tests {
-    use ledger_types::topology::{Cluster, NetKey, Validator};
+    use ledger_types::topology::{Cluster, NetKey, QuorumRule, Validator};
     use ledger_types::{Topology, VoteKey};
 
     use super::{advice, has_spare, lacking, spare};
@@ -114,6 +122,23 @@ mod tests {
         assert!(advice(&topology(&[2, 2])).is_some_and(|advice| advice.contains("one cluster")));
         let sound: [&[u8]; 4] = [&[1], &[4], &[3, 3, 3], &[1; 4]];
         assert!(sound.into_iter().all(|shape| advice(&topology(shape)).is_none()));
+    }
+
+    #[test]
+    fn vacant_places_and_empty_clusters_do_not_count_under_either_rule() {
+        let mut clusters = topology(&[3, 1, 2]).clusters().to_vec();
+        clusters[0].validators[0] = Validator::VACANT;
+        clusters[1].validators[0] = Validator::VACANT;
+        let by_clusters = Topology::new(clusters).unwrap();
+        assert_eq!(spare(&by_clusters), "a: 0 of 2, c: 0 of 2");
+        assert!(!has_spare(&by_clusters));
+        assert_eq!(lacking(&by_clusters, |id| id.node < 2).unwrap(), "a: 1 of 2 heard, 2 must vote");
+
+        let by_nodes = by_clusters.with_rule(QuorumRule::Nodes);
+        assert_eq!(spare(&by_nodes), "a: 1 of 2, c: 1 of 2");
+        assert!(has_spare(&by_nodes) && advice(&by_nodes).is_none());
+        assert_eq!(lacking(&by_nodes, |id| id.node < 2), None);
+        assert_eq!(lacking(&by_nodes, |id| id.cluster == 0).unwrap(), "2 of 4 heard, 3 must vote");
     }
 
     #[test]

@@ -3,7 +3,7 @@
 
 use std::path::PathBuf;
 
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, ensure};
 use ledger::durable::{sync_folder, unless_missing};
 use ledger_types::signature::Curve;
 use ledger_types::{PrivateKey, Topology, ValidatorId, VoteKey};
@@ -71,6 +71,45 @@ impl VoteKeys {
         self.remove(&[self.files(CURRENT).public])?;
         self.files(CURRENT).write(&next.private, true)?;
         self.remove(&[self.files(NEXT).public, self.files(NEXT).private])
+    }
+
+    /// The key of an unfinished rotation.
+    pub(crate) fn next(&self) -> Option<&StoredKey> {
+        self.named(NEXT)
+    }
+
+    /// Unlike [`Self::next`], looks at the folder again.
+    pub(crate) fn is_next_on_disk(&self) -> bool {
+        self.files(NEXT).private.exists()
+    }
+
+    /// The key of an unfinished rotation, or a new one, which is durable on return. An existing one is never replaced:
+    /// a declaration that names it may still be committed.
+    pub(crate) fn read_or_make_next(&self) -> Result<StoredKey> {
+        let private = match self.next() {
+            Some(next) => next.private.clone(),
+            None => self.files(NEXT).read_or_make(Curve::Ed25519)?.0,
+        };
+        Ok(StoredKey { name: NEXT.to_owned(), public: VoteKey(ed25519(&private)?), private })
+    }
+
+    /// Deletes the retired keys that are neither in the committee nor `awaited` there, and returns their names.
+    pub(crate) fn forget(&self, committee: &Topology, awaited: &[VoteKey]) -> Result<Vec<&str>> {
+        let is_listed = |key: &StoredKey| committee.find(&key.public).is_some();
+        ensure!(
+            self.named(CURRENT).is_some_and(is_listed),
+            "the committee does not list keys/{CURRENT}.priv, so an older key may still be needed. Wait until the \
+             node has caught up; after a rollback, run `dgt rotate` first"
+        );
+        let is_obsolete =
+            |key: &&StoredKey| is_retired(&key.name) && !is_listed(key) && !awaited.contains(&key.public);
+        let mut names: Vec<&str> =
+            self.keys.iter().filter(is_obsolete).map(|key| key.name.as_str()).collect();
+        names.sort_unstable();
+        for files in names.iter().map(|name| self.files(name)) {
+            self.remove(&[files.public, files.private])?;
+        }
+        Ok(names)
     }
 
     fn named(&self, name: &str) -> Option<&StoredKey> {

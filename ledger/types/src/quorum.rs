@@ -128,10 +128,15 @@ impl Quorum {
         Some(fatal.map_or(in_total, |fatal| in_total.min(fatal - 1)))
     }
 
+    /// How many nodes any two quorums share at least.
+    pub fn overlap(&self) -> usize {
+        2 * self.flat_quorum - self.shape.iter().sum::<usize>()
+    }
+
     /// Whether the quorum by nodes is as safe as the quorum by clusters: any two quorums then share more nodes than
     /// the largest cluster has, and more than can be faulty under M2 (SPEC 3.1).
     pub fn is_safe_by_nodes(&self) -> bool {
-        let shared = 2 * self.flat_quorum - self.shape.iter().sum::<usize>();
+        let shared = self.overlap();
         let mut sizes = self.shape.clone();
         sizes.sort_unstable_by(|a, b| b.cmp(a));
         let (whole, partly) = sizes.split_at(faulty(occupied(&sizes)));

@@ -5,12 +5,18 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, anyhow, bail};
 use clap::Args;
+use ledger_types::setting;
 use serde_json::Value;
 use ureq::http::{Response, StatusCode, Uri};
 use ureq::{Agent, Body};
 
+use super::item::bytes_at;
+use super::output::shell_word;
+use crate::config::Settings;
 use crate::http;
+use crate::runs::ChainSource;
 
+const DEFAULT_URL: &str = "http://127.0.0.1:8108";
 /// Timeout of a request, in addition to the time that the node is asked to wait.
 const PATIENCE: Duration = Duration::from_secs(30);
 /// Size limit of an answer.
@@ -30,17 +36,37 @@ pub(super) fn reached(mut api: SocketAddr) -> SocketAddr {
     api
 }
 
+/// The URL of a node's REST interface for clients on the same machine.
+pub(super) fn rest_url(settings: &Settings) -> String {
+    let scheme = if settings.tls_certificate.is_some() { "https" } else { "http" };
+    format!("{scheme}://{}", reached(settings.api))
+}
+
 /// Arguments of all commands that talk to a node.
 #[derive(Clone, Debug, Args)]
 pub(super) struct Connection {
     /// URL of the node's REST interface.
-    #[arg(long, env = "DGT_API_URL", default_value = "http://127.0.0.1:8108", global = true)]
+    #[arg(long, env = "DGT_API_URL", default_value = DEFAULT_URL, global = true)]
     url: String,
 }
 
 impl Connection {
     pub(super) fn new(url: String) -> Self {
         Self { url }
+    }
+
+    /// ` --url URL` for a suggested command, without any password. Empty for the default URL.
+    pub(super) fn flag(&self) -> String {
+        match self.url("") {
+            url if url == DEFAULT_URL => String::new(),
+            url => format!(" --url {}", shell_word(&ChainSource::Node(url).to_string())),
+        }
+    }
+
+    /// Gets the value in the state at the address of a setting.
+    pub(super) fn setting_value(&self, key: &str) -> Result<Option<Vec<u8>>> {
+        let found = self.find(&format!("/state/{}", setting::address(key)), &[])?;
+        found.map(|found| bytes_at(&found, "/data")).transpose()
     }
 
     /// Gets a document. `path` begins with a slash.

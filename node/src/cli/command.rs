@@ -10,8 +10,8 @@ use super::output::Stdout;
 use super::proof::{VerifyCertificate, VerifyProof};
 use super::{
     archive, backup, batch, bgt, block, completions, config, digest, doctor, dumps, export, genesis,
-    identity, init, keygen, mdb, peer, proposal, receipt, rollback, settings, start, state, status, testnet,
-    topology, transaction, verify,
+    identity, init, join, keygen, mdb, peer, proposal, receipt, rollback, rotate, settings, start, state,
+    status, testnet, topology, transaction, verify,
 };
 use crate::log;
 use crate::reason::reason;
@@ -28,6 +28,8 @@ struct Cli {
 enum Command {
     /// Create a node's folder with a settings file and keys, without starting the node.
     Init(init::Init),
+    /// Prepare a node's folder to join a running network, or to replace one of its machines.
+    Join(join::Join),
     /// Run a node; without options, a network of one in ./dgt_clust/c1/dgt1.
     Start(start::Start),
     /// Show and check a node's settings.
@@ -58,8 +60,10 @@ enum Command {
     Proposal(proposal::Proposal),
     /// Control who may submit batches, with policies and roles.
     Identity(identity::Identity),
-    /// Show the network's clusters and validators.
+    /// Show the network's clusters and validators, and propose to add, replace or remove some.
     Topology(topology::Topology),
+    /// Give a running validator a new vote key.
+    Rotate(rotate::Rotate),
     /// Show a node's status.
     Status(status::Status),
     /// Open, change and list wallets of demo tokens.
@@ -128,6 +132,7 @@ pub(crate) fn run() -> ExitCode {
 fn execute(command: Command, out: &mut dyn Write) -> Result<()> {
     match command {
         Command::Init(init) => init.run(out),
+        Command::Join(join) => join.run(out),
         Command::Start(start) => start.run(),
         Command::Config(config) => config.run(out),
         Command::Keygen(keygen) => keygen.run(out),
@@ -143,6 +148,7 @@ fn execute(command: Command, out: &mut dyn Write) -> Result<()> {
         Command::Proposal(proposal) => proposal.run(out),
         Command::Identity(identity) => identity.run(out),
         Command::Topology(topology) => topology.run(out),
+        Command::Rotate(rotate) => rotate.run(out),
         Command::Status(status) => status.run(out),
         Command::Bgt(bgt) => bgt.run(out),
         Command::Digest(digest) => digest.run(out),

@@ -50,7 +50,7 @@ impl Init {
         let folder = self.home.display();
         writeln!(out, "start it with: dgt start --home {folder}")?;
         writeln!(out)?;
-        writeln!(out, "To join a network of several members:")?;
+        writeln!(out, "To join a running network, use `dgt join`. To found one with other members:")?;
         writeln!(
             out,
             "  1. Send {} to the member who runs `dgt genesis new --member FILE...`.",

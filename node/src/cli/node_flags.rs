@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use anyhow::{Result, bail};
 use clap::Args;
 
-use crate::config::{Flag, LogFormat, ResolvedSettings, resolve};
+use crate::config::{Flag, LogFormat, ResolvedSettings, Settings, resolve};
 use crate::home::Home;
 
 /// A node's folder, and settings that override those in its settings file.
@@ -73,6 +73,13 @@ impl NodeFlags {
         flags.extend(named.into_iter().flatten());
         Ok(flags)
     }
+}
+
+/// The settings of a node that is started without flags.
+pub(super) fn settings_of(home: &Home) -> Result<Settings> {
+    let named = std::env::var_os("DGT_CONFIG").filter(|file| !file.is_empty()).map(PathBuf::from);
+    let file = named.or_else(|| Some(home.settings_file()).filter(|file| file.exists()));
+    Ok(resolve(file.as_deref(), environment(), [])?.settings)
 }
 
 /// The environment's variables. Text that is not Unicode becomes an invalid value, which is refused like others.

@@ -56,7 +56,7 @@ impl Peer {
     }
 }
 
-/// A node's status, with the names from the network file beside its validators.
+/// A node's status, with the name of each validator beside its place.
 pub(super) fn named_status(connection: &Connection) -> Result<Value> {
     let mut status = connection.get("/status", &[])?["data"].clone();
     let names = names(&connection.get("/topology", &[])?["data"]);
@@ -77,7 +77,7 @@ pub(super) fn print_links(out: &mut dyn Write, status: &Value) -> Result<()> {
     list.finish(None)
 }
 
-/// Adds the validator's name in the network file to its place, if they differ.
+/// Adds the validator's name to its place, if they differ.
 fn add_name(field: &mut Value, names: &BTreeMap<String, String>) {
     let validator = field.as_str().unwrap_or_default();
     if let Some(name) = names.get(validator).filter(|name| *name != validator) {

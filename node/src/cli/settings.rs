@@ -86,7 +86,5 @@ fn collect(value: &Value, filter: &str, found: &mut Vec<(String, String)>) -> Re
 
 /// The current value of one setting.
 pub(super) fn read_setting(connection: &Connection, key: &str) -> Result<Option<String>> {
-    let found = connection.find(&format!("/state/{}", setting::address(key)), &[])?;
-    let value = found.as_ref().map(|found| bytes_at(found, "/data")).transpose()?;
-    Ok(value.and_then(|value| setting::value_of(key, &value)))
+    Ok(connection.setting_value(key)?.and_then(|value| setting::value_of(key, &value)))
 }

@@ -1,6 +1,5 @@
 //! `dgt status` and `dgt healthcheck`.
 
-use std::ffi::OsString;
 use std::io::Write;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -10,13 +9,12 @@ use clap::Args;
 use serde_json::Value;
 
 use super::client::{Connection, reached};
-use super::item::text_at;
-use super::node_flags::environment;
+use super::item::{count_of, text_at};
+use super::node_flags::settings_of;
 use super::output::{DocumentFormat, DocumentStyle, print_document, printable};
 use super::peer::{named_status, print_links};
 use super::testnet::ports::is_of_another_process;
 use super::testnet::process::{holder, is_free};
-use crate::config::resolve;
 use crate::home::Home;
 
 #[derive(Debug, Args)]
@@ -70,14 +68,22 @@ fn print_status(out: &mut dyn Write, status: &Value) -> Result<()> {
         ],
     };
     let fault = node["fault"].as_str().map(|fault| ("fault", fault.to_owned()));
-    for (name, line) in lines.into_iter().chain(of_role).chain(fault) {
+    for (name, line) in lines.into_iter().chain(membership_lines(node)).chain(of_role).chain(fault) {
         writeln!(out, "{name:<9}  {}", printable(&line))?;
     }
-    if all > 1 && node.get("following").is_none() {
+    if count_of(node, "links") > 0 {
         writeln!(out)?;
         print_links(out, status)?;
     }
     Ok(())
+}
+
+/// The epoch, and what a change of the committee still needs. Older nodes report none of these.
+fn membership_lines(node: &Value) -> impl Iterator<Item = (&'static str, String)> {
+    let text = |name| Some((name, node[name].as_str()?.to_owned()));
+    let transition =
+        |name| Some((name, format!("{}: {}", node[name]["stage"].as_str()?, node[name]["detail"].as_str()?)));
+    [text("epoch"), transition("joining"), transition("leaving"), text("change")].into_iter().flatten()
 }
 
 /// How far a replica is behind, and a line for each of its sources.
@@ -102,8 +108,10 @@ fn going(node: &Value) -> String {
 /// The validators with proven equivocation.
 fn offenders(node: &Value) -> Result<String> {
     let offenders = node["offenders"].as_array().map(Vec::as_slice).unwrap_or_default();
-    let shown = |offender| {
-        Ok(format!("{} in view {}", text_at(offender, "/validator")?, text_at(offender, "/view")?))
+    let shown = |offender: &Value| {
+        let name = text_at(offender, "/name").or_else(|_| text_at(offender, "/validator"))?;
+        let epoch = offender["epoch"].as_str().map(|epoch| format!(" of epoch {epoch}")).unwrap_or_default();
+        Ok(format!("{name} in view {}{epoch}", text_at(offender, "/view")?))
     };
     let shown = offenders.iter().map(shown).collect::<Result<Vec<_>>>()?;
     Ok(if shown.is_empty() { "none".to_owned() } else { shown.join(", ") })
@@ -133,7 +141,7 @@ impl Healthcheck {
             (url, _) => url,
         };
         let home = || self.home.or(variable("DGT_HOME").map(PathBuf::from));
-        let url = url.map_or_else(|| admin_url(home(), variable("DGT_CONFIG")), Ok)?;
+        let url = url.map_or_else(|| admin_url(home()), Ok)?;
         Connection::new(url).probe("/readyz", Duration::from_secs(self.timeout))?;
         writeln!(out, "ready")?;
         Ok(())
@@ -141,12 +149,10 @@ impl Healthcheck {
 }
 
 /// The URL of a local node's admin port, which uses plain HTTP even if the REST interface uses TLS.
-fn admin_url(home: Option<PathBuf>, settings: Option<OsString>) -> Result<String> {
+fn admin_url(home: Option<PathBuf>) -> Result<String> {
     let is_named = home.is_some();
     let home = Home::new(&home.unwrap_or_else(|| PathBuf::from("dgt_clust/c1/dgt1")))?;
-    let file =
-        settings.map(PathBuf::from).or_else(|| Some(home.settings_file()).filter(|file| file.exists()));
-    let admin = resolve(file.as_deref(), environment(), [])?.settings.admin;
+    let admin = settings_of(&home)?.admin;
     // Otherwise another node on the same port could answer instead of this one.
     let is_stopped = (is_named || home.path().exists()) && is_free(&home.vote_lock());
     ensure!(!is_stopped, "no node is running in {}", home.path().display());
@@ -212,6 +218,7 @@ c1-2       tcp://127.0.0.1:8102  down
         let mut status = status();
         let node = &mut status["node"];
         node["validators"] = json!(1);
+        node["links"] = json!([]);
         node["is_quorum_heard"] = json!(true);
         node["offenders"] = json!([]);
         node["name"] = json!("\u{1b}[2J");

@@ -62,6 +62,26 @@ pub(super) fn submit(connection: &Connection, batches: Vec<proto::Batch>) -> Res
     connection.submit(&list.encode_to_vec())
 }
 
+/// The reason why a block rejected a batch.
+#[derive(Debug, thiserror::Error)]
+#[error("rejected: {0}")]
+pub(super) struct BatchRejected(pub(super) String);
+
+/// Submits a batch and waits until it is committed.
+///
+/// # Errors
+/// [`BatchRejected`], or another error if the outcome is unknown.
+pub(super) fn commit(connection: &Connection, batch: proto::Batch, wait: Duration) -> Result<()> {
+    let id = batch.header_signature.clone();
+    submit(connection, vec![batch])?;
+    let status = statuses(connection, std::slice::from_ref(&id), wait)?.pop().unwrap_or_default();
+    match status["status"].as_str() {
+        Some("COMMITTED") => Ok(()),
+        Some("INVALID") => Err(BatchRejected(reason(&status).to_owned()).into()),
+        _ => bail!("not committed after {} s; check the result with `dgt batch status {id}`", wait.as_secs()),
+    }
+}
+
 /// Waits for the batches to be committed and prints the status and id of each.
 ///
 /// # Errors

@@ -1,5 +1,6 @@
 //! Reads the TOML file, flattened to dotted names with their line numbers.
 
+use std::collections::BTreeMap;
 use std::fs::File;
 use std::path::Path;
 
@@ -18,6 +19,13 @@ pub(super) struct FileValue {
     pub(super) key: &'static SettingKey,
     pub(super) text: String,
     pub(super) place: SettingSource,
+}
+
+/// The text of each setting that a file sets, by dotted name.
+pub(crate) type FileValues = BTreeMap<&'static str, String>;
+
+pub(crate) fn file_values(path: &Path) -> Result<FileValues, ConfigError> {
+    Ok(read(path)?.into_iter().map(|value| (value.key.name, value.text)).collect())
 }
 
 /// Reads the values of a file, sorted by name.

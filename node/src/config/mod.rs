@@ -17,8 +17,9 @@ mod template;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use file::{FileValues, file_values};
 pub(crate) use keys::KEYS;
 pub(crate) use layers::{Flag, ResolvedSettings, resolve, unknown_variables};
-pub(crate) use peers::parse_validator;
+pub(crate) use peers::{format_peers, parse_endpoint, parse_peers, parse_validator};
 pub(crate) use settings::{LogFormat, LogSettings, Settings};
-pub(crate) use template::template;
+pub(crate) use template::{template, template_with};

@@ -5,7 +5,7 @@ use txfamilies::topology::is_endpoint;
 
 /// Parses a list of validators and their endpoints. Empty text is an empty list. The names are checked later,
 /// against the network file.
-pub(super) fn parse_peers(text: &str) -> Result<Vec<(String, String)>, String> {
+pub(crate) fn parse_peers(text: &str) -> Result<Vec<(String, String)>, String> {
     let mut peers: Vec<(String, String)> = Vec::new();
     for part in text.split(',').filter(|_| !text.is_empty()) {
         let (name, endpoint) = part
@@ -23,12 +23,12 @@ pub(super) fn parse_peers(text: &str) -> Result<Vec<(String, String)>, String> {
 }
 
 /// Formats a list as [`parse_peers`] reads it.
-pub(super) fn format_peers(peers: &[(String, String)]) -> String {
+pub(crate) fn format_peers(peers: &[(String, String)]) -> String {
     peers.iter().map(|(peer, endpoint)| format!("{peer}={endpoint}")).collect::<Vec<_>>().join(",")
 }
 
 /// Parses `HOST:PORT`, where the host is a DNS name, an IPv4 address, or an IPv6 address in brackets.
-pub(super) fn parse_endpoint(text: &str) -> Result<String, String> {
+pub(crate) fn parse_endpoint(text: &str) -> Result<String, String> {
     let text = text.trim();
     is_endpoint(text).then(|| text.to_owned()).ok_or_else(|| {
         format!("{text:?} is not HOST:PORT, for example node2.example:8102, 10.0.0.2:8102 or [fd00::2]:8102")

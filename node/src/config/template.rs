@@ -1,10 +1,16 @@
-//! Generates the default settings file.
+//! Generates settings files.
 
+use super::file::FileValues;
 use super::keys::KEYS;
 use super::settings::Settings;
 
 /// A settings file with every setting as a comment: what it does, and its default.
 pub(crate) fn template() -> String {
+    template_with(&FileValues::new())
+}
+
+/// Like [`template`], with these values set.
+pub(crate) fn template_with(values: &FileValues) -> String {
     let mut text = String::from(
         "# The settings of one node. Flags override the environment, which overrides this file.\n\
          # `dgt config show` prints each value in effect and its source.\n",
@@ -18,8 +24,10 @@ pub(crate) fn template() -> String {
             open = table;
         }
         let field = key.field(&mut settings);
-        let value = if field.is_number() { field.text() } else { format!("{:?}", field.text()) };
-        text += &format!("# {}\n# {name} = {value}\n", key.about);
+        let (comment, value) =
+            values.get(key.name).map_or_else(|| ("# ", field.text()), |value| ("", value.clone()));
+        let value = if field.is_number() { value } else { toml::Value::String(value).to_string() };
+        text += &format!("# {}\n{comment}{name} = {value}\n", key.about);
     }
     text
 }

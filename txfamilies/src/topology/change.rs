@@ -222,7 +222,7 @@ fn add(clusters: &mut Vec<Cluster>, cluster: &str, validator: Validator) -> Resu
 }
 
 /// Names appear in logs, settings and commands.
-fn check_name(name: &str) -> Result<(), String> {
+pub fn check_name(name: &str) -> Result<(), String> {
     let is_plain = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte));
     let is_valid =
         is_plain && name.len() <= 64 && name.starts_with(|first: char| first.is_ascii_alphanumeric());

@@ -14,7 +14,7 @@ mod payload;
 
 pub use apply::TopologyFamily;
 pub(crate) use apply::{agree, check_proposal};
-pub use change::{ChangeStep, TopologyChange, newcomers};
+pub use change::{ChangeStep, TopologyChange, check_name, newcomers};
 pub use endpoint::is_endpoint;
 pub use membership::{AGREED_CHANGES, AgreedChange, Membership, READY_MS, ROTATION_INTERVAL_MS};
 pub use payload::{Declaration, FAMILY};

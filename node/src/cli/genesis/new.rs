@@ -10,7 +10,7 @@ use genesis::{NetworkFile, NetworkSettings};
 use ledger_types::PublicKey;
 use ledger_types::topology::{Cluster, Validator};
 
-use super::show::print_quorum;
+use crate::cli::quorum::{QuorumChoice, print_quorum};
 use crate::home::Home;
 use crate::member::Member;
 use crate::node_keys::NewNode;
@@ -24,6 +24,8 @@ pub(in crate::cli) struct New {
     /// Number of clusters of equal size. The nodes are assigned in the order of their files.
     #[arg(long, default_value_t = 1, value_name = "COUNT", requires = "members")]
     clusters: usize,
+    #[command(flatten)]
+    quorum: QuorumChoice,
     /// The network's name [default: network, or lone without --member].
     #[arg(long)]
     name: Option<String>,
@@ -108,7 +110,8 @@ impl New {
         };
         let clusters = (1..).zip(members.chunks(size)).map(cluster).collect();
         let settings = self.settings(members)?;
-        Ok(NetworkFile::new(self.name.as_deref().unwrap_or(name), clock::wall_ms(), settings, clusters)?)
+        let name = self.name.as_deref().unwrap_or(name);
+        Ok(self.quorum.apply(NetworkFile::new(name, clock::wall_ms(), settings, clusters)?))
     }
 
     /// The keys that can change settings: those given, or the admin keys of all nodes, without duplicates.

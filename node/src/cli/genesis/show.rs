@@ -5,10 +5,10 @@ use std::io::Write;
 use anyhow::{Context as _, Result};
 use genesis::NetworkFile;
 use ledger::reader::Head;
-use ledger_types::Topology;
 
+use crate::cli::quorum::print_quorum;
 use crate::network_file::check_time;
-use crate::{clock, clusters, wiring};
+use crate::{clock, wiring};
 
 pub(super) fn run(out: &mut dyn Write, network: &NetworkFile) -> Result<()> {
     let genesis = network.genesis()?;
@@ -28,18 +28,6 @@ pub(super) fn run(out: &mut dyn Write, network: &NetworkFile) -> Result<()> {
     writeln!(out, "clusters    {}", genesis.topology.clusters().len())?;
     print_quorum(out, &genesis.topology)?;
     check_time(network)
-}
-
-/// Prints the quorum, and how many nodes of each cluster may be down.
-pub(super) fn print_quorum(out: &mut dyn Write, topology: &Topology) -> Result<()> {
-    writeln!(out, "validators  {}", topology.validators().count())?;
-    writeln!(out, "quorum      {}", consensus::Quorum::new(topology.shape()).flat_quorum())?;
-    writeln!(out, "may be down {}", clusters::spare(topology))?;
-    if let Some(advice) = clusters::advice(topology) {
-        out.flush()?;
-        eprintln!("warning: {advice}");
-    }
-    Ok(())
 }
 
 /// Executes block 0 of a network in a temporary folder.

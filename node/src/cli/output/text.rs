@@ -33,6 +33,15 @@ pub(in crate::cli) fn printable(text: &str) -> String {
     shown
 }
 
+/// Quotes text, if necessary, so that a shell reads it as one word.
+pub(in crate::cli) fn shell_word(text: &str) -> String {
+    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_./:".contains(&byte);
+    match !text.is_empty() && text.bytes().all(is_plain) {
+        true => text.to_owned(),
+        false => format!("'{}'", printable(text).replace('\'', r"'\''")),
+    }
+}
+
 /// Whether a character is safe to print: neither a control character, nor invisible, nor one that reorders text.
 pub(super) fn is_printable(character: char) -> bool {
     let is_special = matches!(character,
@@ -42,7 +51,12 @@ pub(super) fn is_printable(character: char) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::{printable, python_bytes};
+    use super::{printable, python_bytes, shell_word};
+
+    #[test]
+    fn a_word_in_a_suggested_command_is_never_code() {
+        assert_eq!(["c1-5", "", "a'; $(b)"].map(shell_word), ["c1-5", "''", r"'a'\''; $(b)'"]);
+    }
 
     #[test]
     fn bytes_are_printed_as_in_python() {

@@ -2,23 +2,24 @@
 
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, bail};
+use anyhow::{Context as _, Result};
 use ledger_types::proto::families::SettingCandidate;
 use ledger_types::{PrivateKey, setting};
 use serde_json::Value;
 use txfamilies::{UnsignedTransaction, sign_batch};
 
 use super::candidates;
-use crate::cli::batch::statuses;
 use crate::cli::client::Connection;
 use crate::cli::item::bytes_at;
-use crate::cli::submit::submit;
+use crate::cli::submit::{commit, submit};
 
 pub(super) struct Decided {
     /// The open proposals after the transaction, if it changed them.
     pub(super) open: Vec<SettingCandidate>,
     /// The keys of the settings that the transaction changed.
     pub(super) updated: Vec<String>,
+    /// Whether the transaction completed the vote for a change of the committee.
+    pub(super) is_change_agreed: bool,
 }
 
 /// Submits transactions in one batch and waits for their effects. Returns `None` if `wait` is zero.
@@ -32,21 +33,11 @@ pub(super) fn decide(
     wait: Duration,
 ) -> Result<Option<Vec<Decided>>> {
     let batch = sign_batch(key, transactions);
-    let id = batch.header_signature.clone();
-    let signed = batch.transactions.clone();
-    submit(connection, vec![batch])?;
     if wait.is_zero() {
-        return Ok(None);
+        return submit(connection, vec![batch]).map(|()| None);
     }
-    let status = statuses(connection, std::slice::from_ref(&id), wait)?.pop().unwrap_or_default();
-    match status["status"].as_str() {
-        Some("COMMITTED") => {}
-        Some("INVALID") => {
-            let reason = status["invalid_transactions"][0]["message"].as_str();
-            bail!("rejected: {}", reason.unwrap_or("no reason given"));
-        }
-        _ => bail!("not committed after {} s; check the result with `dgt batch status {id}`", wait.as_secs()),
-    }
+    let signed = batch.transactions.clone();
+    commit(connection, batch, wait)?;
     signed.iter().map(|one| Decided::read(connection, &one.header_signature)).collect::<Result<_>>().map(Some)
 }
 
@@ -64,6 +55,7 @@ impl Decided {
         Ok(Self {
             open: candidates(ballot)?.candidates,
             updated: list("events")?.iter().filter_map(updated).collect(),
+            is_change_agreed: list("events")?.iter().any(|event| event["event_type"] == "topology/agreed"),
         })
     }
 }

@@ -1,6 +1,7 @@
 //! `dgt proposal`: proposes new values of the network's settings and votes on them, like `sawset proposal`.
 
 mod decided;
+mod topology;
 mod voter;
 
 use std::io::Write;
@@ -13,12 +14,15 @@ use ledger_types::proto::families::{SettingCandidate, SettingCandidates};
 use ledger_types::{Protocol, setting};
 use txfamilies::UnsignedTransaction;
 use txfamilies::settings::{decode_candidates, proposal_id, propose, vote};
+use txfamilies::topology::TopologyChange;
 
 use self::decided::{Decided, decide};
+use self::topology::change_in;
 use self::voter::Voters;
 use super::admin_key::AdminKey;
 use super::client::Connection;
-use super::output::{Cell, Column, List, ListStyle, Row, printable};
+use super::membership::words;
+use super::output::{Cell, Column, Format, List, ListStyle, Row, printable, shell_word};
 use super::settings::read_setting;
 use super::submit::nonce;
 
@@ -48,6 +52,8 @@ enum Command {
         settings: Vec<(String, String)>,
         #[command(flatten)]
         how: Voting,
+        #[command(flatten)]
+        checks: VoteChecks,
     },
     /// List the open proposals.
     List {
@@ -65,17 +71,24 @@ enum Command {
         vote: Answer,
         #[command(flatten)]
         how: Voting,
+        #[command(flatten)]
+        checks: VoteChecks,
     },
 }
 
 #[derive(Debug, Args)]
-struct Voting {
+pub(super) struct Voting {
     #[command(flatten)]
     by: AdminKey,
     /// Wait up to this many seconds for the result; 0 does not wait.
     #[arg(long, default_value_t = 30, value_name = "SECONDS")]
     wait: u64,
-    /// Vote for execution rules (dgt.protocol) that this version does not support. Nodes without support stop.
+}
+
+#[derive(Debug, Args)]
+struct VoteChecks {
+    /// Vote for execution rules (dgt.protocol) that this version does not support, although nodes without support
+    /// stop; or for the removal of a validator although its evidence is false.
     #[arg(long)]
     force: bool,
 }
@@ -97,17 +110,30 @@ impl Proposal {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         let connection = &self.connection;
         match self.command {
-            Command::Create { settings, how } => create(out, connection, &settings, &how),
+            Command::Create { settings, how, checks } => {
+                settings.iter().try_for_each(|(key, value)| checks.check(out, connection, key, value))?;
+                create(out, connection, &settings, &how)
+            }
             Command::List { filter, style } => list(out, connection, &filter, style),
-            Command::Vote { proposal_id, vote, how } => answer(out, connection, &proposal_id, vote, &how),
+            Command::Vote { proposal_id, vote, how, checks } => {
+                answer(out, connection, &proposal_id, vote, &how, &checks)
+            }
         }
     }
 }
 
-impl Voting {
+impl VoteChecks {
+    /// Checks a proposal before the user's key accepts it.
+    fn check(&self, out: &mut dyn Write, connection: &Connection, key: &str, value: &str) -> Result<()> {
+        match change_in(key, value) {
+            Some(change) => topology::review(out, connection, &change, self.force),
+            None => self.check_protocol(key, value),
+        }
+    }
+
     /// Refuses a `dgt.protocol` that this build does not support. If it were adopted, nodes running this
     /// build would stop, and no vote could undo that.
-    fn check(&self, key: &str, value: &str) -> Result<()> {
+    fn check_protocol(&self, key: &str, value: &str) -> Result<()> {
         let newest = Protocol::NEWEST;
         match value.parse::<u64>() {
             Ok(number) if key == setting::PROTOCOL && number > newest.number() && !self.force => bail!(
@@ -117,7 +143,9 @@ impl Voting {
             _ => Ok(()),
         }
     }
+}
 
+impl Voting {
     /// Signs and submits the transactions, as [`decide`] describes.
     fn decide(
         &self,
@@ -134,13 +162,54 @@ impl Voting {
     }
 }
 
+/// An open proposal for a change of the committee.
+pub(super) struct OpenChange {
+    id: String,
+    pub(super) change: TopologyChange,
+    /// For example `1 of 2 required votes`.
+    pub(super) votes: String,
+}
+
+impl OpenChange {
+    pub(super) fn vote_command(&self, connection: &Connection) -> String {
+        format!("dgt proposal vote {} accept{}", shell_word(&self.id), connection.flag())
+    }
+}
+
+pub(super) fn open_changes(connection: &Connection) -> Result<Vec<OpenChange>> {
+    let needed = Voters::read(connection)?.threshold;
+    let open_change = |candidate: &SettingCandidate| {
+        let (key, value) = setting_of(candidate);
+        let votes = format!("{} of {needed} required votes", count(candidate, Vote::Accept));
+        Some(OpenChange { id: candidate.proposal_id.clone(), change: change_in(key, value)?, votes })
+    };
+    Ok(open_proposals(connection)?.candidates.iter().filter_map(open_change).collect())
+}
+
+pub(super) fn propose_change(
+    out: &mut dyn Write,
+    connection: &Connection,
+    change: &TopologyChange,
+    how: &Voting,
+) -> Result<()> {
+    // A second proposal would split the votes.
+    if let Some(open) = open_changes(connection)?.iter().find(|open| open.change == *change) {
+        bail!(
+            "this change is already proposed and has {}; accept it with `{}`",
+            open.votes,
+            open.vote_command(connection)
+        );
+    }
+    topology::review(out, connection, change, false)?;
+    create(out, connection, &[(setting::TOPOLOGY.to_owned(), change.to_json())], how)
+}
+
 fn create(
     out: &mut dyn Write,
     connection: &Connection,
     settings: &[(String, String)],
     how: &Voting,
 ) -> Result<()> {
-    settings.iter().try_for_each(|(key, value)| how.check(key, value))?;
     let voters = Voters::read(connection)?;
     let mut transactions = Vec::new();
     let mut ids = Vec::new();
@@ -155,7 +224,7 @@ fn create(
         return Ok(());
     };
     for ((key, value), (id, decided)) in settings.iter().zip(ids.iter().zip(&decided)) {
-        tell(out, key, value, decided, id, &voters)?;
+        tell(out, connection, key, value, decided, id, &voters)?;
     }
     Ok(())
 }
@@ -166,6 +235,7 @@ fn answer(
     id: &str,
     answer: Answer,
     how: &Voting,
+    checks: &VoteChecks,
 ) -> Result<()> {
     let open = open_proposals(connection)?;
     let mut meant = open.candidates.iter().filter(|candidate| candidate.proposal_id.starts_with(id));
@@ -176,12 +246,14 @@ fn answer(
     };
     let (key, value) = setting_of(candidate);
     if answer == Answer::Accept {
-        how.check(key, value)?;
+        checks.check(out, connection, key, value)?;
     }
     let voters = Voters::read(connection)?;
     let transaction = vote(key, id, answer == Answer::Accept).with_nonce(nonce()?);
     match how.decide(connection, &voters, &[transaction])? {
-        Some(decided) => decided.iter().try_for_each(|one| tell(out, key, value, one, id, &voters)),
+        Some(decided) => {
+            decided.iter().try_for_each(|one| tell(out, connection, key, value, one, id, &voters))
+        }
         None => Ok(writeln!(out, "sent; check the votes with `dgt proposal list`")?),
     }
 }
@@ -189,13 +261,17 @@ fn answer(
 /// Prints the result for a proposal.
 fn tell(
     out: &mut dyn Write,
+    connection: &Connection,
     key: &str,
     value: &str,
     decided: &Decided,
     id: &str,
     voters: &Voters,
 ) -> Result<()> {
-    let setting = format!("{} = {}", printable(key), printable(value));
+    let setting = match change_in(key, value) {
+        Some(change) => format!("the change: {}", words::summary(&change)),
+        None => format!("{} = {}", printable(key), printable(value)),
+    };
     if let Some(candidate) = decided.open.iter().find(|candidate| candidate.proposal_id == id) {
         let accepted = count(candidate, Vote::Accept);
         writeln!(out, "proposed {setting}")?;
@@ -205,6 +281,9 @@ fn tell(
             voters.threshold
         )?;
         writeln!(out, "  dgt proposal vote {id} accept")?;
+    } else if decided.is_change_agreed {
+        writeln!(out, "agreed on {setting}")?;
+        topology::print_awaited(out, connection, id)?;
     } else if decided.updated.iter().any(|updated| updated == key) {
         writeln!(out, "applied {setting}")?;
     } else {
@@ -218,16 +297,17 @@ fn list(out: &mut dyn Write, connection: &Connection, filter: &str, style: ListS
     let open = open_proposals(connection)?;
     let mut list = List::new(out, style.format, COLUMNS);
     let shown = open.candidates.iter().filter(|candidate| setting_of(candidate).0.starts_with(filter));
-    list.print(&shown.map(|candidate| row(candidate, needed)).collect::<Vec<_>>())?;
+    list.print(&shown.map(|candidate| row(candidate, needed, style.format)).collect::<Vec<_>>())?;
     list.finish(None)
 }
 
-fn row(candidate: &SettingCandidate, needed: u64) -> Row {
+fn row(candidate: &SettingCandidate, needed: u64, format: Format) -> Row {
     let (key, value) = setting_of(candidate);
+    let change = change_in(key, value).filter(|_| format == Format::Default);
     vec![
         Cell::Id(candidate.proposal_id.clone()),
         Cell::Text(key.to_owned()),
-        Cell::Text(value.to_owned()),
+        Cell::Text(change.as_ref().map_or_else(|| value.to_owned(), words::summary)),
         Cell::Number(count(candidate, Vote::Accept)),
         Cell::Number(count(candidate, Vote::Reject)),
         Cell::Number(needed),

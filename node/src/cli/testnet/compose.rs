@@ -107,10 +107,11 @@ pub(super) fn tell(out: &mut dyn Write, folder: &Path) -> Result<()> {
 fn project(name: &str, plan: Plan) -> String {
     let clusters = plan.clusters();
     let nodes = plan.nodes();
+    let quorum = plan.quorum().flag(" ");
     let base = plan.port_base().map(|base| format!(" --port-base {base}")).unwrap_or_default();
     let mut text = format!(
         "# A network of {clusters} x {nodes} nodes on one machine, written by\n\
-         #   dgt testnet create --compose --clusters {clusters} --nodes {nodes}{base} --name {name}\n\
+         #   dgt testnet create --compose --clusters {clusters} --nodes {nodes}{quorum}{base} --name {name}\n\
          # `docker-compose up -d` creates the keys at the first start, and returns when all nodes take part.\n\n"
     );
     text += &CONTAINER.replace("@VERSION@", env!("CARGO_PKG_VERSION"));
@@ -233,9 +234,10 @@ fn node_service(plan: Plan, own: ValidatorId, reach: Reach) -> String {
 fn create_service(name: &str, plan: Plan) -> String {
     let clusters = plan.clusters();
     let nodes = plan.nodes();
+    let quorum = plan.quorum().flag(", ");
     let mut text = format!(
         "  create:\n    <<: *container\n    tmpfs: [{HOME}]\n    user: \"0:0\"\n    cap_add: [CHOWN, DAC_OVERRIDE]\n    network_mode: none\n    \
-         healthcheck: {{disable: true}}\n    command:\n      [testnet, create, --clusters={clusters}, --nodes={nodes}, \
+         healthcheck: {{disable: true}}\n    command:\n      [testnet, create, --clusters={clusters}, --nodes={nodes}{quorum}, \
          --name={name}, --volumes={USER}, --out={NET}]\n    volumes:\n      - network:{NET}\n"
     );
     for validator in plan.validators() {

@@ -13,6 +13,7 @@ use ledger_types::{ValidatorId, VoteKey};
 use super::plan::Plan;
 use super::{compose, site, volumes};
 use crate::cli::output::{Cell, Column, Format, List};
+use crate::cli::quorum::{QuorumChoice, print_advice, tolerance};
 use crate::clock;
 use crate::home::Home;
 use crate::keys::{ADMIN, KeyFiles};
@@ -35,6 +36,8 @@ pub(in crate::cli) struct Create {
     /// Number of nodes in each cluster.
     #[arg(long, default_value_t = 4)]
     nodes: u16,
+    #[command(flatten)]
+    quorum: QuorumChoice,
     /// The network's folder, which must not exist yet.
     #[arg(long, value_name = "DIR")]
     out: PathBuf,
@@ -56,7 +59,7 @@ pub(in crate::cli) struct Create {
 
 impl Create {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
-        let plan = Plan::new(self.clusters, self.nodes, self.port_base)?;
+        let plan = Plan::new(self.clusters, self.nodes, self.port_base)?.with_quorum(self.quorum);
         let target = std::path::absolute(&self.out).with_context(|| format!("{}", self.out.display()))?;
         if let Some(user) = self.volumes {
             return volumes::fill(out, &target, &self.name, plan, user);
@@ -118,7 +121,7 @@ pub(super) fn make_keys(root: &Path, name: &str, plan: Plan) -> Result<NetworkFi
         });
     }
     let settings = NetworkSettings::new(vec![admin.public_key()]);
-    Ok(NetworkFile::new(name, clock::wall_ms(), settings, clusters)?)
+    Ok(plan.quorum().apply(NetworkFile::new(name, clock::wall_ms(), settings, clusters)?))
 }
 
 /// The first f + 1 nodes of a cluster are delegates, where f nodes may fail.
@@ -154,7 +157,7 @@ fn tell(out: &mut dyn Write, folder: &Path, plan: Plan, network: &NetworkFile) -
     });
     list.print(&rows.collect::<Vec<_>>())?;
     list.finish(None)?;
-    let quorum = consensus::Quorum::new(network.topology().shape()).flat_quorum();
+    let quorum = consensus::Quorum::of(network.topology()).flat_quorum();
     let program = std::env::args().next().unwrap_or_else(|| "dgt".to_owned());
     let folder = folder.display();
     let url = match plan.ports(ValidatorId { cluster: 0, node: 0 }).api {
@@ -164,6 +167,8 @@ fn tell(out: &mut dyn Write, folder: &Path, plan: Plan, network: &NetworkFile) -
     writeln!(out)?;
     writeln!(out, "network   {} {}", network.name(), network.network_id())?;
     writeln!(out, "quorum    {quorum} of {}", network.topology().validators().count())?;
+    writeln!(out, "          {}", tolerance(network.topology()))?;
+    print_advice(out, network.topology())?;
     writeln!(out)?;
     writeln!(out, "start it     {program} testnet up {folder}")?;
     writeln!(out, "look at it   {program} testnet status {folder}")?;

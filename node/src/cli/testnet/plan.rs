@@ -5,6 +5,8 @@ use std::net::{Ipv4Addr, SocketAddr};
 use anyhow::{Result, bail};
 use ledger_types::{ValidatorId, limits};
 
+use crate::cli::quorum::QuorumChoice;
+
 /// The limits of the fixed plan, in which cluster k has the ports from 8k01 on.
 const PLANNED_CLUSTERS: u16 = 9;
 const PLANNED_NODES: u16 = 6;
@@ -28,13 +30,14 @@ pub(super) struct NodePorts {
     pub(super) admin: SocketAddr,
 }
 
-/// Clusters of equal size and the ports of their nodes.
+/// Clusters of equal size, their quorum rule, and the ports of their nodes.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Plan {
     clusters: u16,
     nodes: u16,
     /// The start of a consecutive port range; `None` for the fixed plan.
     port_base: Option<u16>,
+    quorum: QuorumChoice,
 }
 
 impl Plan {
@@ -63,7 +66,15 @@ impl Plan {
             }
             None => {}
         }
-        Ok(Self { clusters, nodes, port_base })
+        Ok(Self { clusters, nodes, port_base, quorum: QuorumChoice::default() })
+    }
+
+    pub(super) fn with_quorum(self, quorum: QuorumChoice) -> Self {
+        Self { quorum, ..self }
+    }
+
+    pub(super) fn quorum(self) -> QuorumChoice {
+        self.quorum
     }
 
     /// All validators, cluster by cluster.

@@ -73,7 +73,10 @@ pub(super) fn start(member: &Member) -> Result<Child> {
 }
 
 /// Polls until `is_over` returns true. Returns false if the deadline passes first.
-pub(super) fn wait_until(deadline: Instant, mut is_over: impl FnMut() -> Result<bool>) -> Result<bool> {
+pub(in crate::cli) fn wait_until(
+    deadline: Instant,
+    mut is_over: impl FnMut() -> Result<bool>,
+) -> Result<bool> {
     while !is_over()? {
         let left = deadline.saturating_duration_since(Instant::now());
         if left.is_zero() {

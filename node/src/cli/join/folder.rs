@@ -1,0 +1,163 @@
+//! The files of a joining node: keys, settings, the network file, and the change that admits it.
+
+use std::collections::BTreeMap;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+
+use anyhow::{Context as _, Result, bail, ensure};
+use genesis::NetworkFile;
+use ledger_types::signature::Curve;
+use ledger_types::topology::NetKey;
+use ledger_types::{PrivateKey, VoteKey};
+use txfamilies::topology::{TopologyChange, is_endpoint};
+
+use super::Join;
+use super::network::ServedNetwork;
+use crate::cli::output::printable;
+use crate::config::{FileValues, file_values, format_peers, parse_peers, template_with};
+use crate::home::Home;
+use crate::keys::{KeyFiles, generate};
+use crate::network_file::{read_network, write_whole};
+use crate::node_keys::{self, ed25519};
+use crate::{names, unused};
+
+/// The distance from the port for peers to the port for clients, as in test networks: 8101 and 8108.
+const API_PORT_DISTANCE: u16 = 7;
+/// The file for `dgt topology change`, in the node's folder.
+const CHANGE_FILE: &str = "change.json";
+
+pub(super) struct MachineKeys {
+    vote: PrivateKey,
+    net: PrivateKey,
+}
+
+impl MachineKeys {
+    /// Creates missing keys in memory, unless the node has voted before.
+    pub(super) fn read_or_make(home: &Home) -> Result<Self> {
+        let key = |name| match home.vote_generation_file().exists() {
+            true => Ok(node_keys::read_needed(home, name)?),
+            false => node_keys::read(home, name)?.map_or_else(|| generate(Curve::Ed25519), Ok),
+        };
+        Ok(Self { vote: key("vote")?, net: key("net")? })
+    }
+
+    pub(super) fn public(&self) -> Result<(VoteKey, NetKey)> {
+        Ok((VoteKey(ed25519(&self.vote)?), NetKey(ed25519(&self.net)?)))
+    }
+
+    fn write(&self, home: &Home) -> Result<()> {
+        for (name, key) in [("vote", &self.vote), ("net", &self.net)] {
+            if node_keys::read(home, name)?.is_none_or(|stored| stored.public_key() != key.public_key()) {
+                KeyFiles::new(&home.keys(), name).write(key, false)?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Refuses a folder that belongs to another network.
+pub(super) fn check_network(home: &Home, network: &NetworkFile) -> Result<()> {
+    let has_ledger = unused::has_ledger(&home.data());
+    if !has_ledger && !home.network_file().exists() {
+        return Ok(());
+    }
+    let stored = read_network(&home.network_file())?.lineage();
+    let folder = home.path().display();
+    ensure!(
+        stored.is_begin_of(&network.lineage()),
+        "{folder} belongs to network {}; use another folder",
+        stored.current()
+    );
+    ensure!(
+        !has_ledger || stored == network.lineage(),
+        "the network was rolled back, but the ledger in {folder} was not; run `dgt rollback` on it first"
+    );
+    Ok(())
+}
+
+pub(super) fn write(
+    home: &Home,
+    join: &Join,
+    network: &ServedNetwork,
+    keys: &MachineKeys,
+    change: Option<&TopologyChange>,
+) -> Result<()> {
+    let file = home.settings_file();
+    let stored = if file.exists() { file_values(&file)? } else { FileValues::new() };
+    let values = settings(join, network, stored.clone())?;
+    home.create()?;
+    // This file comes first: after an interruption, it keeps `dgt start` from creating a network of one.
+    write_whole(&home.network_file(), &network.file.to_toml())?;
+    keys.write(home)?;
+    if values != stored {
+        write_whole(&file, &template_with(&values))?;
+    }
+    change.map_or(Ok(()), |change| {
+        write_whole(&home.path().join(CHANGE_FILE), &format!("{}\n", change.to_json()))
+    })
+}
+
+/// Adds the settings of a joining node to those that the operator has made.
+fn settings(join: &Join, network: &ServedNetwork, mut values: FileValues) -> Result<FileValues> {
+    let default_listen = listen_address(&join.address)?;
+    if join.api.is_some() || !values.contains_key("api.address") {
+        let port = default_listen.port().checked_add(API_PORT_DISTANCE);
+        let api = join.api.or(port.map(|port| (Ipv4Addr::LOCALHOST, port).into()));
+        values.insert(
+            "api.address",
+            api.context("choose the address of the REST interface with --api")?.to_string(),
+        );
+    }
+    let known = parse_peers(values.get("network.peers").map_or("", String::as_str));
+    let peers = peers(join, network, known.map_err(anyhow::Error::msg).context("network.peers")?);
+    // A replica never votes.
+    values.remove("network.follow");
+    values.extend([
+        ("network.address", join.listen.unwrap_or(default_listen).to_string()),
+        ("network.advertise", join.address.clone()),
+        ("network.peers", format_peers(&peers)),
+        ("network.join", join.urls.join(",")),
+    ]);
+    Ok(values)
+}
+
+fn listen_address(address: &str) -> Result<SocketAddr> {
+    let (host, port) = address.rsplit_once(':').context("--address has no port")?;
+    let ip = match host.trim_matches(['[', ']']).parse::<IpAddr>() {
+        Ok(ip) if ip.is_unspecified() => {
+            bail!("--address {address}: other nodes cannot dial that; use this machine's name or IP address")
+        }
+        Ok(ip) if ip.is_loopback() => ip,
+        Ok(IpAddr::V6(_)) => Ipv6Addr::UNSPECIFIED.into(),
+        Err(_) if host.eq_ignore_ascii_case("localhost") => Ipv4Addr::LOCALHOST.into(),
+        _ => Ipv4Addr::UNSPECIFIED.into(),
+    };
+    Ok(SocketAddr::new(ip, port.parse()?))
+}
+
+/// Adds the validators that `peers` lacks.
+fn peers(join: &Join, network: &ServedNetwork, mut peers: Vec<(String, String)>) -> Vec<(String, String)> {
+    let committee = &network.committee;
+    for (id, validator) in committee.validators().filter(|(_, validator)| validator.name != join.name) {
+        let is_meant = |name: &str| names::find(committee, name) == Some(id);
+        if peers.iter().any(|(name, _)| is_meant(name)) {
+            continue;
+        }
+        let name = &validator.name;
+        match dialable(&network.addresses, name) {
+            Some(address) if is_meant(name) && !name.contains([',', '=', ' ']) => {
+                peers.push((name.clone(), address))
+            }
+            Some(address) => peers.push((id.to_string(), address)),
+            None => eprintln!(
+                "warning: the address of {} is unknown; unless you add it to network.peers, only that node can open the link",
+                printable(name)
+            ),
+        }
+    }
+    peers
+}
+
+fn dialable(addresses: &BTreeMap<String, String>, name: &str) -> Option<String> {
+    let is_wildcard = |address: &str| address.parse::<SocketAddr>().is_ok_and(|it| it.ip().is_unspecified());
+    addresses.get(name).filter(|address| is_endpoint(address) && !is_wildcard(address)).cloned()
+}

@@ -1,0 +1,133 @@
+//! `dgt join`: prepares the folder of a node that is to become a validator of a running network.
+
+mod folder;
+mod network;
+mod next_steps;
+
+use std::io::Write;
+use std::net::SocketAddr;
+use std::path::PathBuf;
+
+use anyhow::{Context as _, Result, bail, ensure};
+use clap::Args;
+use ledger_types::{BlockId, NetworkId, Topology};
+use txfamilies::topology::{ChangeStep, TopologyChange, check_name};
+
+use self::folder::MachineKeys;
+use self::network::ServedNetwork;
+use super::client::{Connection, rest_url};
+use super::membership::read_changeable;
+use super::node_flags::settings_of;
+use super::output::printable;
+use crate::config::{parse_endpoint, parse_validator};
+use crate::home::Home;
+use crate::runs::ChainSource;
+use crate::unused;
+
+#[derive(Debug, Args)]
+pub(super) struct Join {
+    /// The REST interfaces from which the node copies the chain, separated by commas. This command asks the first.
+    #[arg(required = true, value_name = "URL", value_delimiter = ',', value_parser = node_url)]
+    urls: Vec<String>,
+    /// The network's id, from a member whom you trust: `dgt status` shows it. It authenticates the network file.
+    #[arg(long, value_name = "ID")]
+    network_id: NetworkId,
+    /// The id of a recent block, from the same member. It rules out a chain forged with the keys of past validators.
+    #[arg(long, value_name = "ID")]
+    block: Option<BlockId>,
+    /// The validator's name. With the name of an existing validator, this machine replaces that one.
+    #[arg(long)]
+    name: String,
+    /// The cluster of a new validator [default: c2 for a name such as c2-1, else the only cluster].
+    #[arg(long)]
+    cluster: Option<String>,
+    /// Where the other validators reach this node.
+    #[arg(long, value_name = "HOST:PORT", value_parser = parse_endpoint)]
+    address: String,
+    /// Where the node listens for them [default: the port of --address, on all interfaces unless its host is
+    /// loopback].
+    #[arg(long, value_name = "ADDRESS")]
+    listen: Option<SocketAddr>,
+    /// Address of the REST interface [default: on loopback, 7 ports above --address].
+    #[arg(long, value_name = "ADDRESS", env = "DGT_API_ADDRESS")]
+    api: Option<SocketAddr>,
+    /// The node's folder. Existing keys and data are kept.
+    #[arg(long, env = "DGT_HOME", default_value = "dgt_clust/c1/dgt1", value_name = "DIR")]
+    home: PathBuf,
+}
+
+fn node_url(text: &str) -> Result<String, String> {
+    match text.parse() {
+        Ok(ChainSource::Node(url)) => Ok(url),
+        _ => Err("expected a URL such as http://node.example:8108".to_owned()),
+    }
+}
+
+impl Join {
+    /// Writes nothing until everything is checked.
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        let home = Home::new(&self.home)?;
+        let connection = Connection::new(self.urls[0].clone());
+        let membership = read_changeable(&connection)?;
+        let network = ServedNetwork::fetch(&connection, self.network_id, self.block)?;
+        folder::check_network(&home, &network.file)?;
+        let keys = MachineKeys::read_or_make(&home)?;
+        let change = self.change(&network.committee, &keys)?;
+        folder::write(&home, &self, &network, &keys, change.as_ref())?;
+
+        let own = Connection::new(rest_url(&settings_of(&home)?));
+        writeln!(out, "network   {} {}", network.file.name(), self.network_id)?;
+        writeln!(out, "keys      {}", home.keys().display())?;
+        writeln!(out, "settings  {}\n", home.settings_file().display())?;
+        let is_restored = change.is_none() && !unused::has_ledger(&home.data());
+        next_steps::for_members(out, &connection, &membership, change.as_ref())?;
+        next_steps::for_operator(out, &self.home, &own, is_restored)
+    }
+
+    /// The change that admits this machine. `None` if the machine is a validator already.
+    fn change(&self, committee: &Topology, keys: &MachineKeys) -> Result<Option<TopologyChange>> {
+        let (vote_key, net_key) = keys.public()?;
+        if let Some(own) = committee.find(&vote_key).and_then(|id| committee.validator(id)) {
+            ensure!(
+                own.name == self.name,
+                "the keys in {} belong to the validator {}; use another folder",
+                self.home.display(),
+                printable(&own.name)
+            );
+            ensure!(
+                own.net_key == net_key,
+                "{} has the vote key of {}, but not its net key; put that back, or use an empty folder",
+                self.home.display(),
+                self.name
+            );
+            return Ok(None);
+        }
+        let name = self.name.clone();
+        let address = self.address.clone();
+        let step = match committee.validators().any(|(_, validator)| validator.name == name) {
+            true => ChangeStep::Replace { name, vote_key, net_key, address },
+            false => {
+                check_name(&name).map_err(anyhow::Error::msg).context("--name")?;
+                let cluster = self.cluster(committee)?;
+                ChangeStep::Add { name, cluster, vote_key, net_key, address, delegate: true }
+            }
+        };
+        // Not checked against the committee: the step may be valid only together with those of other machines.
+        Ok(Some(TopologyChange { steps: vec![step], force: false }))
+    }
+
+    fn cluster(&self, committee: &Topology) -> Result<String> {
+        let clusters = committee.clusters();
+        let occupied: Vec<&str> =
+            clusters.iter().filter(|it| it.size() > 0).map(|it| it.name.as_str()).collect();
+        let index = parse_validator(&self.name).map(|id| usize::from(id.cluster));
+        Ok(match (&self.cluster, index, &occupied[..]) {
+            (Some(cluster), ..) => cluster.clone(),
+            (_, Some(index), _) => {
+                clusters.get(index).map_or_else(|| format!("c{}", index + 1), |it| it.name.clone())
+            }
+            (.., [only]) => (*only).to_owned(),
+            _ => bail!("choose a cluster with --cluster: {}, or a new one", printable(&occupied.join(", "))),
+        })
+    }
+}

@@ -1,0 +1,34 @@
+//! What a joining node learns from the network.
+
+use std::collections::BTreeMap;
+
+use anyhow::{Context as _, Result, ensure};
+use genesis::NetworkFile;
+use ledger_types::{BlockId, NetworkId, Topology};
+use serde::Deserialize as _;
+
+use crate::cli::client::Connection;
+use crate::cli::proof::NetworkHistory;
+
+pub(super) struct ServedNetwork {
+    pub(super) file: NetworkFile,
+    pub(super) committee: Topology,
+    /// `HOST:PORT` by name. Unlike the rest they are not verified, but a link authenticates its peer.
+    pub(super) addresses: BTreeMap<String, String>,
+}
+
+impl ServedNetwork {
+    /// Verifies the node's answers against the network's id and, if given, a block that must be in its chain.
+    pub(super) fn fetch(node: &Connection, id: NetworkId, block: Option<BlockId>) -> Result<Self> {
+        let NetworkHistory { mut anchor, answer } = NetworkHistory::fetch(node, id)?;
+        if let Some(block) = block {
+            let certificate = node.get(&format!("/blocks/{block}/certificate"), &[]);
+            let proven = certificate.and_then(|it| anchor.check_answer(&it["data"]));
+            let proven = proven.context("--block: the node cannot prove that this block is final")?;
+            ensure!(proven.header.id() == block, "--block: the node sent the proof of another block");
+        }
+        let addresses =
+            BTreeMap::deserialize(&answer["addresses"]).context("the node sent invalid addresses")?;
+        Ok(Self { file: anchor.file().clone(), committee: anchor.newest().topology.clone(), addresses })
+    }
+}

@@ -1,0 +1,75 @@
+//! The proof of an equivocation in a proposal: `EPOCH:HEX`, from the fields of an offender in `/status`.
+
+use anyhow::{Context as _, Result, ensure};
+use consensus::evidence::Evidence;
+use consensus::{Committee, Ed25519Verifier};
+use data_encoding::HEXLOWER;
+use ledger_types::Topology;
+use ledger_types::codec::Decoder;
+use txfamilies::topology::{ChangeStep, TopologyChange};
+
+use super::reported_network_id;
+use crate::cli::client::Connection;
+use crate::cli::item::text_at;
+use crate::cli::output::printable;
+use crate::cli::proof::NetworkHistory;
+
+/// The newest proof that a node has against a validator.
+pub(in crate::cli) fn fetch(connection: &Connection, name: &str) -> Result<String> {
+    let status = connection.get("/status", &[])?;
+    let offenders = status["data"]["node"]["offenders"].as_array().into_iter().flatten();
+    let newest = offenders
+        .filter(|offender| offender["name"] == name)
+        .max_by_key(|offender| offender["epoch"].as_str().and_then(|epoch| epoch.parse::<u64>().ok()));
+    let newest = newest.with_context(|| {
+        format!("this node has no evidence against {name}; use --url with a node whose `dgt status` lists it under offenders")
+    })?;
+    Ok(format!("{}:{}", text_at(newest, "/epoch")?, text_at(newest, "/evidence")?))
+}
+
+/// Verifies each proof in a change, and says what it proves.
+pub(in crate::cli) fn verify_all(
+    connection: &Connection,
+    current: &Topology,
+    change: &TopologyChange,
+) -> impl Iterator<Item = Result<String>> {
+    change.steps.iter().filter_map(|step| {
+        let ChangeStep::Remove { name, evidence: Some(proof) } = step else { return None };
+        let verified = verify(connection, current, name, proof);
+        Some(verified.with_context(|| format!("cannot verify the evidence against {}", printable(name))))
+    })
+}
+
+fn verify(connection: &Connection, current: &Topology, name: &str, proof: &str) -> Result<String> {
+    let (epoch, evidence) = decode(proof).context("it is not EPOCH:HEX with two conflicting statements")?;
+    let anchor = NetworkHistory::fetch(connection, reported_network_id(connection)?)?.anchor;
+    let proven = anchor.epoch(epoch).with_context(|| format!("the node knows no epoch {epoch}"))?;
+    let lineage = anchor.file().lineage();
+    // The statements may be older than a rollback.
+    let is_true = (0..=lineage.rollbacks().len()).any(|rollbacks| {
+        let committee = Committee::of(lineage.up_to(rollbacks), proven);
+        evidence.is_true(&committee, &Ed25519Verifier)
+    });
+    let offender = proven.topology.validator(evidence.offender()).filter(|_| is_true);
+    let offender =
+        offender.with_context(|| format!("its signatures are not valid in epoch {epoch} of this network"))?;
+    ensure!(offender.name == name, "its statements were signed by {}", printable(&offender.name));
+    // The net key identifies the machine: an offender can rotate its vote key without a vote.
+    ensure!(
+        current.validators().any(|(_, it)| it.name == name && it.net_key == offender.net_key),
+        "the machine that signed its statements has been replaced since"
+    );
+    Ok(format!(
+        "{} signed conflicting statements in view {} of epoch {epoch}",
+        printable(name),
+        evidence.view()
+    ))
+}
+
+fn decode(proof: &str) -> Option<(u64, Evidence)> {
+    let (epoch, hex) = proof.split_once(':')?;
+    let mut decoder = Decoder::new(HEXLOWER.decode(hex.as_bytes()).ok()?.into());
+    let evidence = Evidence::decode(&mut decoder).ok()?;
+    decoder.finish().ok()?;
+    Some((epoch.parse().ok()?, evidence))
+}

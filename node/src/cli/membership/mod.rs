@@ -1,0 +1,34 @@
+//! What the commands that change the committee have in common: they read it from a node, describe changes, and check
+//! evidence.
+
+pub(super) mod evidence;
+pub(super) mod signer;
+pub(super) mod words;
+
+use anyhow::{Context as _, Result, ensure};
+use ledger_types::{NetworkId, Protocol, setting};
+use txfamilies::topology::Membership;
+
+use super::client::Connection;
+use super::item::text_at;
+
+/// The id of the network that a node says it is in.
+fn reported_network_id(connection: &Connection) -> Result<NetworkId> {
+    Ok(text_at(&connection.get("/status", &[])?, "/data/node/network_id")?.parse()?)
+}
+
+pub(super) fn read_membership(connection: &Connection) -> Result<Membership> {
+    let value = connection.setting_value(setting::TOPOLOGY)?;
+    value.and_then(|value| Membership::decode(&value)).context("the node's state has no valid dgt.topology")
+}
+
+/// Like [`read_membership`], but fails if the network's rules allow no changes.
+pub(super) fn read_changeable(connection: &Connection) -> Result<Membership> {
+    ensure!(
+        Protocol::read(connection.setting_value(setting::PROTOCOL)?.as_deref())? >= Protocol::V2,
+        "the committee is fixed while dgt.protocol is 1. Upgrade all nodes to this version, then vote for the new \
+         rules: dgt proposal create dgt.protocol=2{}",
+        connection.flag()
+    );
+    read_membership(connection)
+}

@@ -1,0 +1,70 @@
+//! Signs declarations on behalf of a validator whose folder is on this machine.
+
+use std::time::{Duration, Instant};
+
+use anyhow::{Context as _, Result, ensure};
+use ledger_types::topology::Validator;
+use ledger_types::{NetworkId, PrivateKey};
+use txfamilies::sign_batch;
+use txfamilies::topology::{Declaration, Membership, TopologyFamily};
+
+use super::{read_changeable, reported_network_id};
+use crate::cli::client::Connection;
+use crate::cli::output::printable;
+use crate::cli::submit::{BatchRejected, commit, nonce};
+use crate::home::Home;
+use crate::network_file::read_network;
+use crate::vote_keys::VoteKeys;
+
+pub(in crate::cli) struct NodeSigner<'a> {
+    connection: &'a Connection,
+    /// The private key of `validator`.
+    key: PrivateKey,
+    pub(in crate::cli) validator: Validator,
+    pub(in crate::cli) keys: VoteKeys,
+    pub(in crate::cli) membership: Membership,
+    pub(in crate::cli) network_id: NetworkId,
+}
+
+impl<'a> NodeSigner<'a> {
+    /// Fails unless the node at `connection` is in the folder's network, and its committee lists a key of the folder.
+    pub(in crate::cli) fn read(home: &Home, connection: &'a Connection) -> Result<Self> {
+        let folder = home.path().display();
+        let network_id = read_network(&home.network_file())?.lineage().current();
+        ensure!(
+            reported_network_id(connection)? == network_id,
+            "the node that answers is in another network than {folder}; choose another one with --url"
+        );
+        // The keys are read first, so that the committee is at least as new as the names of their files.
+        let keys = VoteKeys::read(home)?;
+        let membership = read_changeable(connection)?;
+        let committee = &membership.committee;
+        let seat = keys
+            .seat_in(committee)
+            .and_then(|(id, key)| Some((committee.validator(id)?.clone(), key.private.clone())));
+        let (validator, key) = seat.with_context(|| {
+            format!("the committee lists no vote key of {folder}: the node has left it or not joined yet")
+        })?;
+        Ok(Self { connection, key, validator, keys, membership, network_id })
+    }
+
+    /// Safe to print.
+    pub(in crate::cli) fn name(&self) -> String {
+        printable(&self.validator.name)
+    }
+
+    /// Returns once the declaration is committed. Sends it again if another change of the committee took its block.
+    pub(in crate::cli) fn declare(&self, declaration: &Declaration, wait: Duration) -> Result<()> {
+        let deadline = Instant::now() + wait;
+        let is_second_change =
+            |BatchRejected(reason): &BatchRejected| reason == TopologyFamily::SECOND_CHANGE;
+        loop {
+            let transaction = declaration.clone().transaction().with_nonce(nonce()?);
+            match commit(self.connection, sign_batch(&self.key, &[transaction]), wait) {
+                Err(error)
+                    if error.downcast_ref().is_some_and(is_second_change) && Instant::now() < deadline => {}
+                outcome => return outcome,
+            }
+        }
+    }
+}

@@ -1,0 +1,59 @@
+//! Proposals for `dgt.topology`. Unlike other settings, an accepted one waits for nodes before it takes effect.
+
+use std::io::Write;
+
+use anyhow::{Result, anyhow, bail};
+use ledger_types::setting;
+use txfamilies::topology::TopologyChange;
+
+use crate::cli::client::Connection;
+use crate::cli::membership::{evidence, read_changeable, read_membership, words};
+use crate::cli::output::printable;
+
+/// The change that a proposal contains, if any.
+pub(super) fn change_in(key: &str, value: &str) -> Option<TopologyChange> {
+    TopologyChange::parse(value).ok().filter(|_| key == setting::TOPOLOGY)
+}
+
+/// Prints a change before the user's key accepts it.
+///
+/// # Errors
+/// If the ledger would reject the change, or if its evidence is false and `allow_false_evidence` is not set.
+pub(super) fn review(
+    out: &mut dyn Write,
+    connection: &Connection,
+    change: &TopologyChange,
+    allow_false_evidence: bool,
+) -> Result<()> {
+    let membership = read_changeable(connection)?;
+    let next = membership.check(change).map_err(|reason| {
+        let can_be_forced = membership.check(&TopologyChange { force: true, ..change.clone() }).is_ok();
+        anyhow!("{}{}", printable(&reason), if can_be_forced { " (`dgt topology ... --force`)" } else { "" })
+    })?;
+    words::print_change(out, change, &membership.committee, &next)?;
+    for verdict in evidence::verify_all(connection, &membership.committee, change) {
+        match verdict {
+            Ok(proven) => writeln!(out, "evidence  verified: {proven}")?,
+            Err(error) if allow_false_evidence => eprintln!("warning: {error:#}"),
+            Err(error) => bail!("{error:#}. Nothing was sent"),
+        }
+    }
+    Ok(())
+}
+
+/// Prints what a change that was just agreed still needs.
+pub(super) fn print_awaited(out: &mut dyn Write, connection: &Connection, id: &str) -> Result<()> {
+    let membership = read_membership(connection)?;
+    if let Some((agreed, next)) = membership.prospects().find(|(agreed, _)| agreed.id == id) {
+        let current = &membership.committee;
+        writeln!(out, "It {}.", words::awaited(current, &next, |key| agreed.ready.contains_key(key)))?;
+        if current.validators().count() == 1 && next.validators().count() > 1 {
+            writeln!(out, "If the first node has no network.address yet, set it and restart the node.")?;
+        }
+    }
+    Ok(writeln!(
+        out,
+        "To see the committee and the changes that wait, run\n  dgt topology show{}",
+        connection.flag()
+    )?)
+}
