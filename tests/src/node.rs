@@ -42,6 +42,12 @@ impl Home {
         Self { folder: folder.clone(), place: place.as_ref().to_owned() }
     }
 
+    /// The folder of another node, in the same test folder.
+    #[must_use]
+    pub fn beside(&self, place: &str) -> Self {
+        Self::within(&self.folder, place)
+    }
+
     /// The folder to pass as `--home`.
     pub fn path(&self) -> PathBuf {
         self.folder.path().join(&self.place)

@@ -411,7 +411,7 @@ pub fn wait<T>(what: &str, mut look: impl FnMut() -> Result<T, String>) -> T {
 }
 
 /// Finds `count` consecutive free ports and returns the first one.
-pub(crate) fn free_ports(count: u64) -> u16 {
+pub fn free_ports(count: u64) -> u16 {
     let mut seed = [0; 8];
     getrandom::fill(&mut seed).expect("reading OS randomness");
     let mut random = Random::new(u64::from_le_bytes(seed));

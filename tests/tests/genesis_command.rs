@@ -100,6 +100,9 @@ fn members_create_a_network_from_their_public_key_files() {
     let two = make(&["--out", "two.toml", "--clusters", "2"]);
     assert!(two.stderr.contains("warning") && two.stderr.contains("one cluster"), "{two:?}");
     assert_eq!(shown(&two.ok(), "may be down"), "c1: 0 of 2, c2: 0 of 2");
+    let by_nodes = make(&["--out", "nodes.toml", "--clusters", "2", "--quorum", "nodes"]).ok();
+    assert_eq!(shown(&by_nodes, "may be down"), "c1: 1 of 2, c2: 1 of 2");
+    assert!(by_nodes.contains("can fork the chain alone"), "{by_nodes}");
     assert!(make(&["--out", "three.toml", "--clusters", "3"]).failed(1).contains("--clusters 3"));
     let one_key = home.scratch("a1/keys/vote.pub");
     let refusal =

@@ -3,13 +3,14 @@
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 #![allow(clippy::print_stderr, reason = "a long run reports its results")]
 
+mod joining;
 mod limits;
 mod members;
 mod trouble;
 mod upgrade;
 
 use std::io::Write as _;
-use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 
 use ledger_types::proto::client as proto;
 use ledger_types::signature::Curve;
@@ -32,4 +33,13 @@ fn new_batch() -> proto::Batch {
     static COUNT: AtomicU32 = AtomicU32::new(0);
     let name = format!("observed{}", COUNT.fetch_add(1, Ordering::Relaxed));
     sign_batch(&key(Curve::Ed25519, "observer"), &[set(&name, 1)])
+}
+
+/// Stops a writer even if the test fails.
+struct Over<'a>(&'a AtomicBool);
+
+impl Drop for Over<'_> {
+    fn drop(&mut self) {
+        self.0.store(true, Ordering::SeqCst);
+    }
 }

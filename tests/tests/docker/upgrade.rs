@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use tests::client::Outcome;
 use tests::containers::{Containers, Release};
 
-use crate::{is_skipped, new_batch};
+use crate::{Over, is_skipped, new_batch};
 
 /// Nodes are upgraded one after the other. Clients that avoid the node being upgraded are never refused.
 #[test]
@@ -53,13 +53,4 @@ fn no_batch_is_refused_during_a_rolling_upgrade() {
     }
     network.wait_same_head();
     network.bring_out().check_same_files();
-}
-
-/// Stops the writer even if the test fails.
-struct Over<'a>(&'a AtomicBool);
-
-impl Drop for Over<'_> {
-    fn drop(&mut self) {
-        self.0.store(true, Ordering::SeqCst);
-    }
 }
