@@ -14,7 +14,7 @@ use crate::config::Settings;
 use crate::home::Home;
 use crate::network_file::{check_time, read_network, write_whole};
 use crate::node_keys::{NewNode, ed25519, read_needed};
-use crate::peers::check_first_committee;
+use crate::peers::{check_first_committee, may_have_later_committee};
 use crate::reason::reason;
 use crate::refusal::{Refusal, Subject};
 use crate::unused::{self, Stored};
@@ -54,7 +54,7 @@ impl Seat {
         // Only the ledger knows later committees, and it may be empty.
         let has_restored_later_key =
             operator == Operator::Restored && genesis.topology.find(&VoteKey(ed25519(&vote_key)?)).is_none();
-        if !settings.join.is_empty() || has_restored_later_key || home.changed_committee_marker().exists() {
+        if has_restored_later_key || may_have_later_committee(home, settings) {
             return Ok(Self { own: None, net_key });
         }
         let own = place(&genesis.topology, home, &vote_key, &net_key)?;

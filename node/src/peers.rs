@@ -8,6 +8,7 @@ use ledger_types::topology::Validator;
 use ledger_types::{PrivateKey, PublicKey, Topology, ValidatorId};
 
 use crate::config::Settings;
+use crate::home::Home;
 use crate::names;
 
 /// The address on which to listen for other nodes. Only a node without peers may have none.
@@ -28,6 +29,11 @@ pub(crate) fn listen_address(settings: &Settings, topology: &Topology) -> Result
             bail!("network.address is not set: to join a network, this node needs an IP:PORT to listen on")
         }
     }
+}
+
+/// Whether the committee that this node belongs to may differ from the one in the network file.
+pub(crate) fn may_have_later_committee(home: &Home, settings: &Settings) -> bool {
+    !settings.join.is_empty() || home.changed_committee_marker().exists()
 }
 
 /// Checks that this node can link to all other validators in the network file.
@@ -65,17 +71,11 @@ pub(crate) fn check_first_committee(
     Ok(())
 }
 
-/// The addresses in the settings, by validator.
+/// The addresses in the settings by validator, and the names that the topology does not have.
 ///
 /// # Errors
-/// If a name is not in the network file, or two names belong to the same validator.
-pub(crate) fn addresses(settings: &Settings, topology: &Topology) -> Result<BTreeMap<ValidatorId, String>> {
-    let (addresses, strangers) = resolve(settings, topology)?;
-    refuse_strangers(&strangers).map(|()| addresses)
-}
-
-/// The addresses by validator, and the names that the topology does not have.
-fn resolve<'a>(
+/// If two names belong to the same validator.
+pub(crate) fn resolve<'a>(
     settings: &'a Settings,
     topology: &Topology,
 ) -> Result<(BTreeMap<ValidatorId, String>, Vec<&'a str>)> {
@@ -93,7 +93,7 @@ fn resolve<'a>(
     Ok((addresses, strangers))
 }
 
-fn refuse_strangers(strangers: &[&str]) -> Result<()> {
+pub(crate) fn refuse_strangers(strangers: &[&str]) -> Result<()> {
     if !strangers.is_empty() {
         let strangers = strangers.join(", ");
         bail!("network.peers names validators that are not in the network file: {strangers}");

@@ -73,6 +73,11 @@ impl VoteKeys {
         self.remove(&[self.files(NEXT).public, self.files(NEXT).private])
     }
 
+    /// The private files of all keys but `vote`.
+    pub(crate) fn rotation_files(&self) -> Vec<PathBuf> {
+        self.keys.iter().filter(|key| key.name != CURRENT).map(|key| self.files(&key.name).private).collect()
+    }
+
     /// The key of an unfinished rotation.
     pub(crate) fn next(&self) -> Option<&StoredKey> {
         self.named(NEXT)

@@ -7,9 +7,10 @@ use clap::{Args, Subcommand};
 
 use super::node_flags::{NodeFlags, environment};
 use super::output::{Cell, Column, List, ListStyle};
-use crate::config::{KEYS, ResolvedSettings, unknown_variables};
+use crate::config::{KEYS, ResolvedSettings, Settings, unknown_variables};
 use crate::home::Home;
-use crate::peers::addresses;
+use crate::peers;
+use crate::vote_keys::VoteKeys;
 use crate::wiring::read_network;
 
 const COLUMNS: &[Column] = &[
@@ -54,16 +55,29 @@ impl Config {
                 list.finish(None)
             }
             Command::Validate { node } => {
-                let settings = read(&node)?.settings;
-                let network = Home::new(&node.home)?.network_file();
-                // The names of peers can only be checked if there is a network file.
-                if network.exists() {
-                    addresses(&settings, read_network(&network)?.topology())?;
-                }
+                check_peers(&Home::new(&node.home)?, &read(&node)?.settings)?;
                 Ok(writeln!(out, "the settings are valid")?)
             }
         }
     }
+}
+
+/// Checks the names in `network.peers`, if the network file has the current committee.
+fn check_peers(home: &Home, settings: &Settings) -> Result<()> {
+    if !home.network_file().exists() || peers::may_have_later_committee(home, settings) {
+        return Ok(());
+    }
+    let network = read_network(&home.network_file())?;
+    let topology = network.topology();
+    let (addresses, strangers) = peers::resolve(settings, topology)?;
+    let own = VoteKeys::read(home).ok().and_then(|keys| Some(keys.seat_in(topology)?.0));
+    let is_complete = topology.validators().all(|(id, _)| Some(id) == own || addresses.contains_key(&id));
+    match peers::refuse_strangers(&strangers) {
+        // As at the start: these nodes may be about to join.
+        Err(error) if is_complete => eprintln!("warning: {error}"),
+        checked => checked?,
+    }
+    Ok(())
 }
 
 fn read(node: &NodeFlags) -> Result<ResolvedSettings> {

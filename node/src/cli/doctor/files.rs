@@ -7,6 +7,7 @@ use ledger::state_file::StateView;
 use ledger::store::{File, FileKind, FileOptions, LockError, StoreError};
 use ledger::{LedgerError, Reader};
 use ledger_types::{Protocol, setting};
+use txfamilies::topology::Membership;
 
 use super::machine::is_past;
 use super::report::Finding;
@@ -17,12 +18,13 @@ use crate::reason::reason;
 /// An upper bound on how many blocks the state store can be behind after a crash.
 const BEHIND: u64 = 128;
 
-/// Checks that a stopped node's files are complete and readable, and belong to its network.
-pub(super) fn files(home: &Home, genesis: &Genesis) -> Vec<Finding> {
+/// Checks that a stopped node's files are complete and readable, and belong to its network. Also returns the
+/// committee in its newest state, if that can be read.
+pub(super) fn files(home: &Home, genesis: &Genesis) -> (Vec<Finding>, Option<Membership>) {
     let data = home.data();
     let is_there = |kind: &FileKind| data.join(kind.file_name()).exists();
     if !FileKind::ALL.iter().any(is_there) {
-        return Vec::new();
+        return (Vec::new(), None);
     }
     let lost = FileKind::ALL.into_iter().filter(|kind| !is_there(kind)).map(|kind| {
         let fix = match kind {
@@ -35,21 +37,23 @@ pub(super) fn files(home: &Home, genesis: &Genesis) -> Vec<Finding> {
     });
     let lost: Vec<Finding> = lost.collect();
     if !lost.is_empty() {
-        return lost;
+        return (lost, None);
     }
     match Reader::of_stopped(&data, genesis.lineage.current()) {
         Ok(reader) => {
             let head = reader.head().height;
             let time_ms = reader.header(head).ok().flatten().map_or(0, |header| header.time_ms);
+            let value = reader.state(&setting::address(setting::TOPOLOGY), head).ok().flatten();
             drop(reader);
             let clock = is_past(time_ms, &format!("block {head}"));
-            clock.into_iter().chain(rules(&data, head)).chain(votes(&data, genesis)).collect()
+            let findings = clock.into_iter().chain(rules(&data, head)).chain(votes(&data, genesis));
+            (findings.collect(), value.and_then(|value| Membership::decode(&value)))
         }
         // The next start completes what a crash interrupted.
-        Err(LedgerError::Behind { blocks, .. }) => rules(&data, blocks).into_iter().collect(),
+        Err(LedgerError::Behind { blocks, .. }) => (rules(&data, blocks).into_iter().collect(), None),
         // `folder::folder` reports missing permissions.
-        Err(LedgerError::Lock(LockError::Io { .. })) => Vec::new(),
-        Err(error) => vec![Finding::error(error.to_string(), fix_of(&error))],
+        Err(LedgerError::Lock(LockError::Io { .. })) => (Vec::new(), None),
+        Err(error) => (vec![Finding::error(error.to_string(), fix_of(&error))], None),
     }
 }
 

@@ -9,6 +9,7 @@ use super::report::{Finding, Severity};
 use crate::home::Home;
 use crate::keys::{ADMIN, KeyFiles};
 use crate::node_keys::{read, unreadable};
+use crate::vote_keys::VoteKeys;
 
 /// All permissions of owner, group and others.
 const ALL: u32 = 0o777;
@@ -114,6 +115,8 @@ pub(super) fn keys(home: &Home) -> Vec<Finding> {
         };
         findings.extend(read.err().map(Finding::from));
     }
+    let rotated = VoteKeys::read(home).map(|keys| keys.rotation_files()).unwrap_or_default();
+    findings.extend(rotated.iter().filter_map(|private| open_to_others(private)));
     findings
 }
 

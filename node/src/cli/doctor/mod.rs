@@ -10,6 +10,7 @@ mod network;
 mod report;
 mod running;
 
+use std::collections::BTreeMap;
 use std::io::Write;
 use std::path::PathBuf;
 
@@ -18,7 +19,8 @@ use clap::Args;
 use consensus::store::Operator;
 use genesis::Genesis;
 use ledger::store::FileKind;
-use ledger_types::ValidatorId;
+use ledger_types::Topology;
+use ledger_types::topology::NetKey;
 
 use self::report::{Finding, Report};
 use super::node_flags::{NodeFlags, environment};
@@ -27,9 +29,11 @@ use super::testnet::ports::is_of_another_process;
 use super::testnet::process::{Pid, holder};
 use crate::config::{Settings, unknown_variables};
 use crate::home::Home;
-use crate::identity::{Beginning, Identity};
+use crate::identity::{Beginning, Identity, Seat};
+use crate::node_keys::{ed25519, unreadable};
 use crate::reason::reason;
 use crate::refusal::Subject;
+use crate::vote_keys::VoteKeys;
 use crate::wiring::{read_network, tls_of};
 
 #[derive(Debug, Args)]
@@ -82,10 +86,8 @@ impl Doctor {
         };
         // The same check as at the next start.
         let identity = Identity::read(&home, &settings, self.network.as_deref(), Operator::Silent);
-        let (own, mut network) = match identity {
-            Ok(identity) if identity.beginning() == Beginning::Nothing => {
-                (identity.seat.and_then(|seat| seat.own), Vec::new())
-            }
+        let (seat, mut network) = match identity {
+            Ok(identity) if identity.beginning() == Beginning::Nothing => (identity.seat, Vec::new()),
             Ok(_) => (None, Vec::new()),
             Err(refusal) if refusal.subject == Subject::Keys => {
                 // `folder::keys` may already have found the same problem.
@@ -118,13 +120,15 @@ impl Doctor {
             report.add("network", "no network file yet: the next start creates a network of one", network);
             return Ok(report);
         };
-        network.extend(own.and_then(|own| network::unreachable(&genesis, &settings, own)));
+        network.extend(
+            seat.as_ref().and_then(|seat| network::unreachable(&genesis.topology, &settings, seat.own)),
+        );
         report.add("network", genesis.lineage.current().to_string(), network);
         let clock = machine::is_past(genesis.time_ms, "the network").into_iter().collect();
         report.add("clock", "compared with the network's start time", clock);
         match process {
             Some(pid) => examine_running(&mut report, &settings, &genesis, pid),
-            None => examine_stopped(&mut report, &home, &settings, &genesis, own),
+            None => examine_stopped(&mut report, &home, &settings, &genesis, seat.as_ref()),
         }
         for url in &self.other {
             report.add("other", url.clone(), running::other(url, &genesis));
@@ -156,12 +160,36 @@ fn examine_stopped(
     home: &Home,
     settings: &Settings,
     genesis: &Genesis,
-    own: Option<ValidatorId>,
+    seat: Option<&Seat>,
 ) {
     let has_begun = home.data().join(FileKind::Block.file_name()).exists();
-    report.add("files", home.data().display().to_string(), files::files(home, genesis));
-    if let Some(own) = own {
-        report.add("peers", "network.peers", network::reach(genesis, settings, own, has_begun));
+    let (findings, membership) = files::files(home, genesis);
+    report.add("files", home.data().display().to_string(), findings);
+    let Some(seat) = seat else { return };
+    let (committee, declared) = match (membership, seat.own) {
+        (Some(membership), _) => (membership.committee, membership.addresses),
+        (None, Some(_)) => (genesis.topology.clone(), BTreeMap::new()),
+        (None, None) => return,
+    };
+    let findings = match VoteKeys::read(home).map(|keys| Some(keys.seat_in(&committee)?.0)) {
+        Ok(Some(own)) => network::reach(&committee, &declared, settings, own, has_begun),
+        Ok(None) => vec![outside(&committee, seat)],
+        Err(error) => vec![unreadable(home, &error).into()],
+    };
+    report.add("peers", "network.peers", findings);
+}
+
+/// The finding for a node none of whose vote keys is in the committee of its newest block.
+fn outside(committee: &Topology, seat: &Seat) -> Finding {
+    match ed25519(&seat.net_key).ok().and_then(|key| committee.find_by_net_key(&NetKey(key))) {
+        Some(place) => Finding::warning(
+            format!("the vote key that the newest block lists for {place} is not in the folder keys"),
+            "if the ledger is older than the last rotation, start the node; otherwise put that key back",
+        ),
+        None => Finding::warning(
+            "the node is not in the committee of its newest block: it has not joined yet, or has left",
+            "start it; `dgt status` then says what is missing",
+        ),
     }
 }
 

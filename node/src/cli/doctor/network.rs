@@ -1,32 +1,36 @@
 //! Checks that the node and its peers can reach each other.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, TcpStream, ToSocketAddrs as _};
 use std::time::Duration;
 
-use genesis::Genesis;
-use ledger_types::ValidatorId;
+use ledger_types::{Topology, ValidatorId};
 
 use super::report::Finding;
 use crate::config::Settings;
 use crate::network::Transport;
-use crate::peers::addresses;
-use crate::{clusters, names};
+use crate::{clusters, names, peers};
 
 /// Timeout for connecting to a peer.
 const PATIENCE: Duration = Duration::from_secs(2);
 
 /// Reports a loopback address for the links if a peer is on another machine.
-pub(super) fn unreachable(genesis: &Genesis, settings: &Settings, own: ValidatorId) -> Option<Finding> {
+pub(super) fn unreachable(
+    topology: &Topology,
+    settings: &Settings,
+    own: Option<ValidatorId>,
+) -> Option<Finding> {
     let is_local = |host: &str| {
         host == "localhost"
             || host.trim_matches(['[', ']']).parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback())
     };
-    let addresses = addresses(settings, &genesis.topology).ok()?;
     let is_far = |address: &String| address.rsplit_once(':').is_some_and(|(host, _)| !is_local(host));
-    let (peer, address) = addresses.iter().find(|(id, address)| **id != own && is_far(address))?;
+    // Without an own place, `topology` may be outdated.
+    let place = |name: &str| own.and(names::find(topology, name));
+    let is_own = |name: &str| own.is_some() && place(name) == own;
+    let (name, address) = settings.peers.iter().find(|(name, address)| !is_own(name) && is_far(address))?;
     let listen = settings.network.filter(|listen| listen.ip().is_loopback())?;
-    let peer = names::both(&genesis.topology, *peer);
+    let peer = place(name).map_or_else(|| name.clone(), |id| names::both(topology, id));
     let what =
         format!("network.address is {listen}, which only this machine can reach, but {peer} is at {address}");
     let fix = "set network.address to an address that the peers can reach, or to 0.0.0.0 with the same port";
@@ -34,9 +38,11 @@ pub(super) fn unreachable(genesis: &Genesis, settings: &Settings, own: Validator
 }
 
 /// Checks that the peers accept connections; only a running node can verify their identity. If this node has
-/// never been started (`has_begun` is false), its peers may not be running yet either.
+/// never been started (`has_begun` is false), its peers may not be running yet either. `declared` has the
+/// addresses on the ledger.
 pub(super) fn reach(
-    genesis: &Genesis,
+    topology: &Topology,
+    declared: &BTreeMap<String, String>,
     settings: &Settings,
     own: ValidatorId,
     has_begun: bool,
@@ -44,22 +50,20 @@ pub(super) fn reach(
     if settings.transport != Transport::Tcp {
         return Vec::new();
     }
-    let topology = &genesis.topology;
-    let Ok(mut others) = addresses(settings, topology) else { return Vec::new() };
-    others.remove(&own);
+    let Ok((configured, _)) = peers::resolve(settings, topology) else { return Vec::new() };
     let failures: BTreeMap<ValidatorId, String> = std::thread::scope(|scope| {
-        let dial = |(id, address): (&ValidatorId, &String)| {
-            let id = *id;
-            let address = address.clone();
-            scope.spawn(move || Some((id, connect(&address).err()?)))
-        };
-        let dialling: Vec<_> = others.iter().map(dial).collect();
+        let others = topology.validators().filter(|(id, _)| *id != own);
+        let dialling = others.map(|(id, validator)| {
+            let addresses = configured.get(&id).into_iter().chain(declared.get(&validator.name));
+            scope.spawn(move || Some((id, failure(addresses.collect())?)))
+        });
+        let dialling: Vec<_> = dialling.collect();
         dialling.into_iter().filter_map(|thread| thread.join().ok().flatten()).collect()
     });
     let mut findings: Vec<Finding> = failures
         .iter()
         .map(|(id, reason)| {
-            let what = format!("cannot reach {} at {}: {reason}", names::both(topology, *id), others[id]);
+            let what = format!("cannot reach {} {reason}", names::both(topology, *id));
             let fix =
                 "ask its member whether it is running; if it is, correct network.peers or the firewalls";
             Finding::warning(what, fix)
@@ -73,6 +77,13 @@ pub(super) fn reach(
         });
     }
     findings
+}
+
+/// Why none of a peer's addresses accepts a connection. `None` if one does, or if there is none: then the peer dials.
+fn failure(addresses: BTreeSet<&String>) -> Option<String> {
+    let reasons =
+        addresses.into_iter().map(|address| Some(format!("at {address}: {}", connect(address).err()?)));
+    Some(reasons.collect::<Option<Vec<_>>>()?.join(", nor ")).filter(|reasons| !reasons.is_empty())
 }
 
 /// Tries all addresses of a host until one accepts. Fails with the last error.

@@ -3,12 +3,14 @@
 use std::time::Duration;
 
 use genesis::Genesis;
-use ledger_types::ValidatorId;
+use ledger_types::{Topology, ValidatorId, setting};
 use serde_json::Value;
+use txfamilies::topology::Membership;
 
 use super::machine::{CLOCK_FIX, CLOCK_MS};
 use super::report::Finding;
 use crate::cli::client::{Connection, reached};
+use crate::cli::item::bytes_at;
 use crate::clock::wall_ms;
 use crate::clusters;
 use crate::config::Settings;
@@ -44,14 +46,16 @@ pub(super) fn own(url: &str, genesis: &Genesis) -> Vec<Finding> {
     let duty = text(&node, "duty");
     let following = node.get("following");
     findings.extend(following.map(sources).unwrap_or_default());
+    findings.extend(transitions(&node));
+    let is_validator = ["following", "joining", "leaving"].iter().all(|field| node[field].is_null());
     if let Some(fault) = node["fault"].as_str() {
         let fix = "see docs/operating.md, Messages";
         findings.push(Finding::error(format!("the node does not take part in its network: {fault}"), fix));
-    } else if following.is_none() && !["votes", "silent", "asks"].contains(&duty.as_str()) {
+    } else if is_validator && !["votes", "silent", "asks"].contains(&duty.as_str()) {
         let what = format!("the node does not vote: its duty is {duty}");
         findings.push(Finding::error(what, "see docs/recovery.md, Restored nodes"));
     }
-    if following.is_none() && node["is_quorum_heard"] == Value::Bool(false) {
+    if is_validator && node["is_quorum_heard"] == Value::Bool(false) {
         let is_up = |id: ValidatorId| {
             let links = node["links"].as_array().map(Vec::as_slice).unwrap_or_default();
             let link = links.iter().find(|link| link["validator"] == id.to_string());
@@ -62,8 +66,8 @@ pub(super) fn own(url: &str, genesis: &Genesis) -> Vec<Finding> {
             node["heard"], node["validators"], node["quorum"]
         );
         // With a single cluster, the totals are enough.
-        let several = genesis.topology.clusters().get(1);
-        let clusters = several.and_then(|_| clusters::lacking(&genesis.topology, is_up));
+        let several = committee(url).filter(|committee| clusters::count(committee) > 1);
+        let clusters = several.and_then(|committee| clusters::lacking(&committee, is_up));
         let clusters = clusters.map(|lacking| format!(" ({lacking})"));
         let what = format!("{counts}{}: no block can become final", clusters.unwrap_or_default());
         findings.push(Finding::error(what, "start the validators whose links are down"));
@@ -74,12 +78,40 @@ pub(super) fn own(url: &str, genesis: &Genesis) -> Vec<Finding> {
         findings
             .push(Finding::warning(format!("the node is {lag} blocks behind the newest final block"), fix));
     }
-    for offender in node["offenders"].as_array().into_iter().flatten() {
-        let what = format!("{} signed conflicting statements", text(offender, "validator"));
-        findings.push(Finding::warning(what, "ask its member: most likely two nodes use the same vote key"));
-    }
+    findings.extend(offenders(&node, url));
     findings.extend(links(&node));
     findings
+}
+
+fn committee(url: &str) -> Option<Topology> {
+    let path = format!("/state/{}", setting::address(setting::TOPOLOGY));
+    let answer = Connection::new(url.to_owned()).probe(&path, PATIENCE).ok()?;
+    Some(Membership::decode(&bytes_at(&answer, "/data").ok()?)?.committee)
+}
+
+/// Reports a node on its way into or out of the committee, and a change that waits.
+fn transitions(node: &Value) -> impl Iterator<Item = Finding> {
+    let details = [
+        ("the node has not joined yet", &node["joining"]["detail"]),
+        ("the node has left the committee", &node["leaving"]["detail"]),
+        ("an agreed change has not taken effect", &node["change"]),
+    ];
+    details.into_iter().filter_map(|(what, detail)| {
+        Some(Finding::warning(format!("{what}: {}", detail.as_str()?), "see docs/membership.md"))
+    })
+}
+
+/// Reports faulty validators, except those that have been removed.
+fn offenders(node: &Value, url: &str) -> Vec<Finding> {
+    let finding = |offender: &Value| {
+        let name = offender["name"].as_str().or(offender["validator"].as_str())?;
+        let is_removed = offender["epoch"] != node["epoch"]
+            && committee(url).is_some_and(|it| it.validators().all(|(_, validator)| validator.name != name));
+        let fix = "ask its member: most likely two nodes use the same vote key. `dgt topology remove NAME --evidence` \
+                   proposes to remove it";
+        (!is_removed).then(|| Finding::warning(format!("{name} signed conflicting statements"), fix))
+    };
+    node["offenders"].as_array().into_iter().flatten().filter_map(finding).collect()
 }
 
 /// Checks the sources of a replica. One that works is enough.

@@ -148,7 +148,7 @@ impl Anchor {
         Ok(())
     }
 
-    fn epoch(&self, number: u64) -> Option<&Epoch> {
+    pub(in crate::cli) fn epoch(&self, number: u64) -> Option<&Epoch> {
         self.epochs.get(usize::try_from(number).ok()?)
     }
 
