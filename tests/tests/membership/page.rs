@@ -63,7 +63,8 @@ fn a_reader_adds_a_fifth_node_rotates_its_key_and_removes_another() {
     wait_all_vote_in(&network, 2);
 
     let [remove, status] = recipe("Removing a node").map(with_ports);
-    assert_says(&dgt(&network, &remove).ok(), "c1: c1-1, (vacant), c1-3, c1-4, c1-5");
+    let removed = dgt(&network, &remove).ok();
+    assert_says(&removed, "c1: c1-1, (vacant), c1-3, c1-4, c1-5");
     assert_says(&wait_for_words(&network, &status, "leaving    done"), "switched off");
     assert_healthy(&network, "net/dgt_clust/c1/dgt2");
     network.stop(1);

@@ -1,9 +1,9 @@
-//! The quorum by nodes.
+//! The quorum by nodes, and delegates.
 
 use tests::node::Home;
 use tests::testnet::Testnet;
 
-use crate::common::{ADMIN, assert_says, batch, dgt, wait_all_vote_in};
+use crate::common::{ADMIN, assert_says, batch, dgt, wait_all_vote_in, wait_votes_in};
 
 #[test]
 fn new_networks_count_by_nodes_where_that_is_equally_safe_and_explain_the_choice_elsewhere() {
@@ -56,4 +56,11 @@ fn two_clusters_of_two_vote_for_the_quorum_by_nodes_and_then_spare_any_node() {
     network.commit(0, &batch("needs the restored"));
     network.stop_all();
     network.check_votes();
+}
+
+#[test]
+fn removing_the_only_delegate_appoints_another() {
+    let network = Testnet::start(1, 2);
+    assert_says(&dgt(&network, &format!("topology remove c1-1 {ADMIN}")).ok(), "make c1-2 a delegate");
+    wait_votes_in(network.client(1), 1);
 }

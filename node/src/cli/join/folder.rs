@@ -1,6 +1,5 @@
 //! The files of a joining node: keys, settings, the network file, and the change that admits it.
 
-use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use anyhow::{Context as _, Result, bail, ensure};
@@ -9,6 +8,7 @@ use ledger_types::signature::Curve;
 use ledger_types::topology::NetKey;
 use ledger_types::{PrivateKey, VoteKey};
 use txfamilies::topology::{TopologyChange, is_endpoint};
+use ureq::http::Uri;
 
 use super::Join;
 use super::network::ServedNetwork;
@@ -143,7 +143,7 @@ fn peers(join: &Join, network: &ServedNetwork, mut peers: Vec<(String, String)>)
             continue;
         }
         let name = &validator.name;
-        match dialable(&network.addresses, name) {
+        match network.addresses.get(name).and_then(|address| dialable(address, &join.urls[0])) {
             Some(address) if is_meant(name) && !name.contains([',', '=', ' ']) => {
                 peers.push((name.clone(), address))
             }
@@ -157,7 +157,33 @@ fn peers(join: &Join, network: &ServedNetwork, mut peers: Vec<(String, String)>)
     peers
 }
 
-fn dialable(addresses: &BTreeMap<String, String>, name: &str) -> Option<String> {
-    let is_wildcard = |address: &str| address.parse::<SocketAddr>().is_ok_and(|it| it.ip().is_unspecified());
-    addresses.get(name).filter(|address| is_endpoint(address) && !is_wildcard(address)).cloned()
+/// The node at `url` reports a wildcard as its own address if it listens on all interfaces and advertises none.
+fn dialable(address: &str, url: &str) -> Option<String> {
+    let address = match address.parse::<SocketAddr>() {
+        Ok(socket) if socket.ip().is_unspecified() => {
+            format!("{}:{}", url.parse::<Uri>().ok()?.host()?, socket.port())
+        }
+        _ => address.to_owned(),
+    };
+    is_endpoint(&address).then_some(address)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{dialable, listen_address};
+
+    #[test]
+    fn a_node_listens_on_all_interfaces_unless_its_address_is_loopback() {
+        let listens = ["localhost:1", "[::1]:1", "new.example:1", "[2001:db8::1]:1"]
+            .map(|address| listen_address(address).unwrap().to_string());
+        assert_eq!(listens, ["127.0.0.1:1", "[::1]:1", "0.0.0.0:1", "[::]:1"]);
+    }
+
+    #[test]
+    fn a_wildcard_stands_for_the_node_that_was_asked_and_invalid_addresses_are_dropped() {
+        let url = "https://a1.example:8108";
+        assert_eq!(dialable("0.0.0.0:8101", url).unwrap(), "a1.example:8101");
+        assert_eq!(dialable("a2.example:8101", url).unwrap(), "a2.example:8101");
+        assert_eq!(dialable("a2.example:1,b1=b1.example:1", url), None);
+    }
 }

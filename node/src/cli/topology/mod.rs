@@ -168,6 +168,9 @@ impl Topology {
             Command::Withdraw { name, how } => (withdrawal(connection, name)?, how),
         };
         let steps = with_successor(step, &read_membership(connection)?.committee);
+        if steps.len() > 1 {
+            writeln!(out, "The cluster would have too few delegates, so this change also appoints one.")?;
+        }
         how.propose(out, connection, TopologyChange { steps, force: false })
     }
 }
