@@ -18,10 +18,10 @@ const RETIRED: &str = "vote-";
 
 pub(crate) struct VoteKeys {
     folder: PathBuf,
-    keys: Vec<StoredKey>,
+    keys: Vec<StoredVoteKey>,
 }
 
-pub(crate) struct StoredKey {
+pub(crate) struct StoredVoteKey {
     /// The name of its files, without the extension.
     pub(crate) name: String,
     pub(crate) private: PrivateKey,
@@ -39,14 +39,18 @@ impl VoteKeys {
             if let Some(name) = name.filter(|name| [CURRENT, NEXT].contains(name) || is_retired(name))
                 && let Some(private) = KeyFiles::new(&folder, name).read_of(Curve::Ed25519)?
             {
-                keys.push(StoredKey { name: name.to_owned(), public: VoteKey(ed25519(&private)?), private });
+                keys.push(StoredVoteKey {
+                    name: name.to_owned(),
+                    public: VoteKey(ed25519(&private)?),
+                    private,
+                });
             }
         }
         Ok(Self { folder, keys })
     }
 
     /// This node's place in a committee, and the key that is listed there.
-    pub(crate) fn seat_in(&self, topology: &Topology) -> Option<(ValidatorId, &StoredKey)> {
+    pub(crate) fn seat_in(&self, topology: &Topology) -> Option<(ValidatorId, &StoredVoteKey)> {
         let seats = self.keys.iter().filter_map(|key| Some((topology.find(&key.public)?, key)));
         seats.min_by_key(|(_, key)| &key.name)
     }
@@ -58,7 +62,7 @@ impl VoteKeys {
             return Ok(());
         };
         let is_only_copy =
-            |key: &&StoredKey| self.keys.iter().filter(|it| it.public == key.public).count() == 1;
+            |key: &&StoredVoteKey| self.keys.iter().filter(|it| it.public == key.public).count() == 1;
         if let Some(old) = self.named(CURRENT).filter(is_only_copy) {
             let mut name = format!("{RETIRED}{}", epoch.saturating_sub(1));
             // After a rollback, epoch numbers repeat.
@@ -79,7 +83,7 @@ impl VoteKeys {
     }
 
     /// The key of an unfinished rotation.
-    pub(crate) fn next(&self) -> Option<&StoredKey> {
+    pub(crate) fn next(&self) -> Option<&StoredVoteKey> {
         self.named(NEXT)
     }
 
@@ -90,24 +94,24 @@ impl VoteKeys {
 
     /// The key of an unfinished rotation, or a new one, which is durable on return. An existing one is never replaced:
     /// a declaration that names it may still be committed.
-    pub(crate) fn read_or_make_next(&self) -> Result<StoredKey> {
+    pub(crate) fn read_or_make_next(&self) -> Result<StoredVoteKey> {
         let private = match self.next() {
             Some(next) => next.private.clone(),
             None => self.files(NEXT).read_or_make(Curve::Ed25519)?.0,
         };
-        Ok(StoredKey { name: NEXT.to_owned(), public: VoteKey(ed25519(&private)?), private })
+        Ok(StoredVoteKey { name: NEXT.to_owned(), public: VoteKey(ed25519(&private)?), private })
     }
 
     /// Deletes the retired keys that are neither in the committee nor `awaited` there, and returns their names.
     pub(crate) fn forget(&self, committee: &Topology, awaited: &[VoteKey]) -> Result<Vec<&str>> {
-        let is_listed = |key: &StoredKey| committee.find(&key.public).is_some();
+        let is_listed = |key: &StoredVoteKey| committee.find(&key.public).is_some();
         ensure!(
             self.named(CURRENT).is_some_and(is_listed),
             "the committee does not list keys/{CURRENT}.priv, so an older key may still be needed. Wait until the \
              node has caught up; after a rollback, run `dgt rotate` first"
         );
         let is_obsolete =
-            |key: &&StoredKey| is_retired(&key.name) && !is_listed(key) && !awaited.contains(&key.public);
+            |key: &&StoredVoteKey| is_retired(&key.name) && !is_listed(key) && !awaited.contains(&key.public);
         let mut names: Vec<&str> =
             self.keys.iter().filter(is_obsolete).map(|key| key.name.as_str()).collect();
         names.sort_unstable();
@@ -117,7 +121,7 @@ impl VoteKeys {
         Ok(names)
     }
 
-    fn named(&self, name: &str) -> Option<&StoredKey> {
+    fn named(&self, name: &str) -> Option<&StoredVoteKey> {
         self.keys.iter().find(|key| key.name == name)
     }
 

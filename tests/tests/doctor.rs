@@ -346,7 +346,7 @@ fn foreign_key(network: &Testnet) {
     std::fs::create_dir(&kept).unwrap();
     swap(0, &|name| kept.join(name));
     swap(1, &|name| key(0, name));
-    doctor(network.home(0), &[]).only("network", "error", &["the network file has for c1-1"]);
+    doctor(network.home(0), &[]).only("network", "error", &["the network file lists for c1-1"]);
     pair.iter().for_each(|name| _ = std::fs::copy(kept.join(name), key(0, name)).unwrap());
 }
 

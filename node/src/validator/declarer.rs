@@ -15,7 +15,7 @@ use txfamilies::topology::{AgreedChange, Declaration, Membership, newcomers};
 use super::shared::ValidatorContext;
 use super::term::{Activity, CurrentTerm, Term};
 use crate::clock::wall_ms;
-use crate::vote_keys::{StoredKey, VoteKeys};
+use crate::vote_keys::{StoredVoteKey, VoteKeys};
 
 /// How long a declaration is valid, and so how long a node that has died can still count as ready.
 const VALID_MS: u64 = 60_000;
@@ -43,7 +43,7 @@ struct Prospect<'a> {
     agreed: &'a AgreedChange,
     next: Topology,
     own: ValidatorId,
-    key: &'a StoredKey,
+    key: &'a StoredVoteKey,
 }
 
 impl Declarer {

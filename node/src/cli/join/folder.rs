@@ -145,7 +145,7 @@ fn peers(join: &Join, network: &ServedNetwork, mut peers: Vec<(String, String)>)
         let name = &validator.name;
         match network.addresses.get(name).and_then(|address| dialable(address, &join.urls[0])) {
             Some(address) if is_meant(name) && !name.contains([',', '=', ' ']) => {
-                peers.push((name.clone(), address))
+                peers.push((name.clone(), address));
             }
             Some(address) => peers.push((id.to_string(), address)),
             None => eprintln!(

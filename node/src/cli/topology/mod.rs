@@ -167,7 +167,7 @@ impl Topology {
             Command::Quorum { rule: Some(by), how } => (ChangeStep::Quorum { by: by.into() }, how),
             Command::Withdraw { name, how } => (withdrawal(connection, name)?, how),
         };
-        let steps = with_successor(step, &read_membership(connection)?.committee);
+        let steps = with_successor(&step, &read_membership(connection)?.committee);
         if steps.len() > 1 {
             writeln!(out, "The cluster would have too few delegates, so this change also appoints one.")?;
         }
@@ -188,7 +188,7 @@ impl Proposing {
 }
 
 /// The step, and if it removes a delegate that its cluster cannot spare, a second one that appoints another.
-fn with_successor(step: ChangeStep, committee: &ledger_types::Topology) -> Vec<ChangeStep> {
+fn with_successor(step: &ChangeStep, committee: &ledger_types::Topology) -> Vec<ChangeStep> {
     let is_valid = |steps: &Vec<ChangeStep>| {
         TopologyChange { steps: steps.clone(), force: false }.apply_to(committee).is_ok()
     };
