@@ -24,12 +24,12 @@ fn build() -> PathBuf {
     let built = cargo()
         .current_dir(workspace::root())
         // Building the whole workspace gives dependencies the same features as `cargo test --workspace`.
-        // There are no examples, but asking for them also enables the features of dev-dependencies.
+        // Without a test, the dev-dependencies would be missing, and most crates would be compiled again.
         .args([
             "build",
             "--workspace",
             "--bins",
-            "--examples",
+            "--test=house",
             "--quiet",
             "--profile",
             profile,
