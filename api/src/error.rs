@@ -19,6 +19,9 @@
 //! | 113 | 404 | the state of the block is no longer kept |
 //! | 114 | 500 | the receipts of a block are too large for a run |
 //! | 115 | 400 | `from_epoch` is not a number |
+//! | 118 | 404 | the coin has not been issued |
+//! | 119 | 400 | an account is malformed, or has a wrong checksum |
+//! | 120 | 404 | the account does not exist |
 
 use std::any::Any;
 
@@ -135,6 +138,12 @@ error_table! {
         "The receipts of this block exceed 256 MiB, the limit of a run."
     EpochInvalid 115 BAD_REQUEST "Invalid Epoch"
         "The 'from_epoch' query parameter must be a decimal number."
+    CoinNotFound 118 NOT_FOUND "Coin Not Found"
+        "This network has not issued its coin yet."
+    AccountInvalid 119 BAD_REQUEST "Invalid Account"
+        "An account is 0x and 44 lower-case hex characters that end with its checksum."
+    AccountNotFound 120 NOT_FOUND "Account Not Found"
+        "The account has not been opened, and has received nothing."
 }
 
 /// An error response.
@@ -322,6 +331,9 @@ The message of code 15 is only the reason. An unknown route returns 404 with the
             (113, 404),
             (114, 500),
             (115, 400),
+            (118, 404),
+            (119, 400),
+            (120, 404),
         ];
         let rows: Vec<_> = ErrorKind::ALL.iter().map(|kind| kind.row()).collect();
         assert!(rows.iter().map(|row| (row.0, row.1.as_u16())).eq(expected));

@@ -14,6 +14,7 @@ mod answers;
 mod body;
 mod call;
 mod closing;
+mod coin;
 mod committed;
 mod connection;
 mod cors;
@@ -44,6 +45,7 @@ mod tls;
 mod wire;
 
 pub use admin::{LogLevels, admin_router};
+pub use coin::{AccountChange, CoinError, CoinSource, StateAtHeight};
 pub use connection::serve;
 pub use intake::{BatchIntake, IntakeError, Submission};
 pub use limits::{ApiLimits, Cors};

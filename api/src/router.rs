@@ -11,8 +11,8 @@ use tower_http::compression::CompressionLayer;
 
 use crate::limits::ApiLimits;
 use crate::routes::{
-    batches, blocks, certificates, dag, docs, events, health, history, metrics, network, proofs, receipts,
-    runs, state, status, statuses, subscriptions, transactions,
+    batches, blocks, certificates, dag, dec, docs, events, health, history, legacy, metrics, network, proofs,
+    receipts, runs, state, status, statuses, subscriptions, transactions,
 };
 use crate::shared::{ApiContext, ApiState};
 use crate::{after, answers, error};
@@ -23,6 +23,7 @@ pub fn router(state: ApiState, limits: ApiLimits) -> Router {
     let shared = Arc::new(ApiContext::new(state, limits));
     let router = sawtooth_routes()
         .merge(own_routes())
+        .nest("/legacy", sawtooth_routes().route("/gates", get(legacy::gates)))
         .route_layer(from_fn_with_state(Arc::clone(&shared), after::wait))
         .fallback(docs::elsewhere)
         .method_not_allowed_fallback(error::not_allowed)
@@ -65,6 +66,10 @@ fn own_routes() -> Router<Arc<ApiContext>> {
         .route("/dag", get(dag::list))
         .route("/dag/{id}", get(dag::fetch))
         .route("/graph", get(dag::graph))
+        .route("/dec", get(dec::coin))
+        .route("/dec/accounts", get(dec::accounts))
+        .route("/dec/accounts/{account}", get(dec::account))
+        .route("/dec/accounts/{account}/history", get(dec::history))
         .route("/blocks/{id}/certificate", get(certificates::of_block))
         .route("/votes", get(certificates::by_height))
         .route("/transactions/{id}/proof", get(proofs::of_transaction))

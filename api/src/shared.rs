@@ -8,6 +8,7 @@ use ledger::reader::Head;
 use ledger_types::BlockId;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 
+use crate::coin::CoinSource;
 use crate::deltas::{BlockDelta, Deltas};
 use crate::error::{ApiError, ApiResult, ErrorKind};
 use crate::intake::BatchIntake;
@@ -29,6 +30,7 @@ pub struct ApiState {
     pub head: watch::Receiver<u64>,
     pub finality: Arc<dyn FinalitySource>,
     pub runs: Arc<dyn RunSource>,
+    pub coin: Arc<dyn CoinSource>,
     pub status: Arc<dyn StatusSource>,
     /// Shared by all routers of the node.
     pub metrics: Arc<Metrics>,

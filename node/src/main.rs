@@ -9,6 +9,7 @@ mod batches;
 mod cli;
 mod clock;
 mod clusters;
+mod coin;
 mod config;
 mod engine;
 mod fault;

@@ -18,6 +18,7 @@ use tokio::net::TcpListener;
 use tokio::runtime::Runtime;
 use tokio::sync::watch;
 
+use crate::coin::DecRecords;
 use crate::config::Settings;
 use crate::fault::Fault;
 use crate::file_check::FileCheck;
@@ -177,6 +178,7 @@ impl Node {
             intake,
             head,
             finality: Arc::new(Certificates(ledger.clone())),
+            coin: Arc::new(DecRecords),
             runs: Arc::new(RunServer::start(ledger.clone(), self.genesis.lineage.origin(), on_panic)?),
             status,
             metrics,

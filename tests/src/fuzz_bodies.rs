@@ -10,6 +10,7 @@
 //! for verification, so only their values are compared.
 
 mod consensus;
+mod dec;
 mod families;
 mod mutation;
 mod permissions;
@@ -21,6 +22,7 @@ mod texts;
 mod topology;
 
 pub use consensus::{certificate, consensus_message, consensus_record, statement};
+pub use dec::dec_payload;
 pub use families::{
     bgt_payload, bgt_wallets, intkey_payload, setting_value, settings_payload, settings_proposals, xo_payload,
 };
@@ -54,7 +56,7 @@ bodies! {
     batch, batch_frame, batch_list, bgt_payload, bgt_wallets, block, block_header, certificate, consensus_message,
     consensus_record, entry, presence_record, identity_payload, identity_state, ids, intkey_payload, network_file,
     pages, receipt, rejection, setting_value, settings_payload, settings_proposals, state_node, state_node_key,
-    state_proof, statement, topology_change, topology_payload,
+    state_proof, statement, topology_change, topology_payload, dec_payload,
     transaction_header, xcert_payload, xcert_state, xo_payload,
 }
 

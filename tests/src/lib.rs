@@ -29,6 +29,7 @@ pub mod load;
 pub mod load_generator;
 pub mod measure;
 pub mod memory;
+pub mod money;
 pub mod namespaces;
 pub mod node;
 pub mod packages;

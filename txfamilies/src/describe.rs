@@ -11,7 +11,7 @@ use prost::Message as _;
 
 use crate::cbor::{Item, read_state};
 use crate::topology::{self, Declaration};
-use crate::{bgt, identity, intkey, settings, xcert, xo};
+use crate::{bgt, dec, identity, intkey, settings, xcert, xo};
 
 /// How many entries of a policy are described.
 const POLICY_ENTRIES: usize = 5;
@@ -20,6 +20,7 @@ const POLICY_ENTRIES: usize = 5;
 pub fn transaction(family: &str, version: &str, payload: &[u8]) -> Option<String> {
     let text = match (family, version) {
         ("bgt", "1.0") => of_bgt(&bgt::Payload::decode(payload, Protocol::NEWEST).ok()?),
+        ("dec", "1.0") => dec::Payload::decode(payload).ok()?.to_string(),
         ("intkey", "1.0") => of_intkey(&intkey::Payload::decode(payload, Protocol::NEWEST).ok()?),
         ("xo", "1.0") => of_xo(&xo::Payload::decode(payload).ok()?),
         (topology::FAMILY, "1.0") => of_declaration(&Declaration::decode(payload).ok()?),
@@ -48,6 +49,7 @@ pub fn state(address: &Address, value: &[u8]) -> Option<String> {
             let wallets = bgt::decode_wallets(value).ok()?;
             ("bgt", wallets.iter().map(|(name, wallet)| holds(name, wallet.decimals)).collect())
         }
+        dec::NAMESPACE => ("dec", vec![dec::DecRecord::decode(value).ok()?.to_string()]),
         intkey::NAMESPACE => {
             let number = |item| if let Item::Unsigned(number) = item { Some(number) } else { None };
             let names = read_state(value).ok()?.into_iter();
@@ -154,7 +156,7 @@ fn of_xcert(payload: &xcert::Payload) -> String {
 }
 
 /// The name itself if it is one plain word, otherwise quoted and escaped.
-fn word(name: &str) -> String {
+pub(crate) fn word(name: &str) -> String {
     let is_plain = |character: char| character.is_alphanumeric() || "-_.".contains(character);
     match !name.is_empty() && name.chars().all(is_plain) {
         true => name.to_owned(),

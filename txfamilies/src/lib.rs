@@ -8,6 +8,7 @@
 
 pub mod bgt;
 pub mod client;
+pub mod dec;
 pub mod describe;
 pub mod identity;
 pub mod intkey;
@@ -18,6 +19,7 @@ pub mod xcert;
 pub mod xo;
 
 mod cbor;
+mod cbor_writer;
 mod message_map;
 mod named_value;
 mod registry;

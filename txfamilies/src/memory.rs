@@ -43,6 +43,10 @@ impl MemoryContext {
         self.begin_block()
     }
 
+    pub fn set_block_time_ms(&mut self, time_ms: u64) {
+        self.block_time_ms = time_ms;
+    }
+
     /// Applies a transaction atomically: a failed one changes nothing.
     pub fn apply(
         &mut self,

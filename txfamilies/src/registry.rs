@@ -3,6 +3,7 @@
 use ledger_types::family::{FamilyDescription, FamilyRegistry, TransactionFamily};
 
 use crate::bgt::Bgt;
+use crate::dec::Dec;
 use crate::identity::IdentityFamily;
 use crate::intkey::Intkey;
 use crate::settings::SettingsFamily;
@@ -17,8 +18,8 @@ pub fn registry() -> Registry {
     Registry
 }
 
-static FAMILIES: [&dyn TransactionFamily; 7] =
-    [&SettingsFamily, &Bgt, &Intkey, &Xo, &TopologyFamily, &IdentityFamily, &Xcert];
+static FAMILIES: [&dyn TransactionFamily; 8] =
+    [&SettingsFamily, &Bgt, &Intkey, &Xo, &TopologyFamily, &IdentityFamily, &Xcert, &Dec];
 
 impl FamilyRegistry for Registry {
     fn find(&self, name: &str, version: &str) -> Option<&dyn TransactionFamily> {
@@ -50,6 +51,6 @@ mod tests {
         }
         assert!(registry().find("", "1.0").is_none());
         assert!(registry().find("Intkey", "1.0").is_none());
-        assert_eq!(registry().describe_all().len(), 7);
+        assert_eq!(registry().describe_all().len(), 8);
     }
 }

@@ -34,6 +34,7 @@ pub(super) struct SuccessResponse {
 #[derive(Clone, Copy)]
 pub(super) enum Parameter {
     PathId,
+    PathAccount,
     PathAddress,
     PathHeight,
     Head,
@@ -54,8 +55,8 @@ pub(super) enum Parameter {
 }
 
 use Parameter::{
-    After, FromEpoch, Head, Height, Ids, IdsRequired, LastEventId, Limit, PathAddress, PathHeight, PathId,
-    Prefix, Prefixes, Proof, Reverse, Start, Wait, WaitForBlock,
+    After, FromEpoch, Head, Height, Ids, IdsRequired, LastEventId, Limit, PathAccount, PathAddress,
+    PathHeight, PathId, Prefix, Prefixes, Proof, Reverse, Start, Wait, WaitForBlock,
 };
 
 impl Parameter {
@@ -64,6 +65,7 @@ impl Parameter {
         let text = |pattern: &str| json!({"type": "string", "pattern": pattern});
         let (place, name, required, schema, description) = match self {
             PathId => ("path", "id", true, id, "The id: 128 lower-case hex characters."),
+            PathAccount => ("path", "account", true, text("^0x[0-9a-f]{44}$"), "The account."),
             PathAddress => {
                 let schema = text("^[0-9a-f]{70}$");
                 ("path", "address", true, schema, "The address: 70 lower-case hex characters.")
@@ -242,6 +244,20 @@ pub(super) const OPERATIONS: &[Operation] = &[
         &[CountInvalid, HeadNotFound, PagingInvalid, SortInvalid, InvalidResourceId]),
     get("/dag/{id}", "getVertex", "A block as a vertex", &[PathId, Head], json("VertexAnswer", "The vertex."),
         &[InvalidResourceId, HeadNotFound, BlockNotFound]),
+    get("/dec", "getCoin", "The coin with its supply and pools", &[Head, After], json("CoinAnswer", "The coin."),
+        &[InvalidResourceId, HeadNotFound, BatchNotFound, StateNotKept, CoinNotFound]),
+    get("/dec/accounts", "getAccounts", "The coin's accounts, in the order of their addresses",
+        &[Head, Start, Limit, Reverse("default"), After], json("AccountList", "A page of accounts."),
+        &[CountInvalid, HeadNotFound, PagingInvalid, SortInvalid, InvalidResourceId, BatchNotFound, StateNotKept]),
+    get("/dec/accounts/{account}", "getAccount", "An account with its owners, holds and tokens",
+        &[PathAccount, Head, After],
+        json("AccountAnswer", "The account. `truncated` means that it has more than the 1,000 holds or tokens shown."),
+        &[InvalidResourceId, HeadNotFound, BatchNotFound, StateNotKept, AccountInvalid, AccountNotFound]),
+    get("/dec/accounts/{account}/history", "getAccountHistory", "The changes of an account's balance, newest first",
+        &[PathAccount, Head, Start, Limit, After],
+        json("BalanceChangeList", "A page of changes. `with` is the other account, or the name of a pool."),
+        &[CountInvalid, HeadNotFound, PagingInvalid, SortInvalid, InvalidResourceId, BatchNotFound, StateNotKept,
+            AccountInvalid, AccountNotFound]),
     get("/docs", "getDocs", "This description as a web page", &[],
         text("text/html", "A self-contained web page."), &[]),
     get("/events", "getEvents", "Block commits and state deltas as they happen", &[Prefixes, LastEventId],
@@ -253,6 +269,8 @@ pub(super) const OPERATIONS: &[Operation] = &[
         text("text/vnd.graphviz", "Graphviz text."),
         &[CountInvalid, HeadNotFound, PagingInvalid, SortInvalid, InvalidResourceId]),
     get("/healthz", "getHealth", "Whether the process responds", &[], json("Health", "The process responds."), &[]),
+    get("/legacy/gates", "getLegacyGates", "The delegates and this node, for the dec command of DGT", &[],
+        json("LegacyGates", "The nodes by name. Sawtooth's routes are also served under /legacy."), &[]),
     get("/metrics", "getMetrics", "Metrics for Prometheus", &[],
         text("application/openmetrics-text", "OpenMetrics text."), &[]),
     get("/network", "getNetwork", "The network file, the proofs of later committees, and addresses", &[FromEpoch],

@@ -5,7 +5,7 @@
 use serde_json::{Map, Value, json};
 
 pub(super) fn all() -> Map<String, Value> {
-    let groups = [envelopes(), chain(), finality(), node()];
+    let groups = [envelopes(), chain(), finality(), money(), node()];
     groups.into_iter().flatten().map(|(name, schema)| (name.to_owned(), schema)).collect()
 }
 
@@ -55,6 +55,49 @@ fn envelopes() -> Vec<(&'static str, Value)> {
         ("VertexAnswer", value(reference("Vertex"))),
         ("VertexList", list("Vertex")),
         ("Votes", answer(array(reference("CastVote")))),
+    ]
+}
+
+#[rustfmt::skip]
+fn money() -> Vec<(&'static str, Value)> {
+    let amount = json!({"type": "string", "pattern": r"^-?[0-9]+(\.[0-9]+)?$"});
+    let account = json!({"type": "string", "pattern": "^0x[0-9a-f]{44}$"});
+    let (flag, integer) = (json!({"type": "boolean"}), json!({"type": "integer"}));
+    let pinned = |data| object(json!({"data": reference(data), "head": id(), "link": text()}));
+    let summary = json!({
+        "account": account, "address": address(), "balance": amount, "frozen": flag, "limit": amount, "on": flag,
+        "spend_period": integer,
+    });
+    let mut whole = summary.clone();
+    whole["holds"] = array(object(json!({
+        "amount": amount, "arbiter": nullable("string"), "name": text(), "payee": account, "until_ms": number(),
+    })));
+    whole["owners"] = reference("Signers");
+    whole["tokens"] = array(object(json!({
+        "amount": amount, "kind": {"type": "string", "enum": ["fungible", "unique"]}, "token": text(),
+    })));
+    whole["truncated"] = flag.clone();
+    let gate = with_optional(json!({"addr": text(), "this": flag}), &["this"]);
+    vec![
+        ("Account", object(whole)),
+        ("AccountAnswer", pinned("Account")),
+        ("AccountList", list("AccountSummary")),
+        ("AccountSummary", object(summary)),
+        ("BalanceChange", object(json!({
+            "balance": amount, "block_num": number(), "change": amount, "tid": nullable("string"), "time_ms": number(),
+            "transaction_id": id(), "verb": text(), "with": text(),
+        }))),
+        ("BalanceChangeList", list("BalanceChange")),
+        ("Coin", object(json!({
+            "admin": account, "burns_left": integer, "burnt": amount, "circulating": amount, "consortium": account,
+            "decimals": integer, "issued_ms": number(), "issuers": reference("Signers"), "limit": amount, "name": text(),
+            "pools": object(json!({"foundation": amount, "minting": amount, "sale": amount})),
+            "signers": reference("Signers"), "spend_period": integer, "supply": amount, "symbol": nullable("string"),
+            "total": amount,
+        }))),
+        ("CoinAnswer", pinned("Coin")),
+        ("LegacyGates", answer(json!({"type": "object", "additionalProperties": gate}))),
+        ("Signers", object(json!({"members": array(account), "needed": integer}))),
     ]
 }
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::extract::State;
 use bytes::Bytes;
 use ledger::reader::{ReadError, StateQuery};
-use ledger_types::Address;
+use ledger_types::{Address, AddressPrefix};
 
 use crate::call::Call;
 use crate::envelope::Envelope;
@@ -14,7 +14,7 @@ use crate::paging::{Listed, Page};
 use crate::query::{PageRequest, SortOrder, parse_prefix};
 use crate::routes::proofs;
 use crate::shapes::{Base64, StateShape};
-use crate::shared::ApiContext;
+use crate::shared::{ApiContext, Pin};
 
 /// How many values are read from the ledger at a time. Kept small, because a value may be as large as 1 MiB and a page
 /// may end early.
@@ -29,15 +29,26 @@ pub(crate) async fn list(State(shared): State<Arc<ApiContext>>, call: Call) -> A
             let request = call.query.page(&shared.limits)?;
             let pin = shared.pin(call.query.head()?, ErrorKind::BlockNotFound)?;
             let prefix = parse_prefix(call.query.get("address").unwrap_or_default())?;
-            let reverse = call.query.order("default")? == SortOrder::Reversed;
-            let all = StateQuery { prefix, height: pin.height, start: None, reverse, limit: CHUNK + 1 };
-            let page = page_of_values(shared, &all, &request)?;
+            let page = page_under(shared, &call, prefix, pin, &request)?;
             let shape =
                 |(address, value): &Value| StateShape { address: *address, data: Base64(value.clone()) };
             let shapes = page.items().iter().map(shape).collect();
             Ok(page.respond(shapes, &call, &request, pin.id))
         })
         .await
+}
+
+/// A page of the values under a prefix, in the order that the call asks for.
+pub(super) fn page_under(
+    shared: &ApiContext,
+    call: &Call,
+    prefix: AddressPrefix,
+    pin: Pin,
+    request: &PageRequest,
+) -> ApiResult<Page<Value>> {
+    let reverse = call.query.order("default")? == SortOrder::Reversed;
+    let all = StateQuery { prefix, height: pin.height, start: None, reverse, limit: CHUNK + 1 };
+    page_of_values(shared, &all, request)
 }
 
 /// # Errors

@@ -4,6 +4,7 @@
 mod administration;
 mod batch_statuses;
 mod client;
+mod coin;
 mod epochs;
 mod errors;
 mod events;
@@ -13,6 +14,7 @@ mod network;
 mod node;
 mod openapi;
 mod resources;
+mod schema;
 mod serving;
 mod signing;
 mod subscriptions;

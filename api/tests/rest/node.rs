@@ -244,6 +244,7 @@ impl Node {
             metrics: Arc::new(Metrics::new(topology.validators().map(|(id, _)| id))),
             finality: engine.clone(),
             runs: engine.clone(),
+            coin: Arc::new(crate::coin::NotIssued),
             status: engine.clone(),
             description: Arc::new(NodeDescription {
                 endpoint: "tcp://127.0.0.1:8101".into(),

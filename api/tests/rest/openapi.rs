@@ -2,10 +2,9 @@
 
 use std::path::Path;
 
-use serde_json::Value;
-
 use crate::epochs::in_epoch_3;
 use crate::node::Node;
+use crate::schema::check;
 use crate::signing::{address, batch};
 
 /// `DGT_BLESS=1` updates the golden copy. Review the diff before you commit it.
@@ -34,7 +33,9 @@ async fn every_get_response_matches_its_schema() {
     node.commit_all(&[&batch]).await;
     let head = node.ledger.head().id;
     let transaction = batch.transactions[0].id;
-    let document = node.get("/openapi.json").await.json();
+    let mut document = node.get("/openapi.json").await.json();
+    // These routes need the family dec, so the test `money` checks them.
+    document["paths"].as_object_mut().unwrap().retain(|path, _| !path.starts_with("/dec"));
     let mut checked = 0;
     for (path, item) in document["paths"].as_object().unwrap() {
         let Some(get) = item.get("get") else { continue };
@@ -82,63 +83,6 @@ async fn every_get_response_matches_its_schema() {
     let described = &document["paths"]["/blocks/{id}"]["get"]["responses"]["400"]["content"]["application/json"]
         ["schema"];
     check(&document, described, &missing.json(), "/blocks/1");
-}
-
-/// Validates a value. Supports the parts of JSON Schema that the description uses.
-fn check(document: &Value, schema: &Value, value: &Value, at: &str) {
-    assert!(matches(document, schema, value), "{at}: {value}\ndoes not match\n{schema}");
-    let schema = resolve(document, schema);
-    if let (Some(properties), Some(fields)) = (schema["properties"].as_object(), value.as_object()) {
-        for (name, field) in fields {
-            check(document, &properties[name], field, &format!("{at} .{name}"));
-        }
-    }
-    for item in value.as_array().into_iter().flatten().filter(|_| schema["items"].is_object()) {
-        check(document, &schema["items"], item, &format!("{at} []"));
-    }
-}
-
-fn resolve<'a>(document: &'a Value, schema: &'a Value) -> &'a Value {
-    match schema["$ref"].as_str() {
-        Some(reference) => document.pointer(reference.trim_start_matches('#')).unwrap(),
-        None => schema,
-    }
-}
-
-fn matches(document: &Value, schema: &Value, value: &Value) -> bool {
-    let schema = resolve(document, schema);
-    if let Some(choices) = schema["oneOf"].as_array() {
-        return choices.iter().filter(|choice| matches(document, choice, value)).count() == 1;
-    }
-    let names = |value: &Value| match value {
-        Value::Null => vec!["null"],
-        Value::Bool(_) => vec!["boolean"],
-        Value::Number(_) => vec!["integer", "number"],
-        Value::String(_) => vec!["string"],
-        Value::Array(_) => vec!["array"],
-        Value::Object(_) => vec!["object"],
-    };
-    let kinds = match &schema["type"] {
-        Value::String(kind) => vec![kind.as_str()],
-        Value::Array(kinds) => kinds.iter().filter_map(Value::as_str).collect(),
-        _ => names(value),
-    };
-    let has_kind = names(value).iter().any(|name| kinds.contains(name));
-    let is_one = schema["enum"].as_array().is_none_or(|values| values.contains(value));
-    let is_const = schema.get("const").is_none_or(|one| one == value);
-    let fields = value.as_object();
-    let has_required = schema["required"].as_array().is_none_or(|required| {
-        required.iter().all(|name| fields.is_some_and(|fields| fields.contains_key(name.as_str().unwrap())))
-    });
-    let is_closed = schema["additionalProperties"] == Value::Bool(false);
-    let has_no_other = !is_closed
-        || fields.is_none_or(|fields| fields.keys().all(|name| schema["properties"].get(name).is_some()));
-    let nested = schema["properties"].as_object().is_none_or(|properties| {
-        properties.iter().all(|(name, schema)| {
-            fields.and_then(|fields| fields.get(name)).is_none_or(|field| matches(document, schema, field))
-        })
-    });
-    has_kind && is_one && is_const && has_required && has_no_other && nested
 }
 
 #[tokio::test]

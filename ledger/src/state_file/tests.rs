@@ -231,7 +231,7 @@ fn a_block_is_executed_although_its_base_state_is_pruned_meanwhile() {
 struct NoVotes;
 
 impl Votes for NoVotes {
-    fn outlives(&self, _: &[u8], _: bytes::Bytes, _: u64) -> bool {
+    fn outlives(&self, _: &[u8], _: bytes::Bytes, _: &ledger_types::BlockHeader) -> bool {
         true
     }
 

@@ -86,15 +86,15 @@ fn wallet(name: &str) -> Result<String, String> {
 }
 
 #[derive(Debug, Args)]
-struct Signing {
+pub(super) struct Signing {
     #[command(flatten)]
-    connection: Connection,
+    pub(super) connection: Connection,
     /// File of the private key [default: ~/.dgt/keys/default.priv, created if missing].
     #[arg(long, value_name = "FILE")]
     key: Option<PathBuf>,
     /// Wait up to this many seconds for the batch to be committed; 0 does not wait.
     #[arg(long, default_value_t = 30, value_name = "SECONDS")]
-    wait: u64,
+    pub(super) wait: u64,
 }
 
 impl Bgt {
@@ -129,7 +129,7 @@ impl Signing {
         submit::report(out, &self.connection, &[id], Duration::from_secs(self.wait))
     }
 
-    fn private_key(&self) -> Result<PrivateKey> {
+    pub(super) fn private_key(&self) -> Result<PrivateKey> {
         if let Some(path) = &self.key {
             return read_private(path, Curve::Ed25519);
         }

@@ -9,7 +9,7 @@ use clap::{CommandFactory as _, Parser, Subcommand};
 use super::output::Stdout;
 use super::proof::{VerifyCertificate, VerifyProof};
 use super::{
-    archive, backup, batch, bgt, block, completions, config, digest, doctor, dumps, export, genesis,
+    archive, backup, batch, bgt, block, completions, config, dec, digest, doctor, dumps, export, genesis,
     identity, init, join, keygen, mdb, peer, proposal, receipt, rollback, rotate, settings, start, state,
     status, testnet, topology, transaction, verify,
 };
@@ -69,6 +69,9 @@ enum Command {
     /// Open, change and list wallets of demo tokens.
     #[command(subcommand)]
     Bgt(bgt::Bgt),
+    /// Issue the network's coin, pay with it, and trade the members' tokens.
+    #[command(subcommand)]
+    Dec(Box<dec::Dec>),
     /// Print a digest of the records in each file of a stopped node, to compare nodes and backups.
     Digest(digest::Digest),
     /// Write the records of an LMDB file as text, exactly as `mdb_dump -n` does.
@@ -151,6 +154,7 @@ fn execute(command: Command, out: &mut dyn Write) -> Result<()> {
         Command::Rotate(rotate) => rotate.run(out),
         Command::Status(status) => status.run(out),
         Command::Bgt(bgt) => bgt.run(out),
+        Command::Dec(dec) => dec.run(out),
         Command::Digest(digest) => digest.run(out),
         Command::Dump(dump) => dump.run(out),
         Command::Load(load) => load.run(out),

@@ -14,6 +14,7 @@ mod client;
 mod command;
 mod completions;
 mod config;
+mod dec;
 mod digest;
 mod doctor;
 mod dumps;

@@ -211,6 +211,10 @@ pub(super) fn bgt_payload() -> Vec<Vec<u8>> {
     ]
 }
 
+pub(super) fn dec_payload() -> Vec<Vec<u8>> {
+    super::dec::seeds()
+}
+
 /// The state after creating two wallets.
 pub(super) fn bgt_wallets() -> Vec<Vec<u8>> {
     let open =

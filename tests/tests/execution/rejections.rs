@@ -30,7 +30,7 @@ const SOURCES: [&str; 5] = [
 const NO_RULES: [&str; 4] = ["client.rs", "describe.rs", "memory.rs", "registry.rs"];
 
 /// The folders of families that protocol version 1 does not have. Their own tests compare their messages.
-const LATER_FAMILIES: [&str; 3] = ["identity", "topology", "xcert"];
+const LATER_FAMILIES: [&str; 4] = ["dec", "identity", "topology", "xcert"];
 
 /// String literals that contain a space but appear in no rejection under protocol version 1.
 const NO_REJECTION: [&str; 7] = [

@@ -22,4 +22,5 @@ pub use ledger_types::setting::{NAMESPACE, address};
 pub use apply::SettingsFamily;
 pub use ballot::{OPEN_PROPOSALS, OPEN_PROPOSALS_BYTES, decode_candidates};
 pub use payload::{Payload, proposal_id, propose, vote};
+pub(crate) use values::authorized_keys;
 pub use values::{ALGORITHM_NAME, ALGORITHM_VERSION, AUTHORIZED_KEYS_MAX, KEY_BYTES, check_value};

@@ -44,6 +44,7 @@ pub fn check_value(key: &str, value: &str, protocol: Protocol) -> Result<(), Str
         match key {
             setting::PROTOCOL => return check_raised(value, protocol),
             setting::TRANSACTION_FAMILIES => return parse_families(value).map(drop),
+            setting::DEC_FAUCET => return check_integer(key, value, &(0..=u64::MAX)),
             // 0 means no limit, as in Sawtooth.
             setting::MAX_BATCHES_PER_BLOCK => return check_integer(key, value, &(0..=BATCHES)),
             _ => {}
@@ -67,7 +68,7 @@ pub(super) fn is_topology_change(key: &str, protocol: Protocol) -> bool {
 }
 
 /// Splits the value of `authorized_keys`.
-pub(super) fn authorized_keys(value: &str) -> impl Iterator<Item = &str> {
+pub(crate) fn authorized_keys(value: &str) -> impl Iterator<Item = &str> {
     value.split(',').map(str::trim).filter(|key| !key.is_empty())
 }
 

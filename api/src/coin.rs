@@ -1,0 +1,61 @@
+//! The interface through which the API reads the records of the family dec. This crate does not know their format.
+
+use ledger::Reader;
+use ledger::reader::ReadError;
+use ledger_types::receipt::Receipt;
+use ledger_types::{AddressPrefix, TransactionId, VoteKey};
+use serde_json::Value;
+
+/// Presents the coin and its accounts as JSON, by the schemas in the OpenAPI description. The node implements this trait.
+pub trait CoinSource: Send + Sync + 'static {
+    fn coin(&self, state: StateAtHeight<'_>) -> Result<Value, CoinError>;
+
+    fn account(&self, state: StateAtHeight<'_>, account: &str) -> Result<Value, CoinError>;
+
+    /// Covers the addresses of all accounts.
+    fn accounts_prefix(&self) -> AddressPrefix;
+
+    /// Presents the value at such an address as an item of a list.
+    fn account_summary(&self, value: &[u8]) -> Result<Value, CoinError>;
+
+    /// The latest transaction that changed an account's balance.
+    fn last_change(
+        &self,
+        state: StateAtHeight<'_>,
+        account: &str,
+    ) -> Result<Option<TransactionId>, CoinError>;
+
+    /// How a transaction changed an account's balance, if it did.
+    fn change(&self, receipt: &Receipt, account: &str) -> Option<AccountChange>;
+
+    fn account_of(&self, key: &VoteKey) -> String;
+}
+
+/// The state after the block at a height.
+#[derive(Clone, Copy)]
+pub struct StateAtHeight<'a> {
+    pub reader: &'a Reader,
+    pub height: u64,
+}
+
+/// An entry in the history of an account.
+pub struct AccountChange {
+    /// A JSON object.
+    pub fields: Value,
+    /// The transaction of the entry before.
+    pub previous: Option<TransactionId>,
+}
+
+#[derive(Debug)]
+pub enum CoinError {
+    NoCoin,
+    InvalidAccount,
+    NoAccount,
+    Read(ReadError),
+}
+
+impl From<ReadError> for CoinError {
+    fn from(error: ReadError) -> Self {
+        Self::Read(error)
+    }
+}

@@ -1,0 +1,41 @@
+//! `/legacy`: the base URL for the `dec` command of DGT. That client needs the gates as an object, while other clients
+//! rely on `/gates` being a list, and nothing in a request tells them apart.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use axum::extract::State;
+use serde::Serialize;
+
+use crate::call::Call;
+use crate::envelope::Envelope;
+use crate::error::ApiResult;
+use crate::shared::ApiContext;
+
+#[derive(Serialize)]
+struct LegacyGateShape {
+    addr: String,
+    /// The client only tests whether this key is present.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    this: bool,
+}
+
+/// `GET /legacy/gates`: the delegates and this node, by name.
+pub(crate) async fn gates(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
+    let seat = shared.api.status.status().seat;
+    let epoch = shared.api.description.epochs.current();
+    let mut gates = BTreeMap::new();
+    for (id, validator) in epoch.topology.validators() {
+        let this = seat.place == Some(id);
+        if this || validator.delegate {
+            let cluster = epoch.topology.clusters().get(usize::from(id.cluster)).map_or("", |it| &it.name);
+            let addr = shared.api.coin.account_of(&validator.vote_key);
+            gates.insert(format!("{cluster}.{}", validator.name), LegacyGateShape { addr, this });
+        }
+    }
+    // A replica has no account, but the client fails without an entry for the node that answers.
+    if !gates.values().any(|gate| gate.this) {
+        gates.insert("replica".to_owned(), LegacyGateShape { addr: String::new(), this: true });
+    }
+    Ok(Envelope::data(gates).link(call.link_to("/legacy/gates", &[])).ok())
+}

@@ -1,0 +1,112 @@
+//! `dgt dec account`.
+
+use std::io::Write;
+
+use anyhow::{Result, ensure};
+use clap::{Args, Subcommand};
+use serde_json::Value;
+use txfamilies::dec::{AccountOptions, Command, Decimal, Order};
+
+use super::reports::{Listing, Whose};
+use super::wallet::{AsKey, AsOwner};
+use crate::cli::client::Connection;
+use crate::cli::item::cell_at;
+use crate::cli::output::{Cell, Column, DocumentStyle, Row, print_document};
+
+const COLUMNS: &[Column] = &[
+    Column { key: "account", heading: "ACCOUNT" },
+    Column { key: "balance", heading: "BALANCE" },
+    Column { key: "status", heading: "STATUS" },
+];
+
+#[derive(Debug, Subcommand)]
+pub(in crate::cli) enum Accounts {
+    /// Open the key's account. Only accounts with other owners need this.
+    Open {
+        /// How many owners must sign, then all of them. They cannot be changed later.
+        #[arg(long, num_args = 2.., value_names = ["M", "ACCOUNT"])]
+        owners: Vec<String>,
+        #[command(flatten)]
+        options: Options,
+        #[command(flatten)]
+        key: AsKey,
+    },
+    /// Change an account's limits, or switch it on or off.
+    Set {
+        #[command(flatten)]
+        options: Options,
+        #[command(flatten)]
+        owner: AsOwner,
+    },
+    /// Show an account with its owners, holds and tokens.
+    Show {
+        #[command(flatten)]
+        whose: Whose,
+        #[command(flatten)]
+        style: DocumentStyle,
+    },
+    /// Print the account of a key or an alias.
+    Id(Whose),
+    /// List all accounts.
+    List {
+        #[command(flatten)]
+        connection: Connection,
+        #[command(flatten)]
+        listing: Listing,
+    },
+}
+
+#[derive(Debug, Args)]
+pub(in crate::cli) struct Options {
+    /// The largest payment; 0 for no limit.
+    #[arg(long, value_name = "AMOUNT")]
+    limit: Option<Decimal>,
+    /// The shortest time between two payments.
+    #[arg(long, value_name = "SECONDS")]
+    spend_period: Option<u64>,
+    /// Whether coins and tokens can leave the account.
+    #[arg(long, value_parser = ["on", "off"])]
+    status: Option<String>,
+}
+
+impl From<Options> for AccountOptions {
+    fn from(Options { limit, spend_period, status }: Options) -> Self {
+        Self { limit, spend_period, is_on: status.map(|status| status == "on") }
+    }
+}
+
+impl Accounts {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        match self {
+            Self::Open { owners, options, key } => {
+                let wallet = key.wallet()?;
+                wallet.send(
+                    out,
+                    Command::Open { options: options.into(), owners: wallet.node.signers(&owners)? },
+                )
+            }
+            Self::Set { options, owner } => {
+                let options = AccountOptions::from(options);
+                ensure!(options != AccountOptions::default(), "give --limit, --spend-period or --status");
+                owner.wallet()?.send(out, Order::Options(options))
+            }
+            Self::Show { whose, style } => {
+                let answer = whose.connection.get(&format!("/dec/accounts/{}", whose.id()?), &[])?;
+                print_document(out, style.format, &answer["data"])
+            }
+            Self::Id(whose) => Ok(writeln!(out, "{}", whose.id()?)?),
+            Self::List { connection, listing } => {
+                listing.print(out, &connection, "/dec/accounts", COLUMNS, row)
+            }
+        }
+    }
+}
+
+fn row(account: &Value) -> Result<Row> {
+    let status = match (account["frozen"] == true, account["on"] == true) {
+        (true, _) => "frozen",
+        (false, true) => "on",
+        (false, false) => "off",
+    };
+    Ok(vec![cell_at(account, "/account")?, cell_at(account, "/balance")?, Cell::Text(status.to_owned())])
+}

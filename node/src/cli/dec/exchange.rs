@@ -1,0 +1,143 @@
+//! `dgt dec exchange`. Seller and buyer pass each other a file with one signed transaction per line, in base64.
+
+use std::io::Write;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, Result, anyhow, bail, ensure};
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
+use clap::Subcommand;
+use ledger_types::Transaction;
+use ledger_types::proto::client as proto;
+use prost::Message as _;
+use txfamilies::dec::{Decimal, Offer, Order};
+
+use super::lookup::Lookup;
+use super::token::Lot;
+use super::wallet::{AsOwner, Wallet};
+use crate::cli::bgt::Signing;
+use crate::cli::client::Connection;
+use crate::clock::wall_ms;
+use crate::text_file::read_text_file;
+
+#[derive(Debug, Subcommand)]
+pub(in crate::cli) enum Exchange {
+    /// As the seller, print a signed offer. Nothing is posted.
+    #[command(mut_arg("valid", |valid| valid.default_value("3600")))]
+    Offer {
+        #[command(flatten)]
+        lot: Lot,
+        /// The buyer.
+        #[arg(long, value_name = "ACCOUNT")]
+        to: String,
+        /// The price of the whole lot, in coins.
+        #[arg(long, value_name = "AMOUNT")]
+        price: Decimal,
+        #[command(flatten)]
+        owner: AsOwner,
+    },
+    /// Check an offer, and show it with the token's issuer.
+    Show {
+        /// What `offer` printed.
+        file: PathBuf,
+        #[command(flatten)]
+        connection: Connection,
+    },
+    /// As the buyer, print the offer with a signed payment. Nothing is posted.
+    Accept {
+        /// What `offer` printed.
+        file: PathBuf,
+        /// The agreed price. An offer with another price is refused.
+        #[arg(long, value_name = "AMOUNT")]
+        price: Decimal,
+        /// The account that buys [default: the key's].
+        #[arg(long, visible_alias = "from", value_name = "ACCOUNT")]
+        by: Option<String>,
+        #[command(flatten)]
+        signing: Signing,
+    },
+    /// As the seller, check the payment and post both transactions.
+    Settle {
+        /// What `accept` printed.
+        file: PathBuf,
+        #[command(flatten)]
+        signing: Signing,
+    },
+}
+
+impl Exchange {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        match self {
+            Self::Offer { lot, to, price, owner } => {
+                let wallet = Wallet { now: true, ..owner.wallet()? };
+                price.positive_units(wallet.node.coin()?.charter.decimals).context("--price")?;
+                let (to, quantity) = (wallet.node.account(&to)?, lot.quantity()?);
+                let transfer = wallet.sign(Order::TokenTransfer {
+                    token: lot.token,
+                    to,
+                    quantity,
+                    price: Some(price),
+                })?;
+                eprintln!("{}", terms(wallet.node, &checked(wallet.node, &transfer)?)?);
+                print(out, &[transfer])
+            }
+            Self::Show { file, connection } => {
+                let (node, [transfer]) = (Lookup(&connection), read(&file, "offer")?);
+                Ok(writeln!(out, "{}", terms(node, &checked(node, &transfer)?)?)?)
+            }
+            Self::Accept { file, price, by, signing } => {
+                accept(out, &Wallet::new(&signing)?.acting_for(by.as_deref())?, &file, price)
+            }
+            Self::Settle { file, signing } => settle(out, &Wallet::new(&signing)?, &file),
+        }
+    }
+}
+
+fn accept(out: &mut dyn Write, wallet: &Wallet<'_>, file: &Path, price: Decimal) -> Result<()> {
+    let [transfer] = read(file, "offer")?;
+    let offer = checked(wallet.node, &transfer)?;
+    ensure!(offer.buyer == wallet.account(), "the offer is for another account, {}", offer.buyer);
+    ensure!(offer.price == price, "the offer's price is {}, not {price}", offer.price);
+    eprintln!("{}", terms(wallet.node, &offer)?);
+    print(out, &[transfer, offer.payment().sign(&wallet.key, &offer.transfer.signer)])
+}
+
+fn settle(out: &mut dyn Write, wallet: &Wallet<'_>, file: &Path) -> Result<()> {
+    let [transfer, payment] = read(file, "accept")?;
+    let offer = checked(wallet.node, &transfer)?;
+    ensure!(offer.transfer.signer == wallet.key.public_key(), "the offer was signed with another key");
+    let paid = offer.check_payment(&Transaction::from_proto(payment.clone())?);
+    paid.map_err(|problem| anyhow!("the payment is refused: {problem}"))?;
+    wallet.submit(out, vec![transfer, payment])
+}
+
+fn checked(node: Lookup<'_>, transfer: &proto::Transaction) -> Result<Offer> {
+    let offer = Offer::read(Transaction::from_proto(transfer.clone())?, node.network()?, wall_ms());
+    let offer = offer.map_err(|problem| anyhow!("the offer is refused: {problem}"))?;
+    // Otherwise a seller could pass off an earlier delivery as a new one.
+    let committed = node.0.get("/transactions", &[("id", &transfer.header_signature)])?;
+    ensure!(committed["data"][0].is_null(), "the offer is refused: its tokens have already been transferred");
+    Ok(offer)
+}
+
+/// Anyone can define a token with any free id, so only its issuer tells what it is worth.
+fn terms(node: Lookup<'_>, offer: &Offer) -> Result<String> {
+    let Offer { seller, buyer, token, quantity, price, .. } = offer;
+    let issuer = node.token(token)?.issuer;
+    Ok(format!("{quantity} of {token} for {price} coins\nissuer {issuer}\nseller {seller}\nbuyer  {buyer}"))
+}
+
+fn print(out: &mut dyn Write, transactions: &[proto::Transaction]) -> Result<()> {
+    Ok(transactions
+        .iter()
+        .try_for_each(|it| writeln!(out, "{}", BASE64_STANDARD.encode(it.encode_to_vec())))?)
+}
+
+fn read<const N: usize>(file: &Path, printed_by: &str) -> Result<[proto::Transaction; N]> {
+    let decode = |line: &str| proto::Transaction::decode(&BASE64_STANDARD.decode(line).ok()?[..]).ok();
+    let transactions: Option<Vec<_>> = read_text_file(file)?.split_whitespace().map(decode).collect();
+    match transactions.map(TryInto::try_into) {
+        Some(Ok(transactions)) => Ok(transactions),
+        _ => bail!("{}: not the output of `dgt dec exchange {printed_by}`", file.display()),
+    }
+}

@@ -1,0 +1,150 @@
+//! The commands of voters, issuers, the consortium's signers and the coin's admin.
+
+use std::io::Write;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, Result, ensure};
+use clap::{ArgGroup, Args, Subcommand};
+use txfamilies::dec::{AccountId, Appointment, CoinPool, Command, Decimal, Label, Order};
+
+use super::charter;
+use super::lookup::direct_account;
+use super::wallet::{AsKey, AsSigner, Wallet};
+
+#[derive(Debug, Subcommand)]
+pub(in crate::cli) enum Governance {
+    /// Vote for issuing the coin. It is issued once, when enough voters have sent the same terms.
+    #[command(after_help = concat!("An example of the file:\n\n", include_str!("coin.toml")))]
+    Emission {
+        /// The coin's terms, in TOML.
+        file: PathBuf,
+        #[command(flatten)]
+        key: AsKey,
+    },
+    /// Vote for replacing the coin's admin, its issuers or the consortium's signers.
+    Appoint(Appoint),
+    /// Pay from a pool, as an issuer.
+    Payout {
+        /// foundation, minting or sale.
+        pool: CoinPool,
+        /// The amount.
+        amount: Decimal,
+        /// The account that receives [default for the foundation pool: the consortium's].
+        #[arg(long, value_name = "ACCOUNT")]
+        to: Option<String>,
+        #[command(flatten)]
+        signer: AsSigner,
+    },
+    /// Destroy coins of the foundation pool, as a signer of the consortium's account.
+    Burn {
+        /// The amount.
+        #[arg(requires = "tid")]
+        amount: Decimal,
+        #[command(flatten)]
+        signer: AsSigner,
+    },
+    /// Freeze an account or set its limit, as the coin's admin.
+    Govern(Govern),
+    /// Give an account a name, as the coin's admin.
+    Alias {
+        /// The name, such as alice@example.org.
+        name: Label,
+        /// The account.
+        #[arg(required_unless_present = "disable")]
+        account: Option<String>,
+        /// End the alias for good.
+        #[arg(long, conflicts_with = "account")]
+        disable: bool,
+        #[command(flatten)]
+        key: AsKey,
+    },
+}
+
+#[derive(Debug, Args)]
+#[command(group = ArgGroup::new("change").required(true).multiple(true))]
+pub(in crate::cli) struct Appoint {
+    /// The new admin.
+    #[arg(long, group = "change", value_name = "ACCOUNT")]
+    admin: Option<String>,
+    /// How many issuers must sign, then all of them.
+    #[arg(long, group = "change", num_args = 2.., value_names = ["M", "ACCOUNT"])]
+    issuers: Vec<String>,
+    /// How many must sign for the consortium's account, then all signers.
+    #[arg(long, group = "change", num_args = 2.., value_names = ["M", "ACCOUNT"])]
+    signers: Vec<String>,
+    #[command(flatten)]
+    key: AsKey,
+}
+
+#[derive(Debug, Args)]
+#[command(group = ArgGroup::new("change").required(true).multiple(true))]
+pub(in crate::cli) struct Govern {
+    /// The account.
+    account: String,
+    /// Its largest payment, and the highest limit that its owners may set; 0 for no limit.
+    #[arg(long, group = "change", value_name = "AMOUNT")]
+    limit: Option<Decimal>,
+    /// Keep it from acting.
+    #[arg(long, group = "change")]
+    freeze: bool,
+    /// Let it act again.
+    #[arg(long, group = "change", conflicts_with = "freeze")]
+    unfreeze: bool,
+    #[command(flatten)]
+    signer: AsSigner,
+}
+
+impl Governance {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        match self {
+            Self::Emission { file, key } => {
+                let charter = charter::read(&file)?;
+                key.wallet()?.send(out, Command::Emission(Box::new(charter)))
+            }
+            Self::Appoint(appoint) => appoint.run(out),
+            Self::Payout { pool, amount, to, signer } => {
+                let wallet = signer.wallet()?;
+                let default =
+                    (pool == CoinPool::Foundation).then_some(wallet.node.coin()?.charter.consortium);
+                let to = wallet.node.optional_account(to.as_deref())?.or(default);
+                let to = to.with_context(|| format!("a payout from the {pool} pool needs --to"))?;
+                wallet.send(out, Command::Payout { pool, to, amount })
+            }
+            Self::Burn { amount, signer } => {
+                let wallet = signer.wallet()?;
+                let by = Some(wallet.node.coin()?.charter.consortium);
+                Wallet { by, ..wallet }.send(out, Order::Burn { amount })
+            }
+            Self::Govern(govern) => govern.run(out),
+            Self::Alias { name, account, key, .. } => {
+                let is_usable = direct_account(name.as_str(), Path::new("")).is_none();
+                ensure!(is_usable, "an alias must not look like an account, a public key or a .pub file");
+                let wallet = key.wallet()?;
+                let account = wallet.node.optional_account(account.as_deref())?;
+                wallet.send(out, Command::Alias { alias: AccountId::of_text(name.as_str()), account })
+            }
+        }
+    }
+}
+
+impl Appoint {
+    fn run(self, out: &mut dyn Write) -> Result<()> {
+        let wallet = self.key.wallet()?;
+        let appointment = Appointment {
+            admin: wallet.node.optional_account(self.admin.as_deref())?,
+            issuers: wallet.node.signers(&self.issuers)?,
+            signers: wallet.node.signers(&self.signers)?,
+        };
+        wallet.send(out, Command::Appoint(appointment))
+    }
+}
+
+impl Govern {
+    fn run(self, out: &mut dyn Write) -> Result<()> {
+        let wallet = self.signer.wallet()?;
+        let account = wallet.node.account(&self.account)?;
+        let frozen = (self.freeze || self.unfreeze).then_some(self.freeze);
+        let by = Some(wallet.node.coin()?.charter.admin);
+        Wallet { by, ..wallet }.send(out, Order::Govern { account, limit: self.limit, frozen })
+    }
+}

@@ -1,0 +1,89 @@
+//! Reads the family's records from a node, and finds the accounts that users name.
+
+use std::path::Path;
+
+use anyhow::{Context as _, Result};
+use ledger_types::{AddressPrefix, NetworkId, PublicKey};
+use txfamilies::dec::{AccountId, Alias, Coin, DecRecord, RecordKind, RecordName, Signers, Token, TokenId};
+
+use crate::cli::client::Connection;
+use crate::cli::item::{bytes_at, text_at};
+use crate::cli::pages::{End, Window, read_list};
+use crate::keys::read_public;
+
+#[derive(Clone, Copy)]
+pub(super) struct Lookup<'a>(pub(super) &'a Connection);
+
+impl Lookup<'_> {
+    pub(super) fn record<T: RecordKind>(self, name: &RecordName) -> Result<Option<T>> {
+        let found = self.0.find(&format!("/state/{}", name.address()), &[])?;
+        found.map(|answer| Ok(DecRecord::decode_as(&bytes_at(&answer, "/data")?)?)).transpose()
+    }
+
+    /// Passes the records under a prefix to `take`, a page at a time. All pages are read as of one block.
+    pub(super) fn scan(
+        self,
+        prefix: AddressPrefix,
+        window: &Window,
+        mut take: impl FnMut(&[DecRecord]) -> Result<()>,
+    ) -> Result<End> {
+        read_list(self.0, "/state", &[("address", &prefix.to_string())], window, &mut |items| {
+            let records = items.iter().map(|item| Ok(DecRecord::decode(&bytes_at(item, "/data")?)?));
+            take(&records.collect::<Result<Vec<_>>>()?)
+        })
+    }
+
+    pub(super) fn coin(self) -> Result<Coin> {
+        self.record(&RecordName::Coin)?.context("this network has no coin yet; see `dgt dec emission --help`")
+    }
+
+    pub(super) fn token(self, id: &TokenId) -> Result<Token> {
+        self.record(&RecordName::Token(id.clone()))?.with_context(|| format!("there is no token {id}"))
+    }
+
+    pub(super) fn network(self) -> Result<NetworkId> {
+        Ok(text_at(&self.0.get("/status", &[])?, "/data/node/network_id")?.parse()?)
+    }
+
+    /// The account that is given as 0x..., a public key, a `.pub` file or an alias.
+    pub(super) fn account(self, name: &str) -> Result<AccountId> {
+        if let Some(account) = direct_account(name, Path::new("")) {
+            return account;
+        }
+        let alias = self.record::<Alias>(&RecordName::Alias(AccountId::of_text(name)))?;
+        let alias = alias
+            .with_context(|| format!("{name:?} is not an account, a public key, a .pub file or an alias"))?;
+        let account = alias.account.with_context(|| format!("the alias {name:?} is disabled"))?;
+        eprintln!("{name:?} is {account}");
+        Ok(account)
+    }
+
+    pub(super) fn optional_account(self, name: Option<&str>) -> Result<Option<AccountId>> {
+        name.map(|name| self.account(name)).transpose()
+    }
+
+    /// Reads the words `M ACCOUNT...`; `None` if there are none.
+    pub(super) fn signers(self, words: &[String]) -> Result<Option<Signers>> {
+        let Some((needed, members)) = words.split_first() else { return Ok(None) };
+        Ok(Some(Signers {
+            needed: needed
+                .parse()
+                .ok()
+                .with_context(|| format!("expected how many must sign, found {needed:?}"))?,
+            members: members.iter().map(|name| self.account(name)).collect::<Result<_>>()?,
+        }))
+    }
+}
+
+/// The account of a name that has the form of an account, a public key, or a `.pub` file relative to `folder`. The form
+/// alone decides, so that neither a typing error nor a missing file can lead to an alias.
+pub(super) fn direct_account(name: &str, folder: &Path) -> Option<Result<AccountId>> {
+    let lower = name.to_ascii_lowercase();
+    if lower.ends_with(".pub") {
+        Some(read_public(&folder.join(name)).map(|key| AccountId::of_key(&key)))
+    } else if lower.starts_with("0x") {
+        Some(lower.parse().with_context(|| format!("{name:?}")))
+    } else {
+        lower.parse::<PublicKey>().ok().map(|key| Ok(AccountId::of_key(&key)))
+    }
+}

@@ -1,0 +1,60 @@
+//! `dgt dec`: a wallet for the network's coin and the members' tokens.
+
+mod account;
+mod approvals;
+mod charter;
+mod exchange;
+mod governance;
+mod lookup;
+mod payments;
+mod reports;
+mod sales;
+mod token;
+mod wallet;
+
+use std::io::Write;
+
+use anyhow::Result;
+use clap::Subcommand;
+
+#[derive(Debug, Subcommand)]
+#[command(after_help = "An account is given as 0x..., a public key, a .pub file or an alias.")]
+pub(super) enum Dec {
+    #[command(flatten)]
+    Payments(payments::Payments),
+    #[command(flatten)]
+    Reports(reports::Reports),
+    /// Show the commands that wait for approvals, and who has approved them.
+    Approvals(approvals::ShowApprovals),
+    /// Open, change, show and list accounts.
+    #[command(subcommand)]
+    Account(account::Accounts),
+    /// Offer a thing for sale, and print its id.
+    Sell(sales::Sell),
+    /// Buy a thing from its owner.
+    Buy(sales::Buy),
+    /// Define, mint, transfer, burn and show the members' tokens.
+    #[command(subcommand)]
+    Token(token::Tokens),
+    /// Exchange tokens for coins, so that both move or neither does.
+    #[command(subcommand)]
+    Exchange(exchange::Exchange),
+    #[command(flatten)]
+    Governance(governance::Governance),
+}
+
+impl Dec {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        match self {
+            Self::Payments(command) => command.run(out),
+            Self::Reports(command) => command.run(out),
+            Self::Approvals(command) => command.run(out),
+            Self::Account(command) => command.run(out),
+            Self::Sell(command) => command.run(out),
+            Self::Buy(command) => command.run(out),
+            Self::Token(command) => command.run(out),
+            Self::Exchange(command) => command.run(out),
+            Self::Governance(command) => command.run(out),
+        }
+    }
+}

@@ -1,0 +1,114 @@
+//! The commands that move an account's coins.
+
+use std::io::Write;
+
+use anyhow::{Context as _, Result};
+use clap::{Args, Subcommand};
+use txfamilies::dec::{Command, Decimal, Hold, Label, Order, RecordName, Settlement};
+
+use super::wallet::{AsKey, AsOwner, Wallet, deadline};
+
+#[derive(Debug, Subcommand)]
+pub(in crate::cli) enum Payments {
+    /// Pay coins to an account.
+    Send {
+        /// The account that receives.
+        to: String,
+        /// The amount, such as 10.25.
+        amount: Decimal,
+        #[command(flatten)]
+        owner: AsOwner,
+    },
+    /// Set coins aside for goods that are delivered off the ledger.
+    Hold {
+        /// A name for the hold, such as an order number.
+        name: Label,
+        /// The account that gets the coins if the hold is released.
+        payee: String,
+        /// The amount.
+        amount: Decimal,
+        /// When the payer may take the coins back: 2030-01-31T12:00:00Z or, for a single owner, a duration such as 14d.
+        #[arg(long, value_name = "TIME", value_parser = deadline)]
+        until: u64,
+        /// A third account, which can release or refund the hold.
+        #[arg(long, value_name = "ACCOUNT")]
+        arbiter: Option<String>,
+        #[command(flatten)]
+        owner: AsOwner,
+    },
+    /// Pay a hold to its payee, as payer or arbiter.
+    Release(Settle),
+    /// Pay a hold back, as payee or arbiter, or as payer once its time is up.
+    Refund(Settle),
+    /// Withdraw an approval. For a single owner, void everything signed with a transfer id.
+    Cancel {
+        /// The transfer id.
+        tid: Label,
+        /// The account that acts [default: the key's].
+        #[arg(long, visible_alias = "from", value_name = "ACCOUNT")]
+        by: Option<String>,
+        /// The transfer id is that of a payout.
+        #[arg(long, conflicts_with = "by")]
+        payout: bool,
+        #[command(flatten)]
+        key: AsKey,
+    },
+    /// Get coins in a test network that has the setting dgt.dec.faucet.
+    Faucet {
+        /// The account that receives.
+        to: String,
+        /// The amount.
+        amount: Decimal,
+        #[command(flatten)]
+        key: AsKey,
+    },
+}
+
+#[derive(Debug, Args)]
+pub(in crate::cli) struct Settle {
+    /// The hold's name.
+    name: Label,
+    /// The account that made the hold [default: the one that acts].
+    #[arg(long, value_name = "ACCOUNT")]
+    payer: Option<String>,
+    #[command(flatten)]
+    owner: AsOwner,
+}
+
+impl Payments {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        match self {
+            Self::Send { to, amount, owner } => {
+                let wallet = owner.wallet()?;
+                wallet.send(out, Order::Pay { to: wallet.node.account(&to)?, amount, purchase: None })
+            }
+            Self::Hold { name, payee, amount, until, arbiter, owner } => {
+                let wallet = owner.wallet()?;
+                let payee = wallet.node.account(&payee)?;
+                let arbiter = wallet.node.optional_account(arbiter.as_deref())?;
+                wallet.send(out, Order::Hold { name, payee, amount, until_ms: until, arbiter })
+            }
+            Self::Release(settle) => settle.run(out, Settlement::Release),
+            Self::Refund(settle) => settle.run(out, Settlement::Refund),
+            Self::Cancel { tid, by, payout, key } => {
+                let wallet = Wallet { tid: Some(tid), ..key.wallet()?.acting_for(by.as_deref())? };
+                wallet.send(out, if payout { Command::CancelPayout } else { Command::Cancel })
+            }
+            Self::Faucet { to, amount, key } => {
+                let wallet = key.wallet()?;
+                wallet.send(out, Command::Faucet { to: wallet.node.account(&to)?, amount })
+            }
+        }
+    }
+}
+
+impl Settle {
+    fn run(self, out: &mut dyn Write, how: Settlement) -> Result<()> {
+        let wallet = self.owner.wallet()?;
+        let (payer, name) = (wallet.account_or_own(self.payer.as_deref())?, self.name);
+        let hold = wallet.node.record::<Hold>(&RecordName::Hold(payer, name.clone()))?;
+        let hold = hold
+            .with_context(|| format!("{payer} has no hold {name}; --payer names the account that made it"))?;
+        wallet.send(out, Order::Settle { how, name, payer, payee: hold.payee, made_by: Some(hold.made_by) })
+    }
+}

@@ -1,0 +1,119 @@
+//! Loads of payments, for tests and benchmarks.
+
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use ledger_types::proto::client as proto;
+use ledger_types::signature::Curve;
+use ledger_types::{PrivateKey, PublicKey};
+use txfamilies::dec::{AccountId, Charter, CoinDetails, CoinPool, Command, Decimal, Order, Payload, Signers};
+use txfamilies::{UnsignedTransaction, batch_of};
+
+use crate::client::Client;
+use crate::load::key;
+use crate::testnet::{Testnet, wait};
+
+/// Transactions per batch.
+const BATCH: usize = 100;
+/// How many batches a client submits before it waits for them. Unoptimized nodes are too slow for large blocks.
+const WINDOW: usize = if cfg!(debug_assertions) { 2 } else { 10 };
+
+pub fn now_ms() -> u64 {
+    SystemTime::now().duration_since(UNIX_EPOCH).expect("the clock is after 1970").as_millis() as u64
+}
+
+/// A vote for a coin without limits, all of it in the sale pool, which one account controls.
+pub fn emission(owner: AccountId) -> Command {
+    Command::Emission(Box::new(Charter {
+        name: "DEC".parse().expect("a valid name"),
+        total: 1_000_000_000.into(),
+        decimals: 7,
+        foundation_share: 0.into(),
+        minting_share: 0.into(),
+        burns: 0,
+        admin: owner,
+        issuers: Signers::only(owner),
+        consortium: AccountId::of_text("consortium"),
+        signers: Signers::only(owner),
+        limit: 0.into(),
+        spend_period: 0,
+        details: CoinDetails::default(),
+    }))
+}
+
+pub fn payout(to: AccountId, coins: u64) -> Command {
+    Command::Payout { pool: CoinPool::Sale, to, amount: coins.into() }
+}
+
+pub fn pay(to: AccountId, cents: u64) -> Command {
+    Order::Pay { to, amount: Decimal::of(cents, 2), purchase: None }.into()
+}
+
+/// A key with its account.
+pub struct Payer {
+    pub key: PrivateKey,
+    pub account: AccountId,
+}
+
+impl Payer {
+    pub fn of(key: PrivateKey) -> Self {
+        Self { account: AccountId::of_key(&key.public_key()), key }
+    }
+
+    pub fn numbered(number: usize) -> Self {
+        Self::of(key(Curve::Ed25519, &format!("payer {number}")))
+    }
+
+    /// The only voter of a test network.
+    pub fn voter_of(net: &Testnet) -> Self {
+        let hex =
+            std::fs::read_to_string(net.path().join("keys/admin.priv")).expect("reading the admin's key");
+        let secret = data_encoding::HEXLOWER.decode(hex.trim().as_bytes()).expect("a key in hex");
+        Self::of(
+            PrivateKey::from_bytes(Curve::Secp256k1, secret.try_into().expect("32 bytes"))
+                .expect("a valid key"),
+        )
+    }
+
+    /// The command, with the current time.
+    pub fn gives(&self, command: Command) -> (&Self, UnsignedTransaction) {
+        (self, Payload::new(command, now_ms()).transaction(self.account))
+    }
+}
+
+/// Signs each transaction with its payer's key, and puts them into batches.
+pub fn batches<'a>(
+    transactions: impl IntoIterator<Item = (&'a Payer, UnsignedTransaction)>,
+) -> Vec<proto::Batch> {
+    let batcher = key(Curve::Ed25519, "batcher");
+    let public: PublicKey = batcher.public_key();
+    let signed = transactions.into_iter().enumerate().map(|(nonce, (payer, transaction))| {
+        transaction.with_nonce(nonce.to_string()).sign(&payer.key, &public)
+    });
+    signed.collect::<Vec<_>>().chunks(BATCH).map(|some| batch_of(&batcher, some.to_vec())).collect()
+}
+
+/// Submits a share of the batches to each node at the same time, and waits until all nodes have committed them.
+pub fn commit_everywhere(net: &Testnet, batches: &[proto::Batch]) {
+    let ids =
+        |batches: &[proto::Batch]| Vec::from_iter(batches.iter().map(|batch| batch.header_signature.clone()));
+    std::thread::scope(|scope| {
+        for (node, share) in batches.chunks(batches.len().div_ceil(net.len())).enumerate() {
+            let client = net.client(node);
+            scope.spawn(move || {
+                for window in share.chunks(WINDOW) {
+                    submit(client, window);
+                    client.try_outcomes(&ids(window), 10).expect("waiting for batches");
+                }
+            });
+        }
+    });
+    batches.chunks(WINDOW).for_each(|window| net.wait_committed(&ids(window)));
+}
+
+/// On a loaded machine, a node may lose its peers for a moment and refuse batches meanwhile.
+fn submit(client: &Client, batches: &[proto::Batch]) {
+    wait("a node accepts batches", || match client.try_submit(batches) {
+        Ok(answer) if answer.status == 202 => Ok(()),
+        refusal => Err(format!("{refusal:?}")),
+    });
+}

@@ -1,0 +1,10 @@
+//! The family dec in blocks, on a node and in a network. Its rules alone are tested in `txfamilies`.
+#![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
+
+mod blocks;
+mod network;
+mod rest;
+#[path = "../../../api/tests/rest/schema.rs"]
+mod schema;
+#[path = "../../../txfamilies/tests/families/dec/vectors.rs"]
+mod vectors;

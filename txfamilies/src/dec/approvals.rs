@@ -1,0 +1,206 @@
+//! Approvals by m of n signers, and transfer ids. A single owner is 1 of 1, so every payer follows the same rules.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use borsh::{BorshDeserialize, BorshSerialize};
+use ledger_types::hash::sha256;
+
+use super::names::{AccountId, Label};
+use super::violation::{Violation, require};
+
+pub(super) const DAY_MS: u64 = 86_400_000;
+/// How long approvals and votes count, and how long a transfer id stays used.
+pub(super) const WEEK_MS: u64 = 7 * DAY_MS;
+/// The longest validity of a command.
+pub(super) const MAX_VALID_MS: u64 = DAY_MS;
+const MAX_SIGNERS: usize = 16;
+const PENDING_PER_SIGNER: usize = 100;
+const TIDS_PER_WEEK: usize = 1_000;
+
+/// Keys, named by their accounts, of which `needed` must approve.
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct Signers {
+    pub needed: usize,
+    pub members: Vec<AccountId>,
+}
+
+impl Signers {
+    pub fn only(member: AccountId) -> Self {
+        Self { needed: 1, members: vec![member] }
+    }
+
+    pub(super) fn check(&self) -> Result<(), Violation> {
+        let count = self.members.len();
+        let are_distinct = BTreeSet::from_iter(&self.members).len() == count;
+        require!(are_distinct && count <= MAX_SIGNERS && (1..=count).contains(&self.needed), InvalidSigners);
+        Ok(())
+    }
+}
+
+/// Signers, each with the number of the appointment that began its term. An approval counts only during the term in
+/// which it was given, so appointing a replaced key again does not revive its approvals.
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct Board {
+    pub needed: usize,
+    pub terms: BTreeMap<AccountId, u64>,
+    appointments: u64,
+}
+
+impl Board {
+    pub(super) fn of(signers: &Signers) -> Self {
+        let terms = signers.members.iter().map(|member| (*member, 0)).collect();
+        Self { needed: signers.needed, terms, appointments: 0 }
+    }
+
+    pub(super) fn appoint(&mut self, signers: &Signers) {
+        self.appointments += 1;
+        let term = |member| self.terms.get(member).copied().unwrap_or(self.appointments);
+        self.terms = signers.members.iter().map(|member| (*member, term(member))).collect();
+        self.needed = signers.needed;
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Tally {
+    pub approvals: usize,
+    pub needed: usize,
+}
+
+impl Tally {
+    pub fn is_complete(self) -> bool {
+        self.approvals >= self.needed
+    }
+}
+
+/// Who sends a command, and when.
+#[derive(Clone, Copy)]
+pub(super) struct Approver {
+    pub(super) signer: AccountId,
+    pub(super) transaction: [u8; 64],
+    /// The command's timestamp.
+    pub(super) signed_ms: u64,
+    /// The block's time.
+    pub(super) now_ms: u64,
+}
+
+/// The hash that signers approve.
+pub(super) fn digest(content: &impl BorshSerialize) -> [u8; 32] {
+    sha256(&[&borsh::to_vec(content).expect("invariant: writing to a vector does not fail")]).0
+}
+
+/// A command that waits for more approvals.
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct PendingCommand {
+    pub(super) digest: [u8; 32],
+    begun_by: AccountId,
+    /// The transaction of the first approval, which has the command.
+    pub transaction: [u8; 64],
+    pub lapses_ms: u64,
+    /// The signers with their terms.
+    pub approved_by: BTreeMap<AccountId, u64>,
+}
+
+impl PendingCommand {
+    pub(super) fn new(digest: [u8; 32], by: &Approver) -> Self {
+        Self {
+            digest,
+            begun_by: by.signer,
+            transaction: by.transaction,
+            lapses_ms: by.now_ms.saturating_add(WEEK_MS),
+            approved_by: BTreeMap::new(),
+        }
+    }
+}
+
+/// The transfer ids of one payer.
+#[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct Approvals {
+    pub pending: BTreeMap<Label, PendingCommand>,
+    /// When each used transfer id becomes free. The keys are short hashes, because every payment rewrites them all.
+    used: BTreeMap<[u8; 12], u64>,
+}
+
+impl Approvals {
+    /// Counts an approval. If the tally is complete, the transfer id is used up and the command must be executed.
+    pub(super) fn approve(
+        &mut self,
+        board: &Board,
+        by: &Approver,
+        tid: Option<&Label>,
+        digest: [u8; 32],
+    ) -> Result<Tally, Violation> {
+        let term = self.admit(board, by)?;
+        let Some(tid) = tid else {
+            require!(board.needed == 1, NoTid);
+            return Ok(Tally { approvals: 1, needed: 1 });
+        };
+        self.check_unused(tid, by)?;
+        let pending = self.pending.entry(tid.clone()).or_insert_with(|| PendingCommand::new(digest, by));
+        require!(pending.digest == digest, DifferentCommand { tid: tid.clone() });
+        let is_new = pending.approved_by.insert(by.signer, term).is_none();
+        let tally = Tally { approvals: pending.approved_by.len(), needed: board.needed };
+        if tally.is_complete() {
+            self.use_up(tid, by.now_ms)?;
+        } else {
+            require!(is_new, ApprovedTwice);
+            let begun = self.pending.values().filter(|pending| pending.begun_by == by.signer);
+            require!(begun.count() <= PENDING_PER_SIGNER, TooManyPending);
+        }
+        Ok(tally)
+    }
+
+    /// Withdraws an approval. A signer who can act alone uses up the transfer id, which voids what was signed with it.
+    pub(super) fn cancel(&mut self, board: &Board, by: &Approver, tid: &Label) -> Result<(), Violation> {
+        self.admit(board, by)?;
+        self.check_unused(tid, by)?;
+        if board.needed == 1 {
+            return self.use_up(tid, by.now_ms);
+        }
+        let had_approved =
+            self.pending.get_mut(tid).and_then(|it| it.approved_by.remove(&by.signer)).is_some();
+        require!(had_approved, NothingToCancel { tid: tid.clone() });
+        self.prune(board, by.now_ms);
+        Ok(())
+    }
+
+    /// Drops what no longer counts: lapsed approvals, those of replaced signers, and old transfer ids.
+    pub fn prune(&mut self, board: &Board, now_ms: u64) {
+        self.pending.retain(|_, pending| {
+            pending.approved_by.retain(|signer, term| board.terms.get(signer) == Some(term));
+            now_ms < pending.lapses_ms && !pending.approved_by.is_empty()
+        });
+        self.used.retain(|_, free_ms| now_ms < free_ms.saturating_add(MAX_VALID_MS));
+    }
+
+    pub fn is_used(&self, tid: &Label, time_ms: u64) -> bool {
+        self.used.get(&short_hash(tid)).is_some_and(|free_ms| time_ms < *free_ms)
+    }
+
+    /// Returns the signer's term.
+    fn admit(&mut self, board: &Board, by: &Approver) -> Result<u64, Violation> {
+        self.prune(board, by.now_ms);
+        board.terms.get(&by.signer).copied().ok_or(Violation::NotASigner)
+    }
+
+    /// The id must also have been free when the command was signed. Otherwise anyone could take a repetition that was
+    /// rejected just before the week's end, and post it again just after.
+    fn check_unused(&self, tid: &Label, by: &Approver) -> Result<(), Violation> {
+        require!(!self.is_used(tid, by.now_ms.min(by.signed_ms)), TidUsed { tid: tid.clone() });
+        Ok(())
+    }
+
+    fn use_up(&mut self, tid: &Label, now_ms: u64) -> Result<(), Violation> {
+        require!(
+            self.used.values().filter(|free_ms| now_ms < **free_ms).count() < TIDS_PER_WEEK,
+            TooManyTids
+        );
+        self.pending.remove(tid);
+        self.used.insert(short_hash(tid), now_ms.saturating_add(WEEK_MS));
+        Ok(())
+    }
+}
+
+fn short_hash(tid: &Label) -> [u8; 12] {
+    let hash = digest(tid);
+    std::array::from_fn(|index| hash[index])
+}

@@ -1,0 +1,126 @@
+//! The draft of one transaction's changes. The rules read and write records only here, so none of them can put an
+//! unbalanced change into state.
+
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
+
+use ledger_types::Address;
+use ledger_types::family::{ApplyError, Context};
+use ledger_types::receipt::Event;
+
+use super::address::RecordName;
+use super::names::AccountId;
+use super::records::{Account, Coin, DecRecord, RecordKind};
+use super::supply::Supply;
+use super::violation::{Violation, require};
+
+pub(super) type Applied<T = ()> = Result<T, ApplyError>;
+
+pub(super) struct Book<'a> {
+    context: &'a mut dyn Context,
+    draft: BookDraft,
+}
+
+#[derive(Clone, Default)]
+struct BookDraft {
+    slots: BTreeMap<Address, BookSlot>,
+    events: Vec<Event>,
+    /// The sums of the new records minus those of the records that they replace.
+    difference: Supply,
+}
+
+#[derive(Clone)]
+struct BookSlot {
+    record: Option<DecRecord>,
+    is_changed: bool,
+}
+
+impl<'a> Book<'a> {
+    pub(super) fn new(context: &'a mut dyn Context) -> Self {
+        Self { context, draft: BookDraft::default() }
+    }
+
+    pub(super) fn setting(&mut self, key: &str) -> Applied<Option<String>> {
+        Ok(self.context.setting(key)?)
+    }
+
+    pub(super) fn get<T: RecordKind>(&mut self, name: &RecordName) -> Applied<Option<T>> {
+        Ok(self.slot(name)?.record.as_ref().and_then(T::of).cloned())
+    }
+
+    pub(super) fn has(&mut self, name: &RecordName) -> Applied<bool> {
+        Ok(self.slot(name)?.record.is_some())
+    }
+
+    pub(super) fn coin(&mut self) -> Applied<Coin> {
+        Ok(self.get(&RecordName::Coin)?.ok_or(Violation::NoCoin)?)
+    }
+
+    /// The account's record, or a new one if it has none.
+    pub(super) fn account(&mut self, id: AccountId) -> Applied<Account> {
+        match self.get(&RecordName::Account(id))? {
+            Some(account) => Ok(account),
+            None => Ok(Account::new(id, &self.coin()?, self.context.block_time_ms())),
+        }
+    }
+
+    pub(super) fn put(&mut self, record: impl RecordKind) -> Applied {
+        let record: DecRecord = record.into();
+        self.draft.difference.add(&record);
+        self.replace(&record.name(), Some(record))
+    }
+
+    pub(super) fn delete(&mut self, name: &RecordName) -> Applied {
+        self.replace(name, None)
+    }
+
+    pub(super) fn emit(&mut self, event: Event) {
+        self.draft.events.push(event);
+    }
+
+    /// Checks that an action would succeed, and discards its changes.
+    pub(super) fn dry_run(&mut self, action: impl FnOnce(&mut Self) -> Applied) -> Applied {
+        let before = self.draft.clone();
+        let outcome = action(self);
+        self.draft = before;
+        outcome
+    }
+
+    /// Writes the changes to state.
+    pub(super) fn commit(self) -> Applied {
+        let BookDraft { slots, events, difference } = self.draft;
+        require!(difference.coins_add_up() && difference.unbalanced_token().is_none(), Unbalanced);
+        for (address, slot) in slots.into_iter().filter(|(_, slot)| slot.is_changed) {
+            match slot.record {
+                Some(record) => self.context.set(address, record.encode())?,
+                None => self.context.delete(address)?,
+            }
+        }
+        for event in events {
+            self.context.add_event(&event.event_type, event.attributes, event.data)?;
+        }
+        Ok(())
+    }
+
+    fn replace(&mut self, name: &RecordName, record: Option<DecRecord>) -> Applied {
+        let old = std::mem::replace(self.slot(name)?, BookSlot { record, is_changed: true });
+        if let Some(old) = old.record {
+            self.draft.difference.subtract(&old);
+        }
+        Ok(())
+    }
+
+    fn slot(&mut self, name: &RecordName) -> Applied<&mut BookSlot> {
+        let slot = match self.draft.slots.entry(name.address()) {
+            Entry::Occupied(known) => known.into_mut(),
+            Entry::Vacant(unread) => {
+                let record =
+                    self.context.get(unread.key())?.map(|value| DecRecord::decode(&value)).transpose()?;
+                unread.insert(BookSlot { record, is_changed: false })
+            }
+        };
+        // An address has only 88 bits of its scope, so two names with one address can be found.
+        require!(slot.record.as_ref().is_none_or(|record| record.name() == *name), Unreadable);
+        Ok(slot)
+    }
+}

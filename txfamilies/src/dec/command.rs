@@ -1,0 +1,295 @@
+//! What a transaction asks for. Signers approve the hash of these types' Borsh encoding, and records contain some of
+//! them, so the order of fields and variants must not change.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::str::FromStr;
+
+use borsh::{BorshDeserialize, BorshSerialize};
+
+use super::approvals::Signers;
+use super::decimal::Decimal;
+use super::names::{AccountId, Label, TokenId};
+use super::violation::Violation;
+
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize)]
+pub enum Command {
+    /// A vote for issuing the coin.
+    Emission(Box<Charter>),
+    /// A vote for replacing the coin's admin, issuers or signers.
+    Appoint(Appointment),
+    /// An issuer's approval of a payment from a pool.
+    Payout {
+        pool: CoinPool,
+        to: AccountId,
+        amount: Decimal,
+    },
+    /// Withdraws an issuer's approval of the payload's transfer id.
+    CancelPayout,
+    Faucet {
+        to: AccountId,
+        amount: Decimal,
+    },
+    /// Opens the signer's account. Without `owners`, it belongs to the signer's key.
+    Open {
+        options: AccountOptions,
+        owners: Option<Signers>,
+    },
+    /// Creates an alias or, without an account, disables it.
+    Alias {
+        alias: AccountId,
+        account: Option<AccountId>,
+    },
+    Invoice {
+        target: AccountId,
+        invoice: Invoice,
+    },
+    /// An owner's approval of an action of the account.
+    Order(Order),
+    /// Withdraws an owner's approval of the payload's transfer id.
+    Cancel,
+}
+
+/// An action of an account. It is executed once enough owners have approved it.
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize)]
+pub enum Order {
+    Options(AccountOptions),
+    Pay {
+        to: AccountId,
+        amount: Decimal,
+        purchase: Option<Purchase>,
+    },
+    Target {
+        id: AccountId,
+        listing: Listing,
+        invoice: Option<Invoice>,
+    },
+    Burn {
+        amount: Decimal,
+    },
+    Govern {
+        account: AccountId,
+        limit: Option<Decimal>,
+        frozen: Option<bool>,
+    },
+    Hold {
+        name: Label,
+        payee: AccountId,
+        amount: Decimal,
+        until_ms: u64,
+        arbiter: Option<AccountId>,
+    },
+    /// Ends a hold. `made_by` restricts the order to the hold that this transaction made.
+    Settle {
+        how: Settlement,
+        name: Label,
+        payer: AccountId,
+        payee: AccountId,
+        made_by: Option<[u8; 64]>,
+    },
+    TokenDefine {
+        token: TokenId,
+        kind: TokenKind,
+        cap: Option<Decimal>,
+    },
+    TokenMint {
+        token: TokenId,
+        to: AccountId,
+        quantity: Quantity,
+    },
+    /// No rule reads `price`. It tells both parties of an [`Offer`](super::Offer) what the seller asked for.
+    TokenTransfer {
+        token: TokenId,
+        to: AccountId,
+        quantity: Quantity,
+        price: Option<Decimal>,
+    },
+    TokenBurn {
+        token: TokenId,
+        quantity: Quantity,
+    },
+}
+
+impl Command {
+    pub fn verb(&self) -> &'static str {
+        match self {
+            Self::Emission(_) => "emission",
+            Self::Appoint(_) => "appoint",
+            Self::Payout { .. } | Self::Order(Order::Pay { purchase: None, .. }) => "send",
+            Self::CancelPayout | Self::Cancel => "cancel",
+            Self::Faucet { .. } => "faucet",
+            Self::Open { .. } => "account",
+            Self::Alias { .. } => "alias",
+            Self::Invoice { .. } => "invoice",
+            Self::Order(Order::Options(_)) => "opts",
+            Self::Order(Order::Pay { .. }) => "pay",
+            Self::Order(Order::Target { .. }) => "target",
+            Self::Order(Order::Burn { .. }) => "burn",
+            Self::Order(Order::Govern { .. }) => "govern",
+            Self::Order(Order::Hold { .. }) => "hold",
+            Self::Order(Order::Settle { how: Settlement::Release, .. }) => "release",
+            Self::Order(Order::Settle { how: Settlement::Refund, .. }) => "refund",
+            Self::Order(Order::TokenDefine { .. }) => "token_define",
+            Self::Order(Order::TokenMint { .. }) => "token_mint",
+            Self::Order(Order::TokenTransfer { .. }) => "token_transfer",
+            Self::Order(Order::TokenBurn { .. }) => "token_burn",
+        }
+    }
+}
+
+impl From<Order> for Command {
+    fn from(order: Order) -> Self {
+        Self::Order(order)
+    }
+}
+
+/// The terms on which the coin is issued. Only an [`Appointment`] changes them later.
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct Charter {
+    pub name: Label,
+    pub total: Decimal,
+    /// A unit is 10^-`decimals` coins.
+    pub decimals: u8,
+    /// In percent of the total.
+    pub foundation_share: Decimal,
+    /// In percent of the total.
+    pub minting_share: Decimal,
+    /// How often coins can be burnt.
+    pub burns: u64,
+    pub admin: AccountId,
+    /// They pay from the pools.
+    pub issuers: Signers,
+    pub consortium: AccountId,
+    /// They own the consortium's account.
+    pub signers: Signers,
+    /// The highest limit that owners may set; 0 allows any.
+    pub limit: Decimal,
+    /// The shortest spend period that owners may set, in seconds.
+    pub spend_period: u64,
+    pub details: CoinDetails,
+}
+
+/// What wallets show about the coin. No rule reads it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct CoinDetails {
+    pub symbol: Option<Label>,
+    pub link: Option<String>,
+    pub nominal: Option<Decimal>,
+    pub nominal_name: Option<Label>,
+    pub fee: Option<Decimal>,
+    pub tips: BTreeMap<Label, Decimal>,
+    pub mint_param: BTreeMap<Label, Decimal>,
+    /// The public keys of those issuers that the emission named by their key.
+    pub issuer_keys: BTreeMap<AccountId, String>,
+}
+
+/// Absent fields stay as they are.
+#[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize)]
+pub struct Appointment {
+    pub admin: Option<AccountId>,
+    pub issuers: Option<Signers>,
+    pub signers: Option<Signers>,
+}
+
+/// Absent fields stay as they are.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize)]
+pub struct AccountOptions {
+    pub limit: Option<Decimal>,
+    pub spend_period: Option<u64>,
+    pub is_on: Option<bool>,
+}
+
+/// Coins that are issued, but not yet paid to an account.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize)]
+pub enum CoinPool {
+    Foundation,
+    Minting,
+    Sale,
+}
+
+impl CoinPool {
+    pub const ALL: [Self; 3] = [Self::Foundation, Self::Minting, Self::Sale];
+}
+
+impl fmt::Display for CoinPool {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Foundation => "foundation",
+            Self::Minting => "minting",
+            Self::Sale => "sale",
+        })
+    }
+}
+
+impl FromStr for CoinPool {
+    type Err = Violation;
+
+    fn from_str(text: &str) -> Result<Self, Violation> {
+        let pool = Self::ALL.into_iter().find(|pool| pool.to_string() == text);
+        pool.ok_or(Violation::InvalidField { field: "pool", expected: "foundation, minting or sale" })
+    }
+}
+
+/// Describes a target. A buyer pays the price of its invoice, not this one.
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct Listing {
+    pub name: Label,
+    pub price: Decimal,
+    /// Further fields, such as `url` and `target_info`.
+    pub texts: BTreeMap<Label, String>,
+}
+
+/// The terms on which a target is for sale.
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct Invoice {
+    pub price: Decimal,
+    pub number: Option<Label>,
+    pub customer: Option<AccountId>,
+    pub until_ms: Option<u64>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize)]
+pub struct Purchase {
+    pub target: AccountId,
+    /// The invoice's number.
+    pub number: Option<Label>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize)]
+pub enum Settlement {
+    /// Pays the payee.
+    Release,
+    /// Pays the payer back.
+    Refund,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub enum TokenKind {
+    Fungible {
+        decimals: u8,
+    },
+    /// Each unit is an item with a name.
+    Unique,
+}
+
+impl TokenKind {
+    pub fn decimals(self) -> u8 {
+        match self {
+            Self::Fungible { decimals } => decimals,
+            Self::Unique => 0,
+        }
+    }
+
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Fungible { .. } => "fungible",
+            Self::Unique => "unique",
+        }
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize)]
+pub enum Quantity {
+    Amount(Decimal),
+    Item(Label),
+}

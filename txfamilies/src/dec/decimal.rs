@@ -1,0 +1,155 @@
+//! Exact decimal numbers. Commands have them because the size of a unit is known only from state. The rules convert
+//! them to whole units before they compute.
+
+use std::fmt;
+use std::str::FromStr;
+
+use borsh::{BorshDeserialize, BorshSerialize};
+
+use super::violation::{Violation, require};
+
+/// The largest amount. The sum of two amounts always fits a `u64`.
+pub(super) const MAX_UNITS: u64 = i64::MAX as u64;
+/// Every number with this many significant digits survives the conversion to a double and back.
+const DOUBLE_DIGITS: usize = 15;
+/// Enough for the decimal text of any double.
+const TEXT_BYTES: usize = 400;
+
+/// The number `digits` / 10^`scale`, with the smallest possible scale.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct Decimal {
+    digits: u64,
+    scale: u16,
+    /// The number came as a double with so many digits that the user may have typed a different one.
+    is_imprecise: bool,
+}
+
+impl Decimal {
+    /// The value of `units` of 10^-`decimals` each.
+    pub fn of(units: u64, decimals: u8) -> Self {
+        let (mut digits, mut scale) = (units, u16::from(decimals));
+        while scale > 0 && digits.is_multiple_of(10) {
+            (digits, scale) = (digits / 10, scale - 1);
+        }
+        Self { digits, scale, is_imprecise: false }
+    }
+
+    /// The exact number of units of 10^-`decimals`.
+    pub fn units(self, decimals: u8) -> Result<u64, Violation> {
+        require!(self.scale <= decimals.into(), TooFine { decimals });
+        let units = self.truncated(decimals).ok_or(Violation::OutOfRange)?;
+        require!(!self.is_imprecise, Imprecise);
+        Ok(units)
+    }
+
+    /// As [`Self::units`], for an amount that must not be zero.
+    pub fn positive_units(self, decimals: u8) -> Result<u64, Violation> {
+        require!(self.digits > 0, Zero);
+        self.units(decimals)
+    }
+
+    /// The number of whole units of 10^-`decimals`, or `None` if it is too large.
+    pub(super) fn truncated(self, decimals: u8) -> Option<u64> {
+        let factor = 10_u64.checked_pow(self.scale.abs_diff(decimals.into()).into());
+        let units = match self.scale <= decimals.into() {
+            true => self.digits.checked_mul(factor?)?,
+            false => factor.map_or(0, |factor| self.digits / factor),
+        };
+        (units <= MAX_UNITS).then_some(units)
+    }
+
+    /// The nearest integer. A half goes to the even one, as in Python.
+    pub(super) fn rounded(self) -> u64 {
+        let Some(one) = 10_u64.checked_pow(self.scale.into()) else { return 0 };
+        let (whole, rest) = (self.digits / one, self.digits % one);
+        whole + u64::from(rest + whole % 2 > one - rest)
+    }
+
+    pub(super) fn whole(self) -> Option<u64> {
+        (self.scale == 0).then_some(self.digits)
+    }
+
+    pub(super) fn is_imprecise(self) -> bool {
+        self.is_imprecise
+    }
+}
+
+#[allow(clippy::disallowed_types, reason = "doubles are only converted to and from text")]
+impl Decimal {
+    /// Reads the bits of a double as its shortest decimal text.
+    pub fn from_double(bits: u64) -> Result<Self, Violation> {
+        let number: Self = f64::from_bits(bits).to_string().parse()?;
+        let significant = number.digits.to_string().trim_end_matches('0').len();
+        Ok(Self { is_imprecise: significant > DOUBLE_DIGITS, ..number })
+    }
+
+    /// The bits of the nearest double.
+    pub(super) fn to_double(self) -> u64 {
+        self.to_string().parse::<f64>().expect("invariant: decimal text is a valid double").to_bits()
+    }
+}
+
+impl From<u64> for Decimal {
+    fn from(whole: u64) -> Self {
+        Self::of(whole, 0)
+    }
+}
+
+impl FromStr for Decimal {
+    type Err = Violation;
+
+    fn from_str(text: &str) -> Result<Self, Violation> {
+        let unsigned = text.strip_prefix('-').unwrap_or(text);
+        let (whole, fraction) = unsigned.split_once('.').unwrap_or((unsigned, "0"));
+        let is_digits = |part: &str| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_digit());
+        require!(is_digits(whole) && is_digits(fraction), NotANumber);
+        require!(text.len() <= TEXT_BYTES, OutOfRange);
+        let fraction = fraction.trim_end_matches('0');
+        let digits = format!("{whole}{fraction}").parse().map_err(|_| Violation::OutOfRange)?;
+        require!(digits == 0 || unsigned == text, OutOfRange);
+        Ok(Self { digits, scale: fraction.len() as u16, is_imprecise: false })
+    }
+}
+
+impl fmt::Display for Decimal {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let digits = self.digits.to_string();
+        let scale = usize::from(self.scale);
+        match digits.split_at(digits.len().saturating_sub(scale)) {
+            (whole, "") => f.write_str(whole),
+            (whole, fraction) => write!(f, "{whole:0>1}.{fraction:0>scale$}"),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::{Decimal, MAX_UNITS, Violation};
+
+    #[test]
+    fn a_double_that_may_have_been_rounded_is_no_amount() {
+        let long: Decimal = "123456789.1234567".parse().unwrap();
+        assert_eq!(long.units(7), Ok(1_234_567_891_234_567));
+        assert_eq!(Decimal::from_double(long.to_double()).unwrap().units(7), Err(Violation::Imprecise));
+    }
+
+    #[test]
+    fn halves_are_rounded_to_the_even_integer() {
+        let rounded = [0, 100, 1249, 1250, 1251, 1349, 1350].map(|cents| Decimal::of(cents, 2).rounded());
+        assert_eq!(rounded, [0, 1, 12, 12, 13, 13, 14]);
+    }
+
+    proptest! {
+        #[test]
+        fn amounts_survive_text_and_short_ones_doubles(units in 0..=MAX_UNITS, shift in 0..63, decimals in 0..=9_u8) {
+            let units = units >> shift;
+            let amount = Decimal::of(units, decimals);
+            prop_assert_eq!(amount.to_string().parse::<Decimal>()?.units(decimals), Ok(units));
+            if units < 10_u64.pow(15) {
+                prop_assert_eq!(Decimal::from_double(amount.to_double()), Ok(amount));
+            }
+        }
+    }
+}

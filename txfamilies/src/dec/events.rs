@@ -1,0 +1,77 @@
+//! The events in the family's receipts.
+
+use ledger_types::TransactionId;
+use ledger_types::receipt::{Event, Receipt};
+
+use super::approvals::Tally;
+use super::names::AccountId;
+
+/// The command was only counted, not executed. The attributes are `approvals` and `needed`.
+pub const APPROVAL_EVENT: &str = "dec/approval";
+const BALANCE_EVENT: &str = "dec/balance";
+
+/// A change of an account's balance. A transaction has at most one for each account. The account's record names the
+/// latest such transaction and each change the one before, so the history needs no index.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct BalanceChange {
+    pub account: AccountId,
+    /// In coins, with a minus sign if the balance fell.
+    pub change: String,
+    /// In coins, after the change.
+    pub balance: String,
+    /// The other party: an account, or the name of a pool.
+    pub with: String,
+    pub verb: String,
+    pub tid: Option<String>,
+    pub previous: Option<TransactionId>,
+}
+
+impl BalanceChange {
+    /// The change that a transaction made to an account.
+    pub fn find(receipt: &Receipt, account: AccountId) -> Option<Self> {
+        receipt.events.iter().filter_map(Self::of).find(|change| change.account == account)
+    }
+
+    pub fn of(event: &Event) -> Option<Self> {
+        if event.event_type != BALANCE_EVENT {
+            return None;
+        }
+        let get = |name| event.attributes.iter().find(|(key, _)| key == name).map(|(_, value)| value.clone());
+        Some(Self {
+            account: get("account")?.parse().ok()?,
+            change: get("change")?,
+            balance: get("balance")?,
+            with: get("with")?,
+            verb: get("verb")?,
+            tid: get("tid"),
+            previous: get("previous").and_then(|id| id.parse().ok()),
+        })
+    }
+
+    pub(super) fn event(self) -> Event {
+        let always = [
+            ("account", self.account.to_string()),
+            ("change", self.change),
+            ("balance", self.balance),
+            ("with", self.with),
+            ("verb", self.verb),
+        ];
+        let tid = self.tid.map(|tid| ("tid", tid));
+        let previous = self.previous.map(|id| ("previous", id.to_string()));
+        event(BALANCE_EVENT, always.into_iter().chain(tid).chain(previous))
+    }
+}
+
+impl Tally {
+    pub(super) fn event(self) -> Event {
+        event(
+            APPROVAL_EVENT,
+            [("approvals", self.approvals.to_string()), ("needed", self.needed.to_string())],
+        )
+    }
+}
+
+fn event(event_type: &str, attributes: impl IntoIterator<Item = (&'static str, String)>) -> Event {
+    let attributes = attributes.into_iter().map(|(key, value)| (key.to_owned(), value)).collect();
+    Event { event_type: event_type.to_owned(), attributes, data: bytes::Bytes::new() }
+}

@@ -1,0 +1,92 @@
+//! An exchange of tokens for coins in one batch. The family has no rule for it. It is safe because of what the two
+//! parties sign:
+//! - Both transactions name the seller as batcher, so the buyer cannot post the transfer without the payment.
+//! - The payment depends on the transfer, so the seller cannot post it alone.
+//! - Both say `now`, so neither can be a mere approval.
+//! - The payment's transfer id is derived from the transfer, so the buyer pays at most once for it.
+
+use ledger_types::{NetworkId, Transaction};
+
+use super::command::{Command, Order, Quantity};
+use super::decimal::Decimal;
+use super::names::{AccountId, Label, TokenId};
+use super::payload::Payload;
+use crate::client::UnsignedTransaction;
+
+/// Far less than the week for which a transfer id stays used, so that an old offer cannot be paid a second time.
+const OLDEST_MS: u64 = 3_600_000;
+
+/// A seller's signed transfer of tokens, with the price.
+#[derive(Clone, Debug)]
+pub struct Offer {
+    pub transfer: Transaction,
+    pub seller: AccountId,
+    pub buyer: AccountId,
+    pub token: TokenId,
+    pub quantity: Quantity,
+    pub price: Decimal,
+    payload: Payload,
+}
+
+impl Offer {
+    /// Checks that it is safe to pay for a transfer. The error says what is wrong with it.
+    pub fn read(transfer: Transaction, network: NetworkId, now_ms: u64) -> Result<Self, &'static str> {
+        let (payload, seller) = part(&transfer)?;
+        let Command::Order(Order::TokenTransfer { token, to: buyer, quantity, price: Some(price) }) =
+            payload.command.clone()
+        else {
+            return Err("it is not a transfer of tokens with a price");
+        };
+        check(seller != buyer, "seller and buyer are the same account")?;
+        check(payload.network == Some(network), "it was not signed for this network")?;
+        check(payload.timestamp_ms.abs_diff(now_ms) <= OLDEST_MS, "it was not signed within the last hour")?;
+        check(now_ms <= payload.expires_ms(), "it has expired")?;
+        Ok(Self { transfer, seller, buyer, token, quantity, price, payload })
+    }
+
+    /// The buyer's part, to be signed with the transfer's signer as batcher. It expires with the offer.
+    pub fn payment(&self) -> UnsignedTransaction {
+        let payload = Payload {
+            command: self.payment_command(),
+            by: Some(self.buyer),
+            tid: Some(self.tid()),
+            valid: self.payload.valid.min(OLDEST_MS / 1_000),
+            emitter: None,
+            ..self.payload.clone()
+        };
+        payload.transaction(self.buyer).after(self.transfer.id.to_string())
+    }
+
+    /// Checks that it is safe for the seller to post the transfer with this payment.
+    pub fn check_payment(&self, payment: &Transaction) -> Result<(), &'static str> {
+        let (payload, payer) = part(payment)?;
+        check(payload.command == self.payment_command(), "it does not pay the price to the seller")?;
+        check(payer == self.buyer, "it is not from the buyer's account")?;
+        let depends = payment.header.dependencies == [self.transfer.id.to_string()];
+        check(depends && payload.tid == Some(self.tid()), "it is for another offer")
+    }
+
+    fn payment_command(&self) -> Command {
+        Order::Pay { to: self.seller, amount: self.price, purchase: None }.into()
+    }
+
+    fn tid(&self) -> Label {
+        self.transfer.id.to_string()[..64].parse().expect("invariant: a transfer id may have 64 bytes")
+    }
+}
+
+/// The payload and the acting account of either transaction.
+fn part(transaction: &Transaction) -> Result<(Payload, AccountId), &'static str> {
+    // Otherwise the id could be that of another transaction, which would then satisfy the payment's dependency.
+    check(transaction.verify_signature().is_ok(), "its signature is invalid")?;
+    let header = &transaction.header;
+    check(header.family_name == "dec" && header.family_version == "1.0", "it is not of the family dec")?;
+    let payload = Payload::decode(&transaction.payload).map_err(|_| "its payload is invalid")?;
+    check(payload.now, "it may be a mere approval")?;
+    let account = payload.by.unwrap_or_else(|| AccountId::of_key(&transaction.signer));
+    Ok((payload, account))
+}
+
+fn check(is_safe: bool, problem: &'static str) -> Result<(), &'static str> {
+    if is_safe { Ok(()) } else { Err(problem) }
+}

@@ -1,0 +1,44 @@
+//! dec 1.0: the money of a network. It has one coin that is issued once, accounts with one or several owners, holds,
+//! things for sale, and the members' tokens. The `dec` command of DGT, called the legacy client here, works with it.
+//!
+//! A transaction passes through these modules:
+//! - `payload` decodes a [`Command`] and checks its form.
+//! - `rules` decides who may act, and executes the command in a `book`, a draft of the changes.
+//! - `book` checks that the draft neither creates nor loses coins or tokens, and writes it to state.
+//! - `stored` encodes each of the `records`, together with the copy that `legacy` derives for the legacy client.
+
+mod address;
+mod approvals;
+mod book;
+mod command;
+mod decimal;
+mod events;
+mod exchange;
+mod legacy;
+mod names;
+mod payload;
+mod records;
+mod rules;
+mod stored;
+mod supply;
+mod violation;
+mod words;
+
+pub use address::{NAMESPACE, RecordGroup, RecordName};
+pub use approvals::{Approvals, Board, PendingCommand, Signers, Tally};
+pub use command::{
+    AccountOptions, Appointment, Charter, CoinDetails, CoinPool, Command, Invoice, Listing, Order, Purchase,
+    Quantity, Settlement, TokenKind,
+};
+pub use decimal::Decimal;
+pub use events::{APPROVAL_EVENT, BalanceChange};
+pub use exchange::Offer;
+pub use names::{AccountId, Label, TokenId};
+pub use payload::Payload;
+pub use records::{
+    Account, Alias, Coin, CoinVotes, DecRecord, Hold, Holding, Owners, PayoutApprovals, RecordKind,
+    SpendLimits, Target, Token, TokenItem,
+};
+pub use rules::Dec;
+pub use supply::Supply;
+pub use violation::Violation;

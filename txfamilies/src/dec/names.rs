@@ -1,0 +1,111 @@
+//! The names of accounts, tokens and other things.
+
+use std::fmt;
+use std::str::FromStr;
+
+use borsh::{BorshDeserialize, BorshSerialize};
+use data_encoding::HEXLOWER;
+use ledger_types::PublicKey;
+use ledger_types::hash::sha256;
+use sha3::{Digest as _, Keccak256};
+
+use super::violation::{Violation, require};
+use crate::describe::word;
+
+/// The coin's name in payloads and state of the legacy client.
+pub(super) const COIN_CODE: &str = "DEC";
+
+/// 20 bytes of the hash of a public key, and a checksum of 2. The ids of aliases and targets have the same form.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
+pub struct AccountId([u8; 22]);
+
+impl AccountId {
+    pub fn of_key(key: &PublicKey) -> Self {
+        Self::of_text(&key.to_string())
+    }
+
+    /// The id of the target that a key creates under a name.
+    pub fn of_target(creator: &PublicKey, name: &Label) -> Self {
+        Self::of_text(&format!("{creator}.{}", name.as_str()))
+    }
+
+    /// The id of an alias, or of a public key in hex.
+    pub fn of_text(text: &str) -> Self {
+        Self::with_checksum(&Keccak256::digest(text)[12..])
+    }
+
+    fn with_checksum(hash: &[u8]) -> Self {
+        let hex = HEXLOWER.encode(hash);
+        let checksum = sha256(&[hex.as_bytes(), &sha256(&[hex.as_bytes()]).0]);
+        let mut bytes = [0; 22];
+        bytes[..20].copy_from_slice(hash);
+        bytes[20..].copy_from_slice(&checksum.0[..2]);
+        Self(bytes)
+    }
+}
+
+impl FromStr for AccountId {
+    type Err = Violation;
+
+    fn from_str(text: &str) -> Result<Self, Violation> {
+        let bytes = text.strip_prefix("0x").and_then(|hex| HEXLOWER.decode(hex.as_bytes()).ok());
+        let id = bytes.and_then(|bytes| bytes.try_into().ok()).map(Self);
+        id.filter(|id| *id == Self::with_checksum(&id.0[..20])).ok_or(Violation::InvalidAccount)
+    }
+}
+
+impl fmt::Display for AccountId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "0x{}", HEXLOWER.encode(&self.0))
+    }
+}
+
+impl fmt::Debug for AccountId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Display::fmt(self, f)
+    }
+}
+
+/// A name or transfer id that a user chooses: 1 to 64 bytes. It is displayed in quotes unless it is one plain word.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
+pub struct Label(String);
+
+impl Label {
+    pub fn as_str(&self) -> &str {
+        &self.0
+    }
+}
+
+impl FromStr for Label {
+    type Err = Violation;
+
+    fn from_str(text: &str) -> Result<Self, Violation> {
+        require!((1..=64).contains(&text.len()), InvalidLabel);
+        Ok(Self(text.to_owned()))
+    }
+}
+
+impl fmt::Display for Label {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&word(&self.0))
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
+pub struct TokenId(String);
+
+impl FromStr for TokenId {
+    type Err = Violation;
+
+    fn from_str(text: &str) -> Result<Self, Violation> {
+        let is_plain = text.bytes().all(|byte| byte.is_ascii_uppercase() || byte.is_ascii_digit());
+        require!(is_plain && (3..=12).contains(&text.len()) && text != COIN_CODE, InvalidToken);
+        Ok(Self(text.to_owned()))
+    }
+}
+
+impl fmt::Display for TokenId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}

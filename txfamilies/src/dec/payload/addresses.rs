@@ -1,0 +1,78 @@
+//! The addresses that a transaction declares. Only commands that change the coin have it as an output, so payments
+//! between different accounts do not conflict, and are executed in parallel.
+
+use std::collections::BTreeSet;
+
+use super::Payload;
+use crate::client::UnsignedTransaction;
+use crate::dec::address::RecordName::{
+    self, Account, Alias, Coin, CoinVotes, Hold, Holding, PayoutApprovals, Target, Token, TokenItem,
+};
+use crate::dec::command::{Command, Order, Quantity};
+use crate::dec::names::{AccountId, TokenId};
+
+impl Payload {
+    /// The transaction for the key whose account is `signer`.
+    pub fn transaction(&self, signer: AccountId) -> UnsignedTransaction {
+        let outputs = self.outputs(self.by.unwrap_or(signer));
+        let mut inputs = [&outputs[..], &[Coin]].concat();
+        if let Command::Order(Order::TokenTransfer { token, .. }) = &self.command {
+            inputs.push(Token(token.clone()));
+        }
+        let [inputs, outputs] = [inputs, outputs]
+            .map(|names| BTreeSet::from_iter(names).iter().map(|name| name.address().to_string()).collect());
+        UnsignedTransaction {
+            inputs,
+            outputs,
+            ..UnsignedTransaction::new("dec", "1.0", &[], self.encode(signer))
+        }
+    }
+
+    fn outputs(&self, by: AccountId) -> Vec<RecordName> {
+        let approvals = self.tid.iter().cloned().map(PayoutApprovals);
+        match &self.command {
+            Command::Emission(_) | Command::Appoint(_) => vec![Coin, CoinVotes],
+            Command::Payout { to, .. } => approvals.chain([Coin, Account(*to)]).collect(),
+            Command::CancelPayout => approvals.collect(),
+            Command::Faucet { to, .. } => vec![Coin, Account(*to)],
+            Command::Open { .. } | Command::Cancel => vec![Account(by)],
+            Command::Alias { alias, .. } => vec![Alias(*alias)],
+            Command::Invoice { target, .. } => vec![Target(*target)],
+            Command::Order(order) => [vec![Account(by)], of_order(order, by)].concat(),
+        }
+    }
+}
+
+fn of_order(order: &Order, by: AccountId) -> Vec<RecordName> {
+    match order {
+        Order::Options(_) => Vec::new(),
+        Order::Pay { to, purchase, .. } => {
+            purchase.iter().map(|it| Target(it.target)).chain([Account(*to)]).collect()
+        }
+        Order::Target { id, .. } => vec![Target(*id)],
+        Order::Burn { .. } => vec![Coin],
+        Order::Govern { account, .. } => vec![Account(*account)],
+        Order::Hold { name, .. } => vec![Hold(by, name.clone())],
+        Order::Settle { name, payer, payee, .. } => {
+            vec![Hold(*payer, name.clone()), Account(*payer), Account(*payee)]
+        }
+        Order::TokenDefine { token, .. } => vec![Token(token.clone())],
+        Order::TokenMint { token, to, quantity } => {
+            [vec![Token(token.clone())], of_holder(*to, token, quantity)].concat()
+        }
+        Order::TokenTransfer { token, to, quantity, .. } => {
+            [by, *to].map(|holder| of_holder(holder, token, quantity)).concat()
+        }
+        Order::TokenBurn { token, quantity } => {
+            [vec![Token(token.clone())], of_holder(by, token, quantity)].concat()
+        }
+    }
+}
+
+fn of_holder(holder: AccountId, token: &TokenId, quantity: &Quantity) -> Vec<RecordName> {
+    let mut names = vec![Account(holder), Holding(holder, token.clone())];
+    if let Quantity::Item(item) = quantity {
+        names.push(TokenItem(token.clone(), item.clone()));
+    }
+    names
+}

@@ -1,0 +1,177 @@
+//! Typed access to the maps in a payload. Errors name the field.
+
+use std::collections::BTreeMap;
+use std::str::FromStr;
+
+use crate::cbor::{Item, Map, read_tree};
+use crate::dec::address::{DID, RecordGroup};
+use crate::dec::decimal::Decimal;
+use crate::dec::names::Label;
+use crate::dec::violation::{Violation, require};
+
+/// Decoded values take far more memory than their bytes, so the limit is well below that of other payloads.
+const PAYLOAD_BYTES: usize = 32 * 1024;
+
+pub(super) type Decoded<T> = Result<T, Violation>;
+
+pub(super) struct PayloadMap<'a>(Map<'a>);
+
+/// A value with the name of its field.
+pub(super) struct PayloadField<'a> {
+    name: &'static str,
+    item: Item<'a>,
+}
+
+impl<'a> PayloadMap<'a> {
+    pub(super) fn read(bytes: &'a [u8]) -> Decoded<Self> {
+        require!(bytes.len() <= PAYLOAD_BYTES, Malformed);
+        read_tree(bytes).map(Self).map_err(|_| Violation::Malformed)
+    }
+
+    /// Removes a field. Null counts as absent.
+    pub(super) fn take(&mut self, name: &'static str) -> Option<PayloadField<'a>> {
+        self.0.remove(name).filter(|item| *item != Item::Null).map(|item| PayloadField { name, item })
+    }
+
+    pub(super) fn required(&mut self, field: &'static str) -> Decoded<PayloadField<'a>> {
+        let item = self.0.remove(field).ok_or(Violation::MissingField { field })?;
+        Ok(PayloadField { name: field, item })
+    }
+
+    pub(super) fn optional<T>(
+        &mut self,
+        name: &'static str,
+        read: impl FnOnce(PayloadField<'a>) -> Decoded<T>,
+    ) -> Decoded<Option<T>> {
+        self.take(name).map(read).transpose()
+    }
+
+    /// Moves the entries of the map in a field, if there is one, into this map.
+    pub(super) fn flatten(&mut self, name: &'static str) -> Decoded<()> {
+        let Some(Self(inner)) = self.optional(name, PayloadField::map)? else { return Ok(()) };
+        for (key, item) in inner {
+            require!(self.0.get(&key).is_none_or(|outer| *outer == item), AmbiguousField);
+            self.0.insert(key, item);
+        }
+        Ok(())
+    }
+
+    /// The fields that have not been taken. Errors call them `name`.
+    pub(super) fn rest<T>(
+        self,
+        name: &'static str,
+        read: impl Fn(PayloadField<'a>) -> Decoded<T>,
+    ) -> Decoded<BTreeMap<Label, T>> {
+        self.0.into_iter().map(|(key, item)| Ok((key.parse()?, read(PayloadField { name, item })?))).collect()
+    }
+}
+
+impl<'a> PayloadField<'a> {
+    pub(super) fn invalid(&self, expected: &'static str) -> Violation {
+        Violation::InvalidField { field: self.name, expected }
+    }
+
+    /// A map, or a byte string that contains one.
+    pub(super) fn map(self) -> Decoded<PayloadMap<'a>> {
+        match self.item {
+            Item::Map(entries) => Ok(PayloadMap(entries)),
+            Item::Bytes(std::borrow::Cow::Borrowed(bytes)) => PayloadMap::read(bytes),
+            _ => Err(self.invalid("a map")),
+        }
+    }
+
+    /// The `val` in a field of the form {val, ...}.
+    pub(super) fn val(self) -> Decoded<Self> {
+        let name = self.name;
+        let val = self.map()?.take("val").ok_or(Violation::MissingField { field: name })?;
+        Ok(Self { name, ..val })
+    }
+
+    pub(super) fn list<T>(self, read: impl FnMut(Self) -> Decoded<T>) -> Decoded<Vec<T>> {
+        let Item::Array(items) = self.item else { return Err(self.invalid("a list")) };
+        items.into_iter().map(|item| Self { name: self.name, item }).map(read).collect()
+    }
+
+    pub(super) fn as_str(&self) -> Decoded<&str> {
+        self.item.as_text().ok_or_else(|| self.invalid("text"))
+    }
+
+    pub(super) fn text(self) -> Decoded<String> {
+        self.as_str().map(str::to_owned)
+    }
+
+    pub(super) fn parse<T: FromStr<Err = Violation>>(self) -> Decoded<T> {
+        self.as_str()?.parse()
+    }
+
+    pub(super) fn hex_id<T: FromStr>(self) -> Decoded<T> {
+        self.as_str()?.parse().map_err(|_| self.invalid("an id in lower-case hex"))
+    }
+
+    pub(super) fn flag(self) -> Decoded<bool> {
+        if let Item::Bool(flag) = self.item { Ok(flag) } else { Err(self.invalid("true or false")) }
+    }
+
+    pub(super) fn decimal(self) -> Decoded<Decimal> {
+        match self.item {
+            Item::Unsigned(whole) => Ok(whole.into()),
+            Item::Double(bits) => Decimal::from_double(bits),
+            Item::Text(text) => text.parse(),
+            Item::Negative(_) => Err(Violation::OutOfRange),
+            _ => Err(Violation::NotANumber),
+        }
+    }
+
+    /// An integer up to `most`. `expected` says so in words.
+    pub(super) fn at_most<T: TryFrom<u64>>(self, most: u64, expected: &'static str) -> Decoded<T> {
+        let invalid = self.invalid(expected);
+        let whole = self.decimal().ok().and_then(Decimal::whole).filter(|whole| *whole <= most);
+        whole.and_then(|whole| whole.try_into().ok()).ok_or(invalid)
+    }
+
+    pub(super) fn integer<T: TryFrom<u64>>(self) -> Decoded<T> {
+        self.at_most(u32::MAX.into(), "an integer from 0 to 4294967295")
+    }
+
+    /// The number of decimals of the coin or a token.
+    pub(super) fn decimals(self) -> Decoded<u8> {
+        self.at_most(9, "an integer from 0 to 9")
+    }
+
+    /// Seconds since 1970, cut to milliseconds.
+    pub(super) fn time_ms(self) -> Decoded<u64> {
+        let invalid = self.invalid("a number of seconds since 1970");
+        self.decimal().ok().and_then(|seconds| seconds.truncated(3)).ok_or(invalid)
+    }
+
+    pub(super) fn reference(self) -> Decoded<RecordReference> {
+        let (field, invalid) = (self.name, self.invalid("[name, group, DID]"));
+        let [name, group, did] =
+            self.list(Self::text).ok().and_then(|parts| parts.try_into().ok()).ok_or(invalid)?;
+        require!(did == DID, ForeignDid);
+        Ok(RecordReference { field, name, group })
+    }
+}
+
+/// `Name`, or an element of `To`.
+pub(super) struct RecordReference {
+    field: &'static str,
+    name: String,
+    group: String,
+}
+
+impl RecordReference {
+    pub(super) fn is(&self, group: RecordGroup, name: &str) -> bool {
+        self.group == group.as_str() && self.name == name
+    }
+
+    /// The name, which must be of this group. The ids of aliases and targets look like accounts, but nobody could
+    /// spend coins paid to them.
+    pub(super) fn within<T: FromStr<Err = Violation>>(&self, group: RecordGroup) -> Decoded<T> {
+        require!(
+            self.group == group.as_str(),
+            InvalidField { field: self.field, expected: "of the group that the verb acts on" }
+        );
+        self.name.parse()
+    }
+}

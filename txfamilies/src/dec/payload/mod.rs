@@ -1,0 +1,65 @@
+//! Payloads, in the legacy client's format: a CBOR map whose byte string `val` contains the CBOR map
+//! {Verb, Name, Value, To}. `Name` and the elements of `To` are [name, group, DID].
+
+mod addresses;
+mod charter;
+mod decode;
+pub(super) mod encode;
+mod fields;
+
+use ledger_types::NetworkId;
+
+use super::command::Command;
+use super::names::{AccountId, Label};
+
+#[rustfmt::skip]
+pub(super) const VERBS: &[&str] = &[
+    "emission", "appoint", "account", "opts", "send", "pay", "target", "invoice", "alias", "faucet", "burn", "govern",
+    "hold", "release", "refund", "cancel", "token_define", "token_mint", "token_transfer", "token_burn",
+];
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Payload {
+    pub command: Command,
+    /// The acting account. The default is the signer's.
+    pub by: Option<AccountId>,
+    /// The transfer id. It joins the approvals of several signers, and makes a repetition harmless.
+    pub tid: Option<Label>,
+    /// Rejects the command if it needs more approvals.
+    pub now: bool,
+    pub timestamp_ms: u64,
+    /// For how many seconds after its timestamp the command is valid.
+    pub valid: u64,
+    /// The only network in which the command is valid.
+    pub network: Option<NetworkId>,
+    /// The public key that the legacy client names as the signer's.
+    pub emitter: Option<String>,
+}
+
+impl Payload {
+    pub const DEFAULT_VALID: u64 = 3_600;
+
+    /// A command of the signer's own account, valid for an hour in any network.
+    pub fn new(command: impl Into<Command>, timestamp_ms: u64) -> Self {
+        Self {
+            command: command.into(),
+            by: None,
+            tid: None,
+            now: false,
+            timestamp_ms,
+            valid: Self::DEFAULT_VALID,
+            network: None,
+            emitter: None,
+        }
+    }
+
+    /// The latest block time at which the command is valid.
+    pub fn expires_ms(&self) -> u64 {
+        self.timestamp_ms.saturating_add(self.valid.saturating_mul(1_000))
+    }
+}
+
+/// The key in `Value` under which a verb has its arguments: the verb's last word.
+fn arguments_key(verb: &'static str) -> &'static str {
+    verb.strip_prefix("token_").unwrap_or(verb)
+}

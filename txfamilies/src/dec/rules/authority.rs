@@ -1,0 +1,133 @@
+//! Who may act: the owners of an account, the issuers of the pools, or the network's voters. Each approval is counted,
+//! and the last one needed executes the command.
+
+use ledger_types::setting::{APPROVAL_THRESHOLD, AUTHORIZED_KEYS};
+
+use super::{Act, holds};
+use crate::dec::address::RecordName;
+use crate::dec::approvals::{Approvals, Board, PendingCommand, Signers, Tally, digest};
+use crate::dec::book::{Applied, Book};
+use crate::dec::command::Order;
+use crate::dec::names::{AccountId, Label};
+use crate::dec::records::{Account, CoinVotes, Owners, PayoutApprovals};
+use crate::dec::violation::{Violation, require};
+use crate::settings::authorized_keys;
+
+impl Act<'_> {
+    pub(super) fn as_owner(
+        &self,
+        book: &mut Book<'_>,
+        order: &Order,
+        action: impl FnOnce(&mut Book<'_>) -> Applied,
+    ) -> Applied {
+        if let Order::Options(_) = order {
+            // A new account is made from the coin, whose address the legacy client's `opts` does not declare.
+            require!(book.has(&RecordName::Account(self.account))?, NoAccount { account: self.account });
+        }
+        let (mut account, owners) = self.acting_account(book)?;
+        let digest = order_digest(book, order)?;
+        let tally = account.approvals.approve(&owners, &self.by, self.payload.tid.as_ref(), digest)?;
+        book.put(account)?;
+        self.conclude(book, tally, action)
+    }
+
+    pub(super) fn cancel_as_owner(&self, book: &mut Book<'_>) -> Applied {
+        let (mut account, owners) = self.acting_account(book)?;
+        account.approvals.cancel(&owners, &self.by, self.tid()?)?;
+        book.put(account)
+    }
+
+    pub(super) fn as_issuer(
+        &self,
+        book: &mut Book<'_>,
+        action: impl FnOnce(&mut Book<'_>) -> Applied,
+    ) -> Applied {
+        let issuers = book.coin()?.issuers;
+        let tid = self.payload.tid.as_ref();
+        let mut approvals = tid.map(|tid| payout_approvals(book, tid)).transpose()?.unwrap_or_default();
+        let tally = approvals.approve(&issuers, &self.by, tid, digest(&self.payload.command))?;
+        if let Some(tid) = tid {
+            book.put(PayoutApprovals { tid: tid.clone(), approvals })?;
+        }
+        self.conclude(book, tally, action)
+    }
+
+    pub(super) fn cancel_as_issuer(&self, book: &mut Book<'_>) -> Applied {
+        let tid = self.tid()?;
+        let mut approvals = payout_approvals(book, tid)?;
+        approvals.cancel(&book.coin()?.issuers, &self.by, tid)?;
+        book.put(PayoutApprovals { tid: tid.clone(), approvals })
+    }
+
+    /// Each voter has one vote, the latest. A decision clears all votes, because they were cast on an older state.
+    pub(super) fn as_voter(
+        &self,
+        book: &mut Book<'_>,
+        action: impl FnOnce(&mut Book<'_>) -> Applied,
+    ) -> Applied {
+        let voters = voters(book)?;
+        require!(voters.members.contains(&self.by.signer), NotAVoter);
+        let CoinVotes(mut votes) = book.get(&RecordName::CoinVotes)?.unwrap_or_default();
+        votes.retain(|voter, vote| voters.members.contains(voter) && self.by.now_ms < vote.lapses_ms);
+        let digest = digest(&self.payload.command);
+        votes.insert(self.by.signer, PendingCommand::new(digest, &self.by));
+        let approvals = votes.values().filter(|vote| vote.digest == digest).count();
+        let tally = Tally { approvals, needed: voters.needed };
+        if tally.is_complete() {
+            votes.clear();
+        }
+        book.put(CoinVotes(votes))?;
+        self.conclude(book, tally, action)
+    }
+
+    /// Executes the action if it has enough approvals. Otherwise only tries it, so that nobody collects approvals for
+    /// a command that cannot succeed.
+    fn conclude(
+        &self,
+        book: &mut Book<'_>,
+        tally: Tally,
+        action: impl FnOnce(&mut Book<'_>) -> Applied,
+    ) -> Applied {
+        if tally.is_complete() {
+            return action(book);
+        }
+        require!(!self.payload.now, NotNow { approvals: tally.approvals, needed: tally.needed });
+        book.emit(tally.event());
+        book.dry_run(action)
+    }
+
+    fn acting_account(&self, book: &mut Book<'_>) -> Applied<(Account, Board)> {
+        let account = book.account(self.account)?;
+        require!(
+            account.owners != Owners::Key || account.id == self.by.signer,
+            NotTheOwner { account: account.id }
+        );
+        require!(!account.is_frozen, Frozen { account: account.id });
+        let owners = account.signers(|| book.coin())?;
+        Ok((Account { is_opened: true, ..account }, owners))
+    }
+
+    fn tid(&self) -> Result<&Label, Violation> {
+        self.payload.tid.as_ref().ok_or(Violation::NoTid)
+    }
+}
+
+/// Covers everything that the order will do. A hold's name can be used again, so a settlement covers the hold itself.
+fn order_digest(book: &mut Book<'_>, order: &Order) -> Applied<[u8; 32]> {
+    let mut order = order.clone();
+    if let Order::Settle { name, payer, made_by, .. } = &mut order {
+        *made_by = Some(holds::find(book, *payer, name)?.made_by);
+    }
+    Ok(digest(&order))
+}
+
+fn payout_approvals(book: &mut Book<'_>, tid: &Label) -> Applied<Approvals> {
+    let record = book.get::<PayoutApprovals>(&RecordName::PayoutApprovals(tid.clone()))?;
+    Ok(record.map(|record| record.approvals).unwrap_or_default())
+}
+
+fn voters(book: &mut Book<'_>) -> Applied<Signers> {
+    let keys = book.setting(AUTHORIZED_KEYS)?.unwrap_or_default();
+    let needed = book.setting(APPROVAL_THRESHOLD)?.map_or(1, |text| text.parse().unwrap_or(usize::MAX));
+    Ok(Signers { needed, members: authorized_keys(&keys).map(AccountId::of_text).collect() })
+}

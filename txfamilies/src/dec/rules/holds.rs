@@ -1,0 +1,63 @@
+//! Coins held for goods that are delivered off the ledger. Until a hold's time is up, each party can only give the
+//! coins to the other, and the arbiter can give them to either.
+
+use super::Act;
+use crate::dec::address::RecordName;
+use crate::dec::approvals::DAY_MS;
+use crate::dec::book::{Applied, Book};
+use crate::dec::command::Settlement;
+use crate::dec::decimal::Decimal;
+use crate::dec::names::{AccountId, Label};
+use crate::dec::records::Hold;
+use crate::dec::violation::{Violation, require};
+
+const LONGEST_MS: u64 = 366 * DAY_MS;
+
+impl Act<'_> {
+    pub(super) fn hold(
+        &self,
+        book: &mut Book<'_>,
+        name: &Label,
+        payee: AccountId,
+        amount: Decimal,
+        until_ms: u64,
+        arbiter: Option<AccountId>,
+    ) -> Applied {
+        let payer = self.account;
+        require!(payer != payee && arbiter != Some(payer) && arbiter != Some(payee), HoldParties);
+        require!((1..=LONGEST_MS).contains(&until_ms.saturating_sub(self.by.now_ms)), HoldTime);
+        require!(!book.has(&RecordName::Hold(payer, name.clone()))?, HoldExists { name: name.clone() });
+        let units = self.debit(book, amount, payee)?;
+        book.put(Hold {
+            name: name.clone(),
+            payer,
+            payee,
+            arbiter,
+            units,
+            until_ms,
+            made_by: self.by.transaction,
+        })
+    }
+
+    pub(super) fn settle(&self, book: &mut Book<'_>, how: Settlement, hold: Hold) -> Applied {
+        let is_arbiter = hold.arbiter == Some(self.account);
+        let is_payer = hold.payer == self.account;
+        book.delete(&RecordName::Hold(hold.payer, hold.name))?;
+        match how {
+            Settlement::Release => {
+                require!(is_arbiter || is_payer, MayNotRelease);
+                self.credit(book, hold.payee, hold.units, &hold.payer)
+            }
+            Settlement::Refund => {
+                let is_over = self.by.now_ms >= hold.until_ms;
+                require!(is_arbiter || hold.payee == self.account || (is_payer && is_over), MayNotRefund);
+                self.credit(book, hold.payer, hold.units, &hold.payee)
+            }
+        }
+    }
+}
+
+pub(super) fn find(book: &mut Book<'_>, payer: AccountId, name: &Label) -> Applied<Hold> {
+    let hold = book.get(&RecordName::Hold(payer, name.clone()))?;
+    Ok(hold.ok_or_else(|| Violation::NoHold { name: name.clone() })?)
+}

@@ -1,0 +1,118 @@
+//! The rules of dec. This module checks what all commands have in common, and passes each to the module of its subject.
+
+mod accounts;
+mod authority;
+mod coin;
+mod holds;
+mod payments;
+mod sales;
+mod tokens;
+
+use ledger_types::family::{Context, FamilyDescription, TransactionFamily};
+use ledger_types::{Protocol, PublicKey, Transaction};
+
+use super::address::NAMESPACE;
+use super::approvals::Approver;
+use super::book::{Applied, Book};
+use super::command::{Command, Order};
+use super::names::AccountId;
+use super::payload::{Payload, VERBS};
+use super::violation::require;
+
+/// How far a client's clock may be ahead of the block's time.
+const CLOCK_SKEW_MS: u64 = 300_000;
+
+#[derive(Clone, Copy, Debug)]
+pub struct Dec;
+
+impl TransactionFamily for Dec {
+    fn describe(&self) -> FamilyDescription {
+        FamilyDescription { names: &["dec"], version: "1.0", namespaces: &[NAMESPACE], commands: VERBS }
+    }
+
+    fn since(&self) -> Protocol {
+        Protocol::V2
+    }
+
+    fn apply(&self, transaction: &Transaction, context: &mut dyn Context) -> Applied {
+        let payload = Payload::decode(&transaction.payload)?;
+        let key = &transaction.signer;
+        check_validity(&payload, key, context)?;
+        let by = Approver {
+            signer: AccountId::of_key(key),
+            transaction: transaction.id.0,
+            signed_ms: payload.timestamp_ms,
+            now_ms: context.block_time_ms(),
+        };
+        let mut book = Book::new(context);
+        Act { payload: &payload, key, by, account: payload.by.unwrap_or(by.signer) }.run(&mut book)?;
+        book.commit()
+    }
+}
+
+/// Checks that a command is valid for this signer, in this network, at this time.
+fn check_validity(payload: &Payload, signer: &PublicKey, context: &dyn Context) -> Applied {
+    require!(payload.emitter.as_ref().is_none_or(|emitter| *emitter == signer.to_string()), ForeignEmitter);
+    if let Some(named) = payload.network {
+        require!(named == context.network_id(), ForeignNetwork { named });
+    }
+    let now_ms = context.block_time_ms();
+    require!(now_ms <= payload.expires_ms(), Expired { valid: payload.valid });
+    require!(payload.timestamp_ms <= now_ms.saturating_add(CLOCK_SKEW_MS), Postdated);
+    Ok(())
+}
+
+/// A command with the party that gives it.
+struct Act<'a> {
+    payload: &'a Payload,
+    key: &'a PublicKey,
+    by: Approver,
+    /// The account for which the signer claims to act. `authority` checks the claim.
+    account: AccountId,
+}
+
+impl Act<'_> {
+    fn run(&self, book: &mut Book<'_>) -> Applied {
+        match &self.payload.command {
+            Command::Emission(charter) => self.as_voter(book, |book| self.issue(book, charter)),
+            Command::Appoint(appointment) => self.as_voter(book, |book| coin::appoint(book, appointment)),
+            Command::Payout { pool, to, amount } => {
+                self.as_issuer(book, |book| self.pay_out(book, *pool, *to, *amount))
+            }
+            Command::Order(order) => self.as_owner(book, order, |book| self.execute(book, order)),
+            Command::CancelPayout => self.cancel_as_issuer(book),
+            Command::Cancel => self.cancel_as_owner(book),
+            Command::Faucet { to, amount } => self.faucet(book, *to, *amount),
+            Command::Open { options, owners } => self.open(book, options, owners.as_ref()),
+            Command::Alias { alias, account } => self.alias(book, *alias, *account),
+            Command::Invoice { target, invoice } => self.invoice(book, *target, invoice),
+        }
+    }
+
+    fn execute(&self, book: &mut Book<'_>, order: &Order) -> Applied {
+        match order {
+            Order::Options(options) => self.set_options(book, options),
+            Order::Pay { to, amount, purchase: None } => self.pay(book, *to, *amount),
+            Order::Pay { to, amount, purchase: Some(purchase) } => self.buy(book, *to, *amount, purchase),
+            Order::Target { id, listing, invoice } => {
+                self.create_target(book, *id, listing, invoice.as_ref())
+            }
+            Order::Burn { amount } => self.burn(book, *amount),
+            Order::Govern { account, limit, frozen } => self.govern(book, *account, *limit, *frozen),
+            Order::Hold { name, payee, amount, until_ms, arbiter } => {
+                self.hold(book, name, *payee, *amount, *until_ms, *arbiter)
+            }
+            Order::Settle { how, name, payer, payee, made_by } => {
+                let hold = holds::find(book, *payer, name)?;
+                require!(hold.payee == *payee && made_by.is_none_or(|id| id == hold.made_by), DifferentHold);
+                self.settle(book, *how, hold)
+            }
+            Order::TokenDefine { token, kind, cap } => self.define_token(book, token, *kind, *cap),
+            Order::TokenMint { token, to, quantity } => self.mint_token(book, token, *to, quantity),
+            Order::TokenTransfer { token, to, quantity, .. } => {
+                self.transfer_token(book, token, *to, quantity)
+            }
+            Order::TokenBurn { token, quantity } => self.burn_token(book, token, quantity),
+        }
+    }
+}

@@ -1,0 +1,254 @@
+//! Every rule of the family with its error, in one table. The messages are hashed into blocks, so they must not change.
+
+use std::fmt;
+
+use ledger_types::NetworkId;
+use ledger_types::family::ApplyError;
+
+use super::command::CoinPool;
+use super::decimal::Decimal;
+use super::names::{AccountId, Label, TokenId};
+
+/// Returns from the function with a [`Violation`] unless the condition holds.
+macro_rules! require {
+    ($condition:expr, $($violation:tt)+) => {
+        if !$condition {
+            return Err($crate::dec::violation::Violation::$($violation)+.into());
+        }
+    };
+}
+pub(super) use require;
+
+macro_rules! rules {
+    ($($topic:literal {
+        $($name:ident $({ $($field:ident: $type:ty),+ })? $rule:literal $message:literal)+
+    })+) => {
+        /// The rule that a command breaks.
+        #[derive(Clone, Debug, PartialEq, Eq)]
+        pub enum Violation {
+            $($(#[doc = $rule] $name $({ $($field: $type),+ })?,)+)+
+        }
+
+        impl fmt::Display for Violation {
+            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                match self {
+                    $($(Self::$name $({ $($field),+ })? => write!(f, $message),)+)+
+                }
+            }
+        }
+
+        #[cfg(test)]
+        const TOPICS: &[(&str, &[(&str, &str)])] = &[$(($topic, &[$(($rule, $message)),+])),+];
+    };
+}
+
+rules! {
+    "Every command" {
+        Malformed "A payload is a CBOR map of at most 32 KiB."
+            "The payload is not a CBOR map of at most 32 KiB"
+        MissingField { field: &'static str } "All required fields are present. An optional field may be null."
+            "The payload has no field {field}"
+        InvalidField { field: &'static str, expected: &'static str } "Each field has its type and range."
+            "The field {field} must be {expected}"
+        AmbiguousField "A field that occurs in several layers of `Value` has one value."
+            "The payload has two different values for one field"
+        UnknownVerb "The verb is one that `/tx_families` lists."
+            "The family dec has no such verb"
+        Unsupported { reason: &'static str } "Roles, tips, heartbeats, counters and asset types are not supported."
+            "Not supported: {reason}"
+        ForeignDid "All names have the same DID, so there is only one coin."
+            "This network has one DID, did:notary:30563010:000000000"
+        ForeignEmitter "The transaction's signer acts. An `emitter` must be the same key."
+            "The emitter is not the signer"
+        ForeignNetwork { named: NetworkId } "A command that names a network is valid only there."
+            "The command was signed for another network, {named}"
+        Expired { valid: u64 } "A command is valid for an hour of block time, or for `valid` seconds, up to a day."
+            "The command was signed more than {valid} s ago"
+        Postdated "A command's timestamp is at most 5 minutes after the block's time."
+            "The command's timestamp is more than 300 s in the future"
+        Unbalanced "No command changes the sum of all coins, or makes a token's holdings differ from its supply."
+            "The command would create or lose coins or tokens"
+        Unreadable "A value in state is the record that belongs at its address."
+            "The state has an invalid record of the family dec"
+    }
+    "Amounts and names" {
+        NotANumber "An amount is an integer, a double, or decimal text such as `10.25`."
+            "Amount must be a number"
+        OutOfRange "An amount is not negative, and is less than 2^63 units."
+            "Amount is out of range"
+        TooFine { decimals: u8 } "An amount is a whole number of units. It is never rounded."
+            "Amount has more than {decimals} decimals"
+        Imprecise "A double has at most 15 significant digits, because longer input may have been rounded."
+            "Amount has more than 15 significant digits; send it as text"
+        Zero "An amount that moves is not zero."
+            "Amount must be more than 0"
+        InvalidAccount "An account's checksum is correct."
+            "An account is 0x and 44 lower-case hex characters that end with its checksum"
+        InvalidLabel "Names, invoice numbers and transfer ids are short."
+            "A name or id must have 1 to 64 bytes"
+        InvalidToken "A token's id is short, and differs from the coin's."
+            "A token's id has 3 to 12 characters of A-Z and 0-9, and is not DEC"
+    }
+    "The coin" {
+        NoCoin "The emission comes before all other commands."
+            "The emission has not been made yet"
+        SecondEmission "The coin is issued once."
+            "The emission has already been made"
+        NotAVoter "The keys that vote on settings decide on `emission` and `appoint`."
+            "The signer is not one of the network's voters"
+        Shares "The sale pool gets what the other two pools leave."
+            "The shares of the foundation and minting pools add up to more than 100 percent"
+        PoolTooLow { pool: CoinPool, has: Decimal, needs: Decimal } "A pool pays no more than it has."
+            "The {pool} pool has {has}, not {needs}"
+        FoundationPayee "The foundation pool belongs to the consortium."
+            "The foundation pool pays only the consortium's account"
+        NotTheConsortium "The signers of the consortium's account burn coins."
+            "Only the consortium's account can burn coins"
+        NoBurnsLeft "The emission sets how often coins can be burnt."
+            "All burns that the emission allows have been made"
+        NoFaucet "The faucet needs the setting `dgt.dec.faucet`."
+            "This network has no faucet"
+        FaucetLimit { most: Decimal } "That setting limits each request."
+            "The faucet gives at most {most} at once"
+    }
+    "Accounts and payments" {
+        NotTheOwner { account: AccountId } "An account belongs to its key, unless it was opened with other owners."
+            "The signer does not own {account}"
+        AlreadyOpen "An account is opened at most once, before it first acts."
+            "The account already exists"
+        OpensConsortium "The consortium's account belongs to the coin's signers."
+            "The consortium's account cannot be opened"
+        NoAccount { account: AccountId } "`opts` needs an account that was opened or paid."
+            "There is no account {account}"
+        LimitBound { bound: Decimal } "An account's limit is within its bound. Only without a bound may it be 0, for no limit."
+            "The limit must be more than 0 and at most {bound}"
+        PeriodBound { bound: u64 } "An account's spend period is within its bound."
+            "The spend period must be at least {bound} s"
+        Frozen { account: AccountId } "A frozen account can receive, but neither act nor sell."
+            "The account {account} is frozen"
+        SwitchedOff "Coins and tokens leave only an account that is on."
+            "The account is switched off"
+        BalanceTooLow { has: Decimal, needs: Decimal } "An account pays no more coins or tokens than it has."
+            "The account has {has}, not {needs}"
+        AboveLimit { limit: Decimal } "A payment or hold is at most the account's limit."
+            "The amount is above the account's limit of {limit}"
+        TooSoon { period: u64 } "Payments and holds are at least the account's spend period apart."
+            "The account made its last payment less than {period} s ago"
+        NotTheAdmin "The coin's admin governs accounts and makes aliases."
+            "Only the coin's admin can do this"
+        Ungovernable "The admin governs only the accounts of users."
+            "The admin can govern neither the consortium's account nor its own"
+        AliasTaken "An alias never leads to a second account, even after it is disabled."
+            "The alias is taken"
+        NoAlias "Only an alias in use can be disabled."
+            "There is no such alias"
+    }
+    "Approvals" {
+        InvalidSigners "Owners, issuers and signers are m of n different accounts."
+            "There must be 1 to 16 different signers, of whom at least 1 and at most all are needed"
+        NotASigner "Only current owners approve for an account, and only current issuers for a pool."
+            "The signer is not authorized for this account"
+        NoTid "`burn`, `cancel` and commands that need several approvals have a transfer id."
+            "This command needs a transfer id"
+        TidUsed { tid: Label } "A payer uses a transfer id once in 7 days. The three pools count as one payer."
+            "The transfer id {tid} has already been used"
+        TooManyTids "An account uses at most 1,000 transfer ids in 7 days."
+            "The account has used 1000 transfer ids in the last 7 days"
+        DifferentCommand { tid: Label } "All owners approve the same command, within 7 days of the first."
+            "The transfer id {tid} belongs to a different pending command"
+        ApprovedTwice "Nobody counts twice."
+            "The signer has already approved this"
+        TooManyPending "An owner can begin at most 100 commands that wait for approvals."
+            "The signer has begun 100 commands that still wait for approvals"
+        NotNow { approvals: usize, needed: usize } "A command with `now` is executed or rejected."
+            "The command must be executed now, but has only {approvals} of {needed} approvals"
+        NothingToCancel { tid: Label } "Where several must approve, `cancel` withdraws the signer's own approval."
+            "The signer has no pending approval of {tid}"
+    }
+    "Sales" {
+        ForeignTargetId "A target's id is derived from its creator's key and its name."
+            "The target's id is not derived from the signer's key and the target's name"
+        TargetExists "A target is created once."
+            "The target already exists"
+        NoTarget "`invoice` and `pay` need an existing target."
+            "There is no such target"
+        SharedTarget "Only an account that belongs to its own key can create or buy a target."
+            "A target must belong to an account with one key"
+        NotTheSeller "A target's owner writes its invoice."
+            "The signer does not own the target"
+        NotForSale "A purchase needs an invoice that has not expired, and uses it up."
+            "The target is not for sale"
+        WrongPayee "The buyer pays the target's owner."
+            "The owner of the target must be paid"
+        WrongPrice { price: Decimal } "The buyer pays the exact price."
+            "The price is {price}"
+        WrongInvoice "The buyer gives the invoice's number, if it has one."
+            "The invoice number does not match"
+        WrongCustomer "An invoice that names a customer is only for that account."
+            "The invoice is for another customer"
+    }
+    "Holds" {
+        HoldParties "A hold has two parties, and may have a third as arbiter."
+            "Payer, payee and arbiter must be different accounts"
+        HoldTime "A hold lasts at most 366 days."
+            "A hold must end in the future, within 366 days"
+        HoldExists { name: Label } "A payer's holds have different names."
+            "The payer already has a hold {name}"
+        NoHold { name: Label } "A hold is released or refunded once."
+            "The payer has no hold {name}"
+        DifferentHold "A command for one hold does not apply to a later hold of the same name."
+            "The hold has another payee, or was made by another transaction"
+        MayNotRelease "A release pays the payee."
+            "Only the payer or the arbiter can release a hold"
+        MayNotRefund "A refund pays the payer."
+            "Only the payee or the arbiter can refund a hold, or the payer once its time is up"
+    }
+    "Tokens" {
+        TokenExists { token: TokenId } "A token's id belongs to the first account that defines it."
+            "The token {token} already exists"
+        NoToken { token: TokenId } "A token is defined before it is used."
+            "There is no token {token}"
+        NotTheIssuer "The account that defined a token mints it."
+            "Only the token's issuer can mint it"
+        WrongKind "A command fits the token's kind."
+            "A fungible token needs an amount, and a unique token an item"
+        AboveCap { cap: Decimal } "A token's supply stays within its cap."
+            "The token's supply would exceed its cap of {cap}"
+        ItemExists { item: Label } "An item is minted once, even if it has been burnt."
+            "The item {item} has already been minted"
+        NotTheHolder { item: Label } "Only its holder transfers or burns an item."
+            "The account does not hold the item {item}"
+    }
+}
+
+impl std::error::Error for Violation {}
+
+impl From<Violation> for ApplyError {
+    fn from(violation: Violation) -> Self {
+        Self::Invalid(violation.to_string())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::TOPICS;
+
+    const PAGE_HEAD: &str = "# Rules of the family dec\n\nA command that breaks a rule changes nothing. Its batch is \
+        INVALID, with the rule's error as the message. [Money](money.md) explains the commands.\n";
+
+    /// `DGT_BLESS=1` updates the page. Review the diff before you commit it.
+    #[test]
+    #[allow(clippy::disallowed_methods, reason = "this test is no part of the family")]
+    fn the_rules_page_matches_the_table() {
+        let mut expected = String::from(PAGE_HEAD);
+        for (topic, rules) in TOPICS {
+            expected += &format!("\n## {topic}\n| rule | error |\n|---|---|\n");
+            expected.extend(rules.iter().map(|(rule, message)| format!("| {rule} | `{message}` |\n")));
+        }
+        let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/money-rules.md");
+        if std::env::var_os("DGT_BLESS").is_some() {
+            std::fs::write(page, &expected).unwrap();
+        }
+        assert_eq!(std::fs::read_to_string(page).unwrap(), expected);
+    }
+}

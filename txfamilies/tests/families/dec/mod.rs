@@ -1,0 +1,13 @@
+//! The family dec, without a ledger.
+#![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
+
+mod attacks;
+mod cbor_json;
+mod exchange;
+mod generator;
+mod legacy_client;
+mod malformed;
+mod model;
+mod random_commands;
+mod vectors;
+mod world;
