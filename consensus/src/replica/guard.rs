@@ -201,8 +201,7 @@ impl Replica {
             // The peers have left these views without this node, so the bound stays.
             Phase::Patient { .. } if self.view > self.guard.quiet => {
                 // The node votes in either phase. But a recorded bound above a boundary's view would guard it in the
-                // next
-                // epoch, whose committee may have no quorum without it (SPEC 3.16 E5).
+                // next epoch, whose committee may have no quorum without it (SPEC 3.16 E5).
                 (!self.may_end_before(self.guard.quiet)).then_some(Phase::Voting)
             }
             Phase::Patient { .. } if self.patience_ends_ms() <= Some(self.now.monotonic_ms) => {

@@ -10,6 +10,8 @@ use super::common::Era;
 use super::disk::Committed;
 use super::execution::{self, BLOCK_BATCHES, ENTRY_BYTES, Order};
 
+const LONG_BACKLOG: usize = 8 * BLOCK_BATCHES;
+
 pub(super) enum Assembled {
     /// The complete body.
     Whole(Bytes),
@@ -79,7 +81,12 @@ impl Pool {
     pub(super) fn build(&mut self, era: &Era, order: Order, allow_empty: bool) -> Option<Arc<Committed>> {
         let taken = self.taken(order.parent);
         let free = self.pending.keys().filter(|batch| !taken.contains(batch));
-        let batches: Vec<u64> = free.copied().take(BLOCK_BATCHES).collect();
+        let mut batches: Vec<u64> = free.copied().collect();
+        // A change has the highest number, so a long backlog would keep it waiting behind batches that arrived later.
+        if batches.len() > LONG_BACKLOG {
+            batches.sort_by_key(|batch| *batch < execution::FIRST_CHANGE);
+        }
+        batches.truncate(BLOCK_BATCHES);
         if batches.is_empty() && !allow_empty {
             return None;
         }

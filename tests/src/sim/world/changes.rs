@@ -76,7 +76,15 @@ impl World {
                     && (peer.epoch > shell.epoch || shell.height() < common.origin())
             };
             let mut peers = self.shells(self.live & common.roster(shell.epoch).nodes());
-            lags && shell.replica.is_some() && shell.in_flight.is_empty() && !peers.any(can_help)
+            // Without a source, restarting the node would only reset its timers.
+            let has_source = || {
+                self.shells(common.running)
+                    .any(|source| source.disk.run(shell.height() + 1, common.origin()).is_some())
+            };
+            lags && has_source()
+                && shell.replica.is_some()
+                && shell.in_flight.is_empty()
+                && !peers.any(can_help)
         };
         let stranded: Vec<usize> =
             self.shells(common.running).filter(is_stranded).map(|shell| shell.node).collect();
