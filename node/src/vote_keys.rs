@@ -29,7 +29,12 @@ pub(crate) struct StoredVoteKey {
 }
 
 impl VoteKeys {
+    /// Tries twice, because the node and `dgt rotate` each remove key files while the other may be reading them.
     pub(crate) fn read(home: &Home) -> Result<Self> {
+        Self::read_once(home).or_else(|_| Self::read_once(home))
+    }
+
+    fn read_once(home: &Home) -> Result<Self> {
         let folder = home.keys();
         let listing = || format!("reading {}", folder.display());
         let mut keys = Vec::new();

@@ -54,9 +54,9 @@ macro_rules! bodies {
 
 bodies! {
     batch, batch_frame, batch_list, bgt_payload, bgt_wallets, block, block_header, certificate, consensus_message,
-    consensus_record, entry, presence_record, identity_payload, identity_state, ids, intkey_payload, network_file,
+    consensus_record, dec_payload, entry, presence_record, identity_payload, identity_state, ids, intkey_payload, network_file,
     pages, receipt, rejection, setting_value, settings_payload, settings_proposals, state_node, state_node_key,
-    state_proof, statement, topology_change, topology_payload, dec_payload,
+    state_proof, statement, topology_change, topology_payload,
     transaction_header, xcert_payload, xcert_state, xo_payload,
 }
 

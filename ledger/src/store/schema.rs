@@ -152,12 +152,9 @@ fn read_meta(file: &str, kind: FileKind, meta: Vec<u8>) -> Result<NetworkId, Sto
     }
     let found = reader.u8("file kind").map_err(damaged)?;
     let version = reader.u32("format version").map_err(damaged)?;
-    if !is_known_format(version) {
-        return Err(StoreError::UnknownVersion {
-            file: file.to_owned(),
-            found: version,
-            known: EPOCHS_FORMAT_VERSION,
-        });
+    let newest = if found == FileKind::Block as u8 { EPOCHS_FORMAT_VERSION } else { FORMAT_VERSION };
+    if !(FORMAT_VERSION..=newest).contains(&version) {
+        return Err(StoreError::UnknownVersion { file: file.to_owned(), found: version, known: newest });
     }
     if found != kind as u8 {
         let named = FileKind::ALL.into_iter().find(|kind| *kind as u8 == found);

@@ -46,7 +46,7 @@ impl HistoryServer {
         match run {
             Some(run) => self.links.send_to(&peer, &Message::Run(Box::new(run))),
             None => {
-                FollowerFrame::NoRun { head_height: self.role.ledger.head().height }.send(&self.links, &peer)
+                FollowerFrame::NoRun { head_height: self.role.ledger.head().height }.send(&self.links, &peer);
             }
         }
         sleep_until(began + PACE * (1 + u32::try_from(bytes).unwrap_or(u32::MAX) / PACE_BYTES)).await;

@@ -139,7 +139,9 @@ fn the_golden_file_covers_every_message() {
     for source in SOURCES {
         let source = workspace::root().join(source);
         for path in if source.is_dir() { workspace::sources(&source) } else { vec![source] } {
-            let is_later = LATER_FAMILIES.iter().any(|name| path.parent().unwrap().ends_with(name));
+            let is_later = LATER_FAMILIES
+                .iter()
+                .any(|name| path.ancestors().take(3).any(|folder| folder.ends_with(name)));
             if is_later || NO_RULES.iter().any(|name| path.ends_with(name)) {
                 continue;
             }

@@ -46,7 +46,7 @@ fn the_family_agrees_with_the_model() {
     std::thread::scope(|scope| {
         for first in 0..THREADS {
             scope.spawn(move || {
-                (0..NETWORKS).skip(first).step_by(THREADS).for_each(|seed| run(seed, None, counts))
+                (0..NETWORKS).skip(first).step_by(THREADS).for_each(|seed| run(seed, None, counts));
             });
         }
     });
@@ -156,7 +156,7 @@ impl Auditor {
         for (place, _) in self.assets.iter().filter(|(place, units)| assets.get(place) < Some(units)) {
             match place {
                 Place::Account(loser) | Place::Holding(loser, _) | Place::Item(loser, ..) => {
-                    assert_eq!(payload.by, Some(*loser))
+                    assert_eq!(payload.by, Some(*loser));
                 }
                 Place::Pool(2) if matches!(payload.command, Command::Faucet { .. }) => continue,
                 _ => {}
