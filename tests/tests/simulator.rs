@@ -21,7 +21,7 @@ const JOBS: usize = 2;
 /// Seeds that once revealed a bug, with the model in which they did.
 const REGRESSIONS: [(u64, Option<Model>); 0] = [];
 /// The same for seeds with changes of the committee.
-const REGRESSIONS_WITH_CHANGES: [u64; 5] = [3409, 4148, 8287, 35040, 42523];
+const REGRESSIONS_WITH_CHANGES: [u64; 6] = [3409, 4148, 8287, 35_040, 42_523, 141_113];
 
 /// What must happen in some seed.
 const WITH_ONE_COMMITTEE: &[&str] = &[

@@ -4,6 +4,8 @@ use ledger_types::BlockHeader;
 use ledger_types::certificate::{Candidate, VoteKind};
 
 use super::state::Replica;
+use crate::effect::Recipients;
+use crate::message::Message;
 use crate::record::Record;
 
 impl Replica {
@@ -45,6 +47,10 @@ impl Replica {
         }
         let again = Candidate { view: self.view, ..boundary };
         let vote = self.safety.notarize(&mut self.journal, self.view, again);
+        if let Some(notarization) = self.views.notarization_of(boundary).filter(|_| vote.is_some()).cloned() {
+            // No proposal carries it. Peers that missed it would keep voting for an older boundary.
+            self.send(Recipients::Others, Message::Certificate(notarization));
+        }
         self.hold_vote(vote)
     }
 
