@@ -88,6 +88,20 @@ fn e2_a_node_whose_floor_is_in_a_later_epoch_only_follows() {
 }
 
 #[test]
+fn e3_a_repeated_vote_comes_with_the_notarization_that_peers_may_have_missed() {
+    let (mut node, boundary) = before_boundary();
+    node.hear_block(&boundary);
+    // Without a FINALIZE of its own, the node has no other reason to send the notarization again.
+    assert_eq!(node.wait(1_000).first(), Some(&(Nullify, 1)));
+    node.hear(notarization(&node, &boundary, 1));
+    node.hear(nullification(&node, 2));
+    node.take_effects();
+    assert_eq!(node.wait(3 * TIP_MS), [(Notarize, 3)]);
+    let expected = Message::Certificate(notarization(&node, &boundary, 1));
+    assert!(node.take_messages().iter().any(|(_, message)| *message == expected));
+}
+
+#[test]
 fn e3_nothing_is_built_on_a_boundary() {
     let (mut node, boundary) = at_open_boundary();
     assert_eq!(node.hear_block(&node.child(&boundary, 2)), [(Nullify, 2)]);
