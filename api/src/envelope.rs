@@ -22,6 +22,8 @@ pub(crate) struct Envelope<T> {
     #[serde(skip_serializing_if = "Option::is_none")]
     link: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
+    oldest_state: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
     paging: Option<Paging>,
 }
 
@@ -38,7 +40,7 @@ pub(crate) struct Paging {
 
 impl<T: Serialize> Envelope<T> {
     pub(crate) fn data(data: T) -> Self {
-        Self { data: Some(data), head: None, link: None, paging: None }
+        Self { data: Some(data), head: None, link: None, oldest_state: None, paging: None }
     }
 
     /// Adds the response's self link.
@@ -53,6 +55,11 @@ impl<T: Serialize> Envelope<T> {
     /// Adds the id of the block that the response is pinned to.
     pub(crate) fn head(self, head: BlockId) -> Self {
         Self { head: Some(head), ..self }
+    }
+
+    /// Adds the height of the oldest state that is kept.
+    pub(crate) fn oldest_state(self, height: u64) -> Self {
+        Self { oldest_state: Some(height.to_string()), ..self }
     }
 
     pub(crate) fn paging(self, paging: Paging) -> Self {
@@ -84,6 +91,7 @@ impl<T: Serialize> Envelope<T> {
 
 /// The response to an accepted submission: 202, with a link to the statuses of the batches.
 pub(crate) fn accepted(link: String) -> Response {
-    let envelope = Envelope::<()> { data: None, head: None, link: Some(link), paging: None };
+    let envelope =
+        Envelope::<()> { data: None, head: None, link: Some(link), oldest_state: None, paging: None };
     json::response(StatusCode::ACCEPTED, &envelope)
 }

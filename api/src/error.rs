@@ -19,6 +19,8 @@
 //! | 113 | 404 | the state of the block is no longer kept |
 //! | 114 | 500 | the receipts of a block are too large for a run |
 //! | 115 | 400 | `from_epoch` is not a number |
+//! | 116 | 400 | the id to find is not 8 to 128 hex characters |
+//! | 117 | 400 | the signer to filter by is not a public key |
 //! | 118 | 404 | the coin has not been issued |
 //! | 119 | 400 | an account is malformed, or has a wrong checksum |
 //! | 120 | 404 | the account does not exist |
@@ -138,6 +140,10 @@ error_table! {
         "The receipts of this block exceed 256 MiB, the limit of a run."
     EpochInvalid 115 BAD_REQUEST "Invalid Epoch"
         "The 'from_epoch' query parameter must be a decimal number."
+    IdPrefixInvalid 116 BAD_REQUEST "Invalid Id Prefix"
+        "The 'id' query parameter must be the first 8 to 128 lower-case hex characters of an id."
+    SignerInvalid 117 BAD_REQUEST "Invalid Signer"
+        "The signer must be a public key of 64 or 66 hex characters."
     CoinNotFound 118 NOT_FOUND "Coin Not Found"
         "This network has not issued its coin yet."
     AccountInvalid 119 BAD_REQUEST "Invalid Account"
@@ -331,6 +337,8 @@ The message of code 15 is only the reason. An unknown route returns 404 with the
             (113, 404),
             (114, 500),
             (115, 400),
+            (116, 400),
+            (117, 400),
             (118, 404),
             (119, 400),
             (120, 404),

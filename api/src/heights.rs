@@ -17,15 +17,17 @@ pub(crate) fn page_of_heights<T: Listed>(
     request: &PageRequest,
     read: impl Fn(u64) -> Result<T, ReadError>,
 ) -> ApiResult<Page<T>> {
-    let start = request.start().map(|text| parse_height(text).filter(|height| *height <= pin.height));
-    if start == Some(None) {
-        return Err(ErrorKind::PagingInvalid.into());
-    }
-    let heights: Box<dyn Iterator<Item = u64>> = match (order, start.flatten()) {
+    let heights: Box<dyn Iterator<Item = u64>> = match (order, start_height(pin, request)?) {
         (SortOrder::Usual, from) => Box::new((0..=from.unwrap_or(pin.height)).rev()),
         (SortOrder::Reversed, from) => Box::new(from.unwrap_or(0)..=pin.height),
     };
     Ok(Page::collect(heights.map(read), request)?)
+}
+
+/// The height at which a page starts, or `PagingInvalid` if it is above the pinned block.
+pub(crate) fn start_height(pin: Pin, request: &PageRequest) -> ApiResult<Option<u64>> {
+    let parse = |text| parse_height(text).filter(|height| *height <= pin.height);
+    request.start().map(|text| parse(text).ok_or(ErrorKind::PagingInvalid.into())).transpose()
 }
 
 /// Parses a height written as `0x` and up to 16 hex digits.

@@ -3,6 +3,7 @@
 use std::future::Future;
 use std::pin::Pin;
 
+use ledger::reader::IdPrefix;
 use ledger_types::{Batch, BatchId};
 use thiserror::Error;
 
@@ -18,6 +19,9 @@ pub trait BatchIntake: Send + Sync + 'static {
     /// Whether this node has the batch and no block has decided it yet. A batch stays pending until the block that
     /// decides it is readable.
     fn is_pending(&self, id: &BatchId) -> bool;
+
+    /// The pending batches whose ids have this prefix.
+    fn pending_with(&self, prefix: &IdPrefix) -> Vec<BatchId>;
 
     /// The uncommitted transaction that a pending batch waits for, if there is one.
     fn missing_dependency(&self, id: &BatchId) -> Option<String>;

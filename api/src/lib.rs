@@ -49,7 +49,7 @@ pub use coin::{AccountChange, CoinError, CoinSource, StateAtHeight};
 pub use connection::serve;
 pub use intake::{BatchIntake, IntakeError, Submission};
 pub use limits::{ApiLimits, Cors};
-pub use metrics::{CommitContents, Metrics, Pipeline, Stage, ViewEnd};
+pub use metrics::{CommitContents, Metrics, Pipeline, Stage, ViewEnd, ViewLog, ViewRecord};
 pub use node::{
     CatchingUp, FinalitySource, FollowedSource, Following, Link, LinkTraffic, NodeDescription, NodeRole,
     NodeStatus, Offender, PeerReport, SeatStatus, StatusSource, Transition, TransitionStage, VotingState,

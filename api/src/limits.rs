@@ -50,6 +50,8 @@ pub struct ApiLimits {
     /// How long requests in progress may continue after a shutdown begins.
     pub shutdown_grace: Duration,
     pub cors: Cors,
+    /// Whether the node serves `/dashboard/`.
+    pub dashboard: bool,
 }
 
 /// Which web pages of other origins may call this node from a browser.
@@ -85,6 +87,7 @@ impl Default for ApiLimits {
             write_timeout: Duration::from_secs(30),
             shutdown_grace: Duration::from_secs(5),
             cors: Cors::Off,
+            dashboard: true,
         }
     }
 }

@@ -11,7 +11,7 @@ use ledger_types::{Batch, BatchId, Block, Transaction, TransactionId};
 
 use crate::committed::{block_at, missing};
 use crate::error::{ApiResult, ErrorKind};
-use crate::paging::{Listed, Page};
+use crate::paging::{ListFilter, Listed, Page};
 use crate::query::{PageRequest, SortOrder};
 use crate::shared::Pin;
 
@@ -36,6 +36,7 @@ pub(crate) fn page_of_chain<T: InBlock>(
     pin: Pin,
     order: SortOrder,
     request: &PageRequest,
+    filter: Option<&ListFilter<'_, T>>,
 ) -> ApiResult<Page<T>> {
     let start = match request.start() {
         None => None,
@@ -49,7 +50,7 @@ pub(crate) fn page_of_chain<T: InBlock>(
     let start = start.map(|(id, _)| id);
     let from_start =
         items.skip_while(|item| matches!((item, start), (Ok(item), Some(start)) if item.id() != start));
-    Ok(Page::collect(from_start, request)?)
+    Ok(Page::select(from_start, request, filter)?)
 }
 
 fn place_of_start<T: InBlock>(reader: &Reader, pin: Pin, text: &str) -> ApiResult<(T::Id, u64)> {
@@ -82,6 +83,7 @@ pub(crate) fn page_of_ids<T: InBlock>(
     pin: Pin,
     order: SortOrder,
     request: &PageRequest,
+    filter: Option<&ListFilter<'_, T>>,
 ) -> ApiResult<Page<T>> {
     let mut present = Vec::with_capacity(ids.len());
     for id in ids {
@@ -102,7 +104,7 @@ pub(crate) fn page_of_ids<T: InBlock>(
         }
     };
     let items = present.into_iter().skip(from).map(|id| T::find(reader, &id)?.ok_or_else(|| missing(&id)));
-    Ok(Page::collect(items, request)?)
+    Ok(Page::select(items, request, filter)?)
 }
 
 impl Listed for Batch {

@@ -74,6 +74,8 @@ pub struct NodeStatus {
     pub heard: usize,
     /// Whether these validators form a quorum.
     pub is_quorum_heard: bool,
+    /// How many more validators may fail, whichever they are. `None` without a quorum.
+    pub may_fail: Option<usize>,
     /// Validators with a proven equivocation.
     pub offenders: Vec<Offender>,
     /// `None` unless the node is a replica.

@@ -1,5 +1,7 @@
 //! Pages of lists, with the link to the next page.
 
+use std::time::{Duration, Instant};
+
 use axum::response::Response;
 use ledger::reader::ReadError;
 use ledger_types::BlockId;
@@ -8,6 +10,13 @@ use serde::Serialize;
 use crate::call::Call;
 use crate::envelope::{Envelope, Paging};
 use crate::query::PageRequest;
+
+/// Selects items of a list.
+pub(crate) struct ListFilter<'a, T> {
+    pub(crate) accepts: &'a dyn Fn(&T) -> bool,
+    /// After this time the page ends, even if it is empty, and links to the first item that was not examined.
+    pub(crate) time_limit: Duration,
+}
 
 /// An item of a list.
 pub(crate) trait Listed {
@@ -61,6 +70,26 @@ impl<T: Listed> Page<T> {
         Ok(page)
     }
 
+    /// Like [`Page::collect`], but takes only the items that a filter accepts.
+    pub(crate) fn select(
+        source: impl Iterator<Item = Result<T, ReadError>>,
+        request: &PageRequest,
+        filter: Option<&ListFilter<'_, T>>,
+    ) -> Result<Self, ReadError> {
+        let Some(filter) = filter else { return Self::collect(source, request) };
+        // The clock starts after the first item, so that every page makes progress.
+        let mut began: Option<Instant> = None;
+        let mut unexamined = None;
+        let in_time = source.take_while(|item| {
+            let is_late = began.is_some_and(|began| began.elapsed() >= filter.time_limit);
+            began.get_or_insert_with(Instant::now);
+            unexamined = item.as_ref().ok().filter(|_| is_late).map(T::position);
+            unexamined.is_none()
+        });
+        let page = Self::collect(in_time.filter(|item| item.as_ref().map_or(true, filter.accepts)), request)?;
+        Ok(Self { next: page.next.or(unexamined), ..page })
+    }
+
     pub(crate) fn items(&self) -> &[T] {
         &self.items
     }
@@ -73,6 +102,16 @@ impl<T: Listed> Page<T> {
         request: &PageRequest,
         head: BlockId,
     ) -> Response {
+        self.envelope(shapes, call, request, head).ok()
+    }
+
+    pub(crate) fn envelope<S: Serialize>(
+        &self,
+        shapes: S,
+        call: &Call,
+        request: &PageRequest,
+        head: BlockId,
+    ) -> Envelope<S> {
         let head_text = head.to_string();
         let limit = self.limit.to_string();
         let link = call.link(&[("head", &head_text), ("start", &self.start), ("limit", &limit)]);
@@ -83,7 +122,7 @@ impl<T: Listed> Page<T> {
             next_position: self.next.clone(),
             start: request.start.clone(),
         };
-        Envelope::data(shapes).head(head).link(link).paging(paging).ok()
+        Envelope::data(shapes).head(head).link(link).paging(paging)
     }
 }
 
@@ -91,7 +130,7 @@ impl<T: Listed> Page<T> {
 mod tests {
     use ledger::reader::ReadError;
 
-    use super::{Listed, Page};
+    use super::{Duration, ListFilter, Listed, Page};
     use crate::limits::ApiLimits;
     use crate::query::PageRequest;
 
@@ -122,6 +161,17 @@ mod tests {
         assert_eq!(page(&[50, 2], 9, 3), (vec![50], Some("2".into())), "the first item is always included");
         assert_eq!(page(&[usize::MAX, usize::MAX], 9, 3), (vec![usize::MAX], Some(usize::MAX.to_string())));
         assert_eq!(page(&[], 9, 3), (vec![], None));
+    }
+
+    #[test]
+    fn a_filtered_page_that_runs_out_of_time_links_to_the_rest() {
+        let even = |time_limit| {
+            let filter = ListFilter { accepts: &|item: &usize| item.is_multiple_of(2), time_limit };
+            let page = Page::select((1..=7).map(Ok), &request(2, 100), Some(&filter)).unwrap();
+            (page.items, page.next)
+        };
+        assert_eq!(even(Duration::MAX), (vec![2, 4], Some("6".into())));
+        assert_eq!(even(Duration::ZERO), (vec![], Some("2".into())));
     }
 
     #[test]

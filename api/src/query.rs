@@ -41,6 +41,11 @@ impl PageRequest {
         Self { start, limit, items: wanted.min(limits.page_max), bytes: limits.page_bytes }
     }
 
+    /// Applies a route's own default and maximum for the number of items.
+    pub(crate) fn bounded(self, default: usize, most: usize) -> Self {
+        Self { items: self.items.min(if self.limit.is_some() { most } else { default }), ..self }
+    }
+
     /// The position of the first item, or `None` for the beginning of the list.
     pub(crate) fn start(&self) -> Option<&str> {
         self.start.as_deref().filter(|start| !start.is_empty())

@@ -2,17 +2,18 @@
 
 use std::sync::Arc;
 
-use axum::Router;
 use axum::middleware::from_fn_with_state;
 use axum::routing::get;
+use axum::{Extension, Router};
 use tower_http::CompressionLevel;
 use tower_http::catch_panic::CatchPanicLayer;
 use tower_http::compression::CompressionLayer;
 
 use crate::limits::ApiLimits;
 use crate::routes::{
-    batches, blocks, certificates, dag, dec, docs, events, health, history, legacy, metrics, network, proofs,
-    receipts, runs, state, status, statuses, subscriptions, transactions,
+    batches, blocks, certificates, dag, dec, legacy, docs, events, find, health, history, live, metrics, network, pages,
+    proofs, receipts, rejections, revisions, runs, state, status, statuses, subscriptions, transactions,
+    views,
 };
 use crate::shared::{ApiContext, ApiState};
 use crate::{after, answers, error};
@@ -25,7 +26,8 @@ pub fn router(state: ApiState, limits: ApiLimits) -> Router {
         .merge(own_routes())
         .nest("/legacy", sawtooth_routes().route("/gates", get(legacy::gates)))
         .route_layer(from_fn_with_state(Arc::clone(&shared), after::wait))
-        .fallback(docs::elsewhere)
+        .merge(pages::routes(shared.limits.dashboard))
+        .fallback(pages::elsewhere)
         .method_not_allowed_fallback(error::not_allowed)
         .with_state(Arc::clone(&shared))
         .layer(from_fn_with_state(Arc::clone(&shared), answers::hold))
@@ -75,10 +77,14 @@ fn own_routes() -> Router<Arc<ApiContext>> {
         .route("/transactions/{id}/proof", get(proofs::of_transaction))
         .route("/receipts/{id}/proof", get(proofs::of_receipt))
         .route("/runs/{height}", get(runs::fetch))
+        .route("/blocks/{id}/rejections", get(rejections::of_block))
+        .route("/state/{address}/history", get(revisions::list))
+        .route("/find", get(find::by_prefix))
+        .route("/views", get(views::list))
+        .route("/live", get(live::stream).layer(Extension(live::LiveChannel::default())))
         .route("/events", get(events::stream))
         .route("/healthz", get(health::alive))
         .route("/readyz", get(health::ready))
         .route("/metrics", get(metrics::scrape))
         .route("/openapi.json", get(docs::openapi))
-        .route("/docs", get(docs::page))
 }

@@ -9,6 +9,7 @@ use parking_lot::Mutex;
 use thiserror::Error;
 
 use crate::execute::PendingBatch;
+use crate::index::IdPrefix;
 use crate::reader::Reader;
 use crate::store::StoreError;
 
@@ -186,6 +187,10 @@ impl Pool {
 
     pub fn contains(&self, id: &BatchId) -> bool {
         self.inner.lock().batches.contains_key(id)
+    }
+
+    pub fn ids_with(&self, prefix: &IdPrefix) -> Vec<BatchId> {
+        self.inner.lock().batches.keys().filter(|id| prefix.matches(&id.0)).copied().collect()
     }
 
     /// The dependency that a batch in the pool waits for.

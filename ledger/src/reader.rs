@@ -2,7 +2,9 @@
 //! answer for a given height never changes.
 
 mod epochs;
+mod history;
 mod proofs;
+mod search;
 mod state;
 
 use std::sync::Arc;
@@ -20,11 +22,14 @@ use crate::index::{ChainPosition, IdLookup, Recent, stored_place};
 use crate::state::Top;
 use crate::store::{File, FileLock, Snapshot, StoreError, schema};
 
+pub use crate::index::IdPrefix;
 pub use crate::place::{BatchPlace, Head, TransactionPlace};
 pub use crate::state::StateQuery;
 pub use crate::store::FileUse;
 pub use epochs::Epochs;
+pub use history::Revision;
 pub use proofs::Inclusion;
+pub use search::ItemId;
 
 /// A storage fault of this node, never an error of the client.
 pub type ReadError = StoreError;

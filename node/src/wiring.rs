@@ -80,6 +80,7 @@ pub(crate) struct Started<'a> {
     pub(crate) sources: &'a [ChainSource],
     pub(crate) api: SocketAddr,
     pub(crate) scheme: &'static str,
+    pub(crate) has_dashboard: bool,
     pub(crate) height: u64,
     pub(crate) beginning: Beginning,
     /// The number of reachable validators, including this one.
@@ -261,6 +262,7 @@ impl RunningNode {
             sources: &service.settings.follow,
             api: service.listener.local_addr()?,
             scheme: if service.tls.is_some() { "https" } else { "http" },
+            has_dashboard: service.settings.limits.dashboard,
             height: self.ledger.head().height,
             beginning: service.beginning,
             heard: status.heard,

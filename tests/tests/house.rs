@@ -14,13 +14,14 @@ use modules::Modules;
 mod modules;
 
 /// The crates of the workspace that each crate may depend on, including its tests.
-const MAY_IMPORT: [(&str, &[&str]); 10] = [
+const MAY_IMPORT: [(&str, &[&str]); 11] = [
     ("ledger-types", &[]),
     ("ledger", &["ledger-types"]),
     ("txfamilies", &["ledger-types"]),
     ("consensus", &["ledger-types"]),
     ("genesis", &["ledger-types", "txfamilies"]),
-    ("api", &["ledger-types", "ledger"]),
+    ("dashboard", &[]),
+    ("api", &["ledger-types", "ledger", "dashboard"]),
     ("dgt", &["ledger-types", "ledger", "txfamilies", "consensus", "genesis", "api"]),
     ("tests", &["ledger-types", "ledger", "txfamilies", "consensus", "genesis", "api", "dgt"]),
     ("mutants", &["ledger-types", "mutated-consensus"]),
@@ -43,12 +44,13 @@ const BELONG_TO: [(&[&str], &[&str]); 4] = [
 const HAS_UNSAFE: &str = "ledger/src/store/env.rs";
 
 /// The source folders of the production crates.
-const PRODUCTION: [&str; 7] = [
+const PRODUCTION: [&str; 8] = [
     "ledger/types/src",
     "ledger/src",
     "txfamilies/src",
     "consensus/src",
     "genesis/src",
+    "dashboard/src",
     "api/src",
     "node/src",
 ];

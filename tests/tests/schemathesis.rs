@@ -22,7 +22,7 @@ const EXAMPLES: &str = "20";
 const CHECKS: &str = "not_a_server_error,status_code_conformance,content_type_conformance,\
                       response_headers_conformance,response_schema_conformance";
 /// Streaming endpoints, on which Schemathesis would wait forever.
-const ENDLESS: [&str; 2] = ["/events", "/subscriptions"];
+const ENDLESS: [&str; 3] = ["/events", "/live", "/subscriptions"];
 
 /// The program, installed once in its own Python environment.
 fn schemathesis() -> PathBuf {

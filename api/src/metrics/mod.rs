@@ -4,6 +4,7 @@
 mod common;
 mod pipeline;
 mod standing;
+mod views;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,6 +20,7 @@ use prometheus_client::registry::{Registry, Unit};
 use crate::node::{NodeDescription, StatusSource};
 use common::{PREFIX, durations};
 pub use pipeline::{CommitContents, Pipeline, Stage, ViewEnd};
+pub use views::{ViewLog, ViewRecord};
 
 /// The metrics of one node. Labels only take values from fixed lists, so clients cannot add time series.
 #[derive(Debug)]

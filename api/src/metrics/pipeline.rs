@@ -1,6 +1,7 @@
 //! Metrics of the stages that a transaction passes through. The node's engine reports them as they happen.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use ledger_types::{Block, ValidatorId};
@@ -11,6 +12,7 @@ use prometheus_client::metrics::histogram::Histogram;
 use prometheus_client::registry::{Registry, Unit};
 
 use super::common::{ValidatorLabels, durations};
+use super::views::ViewLog;
 
 /// A stage between a client's request and a readable block.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -83,6 +85,8 @@ pub struct Pipeline {
     stages: [Histogram; STAGES.len()],
     finality: Histogram,
     decision: Histogram,
+    views: ViewLog,
+    has_heard_quorum: AtomicBool,
     blocks: Counter,
     batches: Counter,
     transactions: Counter,
@@ -107,6 +111,8 @@ impl Pipeline {
             stages,
             finality: durations(),
             decision: durations(),
+            views: ViewLog::default(),
+            has_heard_quorum: AtomicBool::new(false),
             blocks: Counter::default(),
             batches: Counter::default(),
             transactions: Counter::default(),
@@ -165,6 +171,25 @@ impl Pipeline {
     /// Records the time from a batch's admission to its decision.
     pub fn decision(&self, took: Duration) {
         self.decision.observe(took.as_secs_f64());
+    }
+
+    pub fn views(&self) -> &ViewLog {
+        &self.views
+    }
+
+    /// Records that the node hears a quorum.
+    pub fn quorum_heard(&self) {
+        self.has_heard_quorum.store(true, Ordering::Relaxed);
+    }
+
+    /// Whether the node has heard a quorum since it started.
+    pub(crate) fn has_heard_quorum(&self) -> bool {
+        self.has_heard_quorum.load(Ordering::Relaxed)
+    }
+
+    /// The number of transactions committed since the node started.
+    pub(crate) fn transactions(&self) -> u64 {
+        self.transactions.get()
     }
 
     /// Counts a commit whose blocks are now readable.

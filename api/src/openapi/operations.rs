@@ -40,6 +40,11 @@ pub(super) enum Parameter {
     Head,
     Start,
     Limit,
+    /// A limit with its own default and maximum, which the text states.
+    OwnLimit(&'static str),
+    IdPrefix,
+    Signer,
+    Family,
     Reverse(&'static str),
     Ids,
     IdsRequired,
@@ -55,8 +60,8 @@ pub(super) enum Parameter {
 }
 
 use Parameter::{
-    After, FromEpoch, Head, Height, Ids, IdsRequired, LastEventId, Limit, PathAccount, PathAddress,
-    PathHeight, PathId, Prefix, Prefixes, Proof, Reverse, Start, Wait, WaitForBlock,
+    After, Family, PathAccount, FromEpoch, Head, Height, IdPrefix, Ids, IdsRequired, LastEventId, Limit, OwnLimit,
+    PathAddress, PathHeight, PathId, Prefix, Prefixes, Proof, Reverse, Signer, Start, Wait, WaitForBlock,
 };
 
 impl Parameter {
@@ -94,6 +99,22 @@ impl Parameter {
                     schema,
                     "The most items on a page. The default is 100, the maximum 1,000.",
                 )
+            }
+            OwnLimit(description) => {
+                let schema = json!({"type": "integer", "minimum": 1, "maximum": u64::MAX});
+                ("query", "limit", false, schema, *description)
+            }
+            IdPrefix => {
+                ("query", "id", true, text("^[0-9a-f]{8,128}$"), "An id, or at least its first 8 characters.")
+            }
+            Signer => {
+                let description = "Return only transactions signed by this key. A request searches for 100 ms, \
+                                   so a page may be short or empty and still have `paging.next`.";
+                ("query", "signer", false, text("^[0-9a-fA-F]{64}([0-9a-fA-F]{2})?$"), description)
+            }
+            Family => {
+                let description = "Return only transactions of this family. Paging is as with `signer`.";
+                ("query", "family", false, json!({"type": "string"}), description)
             }
             Reverse(key) => {
                 let schema = json!({"type": "string", "enum": ["", "false", key]});
@@ -239,6 +260,9 @@ pub(super) const OPERATIONS: &[Operation] = &[
     get("/blocks/{id}/certificate", "getCertificate", "The certificate that makes a block final", &[PathId, FromEpoch],
         json("CertificateAnswer", "The certificate as JSON and in its canonical encoding."),
         &[InvalidResourceId, BlockNotFound, CertificateNotFound, EpochInvalid]),
+    get("/blocks/{id}/rejections", "getRejections", "The batches that a block rejected", &[PathId],
+        json("Rejections", "All rejections of the block, in order. ledger/FORMAT.md lists the numbers of the reasons."),
+        &[InvalidResourceId, BlockNotFound]),
     get("/dag", "getDag", "Blocks as the vertices of a graph, newest first",
         &[Head, Start, Limit, Reverse("block_num")], json("VertexList", "A page of vertices."),
         &[CountInvalid, HeadNotFound, PagingInvalid, SortInvalid, InvalidResourceId]),
@@ -264,6 +288,9 @@ pub(super) const OPERATIONS: &[Operation] = &[
         text("text/event-stream",
             "`block-commit` and `state-delta` events. The id of a `state-delta` is the height of the block."),
         &[InvalidStateAddress, TooManyIds, HeightInvalid, TooManyStreams]),
+    get("/find", "getMatches", "Blocks, batches and transactions by the beginning of their ids", &[IdPrefix],
+        json("Matches", "At most 10 matches. Batches are also found while pending and after a rejection."),
+        &[IdPrefixInvalid]),
     get("/gates", "getGates", "The delegates of the clusters", &[], json("Gates", "The delegates."), &[]),
     get("/graph", "getGraph", "A page of the chain as Graphviz text", &[Head, Start, Limit, Reverse("block_num")],
         text("text/vnd.graphviz", "Graphviz text."),
@@ -271,6 +298,13 @@ pub(super) const OPERATIONS: &[Operation] = &[
     get("/healthz", "getHealth", "Whether the process responds", &[], json("Health", "The process responds."), &[]),
     get("/legacy/gates", "getLegacyGates", "The delegates and this node, for the dec command of DGT", &[],
         json("LegacyGates", "The nodes by name. Sawtooth's routes are also served under /legacy."), &[]),
+    get("/live", "getLive", "The status, the newest blocks and the newest view as they change", &[],
+        SuccessResponse {
+            status: 200, media: "text/event-stream", schema: "LiveEvent",
+            description: "The events `status` (at most once a second, at least every 5 s), `blocks` (the newest 10, at \
+                          most four times a second) and `view` (at most once a second). A slow reader skips events.",
+        },
+        &[TooManyStreams]),
     get("/metrics", "getMetrics", "Metrics for Prometheus", &[],
         text("application/openmetrics-text", "OpenMetrics text."), &[]),
     get("/network", "getNetwork", "The network file, the proofs of later committees, and addresses", &[FromEpoch],
@@ -301,6 +335,11 @@ pub(super) const OPERATIONS: &[Operation] = &[
         json("ValueAnswer", "The value in base64, or the proof if requested."),
         &[InvalidResourceId, InvalidStateAddress, BlockNotFound, StateNotFound, StateNotKept, CertificateNotFound,
             EpochInvalid, BatchNotFound]),
+    get("/state/{address}/history", "getHistory", "The values that an address has had, newest first",
+        &[PathAddress, Head, Start, OwnLimit("The most revisions on a page. The default is 20, the maximum 100."), After],
+        json("RevisionList", "A revision for each block that wrote to the address, back to the value at the height \
+                              `oldest_state`. The value of a deletion is null."),
+        &[CountInvalid, HeadNotFound, PagingInvalid, SortInvalid, InvalidResourceId, InvalidStateAddress, BatchNotFound]),
     get("/status", "getStatus", "The status of the node", &[], json("Status", "The status."), &[]),
     Operation {
         method: "get", path: "/subscriptions", id: "getSubscriptions",
@@ -311,7 +350,10 @@ pub(super) const OPERATIONS: &[Operation] = &[
     get("/topology", "getTopology", "Clusters and their validators", &[],
         json("TopologyAnswer", "The clusters as a tree."), &[]),
     get("/transactions", "getTransactions", "Committed transactions, newest block first",
-        &[Head, Ids, Start, Limit, Reverse("default"), After], json("TransactionList", "A page of transactions."), LIST),
+        &[Head, Ids, Start, Limit, Reverse("default"), Signer, Family, After],
+        json("TransactionList", "A page of transactions."),
+        &[CountInvalid, HeadNotFound, PagingInvalid, SortInvalid, InvalidResourceId, TooManyIds, BatchNotFound,
+            SignerInvalid]),
     get("/transactions/{id}", "getTransaction", "A committed transaction", &[PathId, After],
         json("TransactionAnswer", "The transaction."), &[InvalidResourceId, TransactionNotFound, BatchNotFound]),
     get("/transactions/{id}/proof", "getTransactionProof", "A proof that a transaction is in a block",
@@ -319,6 +361,11 @@ pub(super) const OPERATIONS: &[Operation] = &[
         json("InclusionAnswer", "The proof."), &[InvalidResourceId, TransactionNotFound, CertificateNotFound, EpochInvalid]),
     get("/tx_families", "getFamilies", "The transaction families that the node executes", &[],
         json("Families", "The families."), &[]),
+    get("/views", "getViews", "The course of the newest views, as this node observed it",
+        &[OwnLimit("The most views. The default is 32; the node keeps 256, in memory.")],
+        json("Views", "The views, newest first. Times count from the arrival of the proposal or, without one, of the \
+                       first vote. `votes` has each validator's NOTARIZE, FINALIZE and NULLIFY; null means not heard."),
+        &[CountInvalid]),
     get("/votes", "getVotes", "The votes that made a block final", &[Height], json("Votes", "The votes."),
         &[HeightInvalid, CertificateNotFound]),
 ];

@@ -5,7 +5,7 @@
 use serde_json::{Map, Value, json};
 
 pub(super) fn all() -> Map<String, Value> {
-    let groups = [envelopes(), chain(), finality(), money(), node()];
+    let groups = [envelopes(), chain(), activity(), finality(), money(), node()];
     groups.into_iter().flatten().map(|(name, schema)| (name.to_owned(), schema)).collect()
 }
 
@@ -145,11 +145,52 @@ fn chain() -> Vec<(&'static str, Value)> {
             "payload": base64(),
         }))),
         ("Value", object(json!({"address": address(), "data": base64()}))),
-        ("Vertex", object(json!({
-            "block_num": number(), "children": array(id()), "entries": {"type": "integer"}, "id": id(),
-            "parents": array(id()), "proposer": text(), "state_root_hash": hash(), "time_ms": number(),
-            "transactions": {"type": "integer"}, "view": number(),
+        ("Vertex", object(vertex())),
+    ]
+}
+
+fn vertex() -> Value {
+    json!({
+        "block_num": number(), "children": array(id()), "entries": {"type": "integer"}, "id": id(),
+        "parents": array(id()), "proposer": text(), "state_root_hash": hash(), "time_ms": number(),
+        "transactions": {"type": "integer"}, "view": number(),
+    })
+}
+
+/// Searches, histories and the course of consensus.
+#[rustfmt::skip]
+fn activity() -> Vec<(&'static str, Value)> {
+    let time = || nullable("number");
+    let mut timed_vertex = vertex();
+    timed_vertex["final_ms"] = time();
+    vec![
+        ("LiveBlocks", object(json!({
+            "blocks": array(object(timed_vertex)), "finality_ms": object(json!({"p50": time(), "p99": time()})),
+            "transactions_total": number(),
         }))),
+        ("LiveEvent", json!({"oneOf": [reference("Node"), reference("LiveBlocks"), reference("View")]})),
+        ("Matches", answer(array(object(json!({
+            "block_id": nullable("string"), "block_num": nullable("string"), "id": id(),
+            "kind": {"type": "string", "enum": ["block", "batch", "transaction", "rejected", "pending"]},
+        }))))),
+        ("Rejections", answer(array(object(json!({
+            "batch_id": id(), "message": text(), "reason": {"type": "integer"}, "transaction_id": id(),
+        }))))),
+        ("Revision", object(json!({
+            "block_id": id(), "block_num": number(), "time_ms": number(), "transactions": array(id()),
+            "value": nullable("string"),
+        }))),
+        ("RevisionList", object(json!({
+            "data": array(reference("Revision")), "head": id(), "link": text(), "oldest_state": number(),
+            "paging": reference("Paging"),
+        }))),
+        ("View", object(json!({
+            "block_id": nullable("string"), "block_num": nullable("string"), "certified_ms": time(), "epoch": number(),
+            "final_ms": time(), "leader": text(), "notarized_ms": time(), "nullified_ms": time(),
+            "outcome": {"type": "string", "enum": ["OPEN", "NOTARIZED", "FINAL", "NULLIFIED"]}, "view": number(),
+            "votes": {"type": "object", "additionalProperties": array(time())},
+        }))),
+        ("Views", answer(array(reference("View")))),
     ]
 }
 
@@ -236,9 +277,10 @@ fn node() -> Vec<(&'static str, Value)> {
                 "is_quorum_heard": {"type": "boolean"}, "lag": number(), "leader": text(),
                 "links": array(object(json!({
                     "clock_offset_ms": nullable("integer"), "endpoint": text(), "is_up": {"type": "boolean"},
-                    "trouble": nullable("string"), "validator": text(),
+                    "final_height": nullable("string"), "trouble": nullable("string"), "validator": text(),
                 }))),
-                "name": text(), "network_id": hash(),
+                "may_fail": nullable("integer"), "name": text(), "network_id": hash(),
+                "network_state": {"type": ["string", "null"], "enum": ["INIT_WAIT", "STABLE", "UNSTABLE", "WAIT", null]},
                 "offenders": array(object(json!({
                     "epoch": number(), "evidence": text(), "name": text(), "validator": text(), "view": number(),
                 }))),

@@ -145,8 +145,8 @@ pub(crate) async fn list(State(shared): State<Arc<ApiContext>>, call: Call) -> A
             let order = call.query.order("default")?;
             let reader = &shared.api.reader;
             let page = match ids {
-                Some(ids) => page_of_ids::<Batch>(reader, &ids, pin, order, &request)?,
-                None => page_of_chain::<Batch>(reader, pin, order, &request)?,
+                Some(ids) => page_of_ids::<Batch>(reader, &ids, pin, order, &request, None)?,
+                None => page_of_chain::<Batch>(reader, pin, order, &request, None)?,
             };
             let shapes = page.items().iter().map(BatchShape::of).collect();
             Ok(page.respond(shapes, &call, &request, pin.id))

@@ -76,14 +76,14 @@ fn graphviz(page: &Page<Vertex>) -> String {
 }
 
 /// A block with its child.
-struct Vertex {
+pub(crate) struct Vertex {
     id: BlockId,
     header: BlockHeader,
     child: Option<BlockId>,
 }
 
 impl Vertex {
-    fn at(shared: &ApiContext, height: u64, pin: Pin) -> Result<Self, ReadError> {
+    pub(crate) fn at(shared: &ApiContext, height: u64, pin: Pin) -> Result<Self, ReadError> {
         let reader = &shared.api.reader;
         let header = header_at(reader, height)?;
         let child = if height < pin.height { reader.block_id(height + 1)? } else { None };
@@ -102,7 +102,7 @@ impl Listed for Vertex {
 }
 
 #[derive(Serialize)]
-struct VertexShape {
+pub(crate) struct VertexShape {
     block_num: String,
     children: Vec<BlockId>,
     entries: u32,
@@ -116,7 +116,7 @@ struct VertexShape {
 }
 
 impl VertexShape {
-    fn of(vertex: &Vertex) -> Self {
+    pub(crate) fn of(vertex: &Vertex) -> Self {
         let header = &vertex.header;
         Self {
             block_num: header.height.to_string(),

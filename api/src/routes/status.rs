@@ -3,17 +3,14 @@
 use std::sync::Arc;
 
 use axum::extract::State;
-use ledger::reader::Head;
 use ledger_types::{BlockId, NetworkId};
 use serde::Serialize;
 
 use crate::call::Call;
 use crate::envelope::Envelope;
 use crate::error::ApiResult;
-use crate::node::{
-    CatchingUp, Following, Link, NodeDescription, NodeRole, NodeStatus, Offender, Transition, VotingState,
-};
-use crate::shared::ApiContext;
+use crate::node::{CatchingUp, Following, Link, NodeRole, NodeStatus, Offender, Transition, VotingState};
+use crate::shared::{ApiContext, ApiState};
 
 /// `GET /peers`.
 pub(crate) async fn peers(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
@@ -25,24 +22,48 @@ pub(crate) async fn peers(State(shared): State<Arc<ApiContext>>, call: Call) -> 
 pub(crate) async fn status(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
     // The status is read before the head. Otherwise a commit in between would make an up-to-date node seem to lag.
     let status = shared.api.status.status();
-    let shape = NodeStatusShape {
-        endpoint: &shared.api.description.endpoint,
-        node: NodeShape::of(
-            &status,
-            shared.api.status.fault(),
-            shared.api.reader.head(),
-            &shared.api.description,
-        ),
-        peers: status.peers().map(|endpoint| PeerShape { endpoint }).collect(),
-    };
+    let shape = NodeStatusShape::of(&status, &shared.api);
     Ok(Envelope::data(shape).link(call.link(&[])).ok())
 }
 
 #[derive(Serialize)]
-struct NodeStatusShape<'a> {
+pub(crate) struct NodeStatusShape<'a> {
     endpoint: &'a str,
     node: NodeShape<'a>,
     peers: Vec<PeerShape<'a>>,
+}
+
+impl<'a> NodeStatusShape<'a> {
+    pub(crate) fn of(status: &'a NodeStatus, api: &'a ApiState) -> Self {
+        let peers = status.peers().map(|endpoint| PeerShape { endpoint }).collect();
+        Self { endpoint: &api.description.endpoint, node: NodeShape::of(status, api), peers }
+    }
+}
+
+/// The state of the network in one word.
+#[derive(Serialize)]
+#[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+enum NetworkState {
+    /// No quorum has been heard since the node started.
+    InitWait,
+    /// All validators are heard.
+    Stable,
+    /// A quorum is heard, but not all validators.
+    Unstable,
+    /// The quorum was lost.
+    Wait,
+}
+
+impl NetworkState {
+    /// `None` on a replica, which hears no validators.
+    fn of(status: &NodeStatus, validators: usize, has_heard_quorum: bool) -> Option<Self> {
+        status.following.is_none().then_some(match status.is_quorum_heard {
+            true if status.heard >= validators => Self::Stable,
+            true => Self::Unstable,
+            false if has_heard_quorum => Self::Wait,
+            false => Self::InitWait,
+        })
+    }
 }
 
 /// As in all responses, 64-bit numbers are strings.
@@ -69,8 +90,10 @@ struct NodeShape<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     leaving: Option<&'a Transition>,
     links: Vec<LinkShape<'a>>,
+    may_fail: Option<usize>,
     name: String,
     network_id: NetworkId,
+    network_state: Option<NetworkState>,
     offenders: &'a [Offender],
     pool_batches: usize,
     quorum: u32,
@@ -82,13 +105,10 @@ struct NodeShape<'a> {
 }
 
 impl<'a> NodeShape<'a> {
-    fn of(
-        status: &'a NodeStatus,
-        fault: Option<String>,
-        head: Head,
-        description: &'a NodeDescription,
-    ) -> Self {
+    fn of(status: &'a NodeStatus, api: &'a ApiState) -> Self {
+        let (head, description) = (api.reader.head(), &api.description);
         let epoch = description.epochs.current();
+        let validators = epoch.topology.validators().count();
         Self {
             catching_up: status.catching_up,
             change: status.seat.change.as_deref(),
@@ -96,7 +116,7 @@ impl<'a> NodeShape<'a> {
             joining: status.seat.joining.as_ref(),
             leaving: status.seat.leaving.as_ref(),
             duty: status.duty,
-            fault,
+            fault: api.status.fault(),
             final_height: status.final_height.max(head.height).to_string(),
             following: status.following.as_ref(),
             head: head.id,
@@ -106,14 +126,16 @@ impl<'a> NodeShape<'a> {
             lag: status.lag(head.height).to_string(),
             leader: status.leader.to_string(),
             links: status.links.iter().map(LinkShape::of).collect(),
+            may_fail: status.may_fail,
             name: status.seat.name(),
             network_id: description.lineage.current(),
+            network_state: NetworkState::of(status, validators, api.metrics.pipeline().has_heard_quorum()),
             offenders: &status.offenders,
             pool_batches: status.pool_batches,
             quorum: status.quorum,
             role: status.role,
             time_ms: status.time_ms.to_string(),
-            validators: epoch.topology.validators().count(),
+            validators,
             version: env!("CARGO_PKG_VERSION"),
             view: status.view.to_string(),
         }
@@ -125,6 +147,8 @@ struct LinkShape<'a> {
     /// How far the validator's clock is ahead of this node's. `None` while the link is down.
     clock_offset_ms: Option<i64>,
     endpoint: &'a str,
+    /// The height of the validator's newest final block. `None` while the link is down.
+    final_height: Option<String>,
     is_up: bool,
     trouble: Option<&'a str>,
     validator: String,
@@ -135,6 +159,7 @@ impl<'a> LinkShape<'a> {
         Self {
             clock_offset_ms: link.heartbeat.map(|heartbeat| heartbeat.clock_offset_ms),
             endpoint: &link.endpoint,
+            final_height: link.heartbeat.map(|heartbeat| heartbeat.final_height.to_string()),
             is_up: link.is_up,
             trouble: link.trouble.as_deref(),
             validator: link.validator.to_string(),

@@ -1,6 +1,7 @@
 //! `/transactions`: lists and returns transactions.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use axum::extract::State;
 use ledger_types::{Transaction, TransactionId};
@@ -9,8 +10,12 @@ use crate::call::Call;
 use crate::envelope::Envelope;
 use crate::error::{ApiResult, ErrorKind};
 use crate::listing::{page_of_chain, page_of_ids};
+use crate::paging::ListFilter;
 use crate::shapes::TransactionShape;
 use crate::shared::ApiContext;
+
+/// How long one request searches for a signer or a family. Neither has an index.
+const SEARCH_TIME: Duration = Duration::from_millis(100);
 
 /// `GET /transactions`.
 pub(crate) async fn list(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
@@ -21,15 +26,27 @@ pub(crate) async fn list(State(shared): State<Arc<ApiContext>>, call: Call) -> A
             let ids = call.query.ids::<TransactionId>(&shared.limits)?;
             let pin = shared.pin(head, ErrorKind::HeadNotFound)?;
             let order = call.query.order("default")?;
+            let signer = call.query.get("signer").map(checked_signer).transpose()?;
+            let family = call.query.get("family");
+            let accepts = |Transaction { header, .. }: &Transaction| {
+                signer.is_none_or(|signer| header.signer_public_key.eq_ignore_ascii_case(signer))
+                    && family.is_none_or(|family| header.family_name == family)
+            };
+            let filter = signer.or(family).map(|_| ListFilter { accepts: &accepts, time_limit: SEARCH_TIME });
             let reader = &shared.api.reader;
             let page = match ids {
-                Some(ids) => page_of_ids::<Transaction>(reader, &ids, pin, order, &request)?,
-                None => page_of_chain::<Transaction>(reader, pin, order, &request)?,
+                Some(ids) => page_of_ids::<Transaction>(reader, &ids, pin, order, &request, filter.as_ref())?,
+                None => page_of_chain::<Transaction>(reader, pin, order, &request, filter.as_ref())?,
             };
             let shapes = page.items().iter().map(TransactionShape::of).collect();
             Ok(page.respond(shapes, &call, &request, pin.id))
         })
         .await
+}
+
+fn checked_signer(key: &str) -> Result<&str, ErrorKind> {
+    let is_key = [64, 66].contains(&key.len()) && key.bytes().all(|digit| digit.is_ascii_hexdigit());
+    is_key.then_some(key).ok_or(ErrorKind::SignerInvalid)
 }
 
 /// `GET /transactions/{id}`.

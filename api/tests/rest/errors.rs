@@ -206,7 +206,7 @@ async fn browsers_are_redirected_from_the_root_to_the_documentation() {
     for method in ["GET", "HEAD"] {
         let answer = client::send(node.address, method, "/", accept, b"").await;
         assert_eq!(answer.status, 302, "{method}");
-        assert!(answer.head.contains("location: docs"), "{}", answer.head);
+        assert!(answer.head.contains("location: dashboard/"), "{}", answer.head);
         assert!(answer.head.contains("vary: accept"), "{}", answer.head);
     }
     for (method, path, accept) in

@@ -3,6 +3,7 @@
 
 mod administration;
 mod batch_statuses;
+mod browsing;
 mod client;
 mod coin;
 mod epochs;
@@ -18,3 +19,4 @@ mod schema;
 mod serving;
 mod signing;
 mod subscriptions;
+mod typescript;

@@ -57,7 +57,10 @@ async fn the_status_has_the_links_the_leader_and_the_lag() {
     let data = node.get("/status").await.json()["data"].clone();
     let link = |validator: &str, endpoint: &str, is_up: bool| {
         let (trouble, offset) = ((!is_up).then_some("it hangs up"), is_up.then_some(-1_500));
-        json!({"clock_offset_ms": offset, "endpoint": endpoint, "is_up": is_up, "trouble": trouble, "validator": validator})
+        json!({
+            "clock_offset_ms": offset, "endpoint": endpoint, "final_height": is_up.then_some("4"),
+            "is_up": is_up, "trouble": trouble, "validator": validator,
+        })
     };
     let links = [
         link("c1-2", "tcp://10.0.0.1:8101", true),

@@ -12,7 +12,7 @@ use api::{
 };
 use bytes::Bytes;
 use ledger::execute::{BlockTemplate, PendingBatch};
-use ledger::reader::{FileUse, ReadError};
+use ledger::reader::{FileUse, IdPrefix, ReadError};
 use ledger::{GenesisBlock, Ledger, OpenOptions};
 use ledger_types::certificate::{self, Certificate, CertificateVote, Certified};
 use ledger_types::family::{ApplyError, Context, FamilyDescription, FamilyRegistry, TransactionFamily};
@@ -111,6 +111,10 @@ impl BatchIntake for Held {
         self.batches.lock().iter().any(|batch| batch.id == *id)
     }
 
+    fn pending_with(&self, prefix: &IdPrefix) -> Vec<BatchId> {
+        self.batches.lock().iter().map(|batch| batch.id).filter(|id| prefix.matches(&id.0)).collect()
+    }
+
     fn missing_dependency(&self, id: &BatchId) -> Option<String> {
         let batches = self.batches.lock();
         let batch = batches.iter().find(|batch| batch.id == *id)?;
@@ -146,6 +150,7 @@ impl Default for Engine {
             catching_up: None,
             following: None,
             is_quorum_heard: true,
+            may_fail: Some(0),
             offenders: Vec::new(),
             seat: SeatStatus { place: Some(ValidatorId { cluster: 0, node: 0 }), ..SeatStatus::default() },
         };

@@ -44,7 +44,7 @@ async fn every_get_response_matches_its_schema() {
             "batches" | "batch_statuses" => batch.id.to_string(),
             _ => transaction.to_string(),
         };
-        let query = if ["/batch_statuses", "/receipts"].contains(&path.as_str()) {
+        let query = if ["/batch_statuses", "/find", "/receipts"].contains(&path.as_str()) {
             format!("?id={id}")
         } else {
             String::new()
@@ -53,6 +53,7 @@ async fn every_get_response_matches_its_schema() {
             path.replace("{id}", &id).replace("{height}", "1").replace("{address}", &address(1)) + &query;
         for url in [url.clone(), format!("{url}?proof=true")] {
             if path == "/events"
+                || path == "/live"
                 || path == "/subscriptions"
                 || (url.ends_with("?proof=true") && path != "/state/{address}")
             {
@@ -75,10 +76,10 @@ async fn every_get_response_matches_its_schema() {
             checked += 1;
         }
     }
-    // The two streams have their own tests. A state value is requested both with and without its proof.
+    // The three streams have their own tests. A state value is requested both with and without its proof.
     let gets =
         document["paths"].as_object().unwrap().values().filter(|item| item.get("get").is_some()).count();
-    assert_eq!(checked, gets - 2 + 1);
+    assert_eq!(checked, gets - 3 + 1);
     let missing = node.get("/blocks/1").await;
     let described = &document["paths"]["/blocks/{id}"]["get"]["responses"]["400"]["content"]["application/json"]
         ["schema"];

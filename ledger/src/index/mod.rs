@@ -9,7 +9,9 @@
 
 mod filter;
 mod id;
+mod prefix;
 mod recent;
 
 pub(crate) use id::{ChainPosition, Id, SLICES, stored_place, written_at};
+pub use prefix::IdPrefix;
 pub(crate) use recent::{IdLookup, Places, Recent};

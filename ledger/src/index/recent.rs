@@ -9,6 +9,7 @@ use parking_lot::{RwLock, RwLockReadGuard};
 
 use super::filter::Filter;
 use super::id::{ChainPosition, Id, SLICES, written_at};
+use super::prefix::IdPrefix;
 use crate::place::{BatchPlace, Head, TransactionPlace};
 use crate::store::{File, StoreError, read_block};
 
@@ -163,6 +164,14 @@ impl Places {
 
     pub(crate) fn content(&self, hash: &Hash) -> IdLookup<TransactionPlace> {
         self.known(&self.contents, hash)
+    }
+
+    /// The ids in memory that have a prefix. They all belong to one slice.
+    pub(crate) fn with_prefix(&self, prefix: &IdPrefix) -> (Vec<BatchId>, Vec<TransactionId>) {
+        let slice = BatchId(prefix.lowest()).slice();
+        let batches = self.batches.of(slice).keys().filter(|id| prefix.matches(&id.0));
+        let transactions = self.transactions.of(slice).keys().filter(|id| prefix.matches(&id.0));
+        (batches.copied().collect(), transactions.copied().collect())
     }
 
     fn known<I: Id>(&self, table: &Table<I>, id: &I) -> IdLookup<I::Place> {

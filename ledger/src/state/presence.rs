@@ -77,6 +77,17 @@ pub fn is_present(cursor: &dyn PresenceCursor, address: &Address, version: u64) 
     decode(found, record)
 }
 
+/// The newest version, up to `version`, at which an address gained or lost its value.
+pub fn changed_at(
+    cursor: &dyn PresenceCursor,
+    address: &Address,
+    version: u64,
+) -> Result<Option<u64>, StateError> {
+    let Some((found, _)) = cursor.at_or_after(&key(address, version))? else { return Ok(None) };
+    let (of, version) = parse_key(found)?;
+    Ok((of == *address).then_some(version))
+}
+
 /// The stored keys of an address's records that no version from `oldest_kept` on needs, newest first. These are all
 /// records older than the one that is valid at `oldest_kept`, and that one too if it says that there is no value.
 ///

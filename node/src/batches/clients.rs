@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result};
 use api::{BatchIntake, IntakeError, Pipeline, Stage, Submission};
+use ledger::reader::IdPrefix;
 use ledger::{AdmitError, BatchSource};
 use ledger_types::{Batch, BatchError, BatchId, Verified};
 use parking_lot::Mutex;
@@ -306,6 +307,10 @@ impl BatchIntake for ClientIntake {
 
     fn is_pending(&self, id: &BatchId) -> bool {
         self.admission.pool.contains(id)
+    }
+
+    fn pending_with(&self, prefix: &IdPrefix) -> Vec<BatchId> {
+        self.admission.pool.ids_with(prefix)
     }
 
     fn missing_dependency(&self, id: &BatchId) -> Option<String> {

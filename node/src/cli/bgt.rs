@@ -12,6 +12,7 @@ use serde_json::{Value, json};
 use txfamilies::bgt::{NAMESPACE, Payload, Verb, Wallets, address, decode_wallets};
 
 use super::client::Connection;
+use super::history::HistoryOptions;
 use super::item::bytes_at;
 use super::output::{Cell, Column, DocumentFormat, List, ListStyle, Row, print_document};
 use super::pages::{Window, read_list};
@@ -43,6 +44,15 @@ pub(super) enum Bgt {
         /// Output format: a line, or a document that includes the owner.
         #[arg(short = 'F', long, value_enum, default_value_t = DocumentFormat::Default)]
         format: DocumentFormat,
+    },
+    /// List the payments of a wallet, newest first, with the balance after each.
+    History {
+        /// The wallet's name.
+        name: String,
+        #[command(flatten)]
+        connection: Connection,
+        #[command(flatten)]
+        history: HistoryOptions,
     },
     /// List all wallets.
     List {
@@ -107,6 +117,7 @@ impl Bgt {
                 signing.submit(out, &Payload { verb: Verb::Trans { to }, name, value })
             }
             Self::Show { name, connection, format } => show(out, &connection, &name, format),
+            Self::History { name, connection, history } => history.of_wallet(out, &connection, &name),
             Self::List { connection, window, style } => {
                 list(out, &connection, &window.printed(style.format), style)
             }

@@ -21,6 +21,7 @@ mod dumps;
 mod export;
 mod genesis;
 mod identity;
+mod history;
 mod init;
 mod item;
 mod join;

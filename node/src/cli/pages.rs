@@ -42,6 +42,10 @@ impl Window {
         Self { start, limit, reverse: true, head: Some(head) }
     }
 
+    pub(super) fn starting(start: Option<String>, limit: Option<u64>) -> Self {
+        Self { start, limit, ..Self::default() }
+    }
+
     pub(super) fn first(limit: u64) -> Self {
         Self { limit: Some(limit), ..Self::default() }
     }
@@ -57,6 +61,8 @@ pub(super) struct End {
     pub(super) head: Option<String>,
     /// The value of `--start` that continues the list.
     next: Option<String>,
+    /// In a history, the height below which the state was pruned.
+    oldest_state: Option<String>,
 }
 
 impl End {
@@ -64,6 +70,8 @@ impl End {
     pub(super) fn hint(&self) {
         if let Some(next) = &self.next {
             eprintln!("more items: use --start {next}");
+        } else if let Some(oldest) = &self.oldest_state {
+            eprintln!("the history may be incomplete: the state before block {oldest} is no longer kept");
         }
     }
 }
@@ -76,7 +84,7 @@ pub(super) fn read_list(
     window: &Window,
     take: &mut dyn FnMut(&[Value]) -> Result<()>,
 ) -> Result<End> {
-    let mut end = End { head: window.head.clone(), next: window.start.clone() };
+    let mut end = End { head: window.head.clone(), next: window.start.clone(), oldest_state: None };
     let mut left = window.limit.unwrap_or(u64::MAX);
     loop {
         let limit = left.clamp(1, PAGE).to_string();
@@ -91,11 +99,15 @@ pub(super) fn read_list(
         take(if left == 0 { &[] } else { items })?;
         left = left.saturating_sub(items.len() as u64);
         let start = end.next;
-        end = End { head: text(&page["head"]), next: text(&page["paging"]["next_position"]) };
+        end = End {
+            head: text(&page["head"]),
+            next: text(&page["paging"]["next_position"]),
+            oldest_state: text(&page["oldest_state"]).filter(|height| height != "0"),
+        };
         if left == 0 || end.next.is_none() {
             return Ok(end);
         }
-        if items.is_empty() || end.next == start {
+        if end.next == start {
             bail!("{path}: the answer does not continue the list");
         }
     }

@@ -77,6 +77,10 @@ fn greet(out: &mut dyn Write, started: &Started<'_>) -> std::io::Result<()> {
     writeln!(out, "  data     {}", home.data().display())?;
     writeln!(out, "  API      {scheme}://{api}")?;
     writeln!(out)?;
+    if started.has_dashboard {
+        writeln!(out, "Dashboard: {scheme}://{}/dashboard/", reached(*api))?;
+        writeln!(out)?;
+    }
     if *beginning != Beginning::Nothing {
         writeln!(out, "Is your ledger in another folder? Stop this node and start it with --home DIR.")?;
         writeln!(out)?;

@@ -7,6 +7,7 @@ use clap::{Args, Subcommand};
 use serde_json::{Value, json};
 
 use super::client::Connection;
+use super::history::HistoryOptions;
 use super::item::{bytes_at, id_at, text_at};
 use super::output::DocumentFormat;
 use super::output::{Cell, Column, Format, List, ListStyle, Row, print_document, python_bytes};
@@ -40,6 +41,13 @@ enum Command {
         #[command(flatten)]
         style: ListStyle,
     },
+    /// List the transactions that changed a value, newest first.
+    History {
+        /// The address (70 hexadecimal characters) or the first characters of it.
+        address: String,
+        #[command(flatten)]
+        history: HistoryOptions,
+    },
     /// Show one value.
     Show {
         /// The address (70 hexadecimal characters) or the first characters of it.
@@ -58,6 +66,9 @@ impl State {
         match self.command {
             Command::List { subtree, window, style } => {
                 list(out, &self.connection, &subtree, &window.printed(style.format), style.format)
+            }
+            Command::History { address, history } => {
+                history.of_value(out, &self.connection, &whole_address(&self.connection, &address, None)?)
             }
             Command::Show { address, head, format } => {
                 let address = whole_address(&self.connection, &address, head.as_deref())?;

@@ -68,7 +68,7 @@ fn print_status(out: &mut dyn Write, status: &Value) -> Result<()> {
         ],
     };
     let fault = node["fault"].as_str().map(|fault| ("fault", fault.to_owned()));
-    for (name, line) in lines.into_iter().chain(membership_lines(node)).chain(of_role).chain(fault) {
+    for (name, line) in lines.into_iter().chain(membership_lines(node)).chain(network_state(node)).chain(of_role).chain(fault) {
         writeln!(out, "{name:<9}  {}", printable(&line))?;
     }
     if count_of(node, "links") > 0 {
@@ -84,6 +84,12 @@ fn membership_lines(node: &Value) -> impl Iterator<Item = (&'static str, String)
     let transition =
         |name| Some((name, format!("{}: {}", node[name]["stage"].as_str()?, node[name]["detail"].as_str()?)));
     [text("epoch"), transition("joining"), transition("leaving"), text("change")].into_iter().flatten()
+}
+
+/// The state of the network in one word. Replicas and older nodes do not report it.
+fn network_state(node: &Value) -> Option<(&'static str, String)> {
+    let may_fail = node["may_fail"].as_u64().map(|count| format!(", {count} more may fail"));
+    Some(("state", format!("{}{}", node["network_state"].as_str()?, may_fail.unwrap_or_default())))
 }
 
 /// How far a replica is behind, and a line for each of its sources.

@@ -37,6 +37,12 @@ pub(super) struct Transaction {
 enum Command {
     /// List committed transactions, newest first.
     List {
+        /// List only transactions signed by this public key.
+        #[arg(long, value_name = "KEY")]
+        signer: Option<String>,
+        /// List only transactions of this family.
+        #[arg(long, value_name = "NAME")]
+        family: Option<String>,
         #[command(flatten)]
         window: Window,
         #[command(flatten)]
@@ -65,12 +71,16 @@ enum Command {
 impl Transaction {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         match self.command {
-            Command::List { window, style } => {
+            Command::List { signer, family, window, style } => {
+                let filters = [("signer", signer.as_deref()), ("family", family.as_deref())];
+                let query: Vec<_> =
+                    filters.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
                 let window = window.printed(style.format);
                 let mut list = List::new(out, style.format, COLUMNS);
-                let end = read_list(&self.connection, "/transactions", &[], &window, &mut |transactions| {
-                    list.print(&transactions.iter().map(row).collect::<Result<Vec<_>>>()?)
-                })?;
+                let end =
+                    read_list(&self.connection, "/transactions", &query, &window, &mut |transactions| {
+                        list.print(&transactions.iter().map(row).collect::<Result<Vec<_>>>()?)
+                    })?;
                 list.finish(None)?;
                 end.hint();
                 Ok(())

@@ -23,6 +23,7 @@ pub(crate) enum Field<'a> {
     Sources(&'a mut Vec<ChainSource>),
     Number(&'a mut usize),
     Millis(&'a mut Duration),
+    Switch(&'a mut bool),
     Cors(&'a mut Cors),
     Format(&'a mut LogFormat),
     Path(&'a mut Option<PathBuf>),
@@ -30,9 +31,14 @@ pub(crate) enum Field<'a> {
 }
 
 impl Field<'_> {
-    /// Whether the value is an integer in TOML. Otherwise it is a string.
+    /// Whether the value is an integer in TOML.
     pub(super) fn is_number(&self) -> bool {
         matches!(self, Self::Number(_) | Self::Millis(_))
+    }
+
+    /// Whether the value is a string in TOML.
+    pub(super) fn is_string(&self) -> bool {
+        !self.is_number() && !matches!(self, Self::Switch(_))
     }
 
     /// The value as text, without quotes.
@@ -46,6 +52,7 @@ impl Field<'_> {
             Self::Sources(sources) => sources.iter().map(ToString::to_string).collect::<Vec<_>>().join(","),
             Self::Number(number) => number.to_string(),
             Self::Millis(time) => time.as_millis().to_string(),
+            Self::Switch(is_on) => is_on.to_string(),
             Self::Cors(Cors::Off) => "off".to_owned(),
             Self::Cors(Cors::Any) => "any".to_owned(),
             Self::Cors(Cors::Origins(origins)) => origins.join(","),
@@ -75,6 +82,7 @@ impl Field<'_> {
                 *number = usize::try_from(value).map_err(|_| "too large for this machine")?;
             }
             Self::Millis(time) => *time = Duration::from_millis(parse_number(text, range)?),
+            Self::Switch(is_on) => *is_on = text.parse().map_err(|_| "expected true or false")?,
             Self::Cors(cors) => *cors = parse_cors(text)?,
             Self::Format(format) => *format = text.parse()?,
             Self::Path(path) => *path = (!text.is_empty()).then(|| PathBuf::from(text)),

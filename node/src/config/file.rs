@@ -7,6 +7,7 @@ use std::path::Path;
 use toml::de::{DeTable, DeValue};
 
 use super::error::ConfigError;
+use super::field::Field;
 use super::keys::SettingKey;
 use super::settings::Settings;
 use super::source::SettingSource;
@@ -77,16 +78,24 @@ fn text_of(
     value: &DeValue<'_>,
     place: &SettingSource,
 ) -> Result<String, ConfigError> {
-    let is_number = key.field(&mut Settings::default()).is_number();
+    let mut defaults = Settings::default();
+    let field = key.field(&mut defaults);
     match value {
-        DeValue::String(text) if !is_number => Ok(text.clone().into_owned()),
+        DeValue::String(text) if field.is_string() => Ok(text.clone().into_owned()),
+        DeValue::Boolean(is_on) if matches!(field, Field::Switch(_)) => Ok(is_on.to_string()),
         // The range check refuses a number that does not fit, and quotes it as it is in the file.
-        DeValue::Integer(number) if is_number => Ok(i128::from_str_radix(number.as_str(), number.radix())
-            .map_or_else(|_| number.as_str().to_owned(), |number| number.to_string())),
+        DeValue::Integer(number) if field.is_number() => {
+            Ok(i128::from_str_radix(number.as_str(), number.radix())
+                .map_or_else(|_| number.as_str().to_owned(), |number| number.to_string()))
+        }
         other => Err(ConfigError::Type {
             place: place.clone(),
             key: key.name,
-            expected: if is_number { "an integer" } else { "a string" },
+            expected: match field {
+                Field::Switch(_) => "true or false",
+                _ if field.is_number() => "an integer",
+                _ => "a string",
+            },
             found: other.type_str(),
         }),
     }

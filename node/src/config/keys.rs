@@ -89,6 +89,9 @@ pub(crate) const KEYS: &[SettingKey] = &[
         "Sites whose pages may call this node from a browser: off, any, or origins separated by commas.",
         |it| Field::Cors(&mut it.limits.cors),
     ),
+    SettingKey::text("api.dashboard", "Whether the node serves its dashboard at /dashboard/.", |it| {
+        Field::Switch(&mut it.limits.dashboard)
+    }),
     SettingKey::number("api.limits.body_bytes", "The largest request body, bytes.", 1..=1024 * MIB, |it| {
         Field::Number(&mut it.limits.body_bytes)
     }),

@@ -26,7 +26,7 @@ pub(crate) fn template_with(values: &FileValues) -> String {
         let field = key.field(&mut settings);
         let (comment, value) =
             values.get(key.name).map_or_else(|| ("# ", field.text()), |value| ("", value.clone()));
-        let value = if field.is_number() { value } else { toml::Value::String(value).to_string() };
+        let value = if field.is_string() { toml::Value::String(value).to_string() } else { value };
         text += &format!("# {}\n{comment}{name} = {value}\n", key.about);
     }
     text

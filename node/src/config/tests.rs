@@ -41,6 +41,7 @@ fn others(key: &SettingKey) -> [String; 3] {
         }
         "network.advertise" => ["node-1.example:8101", "10.0.0.1:1", "[::1]:3"],
         "api.cors" => ["any", "https://a.example", "https://a.example,http://b.example:1"],
+        "api.dashboard" => ["false", "false", "false"],
         "log.format" => ["json", "json", "json"],
         "network.transport" => ["quic", "quic", "quic"],
         "log.level" => ["warn", "off", "info,api=trace"],
@@ -55,8 +56,8 @@ fn others(key: &SettingKey) -> [String; 3] {
 
 /// A TOML line that sets a value.
 fn line(key: &SettingKey, text: &str) -> String {
-    let is_number = key.field(&mut Settings::default()).is_number();
-    let value = if is_number { text.to_owned() } else { format!("{text:?}") };
+    let is_string = key.field(&mut Settings::default()).is_string();
+    let value = if is_string { format!("{text:?}") } else { text.to_owned() };
     format!("{} = {value}\n", key.name)
 }
 

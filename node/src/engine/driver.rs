@@ -80,6 +80,7 @@ impl Driver {
         while let Some(turn) = self.next_turn(events) {
             self.finish(turn)?;
             *self.shown.lock() = Shown::of(&self.replica);
+            self.meter.turn_ended(&self.shown.lock().status);
             if self.fault.get().is_some() {
                 break;
             }

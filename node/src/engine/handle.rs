@@ -86,6 +86,13 @@ impl EngineHandle {
         self.shown.lock().peers.clone()
     }
 
+    /// How many more of the voting validators may fail, whichever they are. `None` if they are no quorum.
+    pub(crate) fn may_fail(&self) -> Option<usize> {
+        let shown = self.shown.lock();
+        let voting = shown.heard.iter().copied().filter(|id| !shown.doubtful.contains(id));
+        self.committee.quorum().may_fail(voting)
+    }
+
     /// Proof of equivocation.
     pub(crate) fn evidence(&self) -> Vec<Evidence> {
         self.shown.lock().evidence.clone()

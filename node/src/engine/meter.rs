@@ -5,11 +5,12 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use api::{Pipeline, Stage, ViewEnd};
-use consensus::{Change, Committee, Effect, Input, Message, Record};
+use consensus::{Change, Committee, Effect, Input, Message, Record, ReplicaStatus};
 use ledger_types::certificate::{Candidate, Certified};
 use ledger_types::{BlockId, ValidatorId};
 
 use super::attendance::Attendance;
+use super::view_recorder::ViewRecorder;
 
 /// Maximum number of undecided blocks being timed. The oldest are evicted first.
 const BLOCKS: usize = 64;
@@ -19,6 +20,7 @@ pub(super) struct BlockTimer {
     /// The known proposals, the newest last.
     blocks: VecDeque<Timed>,
     attendance: Attendance,
+    views: ViewRecorder,
 }
 
 struct Timed {
@@ -29,11 +31,13 @@ struct Timed {
 
 impl BlockTimer {
     pub(super) fn new(pipeline: Arc<Pipeline>, committee: Arc<Committee>, own: ValidatorId) -> Self {
-        Self { pipeline, blocks: VecDeque::new(), attendance: Attendance::new(committee, own) }
+        let views = ViewRecorder::new(pipeline.clone(), committee.clone());
+        Self { pipeline, views, blocks: VecDeque::new(), attendance: Attendance::new(committee, own) }
     }
 
     /// Called before the core handles an input.
     pub(super) fn input(&mut self, input: &Input) {
+        self.views.input(input);
         match input {
             Input::ProposalBuilt { header, .. } => self.proposed(header.id()),
             Input::Message { message, .. } => {
@@ -47,6 +51,7 @@ impl BlockTimer {
 
     /// Called before an effect is performed.
     pub(super) fn effect(&mut self, effect: &Effect) {
+        self.views.effect(effect);
         match effect {
             Effect::CheckProposal { header, .. } => self.proposed(header.id()),
             Effect::Persist { changes, .. } => changes.iter().for_each(|change| self.change(change)),
@@ -57,6 +62,13 @@ impl BlockTimer {
                 missed.into_iter().for_each(|validator| self.pipeline.vote_missed(validator));
             }
             _ => {}
+        }
+    }
+
+    /// Called after each turn of the consensus thread.
+    pub(super) fn turn_ended(&self, status: &ReplicaStatus) {
+        if status.is_quorum_heard {
+            self.pipeline.quorum_heard();
         }
     }
 

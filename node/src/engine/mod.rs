@@ -19,6 +19,7 @@ mod recovery;
 mod refs;
 #[cfg(test)]
 mod tests;
+mod view_recorder;
 mod vote_store;
 
 use std::path::PathBuf;

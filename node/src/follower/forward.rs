@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use api::{BatchIntake, IntakeError, StatusSource as _, Submission};
+use ledger::reader::IdPrefix;
 use ledger_types::proto::client::BatchList;
 use ledger_types::{Batch, BatchId};
 use prost::Message as _;
@@ -80,6 +81,10 @@ impl Forwarder {
 impl BatchIntake for Forwarder {
     fn submit(&self, batches: Vec<Batch>) -> Submission<'_> {
         Box::pin(self.forward(batches))
+    }
+
+    fn pending_with(&self, prefix: &IdPrefix) -> Vec<BatchId> {
+        self.pending.ids_with(prefix)
     }
 
     fn is_pending(&self, id: &BatchId) -> bool {

@@ -4,6 +4,7 @@ use std::collections::HashMap;
 use std::time::{Duration, Instant};
 
 use ledger::Reader;
+use ledger::reader::IdPrefix;
 use ledger::store::StoreError;
 use ledger_types::limits::POOL_BATCHES;
 use ledger_types::{BatchId, Block};
@@ -45,6 +46,12 @@ impl ForwardedBatches {
 
     pub(super) fn contains(&self, id: &BatchId) -> bool {
         self.accepted_at.lock().get(id).is_some_and(|at| at.elapsed() < LIFETIME)
+    }
+
+    pub(super) fn ids_with(&self, prefix: &IdPrefix) -> Vec<BatchId> {
+        let accepted_at = self.accepted_at.lock();
+        let pending = accepted_at.iter().filter(|(id, at)| prefix.matches(&id.0) && at.elapsed() < LIFETIME);
+        pending.map(|(id, _)| *id).collect()
     }
 
     /// The block must be readable, so that no client sees UNKNOWN in between.

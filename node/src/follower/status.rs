@@ -149,6 +149,7 @@ impl StatusSource for FollowerStatus {
             links: Vec::new(),
             heard: 0,
             is_quorum_heard: false,
+            may_fail: None,
             offenders: Vec::new(),
             pool_batches: 0,
             pool_bytes: 0,

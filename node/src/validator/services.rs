@@ -8,7 +8,7 @@ use api::{
     Submission, VotingState,
 };
 use consensus::{Committee, PeerStatus};
-use ledger::reader::FileUse;
+use ledger::reader::{FileUse, IdPrefix};
 use ledger_types::{Batch, BatchId, ValidatorId};
 
 use super::offenders;
@@ -55,6 +55,16 @@ impl BatchIntake for ValidatorIntake {
     fn is_pending(&self, id: &BatchId) -> bool {
         self.pool.is_pending(id)
             || matches!(&self.term.get().activity, Activity::Follows { services, .. } if services.intake.is_pending(id))
+    }
+
+    fn pending_with(&self, prefix: &IdPrefix) -> Vec<BatchId> {
+        let mut ids = self.pool.pending_with(prefix);
+        if let Activity::Follows { services, .. } = &self.term.get().activity {
+            ids.extend(
+                services.intake.pending_with(prefix).into_iter().filter(|id| !self.pool.is_pending(id)),
+            );
+        }
+        ids
     }
 
     fn missing_dependency(&self, id: &BatchId) -> Option<String> {
@@ -124,6 +134,7 @@ impl ValidatorStatus {
             seat,
             heard: status.heard,
             is_quorum_heard: status.is_quorum_heard,
+            may_fail: engine.may_fail(),
             offenders: earlier.iter().cloned().chain(recent).collect(),
         }
     }

@@ -1,0 +1,112 @@
+//! What this node observed in its newest views: when the proposal, the votes and the certificates arrived.
+
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+
+use ledger_types::certificate::VoteKind;
+use ledger_types::{BlockId, ValidatorId};
+use parking_lot::Mutex;
+
+/// How many views are kept.
+const VIEWS: usize = 256;
+
+#[derive(Clone, Debug)]
+pub struct ViewRecord {
+    pub(crate) epoch: u64,
+    pub(crate) view: u64,
+    pub leader: ValidatorId,
+    /// The height and id of the view's block.
+    pub block: Option<(u64, BlockId)>,
+    pub proposed: Option<Instant>,
+    /// When the leader's cluster had accepted the block.
+    pub certified: Option<Instant>,
+    pub notarized: Option<Instant>,
+    pub finalized: Option<Instant>,
+    pub nullified: Option<Instant>,
+    /// The NOTARIZE, FINALIZE and NULLIFY of each validator.
+    pub(crate) votes: BTreeMap<ValidatorId, [Option<Instant>; 3]>,
+}
+
+impl ViewRecord {
+    pub fn new(
+        epoch: u64,
+        view: u64,
+        leader: ValidatorId,
+        validators: impl Iterator<Item = ValidatorId>,
+    ) -> Self {
+        let votes = validators.map(|validator| (validator, [None; 3])).collect();
+        Self {
+            epoch,
+            view,
+            leader,
+            block: None,
+            proposed: None,
+            certified: None,
+            notarized: None,
+            finalized: None,
+            nullified: None,
+            votes,
+        }
+    }
+
+    /// Records the first arrival of a vote.
+    pub fn vote(&mut self, signer: ValidatorId, kind: VoteKind, at: Instant) {
+        let Some([notarize, finalize, nullify]) = self.votes.get_mut(&signer) else { return };
+        let arrival = match kind {
+            VoteKind::Notarize => notarize,
+            VoteKind::Finalize => finalize,
+            VoteKind::Nullify => nullify,
+        };
+        arrival.get_or_insert(at);
+    }
+
+    /// How many validators of the leader's cluster have voted NOTARIZE.
+    pub fn cluster_votes(&self) -> usize {
+        let cluster = self.votes.iter().filter(|(signer, _)| signer.cluster == self.leader.cluster);
+        cluster.filter(|(_, [notarize, ..])| notarize.is_some()).count()
+    }
+
+    /// The arrival of the proposal or, without one, of the first vote.
+    pub(crate) fn began(&self) -> Option<Instant> {
+        self.proposed.or_else(|| self.votes.values().flatten().flatten().min().copied())
+    }
+
+    /// The time from the proposal to the finality of its block.
+    pub(crate) fn finality(&self) -> Option<Duration> {
+        Some(self.finalized?.duration_since(self.proposed?))
+    }
+}
+
+/// The records of the newest views, by epoch and view.
+#[derive(Debug, Default)]
+pub struct ViewLog(Mutex<BTreeMap<(u64, u64), ViewRecord>>);
+
+impl ViewLog {
+    /// Changes the record of a view. `new` creates it if there is none.
+    pub fn update(
+        &self,
+        epoch: u64,
+        view: u64,
+        new: impl FnOnce() -> ViewRecord,
+        change: impl FnOnce(&mut ViewRecord),
+    ) {
+        let mut records = self.0.lock();
+        change(records.entry((epoch, view)).or_insert_with(new));
+        if records.len() > VIEWS {
+            records.pop_first();
+        }
+    }
+
+    /// Up to `limit` results of `select`, newest view first. The lock is released after each, because the consensus
+    /// thread needs it.
+    pub(crate) fn newest<T>(&self, limit: usize, select: impl Fn(&ViewRecord) -> Option<T>) -> Vec<T> {
+        let mut before = (u64::MAX, u64::MAX);
+        let next = || {
+            self.0.lock().range(..before).rev().find_map(|(key, record)| {
+                before = *key;
+                select(record)
+            })
+        };
+        std::iter::from_fn(next).take(limit).collect()
+    }
+}

@@ -1,0 +1,88 @@
+//! `/live`: the status, the newest blocks and the newest view as server-sent events.
+//!
+//! One task encodes the events for all listeners, and runs only while there are any. Nothing is queued: a slow listener
+//! gets the newest event of each kind.
+
+mod sampler;
+
+use std::convert::Infallible;
+use std::sync::{Arc, Weak};
+
+use axum::Extension;
+use axum::body::Body;
+use axum::extract::State;
+use axum::response::IntoResponse as _;
+use futures_util::StreamExt as _;
+use futures_util::stream::{iter, unfold};
+use parking_lot::Mutex;
+use tokio::sync::{OwnedSemaphorePermit, watch};
+
+use crate::closing::Closing;
+use crate::error::ApiResult;
+use crate::shared::ApiContext;
+use sampler::LiveEvents;
+
+const HEADERS: [(&str, &str); 3] = [
+    ("content-type", "text/event-stream"),
+    ("cache-control", "no-store"),
+    // Otherwise nginx holds events back until its buffer is full.
+    ("x-accel-buffering", "no"),
+];
+
+/// The channel of the task that encodes the events. Only listeners keep it open.
+#[derive(Clone, Default)]
+pub(crate) struct LiveChannel(Arc<Mutex<Weak<watch::Receiver<LiveEvents>>>>);
+
+impl LiveChannel {
+    fn join(&self, shared: Arc<ApiContext>) -> Arc<watch::Receiver<LiveEvents>> {
+        let mut channel = self.0.lock();
+        channel.upgrade().unwrap_or_else(|| {
+            let (sender, receiver) = watch::channel(LiveEvents::default());
+            tokio::spawn(sampler::publish(shared, sender));
+            let receiver = Arc::new(receiver);
+            *channel = Arc::downgrade(&receiver);
+            receiver
+        })
+    }
+}
+
+/// `GET /live`.
+pub(crate) async fn stream(
+    State(shared): State<Arc<ApiContext>>,
+    Extension(channel): Extension<LiveChannel>,
+    closing: Option<Extension<Closing>>,
+) -> ApiResult {
+    let slot = shared.stream_slot()?;
+    let channel = channel.join(shared);
+    let listener = LiveListener {
+        events: (*channel).clone(),
+        sent: LiveEvents::default(),
+        _channel: channel,
+        _slot: slot,
+    };
+    let events = unfold(listener, |mut listener| async { Some((iter(listener.next().await?), listener)) });
+    let closed = async {
+        match closing {
+            Some(Extension(mut closing)) => closing.begun().await,
+            None => std::future::pending().await,
+        }
+    };
+    Ok((HEADERS, Body::from_stream(events.flatten().take_until(closed).map(Ok::<_, Infallible>)))
+        .into_response())
+}
+
+struct LiveListener {
+    events: watch::Receiver<LiveEvents>,
+    sent: LiveEvents,
+    _channel: Arc<watch::Receiver<LiveEvents>>,
+    _slot: OwnedSemaphorePermit,
+}
+
+impl LiveListener {
+    /// Waits for events that this listener does not have. `None` if the task has ended.
+    async fn next(&mut self) -> Option<Vec<bytes::Bytes>> {
+        self.events.changed().await.ok()?;
+        let before = std::mem::replace(&mut self.sent, self.events.borrow_and_update().clone());
+        Some(self.sent.since(&before))
+    }
+}

@@ -1,0 +1,128 @@
+//! Samples the node at fixed intervals, and encodes what has changed as the events of `/live`.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use bytes::Bytes;
+use serde::Serialize;
+use serde_json::json;
+use tokio::sync::watch;
+
+use crate::error::{ApiResult, ErrorKind};
+use crate::metrics::ViewRecord;
+use crate::node::NodeStatus;
+use crate::routes::dag::{Vertex, VertexShape};
+use crate::routes::status::NodeStatusShape;
+use crate::routes::views::{ViewShape, milliseconds};
+use crate::shared::{ApiContext, ApiState};
+
+/// The interval of `blocks` events.
+const TICK: Duration = Duration::from_millis(250);
+/// The interval of `status` and `view` events, in ticks.
+const SECOND: u64 = 4;
+/// An unchanged status is repeated after this many ticks, so that listeners can tell a quiet node from a dead one.
+const KEEP_ALIVE: u64 = 5 * SECOND;
+/// The number of blocks in an event.
+const BLOCKS: usize = 10;
+/// How long a view that has ended is held back, so that its late votes are included.
+const LATE_VOTES: Duration = Duration::from_millis(100);
+/// After this time a view is reported even if it has not ended.
+const STUCK: Duration = Duration::from_secs(2);
+/// Smaller changes of a peer's clock offset are noise.
+const CLOCK_STEP_MS: i64 = 100;
+
+/// The newest event of each kind, encoded. Empty if there has been none.
+#[derive(Clone, Default, PartialEq, Eq)]
+pub(crate) struct LiveEvents {
+    status: Bytes,
+    blocks: Bytes,
+    view: Bytes,
+}
+
+impl LiveEvents {
+    pub(super) fn since(&self, before: &Self) -> Vec<Bytes> {
+        let pairs =
+            [(&self.status, &before.status), (&self.blocks, &before.blocks), (&self.view, &before.view)];
+        pairs.into_iter().filter(|(now, before)| now != before).map(|(now, _)| now.clone()).collect()
+    }
+}
+
+/// Runs until the last listener has left.
+pub(super) async fn publish(shared: Arc<ApiContext>, channel: watch::Sender<LiveEvents>) {
+    let api = &shared.api;
+    let mut events = LiveEvents::default();
+    let (mut last_height, mut last_status) = (None, None);
+    for tick in (0_u64..).take_while(|_| !channel.is_closed()) {
+        let height = Some(api.reader.head().height);
+        // A failed read has been logged, and listeners still need the status.
+        if std::mem::replace(&mut last_height, height) != height
+            && let Ok(blocks) = Arc::clone(&shared).heavy(blocks_event).await
+        {
+            events.blocks = blocks;
+        }
+        if tick.is_multiple_of(SECOND) {
+            let status = api.status.status();
+            let compared = Some((without_clocks(status.clone()), api.status.fault(), height));
+            if compared != last_status || tick.is_multiple_of(KEEP_ALIVE) {
+                events.status = event("status", &NodeStatusShape::of(&status, api));
+            }
+            last_status = compared;
+            events.view = view_event(api).unwrap_or(events.view);
+        }
+        if *channel.borrow() != events {
+            channel.send_replace(events.clone());
+        }
+        tokio::time::sleep(TICK).await;
+    }
+}
+
+/// Removes what changes by the mere passing of time.
+fn without_clocks(mut status: NodeStatus) -> NodeStatus {
+    for report in status.links.iter_mut().filter_map(|link| link.heartbeat.as_mut()) {
+        report.clock_offset_ms /= CLOCK_STEP_MS;
+    }
+    NodeStatus { time_ms: 0, pool_oldest_ms: None, ..status }
+}
+
+fn blocks_event(shared: &ApiContext) -> ApiResult<Bytes> {
+    let pipeline = shared.api.metrics.pipeline();
+    let mut times = pipeline.views().newest(usize::MAX, |record| Some((record.block?.0, record.finality()?)));
+    times.sort_unstable_by_key(|(_, time)| *time);
+    let percentile =
+        |percent: usize| times.get(times.len() * percent / 100).map(|(_, time)| milliseconds(*time));
+    let by_height: HashMap<u64, Duration> = times.iter().copied().collect();
+    let pin = shared.pin(None, ErrorKind::HeadNotFound)?;
+    let block = |height| {
+        let vertex = VertexShape::of(&Vertex::at(shared, height, pin)?);
+        Ok(TimedVertexShape { final_ms: by_height.get(&height).copied().map(milliseconds), vertex })
+    };
+    let data = json!({
+        "blocks": (0..=pin.height).rev().take(BLOCKS).map(block).collect::<ApiResult<Vec<_>>>()?,
+        "finality_ms": {"p50": percentile(50), "p99": percentile(99)},
+        "transactions_total": pipeline.transactions().to_string(),
+    });
+    Ok(event("blocks", &data))
+}
+
+#[derive(Serialize)]
+struct TimedVertexShape {
+    final_ms: Option<f64>,
+    #[serde(flatten)]
+    vertex: VertexShape,
+}
+
+fn view_event(api: &ApiState) -> Option<Bytes> {
+    let is_older = |at: Option<Instant>, age| at.is_some_and(|at| at.elapsed() >= age);
+    let settled = |record: &ViewRecord| {
+        let is_settled =
+            is_older(record.finalized.or(record.nullified), LATE_VOTES) || is_older(record.began(), STUCK);
+        is_settled.then(|| ViewShape::of(record))?
+    };
+    api.metrics.pipeline().views().newest(1, settled).first().map(|view| event("view", view))
+}
+
+fn event(name: &str, data: &impl Serialize) -> Bytes {
+    let data = serde_json::to_string(data).expect("invariant: shapes have string keys and always serialize");
+    format!("event: {name}\ndata: {data}\n\n").into()
+}

@@ -1,0 +1,77 @@
+//! What the node serves to browsers: `/dashboard/`, `/docs`, and the redirect from `/`.
+
+use std::sync::Arc;
+
+use axum::Router;
+use axum::extract::State;
+use axum::http::header::{
+    ACCEPT, CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE, HeaderValue, LOCATION, REFERRER_POLICY,
+    VARY, X_CONTENT_TYPE_OPTIONS,
+};
+use axum::http::{HeaderMap, Method, StatusCode, Uri};
+use axum::response::{IntoResponse as _, Response};
+use axum::routing::get;
+use dashboard::WebFile;
+
+use crate::error::not_found;
+use crate::shared::ApiContext;
+
+const REVALIDATE: &str = "no-cache";
+/// Debug builds read the files from disk, where they may change.
+const KEEP: &str = if cfg!(debug_assertions) { REVALIDATE } else { "public, max-age=31536000, immutable" };
+
+/// The files of the page that shows `/openapi.json`: path, media type and content.
+const DOCS: [(&str, &str, &[u8]); 3] = [
+    ("/docs", "text/html; charset=utf-8", include_bytes!("docs/page.html")),
+    ("/docs/page.css", "text/css; charset=utf-8", include_bytes!("docs/page.css")),
+    ("/docs/page.js", "text/javascript; charset=utf-8", include_bytes!("docs/page.js")),
+];
+
+pub(crate) fn routes(with_dashboard: bool) -> Router<Arc<ApiContext>> {
+    let docs = DOCS.into_iter().fold(Router::new(), |router, (path, media_type, content)| {
+        router.route(
+            path,
+            get(move || serve(Some(WebFile { media_type, content: content.into() }), REVALIDATE)),
+        )
+    });
+    if !with_dashboard {
+        return docs;
+    }
+    let file = |uri: Uri| serve(uri.path().strip_prefix("/dashboard/").and_then(dashboard::file), KEEP);
+    docs.route("/dashboard", get(|| async { redirect("dashboard/") }))
+        .route("/dashboard/", get(|| serve(dashboard::index(), REVALIDATE)))
+        .route("/dashboard/{*file}", get(file))
+}
+
+/// Handles paths without a route. Browsers that open the node's root address are redirected to a page.
+pub(crate) async fn elsewhere(
+    State(shared): State<Arc<ApiContext>>,
+    method: Method,
+    uri: Uri,
+    headers: HeaderMap,
+) -> Response {
+    let takes_pages = |accept: &HeaderValue| accept.to_str().is_ok_and(|accept| accept.contains("text/html"));
+    let is_browser = headers.get_all(ACCEPT).iter().any(takes_pages);
+    if uri.path() != "/" || ![Method::GET, Method::HEAD].contains(&method) || !is_browser {
+        return not_found().await.into_response();
+    }
+    ([(VARY, "accept")], redirect(if shared.limits.dashboard { "dashboard/" } else { "docs" }))
+        .into_response()
+}
+
+/// The location is relative, because a proxy may have removed a prefix of the path.
+fn redirect(location: &'static str) -> Response {
+    (StatusCode::FOUND, [(LOCATION, location)]).into_response()
+}
+
+async fn serve(file: Option<WebFile>, caching: &'static str) -> Response {
+    let Some(file) = file else { return not_found().await.into_response() };
+    let headers = [
+        (CONTENT_TYPE, file.media_type),
+        (CACHE_CONTROL, caching),
+        (CONTENT_SECURITY_POLICY, dashboard::POLICY),
+        (X_CONTENT_TYPE_OPTIONS, "nosniff"),
+        (REFERRER_POLICY, "no-referrer"),
+    ];
+    (headers, file.content).into_response()
+}

@@ -1,0 +1,39 @@
+//! `/blocks/{id}/rejections`: the batches that a block rejected.
+
+use std::sync::Arc;
+
+use axum::extract::State;
+use ledger_types::{BatchId, TransactionId};
+use serde::Serialize;
+
+use crate::call::Call;
+use crate::committed::block_at;
+use crate::envelope::Envelope;
+use crate::error::{ApiResult, ErrorKind};
+use crate::shared::ApiContext;
+
+/// `GET /blocks/{id}/rejections`.
+pub(crate) async fn of_block(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
+    let id = call.id_before_last()?;
+    shared
+        .heavy(move |shared| {
+            let height = shared.api.reader.height_of(&id)?.ok_or(ErrorKind::BlockNotFound)?;
+            let block = block_at(&shared.api.reader, height)?;
+            let shapes = block.rejections().map(|rejection| RejectionShape {
+                batch_id: rejection.batch,
+                message: &rejection.message,
+                reason: rejection.reason as u16,
+                transaction_id: rejection.transaction,
+            });
+            Ok(Envelope::data(shapes.collect::<Vec<_>>()).link(call.link(&[])).ok())
+        })
+        .await
+}
+
+#[derive(Serialize)]
+struct RejectionShape<'a> {
+    batch_id: BatchId,
+    message: &'a str,
+    reason: u16,
+    transaction_id: TransactionId,
+}

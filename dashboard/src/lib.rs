@@ -1,0 +1,56 @@
+//! The files of the dashboard. Release builds embed the folder `web`; debug builds read it from disk, so that a change
+//! of the page needs no compiler.
+#![forbid(unsafe_code)]
+
+use std::borrow::Cow;
+use std::hash::{DefaultHasher, Hash as _, Hasher as _};
+use std::sync::LazyLock;
+
+use rust_embed::Embed;
+
+/// The content security policy: the page runs only its own files, connects only to its node, and cannot turn text into
+/// markup.
+pub const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; \
+    connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; \
+    require-trusted-types-for 'script'; trusted-types 'none'";
+
+#[derive(Embed)]
+#[folder = "web"]
+struct WebFolder;
+
+/// A hash of all files. It is part of their addresses, so browsers may cache them forever.
+static VERSION: LazyLock<String> = LazyLock::new(|| {
+    let mut hasher = DefaultHasher::new();
+    for path in WebFolder::iter() {
+        (&path, WebFolder::get(&path).map(|file| file.data)).hash(&mut hasher);
+    }
+    format!("{:016x}", hasher.finish())
+});
+
+pub struct WebFile {
+    pub media_type: &'static str,
+    pub content: Cow<'static, [u8]>,
+}
+
+/// The page itself. It lists all modules, so that the browser requests them at once instead of import by import.
+pub fn index() -> Option<WebFile> {
+    let modules = WebFolder::iter().filter(|path| path.ends_with(".js"));
+    let preloads: String =
+        modules.map(|path| format!("<link rel=\"modulepreload\" href=\"{{version}}/{path}\">\n")).collect();
+    let page = String::from_utf8_lossy(&WebFolder::get("index.html")?.data)
+        .replace("{preloads}\n", &preloads)
+        .replace("{version}", &VERSION);
+    Some(WebFile { media_type: "text/html; charset=utf-8", content: page.into_bytes().into() })
+}
+
+/// A file by its address relative to the page: `VERSION/PATH`.
+pub fn file(address: &str) -> Option<WebFile> {
+    let path = address.strip_prefix(VERSION.as_str())?.strip_prefix('/')?;
+    let media_type = match path.rsplit_once('.')?.1 {
+        "js" => "text/javascript; charset=utf-8",
+        "css" => "text/css; charset=utf-8",
+        "svg" => "image/svg+xml",
+        _ => return None,
+    };
+    Some(WebFile { media_type, content: WebFolder::get(path)?.data })
+}

@@ -1,0 +1,30 @@
+//! The first characters of an id, by which people search.
+
+use data_encoding::HEXLOWER;
+
+/// The beginning of the id of a block, batch or transaction.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct IdPrefix {
+    /// Padded with a zero if the number of digits is odd. No matching id sorts before these bytes.
+    bytes: Vec<u8>,
+    digits: usize,
+}
+
+impl IdPrefix {
+    /// Parses 8 to 128 lower-case hex digits.
+    pub fn parse(text: &str) -> Option<Self> {
+        let digits = Some(text.len()).filter(|digits| (8..=128).contains(digits))?;
+        let padded = format!("{text}{}", "0".repeat(digits % 2));
+        Some(Self { bytes: HEXLOWER.decode(padded.as_bytes()).ok()?, digits })
+    }
+
+    pub fn matches(&self, id: &[u8; 64]) -> bool {
+        let (whole, half) = self.bytes.split_at(self.digits / 2);
+        id.starts_with(whole) && half.first().is_none_or(|half| id[whole.len()] & 0xf0 == *half)
+    }
+
+    /// The lowest id with this prefix.
+    pub(crate) fn lowest(&self) -> [u8; 64] {
+        std::array::from_fn(|at| self.bytes.get(at).copied().unwrap_or(0))
+    }
+}

@@ -1,0 +1,54 @@
+//! The history of an address. It needs no index: a leaf has the height that wrote it, and a presence record the height
+//! of a deletion.
+
+use bytes::Bytes;
+use ledger_types::receipt::Receipt;
+use ledger_types::{Address, TransactionId};
+
+use super::{ReadError, Reader};
+use crate::state::{presence, tree};
+use crate::state_file::{self, StateView};
+use crate::store::StoreError;
+
+/// What a block left at an address that it wrote to.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Revision {
+    pub height: u64,
+    /// `None` if the block deleted the value.
+    pub value: Option<Bytes>,
+}
+
+impl Reader {
+    /// The newest revision at or below a committed height. `None` if there is none, or if it was pruned.
+    pub fn revision(&self, address: &Address, height: u64) -> Result<Option<Revision>, ReadError> {
+        let view = self.0.merkle.read()?;
+        // The oldest kept state still has the values that earlier blocks wrote.
+        let kept = height.max(state_file::oldest(&view)?);
+        let state = StateView::with_top(&view, &self.0.top);
+        let read =
+            || match tree::leaf(&state, kept, address)? {
+                Some(leaf) => {
+                    Ok(Some(Revision { height: leaf.version, value: Some(state.value_of(address, &leaf)?) }))
+                }
+                None => Ok(presence::changed_at(&state, address, kept)?
+                    .map(|height| Revision { height, value: None })),
+            };
+        Ok(read().map_err(|error| state.fault(error))?.filter(|revision| revision.height <= height))
+    }
+
+    /// The transactions of a block that wrote to an address, in order.
+    pub fn writers(&self, address: &Address, height: u64) -> Result<Vec<TransactionId>, ReadError> {
+        let mut writers = Vec::new();
+        self.for_each_receipt(height, |encoded| {
+            let damaged = |error| {
+                StoreError::damaged(self.0.receipts.name(), format!("a receipt of block {height}"), error)
+            };
+            let receipt = Receipt::decode(Bytes::copy_from_slice(encoded)).map_err(damaged)?;
+            if receipt.state_changes.iter().any(|change| change.address == *address) {
+                writers.push(receipt.transaction);
+            }
+            Ok::<_, ReadError>(())
+        })?;
+        Ok(writers)
+    }
+}

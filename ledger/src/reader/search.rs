@@ -1,0 +1,77 @@
+//! Finds committed items by the first characters of their ids.
+
+use std::collections::BTreeSet;
+
+use ledger_types::{BatchId, BlockId, TransactionId};
+
+use super::{ReadError, Reader};
+use crate::index::IdPrefix;
+use crate::store::{File, schema};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum ItemId {
+    Block(BlockId),
+    Batch(BatchId),
+    Transaction(TransactionId),
+    Rejected(BatchId),
+}
+
+impl Reader {
+    /// Up to `limit` items whose ids have this prefix, each with the height of its block.
+    pub fn search(&self, prefix: &IdPrefix, limit: usize) -> Result<Vec<(ItemId, u64)>, ReadError> {
+        let candidates = self.candidates(prefix, limit)?.into_iter();
+        let placed = candidates.map(|id| Ok(self.height_of_item(id)?.map(|height| (id, height))));
+        placed.filter_map(Result::transpose).take(limit).collect()
+    }
+
+    /// The matching ids, including those above the head.
+    fn candidates(&self, prefix: &IdPrefix, limit: usize) -> Result<BTreeSet<ItemId>, ReadError> {
+        // Memory comes first: an id that is evicted in between is in the file by then.
+        let (batches, transactions) = self.0.recent.read().with_prefix(prefix);
+        let mut ids: BTreeSet<_> = batches.into_iter().map(ItemId::Batch).collect();
+        ids.extend(transactions.into_iter().map(ItemId::Transaction));
+        let mut scan = |file: &File, first_key: &[u8], item: fn([u8; 64]) -> ItemId| {
+            stored_ids(file, first_key, prefix, limit).map(|found| ids.extend(found.into_iter().map(item)))
+        };
+        let (blocks, lowest) = (&self.0.block, prefix.lowest());
+        scan(blocks, &schema::height_by_block(&BlockId(lowest)), |id| ItemId::Block(BlockId(id)))?;
+        scan(blocks, &schema::batch_place(&BatchId(lowest)), |id| ItemId::Batch(BatchId(id)))?;
+        scan(blocks, &schema::transaction_place(&TransactionId(lowest)), |id| {
+            ItemId::Transaction(TransactionId(id))
+        })?;
+        scan(&self.0.receipts, &schema::rejection(&BatchId(lowest)), |id| ItemId::Rejected(BatchId(id)))?;
+        Ok(ids)
+    }
+
+    fn height_of_item(&self, id: ItemId) -> Result<Option<u64>, ReadError> {
+        Ok(match id {
+            ItemId::Block(id) => self.height_of(&id)?,
+            ItemId::Batch(id) => self.batch_place(&id)?.map(|place| place.height),
+            ItemId::Transaction(id) => self.transaction_place(&id)?.map(|place| place.batch.height),
+            // As in the status of a batch, a commit takes precedence over an earlier rejection.
+            ItemId::Rejected(id) if self.batch_place(&id)?.is_some() => None,
+            ItemId::Rejected(id) => self.rejection_height(&id)?,
+        })
+    }
+}
+
+/// The matching ids from `first_key` on, in a table whose keys are a tag and an id.
+fn stored_ids(
+    file: &File,
+    first_key: &[u8],
+    prefix: &IdPrefix,
+    limit: usize,
+) -> Result<Vec<[u8; 64]>, ReadError> {
+    let view = file.read()?;
+    let mut ids = Vec::new();
+    let mut from = first_key.to_vec();
+    while ids.len() < limit
+        && let Some((key, _)) = view.at_or_after(&from)?
+        && let Some(id) = key.strip_prefix(&first_key[..1]).and_then(|id| id.try_into().ok())
+        && prefix.matches(&id)
+    {
+        ids.push(id);
+        from = [key, &[0]].concat();
+    }
+    Ok(ids)
+}
