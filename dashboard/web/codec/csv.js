@@ -1,0 +1,17 @@
+// Writes objects as CSV (RFC 4180).
+
+/** @type {(value: unknown) => string} */
+function cell(value) {
+  const text = value && typeof value === 'object' ? JSON.stringify(value) : `${value ?? ''}`;
+  // Spreadsheets would run such text as a formula.
+  const isFormula = /^\s*[=+@-]/.test(text) && !/^[+-][\d.]+$/.test(text);
+  return `"${isFormula ? "'" : ''}${text.replaceAll('"', '""')}"`;
+}
+
+/** @type {(rows: any[]) => string} */
+export function toCsv(rows) {
+  const names = [...new Set(rows.flatMap(Object.keys))];
+  return [names, ...rows.map(row => names.map(name => row[name]))]
+    .map(line => `${line.map(cell).join(',')}\r\n`)
+    .join('');
+}

@@ -1,0 +1,35 @@
+// Decodes payloads and state with the decoder of their family. If there is none or it fails, the format is guessed.
+
+import { fromBase64 } from '../codec/bytes.js';
+import { attempt, guess } from '../codec/guess.js';
+import { bgt } from './bgt.js';
+import { dec } from './dec.js';
+import { identity } from './identity.js';
+import { intkey } from './intkey.js';
+import { settings } from './settings.js';
+import { topology } from './topology.js';
+import { xcert } from './xcert.js';
+import { xo } from './xo.js';
+
+const FAMILIES = [settings, dec, bgt, intkey, xo, identity, xcert, topology];
+
+/** @param {string} address */
+export const stateOf = address => FAMILIES.find(it => it.state?.namespace === address.slice(0, 6))?.state;
+
+/** @param {string} name */
+export const addressesOf = name => FAMILIES.flatMap(family => family.state?.addresses(name) ?? []);
+
+/** @type {(family: string, base64: string) => string} */
+export function describePayload(family, base64) {
+  const bytes = fromBase64(base64);
+  return attempt(() => FAMILIES.find(it => it.names.includes(family))?.payload(bytes)) ?? guess(bytes);
+}
+
+/** @type {(value: StateValue) => { name: string, value: string | null }} */
+export function describeState({ address, data }) {
+  if (data === null) return { name: '', value: null };
+  const bytes = fromBase64(data);
+  const [first, ...more] = attempt(() => stateOf(address)?.entries(bytes, address)) ?? [];
+  const [name, value] = first ?? ['', guess(bytes)];
+  return { name, value: [value, ...more.map(entry => entry.join(': '))].join('\n') };
+}

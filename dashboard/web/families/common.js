@@ -1,0 +1,31 @@
+// What the decoders of several families share.
+
+import { toHex } from '../codec/bytes.js';
+import { sha256, sha512 } from '../proof/sha2.js';
+import { fill } from '../words/format.js';
+
+/**
+ * Quotes text that is not one plain word, so that it cannot imitate the sentence around it.
+ * @type {(template: string, ...values: any[]) => string}
+ */
+export const sentence = (template, ...values) =>
+  fill(
+    template,
+    ...values.map(it => (typeof it !== 'string' || /^[\p{L}\p{N}_.-]+$/u.test(it) ? it : JSON.stringify(it))),
+  );
+
+/** @type {(namespace: string) => (name: string) => string[]} */
+export const byName = namespace => name => [namespace + toHex(sha512(name)).slice(64)];
+
+/** @type {(text: string, digits: number) => string} */
+export const shortHash = (text, digits) => toHex(sha256(text)).slice(0, digits);
+
+/**
+ * The address of a key in four parts, of which the last keeps all further dots.
+ * @type {(prefix: string, key: string) => string}
+ */
+export function dottedAddress(prefix, key) {
+  const [first, second = '', third = '', ...rest] = key.split('.');
+  const tail = [second, third, rest.join('.')].map(part => shortHash(part, 16)).join('');
+  return prefix + shortHash(first, 70 - prefix.length - tail.length) + tail;
+}

@@ -1,0 +1,32 @@
+// The family sawtooth_identity: policies that permit or deny keys, and the roles that use them.
+
+import { Message } from '../codec/protobuf.js';
+import { families as words } from '../words/en.js';
+import { dottedAddress, sentence, shortHash } from './common.js';
+
+const namespace = '00001d';
+const [POLICIES, ROLES] = [`${namespace}00`, `${namespace}01`];
+const [POLICY, PERMIT] = [1, 1];
+
+/** @type {(isPolicy: boolean, item: Message) => string[]} */
+function describe(isPolicy, item) {
+  const { policy, role, permit, deny } = words.identity;
+  if (!isPolicy) return [sentence(role, item.text(1)), sentence(policy, item.text(2))];
+  const rules = item.messages(2).map(entry => sentence(entry.choice(1) === PERMIT ? permit : deny, entry.text(2)));
+  return [sentence(policy, item.text(1)), rules.join(', ')];
+}
+
+/** @type {Family} */
+export const identity = {
+  names: ['sawtooth_identity'],
+  payload(bytes) {
+    const payload = new Message(bytes);
+    return describe(payload.choice(1) === POLICY, payload.message(2)).join(': ');
+  },
+  state: {
+    namespace,
+    title: words.identity.title,
+    entries: (bytes, address) => new Message(bytes).messages(1).map(it => describe(address.startsWith(POLICIES), it)),
+    addresses: name => [POLICIES + shortHash(name, 62), dottedAddress(ROLES, name)],
+  },
+};

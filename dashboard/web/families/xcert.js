@@ -1,0 +1,24 @@
+// The family xcert: X.509 certificates by owner.
+
+import { decodeCbor } from '../codec/cbor.js';
+import { guess } from '../codec/guess.js';
+import { Message } from '../codec/protobuf.js';
+import { families as words } from '../words/en.js';
+import { byName, sentence } from './common.js';
+
+const namespace = '176c20';
+
+/** @type {Family} */
+export const xcert = {
+  names: ['xcert'],
+  payload(bytes) {
+    const { Verb, Owner } = decodeCbor(bytes);
+    return sentence(words.xcert[Verb], Owner);
+  },
+  state: {
+    namespace,
+    title: words.xcert.title,
+    entries: bytes => Object.entries(decodeCbor(bytes)).map(([name, it]) => [name, guess(new Message(it).bytes(2))]),
+    addresses: byName(namespace),
+  },
+};

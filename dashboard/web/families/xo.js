@@ -1,0 +1,29 @@
+// The family xo: games of tic-tac-toe.
+
+import { toHex, toText } from '../codec/bytes.js';
+import { sha512 } from '../proof/sha2.js';
+import { families as words } from '../words/en.js';
+import { sentence } from './common.js';
+
+const namespace = '5b7349';
+
+/** @type {Family} */
+export const xo = {
+  names: ['xo'],
+  payload(bytes) {
+    const [name, action, space] = toText(bytes).split(',');
+    return sentence(words.xo[action], name, space);
+  },
+  state: {
+    namespace,
+    title: words.xo.title,
+    entries: bytes =>
+      toText(bytes)
+        .split('|')
+        .map(game => {
+          const [name, board, state] = game.split(',');
+          return [name, `${board.match(/.../g)?.join(' / ')}, ${state}`];
+        }),
+    addresses: name => [namespace + toHex(sha512(name)).slice(0, 64)],
+  },
+};

@@ -1,0 +1,113 @@
+// The frame around all pages, and the way from `#/PAGE/ITEM?QUERY` to a page.
+
+import { attempt } from './codec/guess.js';
+import { connect, watch } from './node/live.js';
+import { get, urlOf } from './node/rest.js';
+import { account } from './pages/account.js';
+import { batch } from './pages/batch.js';
+import { block } from './pages/block.js';
+import { blocks } from './pages/blocks.js';
+import { check } from './pages/check.js';
+import { money } from './pages/money.js';
+import { network } from './pages/network.js';
+import { search } from './pages/search.js';
+import { state } from './pages/state.js';
+import { transaction } from './pages/transaction.js';
+import { transactions } from './pages/transactions.js';
+import { value } from './pages/value.js';
+import { el, patch, replace } from './parts/dom.js';
+import { stateBadge } from './parts/health.js';
+import { badge, button, href, link } from './parts/inline.js';
+import { shortcuts } from './parts/keys.js';
+import { form, heading, note, notice } from './parts/layout.js';
+import { frame as words, labels } from './words/en.js';
+import { duration, fill } from './words/format.js';
+
+/**
+ * The entries of the menu. Each leads to its first page.
+ * @type {[string, Record<string, Page>][]}
+ */
+const SECTIONS = [
+  [labels.network, { '': network }],
+  [labels.blocks, { blocks, block }],
+  [labels.transactions, { transactions, transaction, batch }],
+  [labels.state, { state, value }],
+  [labels.money, { money, account }],
+  [labels.check, { check }],
+];
+const PAGES = new Map([['search', search], ...SECTIONS.flatMap(([, pages]) => Object.entries(pages))]);
+
+const [menu, identity, banner, main, version] = ['nav', 'div.identity', 'aside', 'main.stack', 'span'].map(it =>
+  el(it),
+);
+let leave = new AbortController();
+
+function showPage() {
+  leave.abort();
+  const { signal } = (leave = new AbortController());
+  const [, name = '', encoded = '', parameters] = /^#\/(\w*)\/?([^?]*)(.*)$/.exec(location.hash) ?? [];
+  const item = attempt(() => decodeURIComponent(encoded)) ?? encoded;
+  const query = Object.fromEntries(new URLSearchParams(parameters));
+  /** @type {Visit} */
+  const visit = {
+    item,
+    query,
+    signal,
+    get: get.bind(null, signal),
+    with: changes => href(name, item, { ...query, ...changes }),
+  };
+  replace(main, PAGES.get(name)?.(visit) ?? [heading(words.notFound), note(words.noPage)]);
+  patch(
+    menu,
+    SECTIONS.map(([label, pages]) =>
+      el('a', { href: href(Object.keys(pages)[0]), 'aria-current': Object.hasOwn(pages, name) && 'page' }, label),
+    ),
+  );
+  const title = main.querySelector('h1');
+  document.title = `${title?.textContent} · dgt`;
+  title?.focus();
+  scrollTo(0, 0);
+}
+
+/** @param {Outage | null} outage */
+function showOutage(outage) {
+  const isLost = outage?.isReachable === false;
+  // What failed to load during the outage can be loaded now.
+  if (!isLost && main.matches('.stale') && main.querySelector('.notice.bad button')) showPage();
+  main.classList.toggle('stale', isLost);
+  if (isLost) patch(identity, badge('bad', words.noAnswer));
+  patch(
+    banner,
+    outage &&
+      notice(
+        isLost ? 'bad' : 'warn',
+        isLost ? words.unreachable : words.notLive,
+        isLost && !!outage.heardAt && fill(words.lastHeard, duration(Date.now() - outage.heardAt)),
+        fill(words.retryIn, duration(1000 * outage.retrySeconds)),
+        button(words.retry, connect),
+      ),
+  );
+}
+
+const searchField = {
+  type: 'search',
+  name: 'search',
+  placeholder: words.searchHint,
+  'aria-label': labels.search,
+  required: true,
+};
+document.querySelector('header')?.append(
+  menu,
+  form('form.search', searchField, text => href('search', text)),
+  identity,
+);
+document.body.append(banner, main, el('footer', {}, version, link(urlOf('docs'), words.rest), shortcuts()));
+watch('status', ({ node }) => {
+  patch(identity, node.name, stateBadge(node));
+  patch(version, fill(words.version, node.version, node.network_id.slice(0, 16)));
+});
+watch('outage', showOutage);
+addEventListener('hashchange', showPage);
+document.addEventListener('visibilitychange', connect);
+connect();
+showPage();

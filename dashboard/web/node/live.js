@@ -1,0 +1,83 @@
+// The tab's one stream of `/live`. It is closed while the tab is hidden, because browsers allow few connections.
+
+import { get, urlOf } from './rest.js';
+
+/** The node sends its status at least every 5 s. */
+const SILENCE_MS = 12_000;
+const LONGEST_RETRY_SECONDS = 30;
+
+/** @type {Partial<LiveEvents>} */
+const newest = {};
+const listeners = new EventTarget();
+/** @type {Set<string>} */
+const undrawn = new Set();
+let connection = new AbortController();
+let [failures, timer, clockOffset] = [0, 0, 0];
+/** @type {number | undefined} */
+let heardAt;
+
+/** Ages are by the node's clock, since the browser's may be wrong. */
+export const nodeTime = () => Date.now() + clockOffset;
+
+/**
+ * Calls `draw` with the newest event of a kind: now, and then at most once per frame.
+ * @type {<K extends keyof LiveEvents>(kind: K, draw: (data: LiveEvents[K]) => void, signal?: AbortSignal) => void}
+ */
+export function watch(kind, draw, signal = undefined) {
+  const notify = () => kind in newest && draw(/** @type {LiveEvents} */ (newest)[kind]);
+  listeners.addEventListener(kind, notify, { signal });
+  notify();
+}
+
+/** @type {(kind: keyof LiveEvents, data: any) => void} */
+function publish(kind, data) {
+  if (kind === 'status') [heardAt, clockOffset] = [Date.now(), data.node.time_ms - Date.now()];
+  newest[kind] = data;
+  if (!undrawn.size)
+    requestAnimationFrame(() => {
+      undrawn.forEach(name => listeners.dispatchEvent(new Event(name)));
+      undrawn.clear();
+    });
+  undrawn.add(kind);
+}
+
+/** @type {(ms: number, action: () => void) => void} */
+function schedule(ms, action) {
+  clearTimeout(timer);
+  timer = setTimeout(action, ms);
+}
+
+function disconnect() {
+  clearTimeout(timer);
+  connection.abort();
+  connection = new AbortController();
+}
+
+export function connect() {
+  disconnect();
+  if (document.hidden) return;
+  const source = new EventSource(urlOf('live'));
+  connection.signal.onabort = () => source.close();
+  source.onerror = retryLater;
+  schedule(SILENCE_MS, retryLater);
+  for (const kind of /** @type {const} */ (['status', 'blocks', 'view'])) {
+    source.addEventListener(kind, event => {
+      if (failures) publish('outage', null);
+      failures = 0;
+      schedule(SILENCE_MS, retryLater);
+      publish(kind, JSON.parse(event.data));
+    });
+  }
+}
+
+async function retryLater() {
+  disconnect();
+  const { signal } = connection;
+  // A healthy node refuses the stream if it has too many, and a proxy may hold it back.
+  const status = await get(signal, 'status').catch(() => undefined);
+  if (signal.aborted) return;
+  if (status) publish('status', status.data);
+  const retrySeconds = Math.min(2 ** failures++, LONGEST_RETRY_SECONDS);
+  publish('outage', { isReachable: Boolean(status), heardAt, retrySeconds });
+  schedule(1000 * retrySeconds, connect);
+}

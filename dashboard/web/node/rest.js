@@ -1,0 +1,48 @@
+// Reads from the node's REST interface.
+
+import { attempt } from '../codec/guess.js';
+import { frame as words } from '../words/en.js';
+
+const TIMEOUT_MS = 10_000;
+
+/** The node's error, with its title as the name. */
+export class RestError extends Error {
+  /** @param {{ title: string, message: string, code?: number }} error */
+  constructor({ title, message, code }) {
+    super(message);
+    this.name = title;
+    this.code = code;
+  }
+}
+
+/** @type {(query?: Query) => string} */
+export function queryString(query = {}) {
+  const pairs = Object.entries(query).flatMap(([name, value]) => ((value ?? '') === '' ? [] : [[name, `${value}`]]));
+  return pairs.length ? `?${new URLSearchParams(pairs)}` : '';
+}
+
+/**
+ * Relative to the page, so that it works behind any proxy path.
+ * @type {(path: string, query?: Query) => string}
+ */
+export const urlOf = (path, query) => new URL(`../${path}${queryString(query)}`, location.href).href;
+
+/** @type {(signal: AbortSignal, path: string, query?: Query) => Promise<any>} */
+export async function get(signal, path, query = {}) {
+  const request = new AbortController();
+  const abort = () => request.abort();
+  const timeout = setTimeout(abort, signal.aborted ? 0 : TIMEOUT_MS);
+  signal.addEventListener('abort', abort);
+  try {
+    const response = await fetch(urlOf(path, query), { signal: request.signal });
+    const body = await response.text();
+    const answer = attempt(() => JSON.parse(body));
+    if (response.ok && answer) return answer;
+    throw new RestError(answer?.error ?? { title: `HTTP ${response.status}`, message: body });
+  } catch (error) {
+    throw error instanceof RestError ? error : new RestError({ title: words.noAnswer, message: words.noAnswerWhy });
+  } finally {
+    clearTimeout(timeout);
+    signal.removeEventListener('abort', abort);
+  }
+}

@@ -1,0 +1,92 @@
+// The Account page: balance, owners, payments, holds and tokens.
+
+import { describeState } from '../families/all.js';
+import { accountAddress, isAccount } from '../families/dec.js';
+import { badge, href, id, idLink, link, text, time } from '../parts/inline.js';
+import { card, commands, curl, dgt, facts, heading, loading, note } from '../parts/layout.js';
+import { ROWS, list, pager } from '../parts/table.js';
+import { checks, labels, money as words } from '../words/en.js';
+import { amount, fill } from '../words/format.js';
+import { checkBar } from './check-bar.js';
+
+/** @type {(account: Rest.AccountSummary) => Content} */
+export const accountState = ({ frozen, on }) =>
+  frozen ? badge('bad', words.frozen) : on ? badge('good', words.on) : badge('plain', words.off);
+
+/** @type {(signers: Rest.Signers) => Content} */
+export const signers = ({ needed, members }) => [
+  fill(words.signers, needed, members.length),
+  members.map(it => [' ', id(it)]),
+];
+
+/** @type {Page} */
+export const account = visit => [heading(labels.account), loading(visit, content)];
+
+/** @type {(visit: Visit) => Promise<Content>} */
+async function content(visit) {
+  const [path, address] = [`dec/accounts/${encodeURIComponent(visit.item)}`, accountAddress(visit.item)];
+  /** @type {Rest.AccountAnswer} */
+  const { data, head } = await visit.get(path);
+  const details = facts(
+    [words.balance, amount(data.balance)],
+    [labels.account, id(visit.item)],
+    [labels.status, accountState(data)],
+    [words.owners, signers(data.owners)],
+    [words.limit, data.limit !== '0' && amount(data.limit)],
+    [words.period, data.spend_period > 0 && fill(words.seconds, data.spend_period)],
+    [labels.address, idLink('value', address)],
+  );
+  const history = loading(visit, () => payments(visit, path, head));
+  return [
+    checkBar(visit, checks.balance, {
+      path: `state/${address}?proof=true&head=${head}`,
+      shown: [head, undefined, address, amount(data.balance)],
+      proven: ({ header, transactionId, values: [it] = [] }) => [
+        header.id,
+        transactionId,
+        it?.address,
+        it && describeState(it).value,
+      ],
+    }),
+    card(labels.details, details),
+    card(words.payments, history),
+    data.holds.length > 0 && card(words.holds, holds(data)),
+    data.tokens.length > 0 && card(words.tokens, tokens(data)),
+    data.truncated && note(words.truncated),
+    commands(curl(path), dgt('dec account show', visit.item), dgt('dec history -F csv', visit.item)),
+  ];
+}
+
+/** @type {(visit: Visit, path: string, head: string) => Promise<Content>} */
+async function payments(visit, path, head) {
+  /** @type {Rest.BalanceChangeList} */
+  const { data, paging } = await visit.get(`${path}/history`, { head, start: visit.query.start, limit: ROWS });
+  return list(
+    data,
+    [
+      [labels.time, it => time(it.time_ms)],
+      [labels.transaction, it => link(href('transaction', it.transaction_id), it.verb)],
+      [words.amount, it => amount(it.change), 'number'],
+      [words.balance, it => amount(it.balance), 'number'],
+      [words.party, it => (isAccount(it.with) ? idLink('account', it.with) : text(it.with))],
+      [words.tid, it => text(it.tid ?? '')],
+    ],
+    pager(visit, paging.next_position),
+  );
+}
+
+/** @type {(account: Rest.Account) => Content} */
+const holds = account =>
+  list(account.holds, [
+    [labels.name, it => text(it.name)],
+    [words.amount, it => amount(it.amount), 'number'],
+    [words.party, it => id(it.payee)],
+    [words.until, it => time(it.until_ms)],
+  ]);
+
+/** @type {(account: Rest.Account) => Content} */
+const tokens = account =>
+  list(account.tokens, [
+    [labels.name, it => link(href('search', it.token), it.token)],
+    [words.amount, it => amount(it.amount), 'number'],
+  ]);

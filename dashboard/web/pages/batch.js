@@ -1,0 +1,55 @@
+// The Batch page: its status, the reason of a rejection, and its transactions.
+
+import { badge, blockLink, id, longText, signerLink } from '../parts/inline.js';
+import { transactionList } from '../parts/items.js';
+import { card, commands, curl, dgt, facts, heading, loading } from '../parts/layout.js';
+import { checks, labels, ledger as words } from '../words/en.js';
+import { checkBar } from './check-bar.js';
+
+/** @type {Record<Rest.BatchStatus['status'], Tone>} */
+const TONES = { COMMITTED: 'good', INVALID: 'bad', PENDING: 'warn', UNKNOWN: 'plain' };
+
+/** @type {Page} */
+export const batch = visit => [heading(labels.batch), loading(visit, content)];
+
+/** @type {(visit: Visit) => Promise<Content>} */
+async function content(visit) {
+  const { get, item } = visit;
+  /** @type {Rest.BatchStatuses} */
+  const {
+    data: [
+      {
+        status,
+        reason,
+        invalid_transactions: [invalid],
+      },
+    ],
+  } = await get('batch_statuses', { id: item });
+  /** @type {[Rest.Matches, Rest.BatchAnswer | false]} */
+  const [found, batch] = await Promise.all([
+    get('find', { id: item }),
+    status === 'COMMITTED' && get(`batches/${item}`),
+  ]);
+  const [height, why] = [found.data[0]?.block_num, invalid?.message ?? reason];
+  return [
+    batch &&
+      checkBar(visit, checks.batch, {
+        path: `transactions/${batch.data.transactions[0].header_signature}/proof`,
+        shown: [item, height],
+        proven: claim => [claim.transaction?.batch, claim.header.height],
+      }),
+    card(
+      labels.details,
+      facts(
+        [labels.status, [badge(TONES[status], status), ' ', words.statuses[status]]],
+        [labels.reason, why && longText(why)],
+        [words.invalidTransaction, invalid && id(invalid.id)],
+        [labels.block, height && blockLink(height)],
+        [labels.id, id(item)],
+        [labels.signer, batch && signerLink(batch.data.header.signer_public_key)],
+      ),
+    ),
+    batch && card(labels.transactions, transactionList(batch.data.transactions)),
+    commands(curl('batch_statuses', { id: item }), dgt('batch status', item)),
+  ];
+}

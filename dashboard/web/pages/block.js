@@ -1,0 +1,125 @@
+// The Block page: its facts, who decided it, its transactions and the batches that it rejected.
+
+import { SETTINGS } from '../families/settings.js';
+import { findBlock } from '../node/ledger.js';
+import { el } from '../parts/dom.js';
+import { badge, href, id, idLink, text, time } from '../parts/inline.js';
+import { transactionList } from '../parts/items.js';
+import { card, commands, curl, dgt, facts, heading, loading, note } from '../parts/layout.js';
+import { signerTable } from '../parts/signers.js';
+import { ROWS, list, pageLink, pager } from '../parts/table.js';
+import { checks, labels, ledger as words } from '../words/en.js';
+import { fill, number, parseHeight } from '../words/format.js';
+import { checkBar } from './check-bar.js';
+
+/** @type {Page} */
+export function block(visit) {
+  const height = parseHeight(visit.item);
+  const title = height === undefined ? labels.block : fill(words.block, height);
+  return [heading(title), loading(visit, content)];
+}
+
+/** @type {(visit: Visit) => Promise<Content>} */
+async function content(visit) {
+  const block = await findBlock(visit, visit.item);
+  const {
+    block_num,
+    parents: [parent],
+  } = block;
+  // Block 0 has no certificate, but every proof of its state contains its header.
+  const path = parent
+    ? `blocks/${block.id}/certificate`
+    : `state/${SETTINGS.padEnd(70, '0')}?proof=true&head=${block.id}`;
+  /** @type {(claim: Claim) => unknown[]} */
+  const proven = ({ header: it }) => [it.id, it.height, it.time, it.view, it.proposer, it.receipts, it.stateRoot];
+  const shown = [
+    block.id,
+    block_num,
+    block.time_ms,
+    block.view,
+    block.proposer,
+    block.transactions,
+    block.state_root_hash,
+  ];
+  return [
+    checkBar(visit, checks.block, { path, shown, proven }),
+    el(
+      'div.columns',
+      {},
+      card(labels.details, blockFacts(block)),
+      card(words.decidedBy, parent ? loading(visit, () => signers(visit, block)) : note(words.genesis)),
+    ),
+    card(
+      labels.transactions,
+      loading(visit, () => transactions(visit, block)),
+    ),
+    loading(visit, () => rejections(visit, block)),
+    commands(
+      curl(`dag/${block.id}`),
+      dgt('block show', block_num),
+      dgt('export transactions --format csv --from', block_num, '--to', block_num),
+    ),
+  ];
+}
+
+/** @type {(block: Rest.Vertex) => Content} */
+function blockFacts(block) {
+  const height = BigInt(block.block_num);
+  return [
+    facts(
+      [labels.height, [number(height), ' ', badge('good', words.final)]],
+      [labels.id, id(block.id)],
+      [labels.time, time(block.time_ms)],
+      [labels.leader, height > 0n && fill(words.inView, block.proposer, BigInt(block.view))],
+      [labels.transactions, number(block.transactions)],
+      [labels.stateRoot, id(block.state_root_hash, href('state', '', { at: height }))],
+    ),
+    el(
+      'div.footer',
+      {},
+      pageLink(words.older, block.parents[0] && href('block', `${height - 1n}`)),
+      pageLink(words.newer, block.children[0] && href('block', `${height + 1n}`)),
+    ),
+  ];
+}
+
+/** @type {(visit: Visit, block: Rest.Vertex) => Promise<Content>} */
+async function signers({ get }, block) {
+  /** @type {Rest.CertificateAnswer} */
+  const { data } = await get(`blocks/${block.id}/certificate`);
+  /** @type {Rest.HistoryAnswer} */
+  const { data: network } = await get('network', { from_epoch: data.epoch });
+  const { topology } = data.epoch === '0' ? network : network.epochs[0];
+  return signerTable(block, data, topology);
+}
+
+/** @type {(visit: Visit, block: Rest.Vertex) => Promise<Content>} */
+async function transactions(visit, block) {
+  // The node's list continues with older blocks, so the page counts where this block ends.
+  const seen = Number(visit.query.seen) || 0;
+  const left = block.transactions - seen;
+  if (left <= 0) return note(words.noTransactions);
+  const { data, paging } = await visit.get('transactions', {
+    head: block.id,
+    start: visit.query.start,
+    limit: Math.min(left, ROWS),
+  });
+  return transactionList(data, pager(visit, data.length < left && paging.next_position, { seen: seen + data.length }));
+}
+
+/** @type {(visit: Visit, block: Rest.Vertex) => Promise<Content>} */
+async function rejections({ get }, block) {
+  /** @type {Rest.Rejections} */
+  const { data } = await get(`blocks/${block.id}/rejections`);
+  return (
+    data.length > 0 &&
+    card(
+      words.rejections,
+      list(data, [
+        [labels.batch, it => idLink('batch', it.batch_id)],
+        [labels.reason, it => text(it.message), 'wide'],
+        [words.invalidTransaction, it => id(it.transaction_id)],
+      ]),
+    )
+  );
+}

@@ -1,0 +1,61 @@
+// The Blocks page: 50 blocks, from the head or from a height or date.
+
+import { findBlock, position } from '../node/ledger.js';
+import { blockLink, idLink, time } from '../parts/inline.js';
+import { card, commands, curl, dgt, heading, loading, momentForm, note } from '../parts/layout.js';
+import { ROWS, footer, pageLink, table } from '../parts/table.js';
+import { labels, ledger as words, network } from '../words/en.js';
+import { fill, number } from '../words/format.js';
+
+/** @type {Page} */
+export const blocks = visit => [heading(labels.blocks, momentForm(visit, words.jump)), loading(visit, content)];
+
+/** @type {(visit: Visit) => Promise<Content>} */
+async function content(visit) {
+  const [head, first] = await Promise.all([findBlock(visit), findBlock(visit, visit.query.at)]);
+  const [newest, height, page] = [head.block_num, first.block_num, ROWS].map(BigInt);
+  const query = { start: position(height), limit: ROWS };
+  /** @type {Rest.VertexList} */
+  const { data } = await visit.get('dag', query);
+  const rows = table(foldEmpty(data), [
+    [
+      labels.height,
+      ([it, ...more]) => [blockLink(it.block_num), more.slice(-1).map(last => [' – ', blockLink(last.block_num)])],
+    ],
+    [labels.time, ([it]) => time(it.time_ms)],
+    [
+      labels.transactions,
+      run => (run[1] ? fill(words.emptyBlocks, run.length) : number(run[0].transactions)),
+      'number',
+    ],
+    [labels.batches, ([it, more]) => !more && number(it.entries), 'number'],
+    [labels.leader, ([it, more]) => !more && it.parents[0] && it.proposer],
+    [labels.view, ([it, more]) => !more && number(it.view), 'number'],
+    [labels.id, ([it, more]) => !more && idLink('block', it.id)],
+  ]);
+  return [
+    card(
+      '',
+      rows,
+      footer(
+        () => data,
+        pageLink(words.newer, height < newest && visit.with({ at: height + page < newest ? height + page : null })),
+        pageLink(words.older, height >= page && visit.with({ at: height - page })),
+      ),
+    ),
+    newest === 0n && card('', note(network.idle), dgt('bgt set alice 100')),
+    commands(curl('dag', query), dgt('block list --start', query.start), dgt('export blocks --format csv')),
+  ];
+}
+
+/** @param {Rest.Vertex[]} blocks */
+function foldEmpty(blocks) {
+  /** @type {Rest.Vertex[][]} */
+  const runs = [];
+  for (const block of blocks) {
+    const run = runs.at(-1);
+    if (run && !run[0].entries && !block.entries) run.push(block);
+    else runs.push([block]);
+  }
+  return runs;
+}

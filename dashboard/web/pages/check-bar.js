@@ -1,0 +1,94 @@
+// The bar that checks the item of a page, and shows the verdict.
+
+import { attempt } from '../codec/guess.js';
+import { describePayload } from '../families/all.js';
+import { el, replace } from '../parts/dom.js';
+import { button, href, id, link, longText, text, time } from '../parts/inline.js';
+import { valueList } from '../parts/items.js';
+import { command, curl, facts, loading, note, notice } from '../parts/layout.js';
+import { download } from '../parts/table.js';
+import { verify } from '../proof/verify.js';
+import { checks as words, labels, reasons } from '../words/en.js';
+import { number } from '../words/format.js';
+
+/** Behind a proxy, the nodes of several networks may share one origin. */
+export const TRUST_KEY = `trust ${location.pathname}`;
+
+/** @type {() => Trust | undefined} */
+export const storedTrust = () => attempt(() => JSON.parse(localStorage[TRUST_KEY]));
+
+/** @type {(visit: Visit, proof: unknown) => Promise<Verdict>} */
+export const verdictOn = async ({ get }, proof) => verify(proof, (await get('network')).data, storedTrust());
+
+/** @type {(proof: any) => Content} */
+export const verifyCommand = proof =>
+  command(
+    'dgt',
+    proof?.data?.certificate ? 'verify-certificate' : 'verify-proof',
+    'proof.json',
+    '--network',
+    'network.toml',
+  );
+
+/**
+ * A valid proof of something else is worth nothing, so what is `proven` must equal what the page has `shown`.
+ * @param {Visit} visit
+ * @param {string} question
+ * @param {{ label?: string, path: string, shown: unknown[], proven: (claim: Claim) => unknown[] }[]} checks
+ */
+export function checkBar(visit, question, ...checks) {
+  const result = el('div.result', { tabindex: -1 });
+  const buttons = checks.map(({ label, path, shown, proven }) => {
+    const run = async () => {
+      const proof = await visit.get(path);
+      const verdict = await verdictOn(visit, proof);
+      const differs = 'claim' in verdict && proven(verdict.claim).some((value, at) => `${value}` !== `${shown[at]}`);
+      return [
+        showVerdict(differs ? { result: 'invalid', reason: reasons.other } : verdict),
+        el(
+          'details',
+          {},
+          el('summary', {}, words.elsewhere),
+          note(words.caveat),
+          curl(path),
+          verifyCommand(proof),
+          el(
+            'div.footer',
+            {},
+            button(words.save, () => download('proof.json', JSON.stringify(proof))),
+          ),
+        ),
+      ];
+    };
+    const click = () => {
+      replace(result, loading(visit, run));
+      result.focus();
+    };
+    return el(label ? 'button' : 'button.primary', { click }, label ?? labels.check);
+  });
+  return el(
+    'section.card.check',
+    {},
+    el('div.heading', {}, el('p', {}, question), el('div.tools', {}, buttons)),
+    result,
+  );
+}
+
+/** @type {(verdict: Verdict) => Content} */
+export function showVerdict(verdict) {
+  if (verdict.result === 'invalid') return notice('bad', words.invalid, verdict.reason);
+  const { header, signers, transactionId, transaction, values } = verdict.claim;
+  return [
+    verdict.result === 'proven'
+      ? notice('good', words.proven)
+      : notice('warn', words.consistent, link(href('check'), words.addTrust)),
+    facts(
+      [labels.block, [number(header.height), ', ', time(header.time)]],
+      [words.signedBy, signers.length > 0 && text(signers.join(', '), Infinity)],
+      [labels.transaction, transactionId && id(transactionId)],
+      [labels.action, transaction && longText(describePayload(transaction.family, transaction.payload))],
+      [labels.signer, transaction && id(transaction.signer)],
+    ),
+    values?.[0] && valueList(values, `${header.height}`),
+  ];
+}

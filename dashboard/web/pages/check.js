@@ -1,0 +1,82 @@
+// The Check page, for the trusted network and for proofs in files.
+
+import { attempt } from '../codec/guess.js';
+import { el, replace } from '../parts/dom.js';
+import { button, id, text } from '../parts/inline.js';
+import { card, command, facts, heading, loading, note, notice } from '../parts/layout.js';
+import { parseTrust } from '../proof/anchor.js';
+import { checks as words, labels, reasons } from '../words/en.js';
+import { TRUST_KEY, showVerdict, storedTrust, verdictOn, verifyCommand } from './check-bar.js';
+
+const FILE_BYTES = 64 << 20;
+
+/** @type {Page} */
+export function check(visit) {
+  const [trust, result] = [el('div'), el('div.result', { tabindex: -1 })];
+  const showTrust = () => {
+    replace(trust, trustForm(showTrust));
+    replace(result);
+  };
+  const change = (/** @type {any} */ { target }) => {
+    const [file] = target.files;
+    if (!file) return;
+    // Otherwise the same file could not be chosen again.
+    target.value = '';
+    replace(
+      result,
+      loading(visit, () => checkFile(visit, file)),
+    );
+    result.focus();
+  };
+  showTrust();
+  return [
+    heading(labels.check),
+    card(words.trust, trust),
+    card(
+      words.file,
+      note(words.caveat),
+      note(words.fileHelp),
+      el('input', { type: 'file', 'aria-label': words.file, change }),
+      result,
+    ),
+  ];
+}
+
+/** @type {(changed: () => void) => Content} */
+function trustForm(changed) {
+  const trust = storedTrust();
+  const [field, problem] = [
+    el('textarea', { rows: 6, 'aria-label': words.trust, spellcheck: 'false' }),
+    el('div', { tabindex: -1 }),
+  ];
+  const save = () => {
+    const parsed = parseTrust(/** @type {HTMLTextAreaElement} */ (field).value);
+    if (parsed && attempt(() => (localStorage[TRUST_KEY] = JSON.stringify(parsed)))) return changed();
+    replace(problem, notice('bad', parsed ? words.noStorage : words.badTrust));
+    problem.focus();
+  };
+  const forget = () => {
+    localStorage.removeItem(TRUST_KEY);
+    changed();
+  };
+  const content = trust
+    ? [
+        notice('good', words.trusted),
+        facts([labels.network, id(trust.network)], [labels.committee, id(trust.committee)]),
+      ]
+    : [note(words.trustHelp), command('dgt', 'genesis', 'show', 'network.toml'), field, problem];
+  return [
+    content,
+    el('div.footer', {}, trust ? button(words.forget, forget) : el('button.primary', { click: save }, words.useTrust)),
+  ];
+}
+
+/** @type {(visit: Visit, file: File) => Promise<Content>} */
+async function checkFile(visit, file) {
+  const bytes = new Uint8Array(await file.slice(0, FILE_BYTES).arrayBuffer());
+  // Windows PowerShell writes UTF-16, which begins with a byte order mark.
+  const encoding = { 0xff: 'utf-16le', 0xfe: 'utf-16be' }[bytes[0]];
+  const proof = attempt(() => JSON.parse(new TextDecoder(encoding).decode(bytes)));
+  const verdict = showVerdict(proof ? await verdictOn(visit, proof) : { result: 'invalid', reason: reasons.json });
+  return [note(text(file.name)), verdict, verifyCommand(proof)];
+}

@@ -1,0 +1,65 @@
+// The Money page: the coin, its accounts, and its newest transactions.
+
+import { COIN_ADDRESS } from '../families/dec.js';
+import { valueAt } from '../node/ledger.js';
+import { el } from '../parts/dom.js';
+import { href, id, idLink, link, text, time, visible } from '../parts/inline.js';
+import { transactionList } from '../parts/items.js';
+import { card, commands, curl, dgt, facts, heading, loading, note, strip } from '../parts/layout.js';
+import { ROWS, list, pageLink, pager } from '../parts/table.js';
+import { labels, ledger, money as words } from '../words/en.js';
+import { amount } from '../words/format.js';
+import { accountState, signers } from './account.js';
+
+/** @type {Page} */
+export const money = visit => [heading(labels.money), loading(visit, content)];
+
+/** @type {(visit: Visit) => Promise<Content>} */
+async function content(visit) {
+  if (!(await valueAt(visit, COIN_ADDRESS)).data) return card('', note(words.noCoin), dgt('dec emission coin.toml'));
+  /** @type {Rest.CoinAnswer} */
+  const { data: coin } = await visit.get('dec');
+  const figures = [
+    [words.supply, coin.supply],
+    [words.circulating, coin.circulating],
+    [words.burnt, coin.burnt],
+  ];
+  const terms = facts(
+    [labels.name, link(href('value', COIN_ADDRESS), text(coin.name))],
+    [words.issued, time(coin.issued_ms)],
+    [words.foundation, amount(coin.pools.foundation)],
+    [words.minting, amount(coin.pools.minting)],
+    [words.sale, amount(coin.pools.sale)],
+    [words.issuers, signers(coin.issuers)],
+    [words.admin, id(coin.admin)],
+    [words.consortium, [id(coin.consortium), el('div', {}, signers(coin.signers))]],
+  );
+  return [
+    strip(...figures.map(([name, value]) => [name, amount(value), visible(coin.symbol ?? coin.name)])),
+    el('div.columns', {}, card(words.accounts, loading(visit, accounts)), card(words.coin, terms)),
+    card(words.newest, loading(visit, transactions)),
+    commands(curl('dec'), curl('dec/accounts'), dgt('dec supply --check'), dgt('dec account list')),
+  ];
+}
+
+/** @type {(visit: Visit) => Promise<Content>} */
+async function accounts(visit) {
+  /** @type {Rest.AccountList} */
+  const { data, paging } = await visit.get('dec/accounts', { start: visit.query.start, limit: ROWS });
+  return list(
+    data,
+    [
+      [labels.account, it => idLink('account', it.account)],
+      [words.balance, it => amount(it.balance), 'number'],
+      [labels.status, accountState],
+    ],
+    pager(visit, paging.next_position),
+  );
+}
+
+/** @type {(visit: Visit) => Promise<Content>} */
+async function transactions({ get }) {
+  const { data, paging } = await get('transactions', { family: 'dec', limit: 10 });
+  const start = paging.next_position;
+  return transactionList(data, pageLink(ledger.older, start && href('transactions', '', { family: 'dec', start })));
+}

@@ -1,0 +1,143 @@
+// The Network page: health, speed, the rings, the validators and the newest blocks, all live.
+
+import { readValidators } from '../node/ledger.js';
+import { nodeTime, watch } from '../node/live.js';
+import { RateMeter, figures, newestBlocks } from '../parts/chain.js';
+import { el, patch, replace } from '../parts/dom.js';
+import { health } from '../parts/health.js';
+import { button } from '../parts/inline.js';
+import { card, commands, curl, dgt, failure, heading, loading, note } from '../parts/layout.js';
+import { Player, compareViews } from '../parts/player.js';
+import { footer, table } from '../parts/table.js';
+import { validatorTable } from '../parts/validators.js';
+import { labels, network as words } from '../words/en.js';
+
+/** How often validators and missed votes are read again, at most. */
+const REREAD_MS = 5000;
+const KEPT_VIEWS = 256;
+
+/** @type {Page} */
+export function network(visit) {
+  const page = new NetworkPage(visit);
+  return [
+    heading(labels.network, el('div.tools', {}, page.pauseButton)),
+    loading(visit, () => page.load()),
+    commands(dgt('status'), dgt('topology show'), curl('status'), curl('views'), curl('live')),
+  ];
+}
+
+class NetworkPage {
+  pauseButton = button(words.pause, () => this.setPaused(!this.isPaused));
+  isPaused = false;
+  boxes = { health: el('div.stack'), strip: el('div'), hint: el('div'), validators: el('div'), blocks: el('div') };
+  /** @type {{ validators: Validator[], views: Rest.View[], at: number, view?: string }} */
+  committee = { validators: [], views: [], at: 0 };
+  meter = new RateMeter();
+  /** @type {Rest.View[] | undefined} */
+  pastViews;
+
+  /** @param {Visit} visit */
+  constructor(visit) {
+    this.visit = visit;
+    this.player = new Player(visit.signal, direction => this.step(direction));
+  }
+
+  async load() {
+    const {
+      boxes,
+      visit: { signal },
+    } = this;
+    await this.readCommittee();
+    watch('view', view => this.player.offer(view), signal);
+    watch('blocks', blocks => this.takeBlocks(blocks), signal);
+    watch('status', ({ node }) => this.takeStatus(node), signal);
+    return [
+      boxes.health,
+      boxes.strip,
+      card(words.agreement, boxes.hint, this.player.element),
+      el(
+        'div.columns',
+        {},
+        card(
+          labels.validators,
+          boxes.validators,
+          footer(() => this.committee.validators),
+        ),
+        card(words.newestBlocks, boxes.blocks),
+      ),
+    ];
+  }
+
+  async readCommittee() {
+    Object.assign(this.committee, { at: performance.now(), view: this.node?.view });
+    const [validators, views] = await Promise.all([readValidators(this.visit), this.visit.get('views')]);
+    Object.assign(this.committee, { validators, views: views.data });
+    this.drawStatus();
+  }
+
+  /** @param {NodeStatus} node */
+  takeStatus(node) {
+    const isNewEpoch = this.node && this.node.epoch !== node.epoch;
+    this.node = node;
+    this.drawStatus();
+    const { view, at } = this.committee;
+    const isOutdated = isNewEpoch || (node.view !== view && performance.now() - at > REREAD_MS);
+    // After a failure the table stays as it is, and a later status tries again.
+    if (isOutdated) this.readCommittee().catch(() => (this.committee.view = undefined));
+  }
+
+  /** @param {Rest.LiveBlocks} chain */
+  takeBlocks(chain) {
+    this.chain = chain;
+    this.drawChain();
+  }
+
+  drawStatus() {
+    const {
+      node,
+      boxes,
+      committee: { validators, views },
+    } = this;
+    if (!node || this.isPaused) return;
+    patch(boxes.health, health(node, validators));
+    patch(boxes.validators, validatorTable(node, validators, views));
+    patch(
+      boxes.hint,
+      el('div.no-views', {}, node.following ? note(words.noVotes) : [note(words.idle), dgt('bgt set alice 100')]),
+    );
+    this.drawChain();
+  }
+
+  drawChain() {
+    if (!this.node || !this.chain || this.isPaused) return;
+    patch(this.boxes.strip, figures(this.node, this.chain, this.meter));
+    patch(this.boxes.blocks, newestBlocks(this.chain, nodeTime()));
+  }
+
+  /** @param {boolean} isPaused */
+  setPaused(isPaused) {
+    [this.isPaused, this.pastViews] = [isPaused, undefined];
+    patch(this.pauseButton, isPaused ? words.resume : words.pause);
+    this.pauseButton.classList.toggle('primary', isPaused);
+    this.player.setPaused(isPaused);
+    this.drawStatus();
+  }
+
+  /** @param {number} direction */
+  async step(direction) {
+    if (!this.isPaused) this.setPaused(true);
+    try {
+      /** @type {Rest.View[]} */
+      const views = (this.pastViews ??= (await this.visit.get('views', { limit: KEPT_VIEWS })).data);
+      const { shown } = this.player;
+      const beyond = views.filter(view => !shown || direction * compareViews(view, shown) > 0);
+      this.player.play(direction < 0 ? (beyond[0] ?? views.at(-1)) : (beyond.at(-1) ?? views[0]));
+      replace(this.boxes.hint);
+    } catch (error) {
+      replace(
+        this.boxes.hint,
+        failure(this.visit, /** @type {Error} */ (error), () => this.step(direction)),
+      );
+    }
+  }
+}

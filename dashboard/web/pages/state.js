@@ -1,0 +1,101 @@
+// The State page: the namespaces, and the values in one of them. The settings come with the rules for changing them.
+
+import { fromBase64 } from '../codec/bytes.js';
+import { stateOf } from '../families/all.js';
+import { dottedAddress } from '../families/common.js';
+import { SETTINGS, VOTE, decodeProposals, decodeSettings } from '../families/settings.js';
+import { findBlock, valueAt } from '../node/ledger.js';
+import { el } from '../parts/dom.js';
+import { badge, blockLink, href, id, longText, signerLink, time } from '../parts/inline.js';
+import { valueList } from '../parts/items.js';
+import { card, commands, curl, dgt, facts, heading, loading, momentForm, note } from '../parts/layout.js';
+import { ROWS, list, pager } from '../parts/table.js';
+import { labels, ledger as words } from '../words/en.js';
+import { fill } from '../words/format.js';
+
+/** @type {Page} */
+export function state(visit) {
+  const prefix = visit.item || SETTINGS;
+  return [
+    heading(labels.state, momentForm(visit, words.asOf)),
+    el(
+      'div.sidebar',
+      {},
+      loading(visit, () => namespaces(visit, prefix)),
+      loading(visit, () => values(visit, prefix)),
+    ),
+  ];
+}
+
+/** @type {(visit: Visit, prefix: string) => Promise<Content>} */
+async function namespaces({ get, query: { at } }, prefix) {
+  /** @type {Rest.Families} */
+  const { data } = await get('tx_families');
+  const all = new Set(data.flatMap(family => family.namespaces.map(namespace => namespace.slice(0, 6))));
+  return el(
+    'nav',
+    { 'aria-label': words.namespaces },
+    [...all]
+      .sort()
+      .map(it =>
+        el(
+          'a',
+          { href: href('state', it, { at }), 'aria-current': prefix.startsWith(it) },
+          stateOf(it)?.title,
+          ' ',
+          el('small.id', {}, it),
+        ),
+      ),
+  );
+}
+
+/** @type {(visit: Visit, prefix: string) => Promise<Content>} */
+async function values(visit, prefix) {
+  const { at, start } = visit.query;
+  const block = await findBlock(visit, at);
+  const query = { address: prefix, head: block.id, start, limit: ROWS };
+  const { data, paging } = await visit.get('state', query);
+  return [
+    prefix === SETTINGS && loading(visit, () => rules(visit, block.id)),
+    card(
+      stateOf(prefix)?.title ?? prefix,
+      note(words.afterBlock, blockLink(block.block_num), ', ', time(block.time_ms)),
+      data.length
+        ? valueList(data, at, pager(visit, paging.next_position, { at: block.block_num }))
+        : [note(words.noValues), dgt('bgt set alice 100')],
+    ),
+    commands(curl('state', query), dgt('state list', prefix), dgt('export state --format csv --to', block.block_num)),
+  ];
+}
+
+/** @type {(visit: Visit, head: string) => Promise<Content>} */
+async function rules(visit, head) {
+  const [keys, threshold, open] = await Promise.all(
+    ['authorized_keys', 'approval_threshold', 'proposals'].map(async name => {
+      const { data } = await valueAt(visit, dottedAddress(SETTINGS, VOTE + name), head);
+      return decodeSettings(fromBase64(data ?? '')).find(([key]) => key === VOTE + name)?.[1] ?? '';
+    }),
+  );
+  const [voters, proposals] = [keys.split(',').flatMap(key => key.trim() || []), decodeProposals(open)];
+  return card(
+    words.rules,
+    facts(
+      [words.needed, fill(words.threshold, threshold || 1, voters.length)],
+      [words.voters, voters.map(key => [signerLink(key), ' '])],
+      [words.proposals, !proposals.length && words.none],
+    ),
+    proposals.length > 0 &&
+      list(proposals, [
+        [words.proposals, it => longText(it.summary, 200), 'wide'],
+        [
+          labels.votes,
+          it =>
+            it.votes.map(({ key, accepts }) =>
+              el('div', {}, signerLink(key), accepts ? badge('good', words.accepts) : badge('bad', words.rejects)),
+            ),
+        ],
+        [labels.id, it => id(it.id)],
+      ]),
+    dgt(proposals.length ? 'proposal vote ID accept' : 'proposal create KEY=VALUE'),
+  );
+}

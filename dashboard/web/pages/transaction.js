@@ -1,0 +1,113 @@
+// The Transaction page: what it does, who signed it, and what it changed.
+
+import { fromBase64 } from '../codec/bytes.js';
+import { guess } from '../codec/guess.js';
+import { describeState } from '../families/all.js';
+import { findBlock, valueAt } from '../node/ledger.js';
+import { badge, blockLink, href, id, idLink, link, longText, signerLink, text, time } from '../parts/inline.js';
+import { familyLink, summarize, valueText } from '../parts/items.js';
+import { card, commands, curl, dgt, facts, heading, loading, note } from '../parts/layout.js';
+import { list } from '../parts/table.js';
+import { checks, labels, ledger as words } from '../words/en.js';
+import { checkBar } from './check-bar.js';
+
+/** @type {Page} */
+export const transaction = visit => [heading(labels.transaction), loading(visit, content)];
+
+/** @type {(visit: Visit) => Promise<Content>} */
+async function content(visit) {
+  const { get, item } = visit;
+  /** @type {Rest.TransactionAnswer} */
+  const { data } = await get(`transactions/${encodeURIComponent(item)}`);
+  /** @type {[Rest.Receipts, Rest.Matches]} */
+  const [
+    {
+      data: [receipt],
+    },
+    found,
+  ] = await Promise.all([get('receipts', { id: item }), get('find', { id: item })]);
+  const block = await findBlock(visit, `${found.data.find(it => it.kind === 'transaction')?.block_id}`);
+  const { family, signer, summary, payload } = summarize(data);
+  const changes = receipt.state_changes.map(it => ({
+    address: it.address,
+    data: it.type === 'SET' ? (it.value ?? '') : null,
+  }));
+  const place = [item, block.block_num, block.time_ms];
+  /** @type {(claim: Claim) => unknown[]} */
+  const provenPlace = ({ transactionId, header }) => [transactionId, header.height, header.time];
+  return [
+    checkBar(
+      visit,
+      checks.transaction,
+      {
+        path: `receipts/${item}/proof`,
+        shown: [...place, JSON.stringify(changes)],
+        proven: claim => [...provenPlace(claim), JSON.stringify(claim.values)],
+      },
+      {
+        label: checks.payload,
+        path: `transactions/${item}/proof`,
+        shown: [...place, family, signer, payload],
+        proven: ({ transaction: it, ...claim }) => [...provenPlace(claim), it?.family, it?.signer, it?.payload],
+      },
+    ),
+    card(
+      labels.details,
+      facts(
+        [labels.action, longText(summary)],
+        [labels.status, [badge('good', words.final), words.inBlock, blockLink(block.block_num)]],
+        [labels.time, time(block.time_ms)],
+        [labels.id, id(item)],
+        [labels.signer, signerLink(signer)],
+        [labels.family, [familyLink(family), ' ', text(data.header.family_version)]],
+        [labels.nonce, data.header.nonce && text(data.header.nonce, 256)],
+        [labels.payload, longText(guess(fromBase64(payload)), 300)],
+      ),
+    ),
+    card(words.changes, changes.length ? changeList(visit, changes, block) : note(words.noChanges)),
+    related(data, receipt),
+    commands(curl(`transactions/${item}`), dgt('transaction show', item), dgt('transaction proof', item)),
+  ];
+}
+
+/** @type {(visit: Visit, changes: StateValue[], block: Rest.Vertex) => Content} */
+function changeList(visit, changes, { parents: [parent] }) {
+  /** @type {(address: string) => Content} */
+  const before = address =>
+    loading({ ...visit, with: query => href('value', address, query) }, async () =>
+      valueText(parent ? describeState(await valueAt(visit, address, parent)).value : null),
+    );
+  return list(
+    changes.map(it => ({ ...describeState(it), ...it })),
+    [
+      [labels.name, it => it.name && link(href('value', it.address), text(it.name, 48))],
+      [words.before, it => before(it.address), 'wide'],
+      [words.after, it => valueText(it.value), 'wide'],
+      [labels.address, it => idLink('value', it.address)],
+    ],
+  );
+}
+
+/** @type {(transaction: Rest.Transaction, receipt: Rest.Receipt) => Content} */
+const related = ({ header: { dependencies } }, { events }) => [
+  dependencies.length > 0 &&
+    card(
+      labels.dependencies,
+      list(
+        dependencies.map(id => ({ id })),
+        [[labels.transaction, it => idLink('transaction', it.id)]],
+      ),
+    ),
+  events.length > 0 &&
+    card(
+      labels.events,
+      list(events, [
+        [labels.name, it => text(it.event_type ?? '')],
+        [
+          labels.value,
+          it => longText(it.attributes.map(({ key = '', value = '' }) => `${key}: ${value}`).join(', ')),
+          'wide',
+        ],
+      ]),
+    ),
+];

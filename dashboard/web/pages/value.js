@@ -1,0 +1,113 @@
+// The Value page: what an address held at a height or date, and who changed it.
+
+import { describeState, stateOf } from '../families/all.js';
+import { findBlock, position, valueAt } from '../node/ledger.js';
+import { el } from '../parts/dom.js';
+import { blockLink, href, id, link, longText, signerLink, text, time } from '../parts/inline.js';
+import { summarize, valueText } from '../parts/items.js';
+import { card, commands, curl, dgt, facts, heading, loading, momentForm, note, redirect } from '../parts/layout.js';
+import { list, pager } from '../parts/table.js';
+import { checks, labels, ledger as words } from '../words/en.js';
+import { fill } from '../words/format.js';
+import { checkBar } from './check-bar.js';
+
+/** How many transactions of each block are shown. All their ids must fit into a URL that proxies accept. */
+const WRITERS = 2;
+
+/** @type {Page} */
+export const value = visit => [heading(labels.value, momentForm(visit, words.asOf)), loading(visit, content)];
+
+/** @type {(visit: Visit) => Promise<Content>} */
+async function content(visit) {
+  const {
+    item: address,
+    query: { at },
+  } = visit;
+  if (address.length !== 70) return redirect(href('state', address, { at }));
+  const block = await findBlock(visit, at);
+  const stored = await valueAt(visit, address, block.id);
+  const { name, value } = describeState(stored);
+  const namespace = address.slice(0, 6);
+  return [
+    checkBar(visit, value === null ? checks.absence : checks.value, {
+      path: `state/${address}?proof=true&head=${block.id}`,
+      // A receipt also has values, but a later transaction of its block may have overwritten them.
+      shown: [block.block_num, block.time_ms, JSON.stringify([stored]), undefined],
+      proven: ({ header, values, transactionId }) => [
+        header.height,
+        header.time,
+        JSON.stringify(values),
+        transactionId,
+      ],
+    }),
+    card(
+      labels.details,
+      facts(
+        [labels.name, name && longText(name)],
+        [labels.value, valueText(value, longText)],
+        [words.afterBlock, [blockLink(block.block_num), ', ', time(block.time_ms)]],
+        [
+          labels.address,
+          [id(address), ' ', link(href('state', namespace, { at }), stateOf(address)?.title ?? namespace)],
+        ],
+      ),
+    ),
+    card(
+      labels.history,
+      loading(visit, () => history(visit, block)),
+    ),
+    commands(
+      curl(`state/${address}/history`),
+      dgt('state show', address, '--head', block.id),
+      dgt('state history', address),
+    ),
+  ];
+}
+
+/** @type {(visit: Visit, block: Rest.Vertex) => Promise<Content>} */
+async function history(visit, block) {
+  const {
+    get,
+    item: address,
+    query: { start = position(block.block_num) },
+  } = visit;
+  /** @type {Rest.RevisionList} */
+  const {
+    data,
+    paging: { next_position },
+    oldest_state,
+  } = await get(`state/${address}/history`, { start });
+  const end = !next_position && oldest_state !== '0' && note(fill(words.pruned, BigInt(oldest_state)));
+  if (!data.length) return end || note(words.noHistory);
+  /** @type {Rest.TransactionList} */
+  const writers = await get('transactions', { id: data.flatMap(it => it.transactions.slice(-WRITERS)).join() });
+  const rows = data.map(it => ({
+    ...it,
+    ...describeState({ address, data: it.value }),
+    writers: writers.data
+      .filter(writer => it.transactions.includes(writer.header_signature))
+      .map(summarize)
+      .reverse(),
+  }));
+  return [
+    list(
+      rows,
+      [
+        [labels.block, it => blockLink(it.block_num)],
+        [labels.time, it => time(it.time_ms)],
+        [labels.value, it => valueText(it.value), 'wide'],
+        [
+          words.changedBy,
+          ({ writers, transactions: { length } }) => [
+            writers.map(it => el('div', {}, link(href('transaction', it.id), text(it.summary, 60)))),
+            length > writers.length && el('small', {}, fill(words.moreWriters, length - writers.length)),
+          ],
+          'wide',
+        ],
+        [labels.signer, it => it.writers.map(({ signer }) => el('div', {}, signerLink(signer)))],
+      ],
+      pager(visit, next_position),
+    ),
+    end,
+  ];
+}

@@ -1,0 +1,57 @@
+// Creates and updates elements. Strings always become text, never markup.
+
+const SVG_TAGS = new Set(['svg', 'g', 'circle', 'path', 'text', 'title']);
+
+/** @type {(content: Content) => Node[]} */
+function nodesOf(content) {
+  if (Array.isArray(content)) return content.flatMap(nodesOf);
+  return content ? [typeof content === 'string' ? new Text(content) : content] : [];
+}
+
+/**
+ * @param {string} selector A tag with its classes, such as `p.note`.
+ * @param {Attributes} attributes A function listens to the event of its name.
+ * @param {Content[]} content
+ */
+export function el(selector, attributes = {}, ...content) {
+  const [tag, ...classes] = selector.split('.').filter(Boolean);
+  const namespace = `http://www.w3.org/${SVG_TAGS.has(tag) ? '2000/svg' : '1999/xhtml'}`;
+  const element = /** @type {HTMLElement} */ (document.createElementNS(namespace, tag));
+  if (classes.length) element.setAttribute('class', classes.join(' '));
+  for (const [name, value] of Object.entries(attributes)) {
+    if (typeof value === 'function') element.addEventListener(name, value);
+    else if (value || value === 0) element.setAttribute(name, `${value}`);
+  }
+  element.append(...nodesOf(content));
+  return element;
+}
+
+/** @type {(parent: Element, ...content: Content[]) => void} */
+export const replace = (parent, ...content) => parent.replaceChildren(...nodesOf(content));
+
+/**
+ * Like `replace`, but writes only what has changed, so that focus and selection stay. So do the old listeners.
+ * @type {typeof replace}
+ */
+export function patch(parent, ...content) {
+  const [before, after] = [[...parent.childNodes], nodesOf(content)];
+  before.slice(after.length).forEach(node => node.remove());
+  after.forEach((node, at) => {
+    const old = before[at];
+    if (!old) parent.append(node);
+    else if (old.nodeName !== node.nodeName) old.replaceWith(node);
+    else if (!old.isEqualNode(node)) update(old, node);
+  });
+}
+
+/** @type {(old: Node, node: Node) => void} */
+function update(old, node) {
+  old.nodeValue = node.nodeValue;
+  if (!(old instanceof Element && node instanceof Element)) return;
+  for (const name of new Set([...old.getAttributeNames(), ...node.getAttributeNames()])) {
+    const value = node.getAttribute(name);
+    if (value === null) old.removeAttribute(name);
+    else if (value !== old.getAttribute(name)) old.setAttribute(name, value);
+  }
+  patch(old, [...node.childNodes]);
+}

@@ -1,0 +1,103 @@
+// The first lines of the Network page: whether the network can decide, whether this node is well, and what to do.
+
+import { groupQuorum } from '../proof/committee.js';
+import { network as words } from '../words/en.js';
+import { duration, fill } from '../words/format.js';
+import { el } from './dom.js';
+import { badge, text, visible } from './inline.js';
+import { notice } from './layout.js';
+
+/** As in `dgt doctor`. */
+const CLOCK_TOLERANCE_MS = 500;
+/** @type {Record<string, Tone>} */
+const TONES = { STABLE: 'good', UNSTABLE: 'warn', WAIT: 'bad', INIT_WAIT: 'bad' };
+
+/** @type {(node: NodeStatus) => Tone} */
+const toneOf = node => TONES[node.network_state ?? ''] ?? 'plain';
+
+/** @type {(node: NodeStatus) => Content} */
+export const stateBadge = node => badge(toneOf(node), node.network_state ?? words.replica);
+
+/** @type {(link: NodeStatus['links'][0]) => boolean} */
+export const hasWrongClock = link => Math.abs(link.clock_offset_ms ?? 0) > CLOCK_TOLERANCE_MS;
+
+/** @type {(node: NodeStatus, validators: Validator[]) => Content} */
+export function health(node, validators) {
+  const isWell = node.duty === 'votes' && node.is_quorum_heard && !node.fault && !node.catching_up;
+  const duty = node.fault ? words.faulty : isWell ? words.healthy : words.duties[node.duty];
+  return [
+    el(
+      `div.health.${toneOf(node)}`,
+      {},
+      stateBadge(node),
+      el(
+        'div',
+        {},
+        el('p.lead', {}, outlook(node)),
+        el(
+          'p',
+          {},
+          !node.following && arithmetic(node, validators),
+          ' ',
+          fill(words.thisNode, visible(node.name), duty),
+        ),
+      ),
+    ),
+    problems(node),
+  ];
+}
+
+/** @type {(node: NodeStatus) => string} */
+function outlook({ following, may_fail }) {
+  if (following) return fill(words.follows, duration(following.behind_ms));
+  return may_fail === null ? words.cannotDecide : fill(words.mayFail[Math.min(may_fail, 2)], may_fail);
+}
+
+/** @type {(node: NodeStatus, validators: Validator[]) => string} */
+function arithmetic(node, validators) {
+  const total = fill(words.heard, node.heard, node.validators, node.quorum);
+  // Clusters need explaining only if they allow fewer failures than the total does.
+  if ((node.may_fail ?? -1) >= node.heard - node.quorum) return total;
+  const down = new Set(node.links.filter(link => !link.is_up).map(link => link.validator));
+  const [weakest] = [...new Set(validators.map(it => it.cluster))]
+    .map(name => {
+      const all = validators.filter(it => it.cluster === name);
+      return { name, up: all.filter(it => !down.has(it.validator)).length, needed: groupQuorum(all.length) };
+    })
+    .sort((a, b) => a.up - a.needed - (b.up - b.needed));
+  return `${total} ${fill(words.clusterQuorum, visible(weakest.name), weakest.up, weakest.needed)}`;
+}
+
+/** @type {(node: NodeStatus) => Content} */
+function problems({ fault, catching_up, height, final_height, links, offenders, following, joining, leaving, change }) {
+  /** @type {(tone: Tone, texts: string[], who: { name?: string, validator: string }[]) => Content} */
+  const about = (tone, [title, fix], who) =>
+    who.length > 0 && notice(tone, fill(title, who.map(it => visible(it.name ?? it.validator)).join(', ')), fix);
+  const remaining = catching_up?.remaining_seconds;
+  return [
+    fault && notice('bad', words.fault, text(fault, 2000), words.faultFix),
+    catching_up &&
+      notice(
+        'warn',
+        words.catchingUp,
+        fill(
+          words.progress,
+          BigInt(height),
+          BigInt(final_height),
+          catching_up.blocks_per_second,
+          duration(remaining && 1000 * remaining),
+        ),
+      ),
+    joining && notice('plain', words.joining, text(joining.detail, 500)),
+    leaving && notice('plain', words.leaving, text(leaving.detail, 500)),
+    change && notice('plain', words.change, text(change, 500)),
+    about('bad', words.offenders, offenders),
+    about(
+      'warn',
+      words.unlinked,
+      links.filter(link => !link.is_up),
+    ),
+    about('warn', words.clocks, links.filter(hasWrongClock)),
+    following?.sources.map(it => it.trouble && notice('warn', fill(words.source, it.source), text(it.trouble, 500))),
+  ];
+}

@@ -1,0 +1,83 @@
+// The small parts within a line: text from the ledger, ids, links, times and badges.
+
+import { queryString } from '../node/rest.js';
+import { frame as words } from '../words/en.js';
+import { fill, localTime, number } from '../words/format.js';
+import { el, replace } from './dom.js';
+
+/**
+ * Spells out the characters that are invisible or reorder the text around them.
+ * @type {(value: string) => string}
+ */
+export const visible = value =>
+  value.replace(/[\p{C}\p{Zl}\p{Zp}]/gu, it => (it === '\n' ? '↵\n' : `\\u{${it.codePointAt(0)?.toString(16)}}`));
+
+/** @type {(value: string, limit?: number) => HTMLElement} */
+export const text = (value, limit = 140) => el('bdi', {}, visible(value.slice(0, limit)), value.length > limit && '…');
+
+/** @type {(value: string, limit?: number) => HTMLElement} */
+export function longText(value, limit = 1200) {
+  const showAll = () => replace(box, el('div.whole', { tabindex: 0 }, text(value, Infinity)));
+  const box = el(
+    'div.long',
+    {},
+    text(value, limit),
+    value.length > limit && button(fill(words.showAll, value.length), showAll),
+  );
+  return box;
+}
+
+/** @type {(label: string, click: () => unknown) => HTMLElement} */
+export const button = (label, click) => el('button', { type: 'button', click }, label);
+
+/** @type {(page: string, item?: string, query?: Query) => string} */
+export const href = (page, item = '', query) =>
+  `#/${page}${item && '/'}${encodeURIComponent(item)}${queryString(query)}`;
+
+/** @type {(href: string, ...content: Content[]) => HTMLElement} */
+export const link = (href, ...content) => el('a', { href }, content);
+
+/** @type {(height: string | bigint) => HTMLElement} */
+export const blockLink = height => link(href('block', `${height}`), number(height));
+
+/** @type {(value: string, href?: string) => HTMLElement} */
+export function id(value, href = undefined) {
+  const short = visible(value.length > 20 ? `${value.slice(0, 10)}…${value.slice(-6)}` : value);
+  return el('span.id', {}, el(href ? 'a' : 'span', { href, title: value }, short), copyButton(value));
+}
+
+/** @type {(page: string, value: string) => HTMLElement} */
+export const idLink = (page, value) => id(value, href(page, value));
+
+/** @type {(key: string) => HTMLElement} */
+export const signerLink = key => id(key, href('transactions', '', { signer: key }));
+
+/** @type {(value: string) => HTMLElement} */
+export function copyButton(value) {
+  const label = (title = words.copy) => element.classList.toggle('done', (element.title = title) === words.copied);
+  // navigator.clipboard does not exist on plain http.
+  const click = () => {
+    document.addEventListener(
+      'copy',
+      event => {
+        event.clipboardData?.setData('text/plain', value);
+        event.preventDefault();
+      },
+      { once: true },
+    );
+    if (document.execCommand('copy')) label(words.copied);
+  };
+  const element = el('button.copy', { title: words.copy, click, blur: () => label() });
+  return element;
+}
+
+/** @type {(ms: string | bigint) => HTMLElement} */
+export function time(ms) {
+  const date = new Date(Number(ms));
+  const datetime = date.toISOString();
+  const utc = date.getTimezoneOffset() !== 0 && el('small', {}, `${datetime.slice(0, 19).replace('T', ' ')} UTC`);
+  return el('time', { datetime, title: datetime }, localTime(date), ' ', utc);
+}
+
+/** @type {(tone: Tone, label: string) => HTMLElement} */
+export const badge = (tone, label) => el(`span.badge.${tone}`, {}, label);

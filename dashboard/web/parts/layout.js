@@ -1,0 +1,117 @@
+// The large parts of a page: heading, cards, facts, notices, and content that is still loading.
+
+import { urlOf } from '../node/rest.js';
+import { frame as words } from '../words/en.js';
+import { fill } from '../words/format.js';
+import { el, replace } from './dom.js';
+import { button, copyButton, link, text, visible } from './inline.js';
+
+const STATE_NOT_KEPT = 113;
+
+/** @type {(title: string, ...tools: Content[]) => HTMLElement} */
+export const heading = (title, ...tools) => el('div.heading', {}, el('h1', { tabindex: -1 }, title), tools);
+
+/** @type {(title: string, ...content: Content[]) => HTMLElement} */
+export const card = (title, ...content) => el('section.card', {}, title && el('h2', {}, title), content);
+
+/** @type {(...content: Content[]) => HTMLElement} */
+export const note = (...content) => el('p.note', {}, content);
+
+/** @type {(tone: Tone, title: string, ...content: Content[]) => HTMLElement} */
+export const notice = (tone, title, ...content) => el(`div.notice.${tone}`, {}, el('strong', {}, title), ' ', content);
+
+/**
+ * Facts without a value are left out.
+ * @type {(...pairs: Fact[]) => HTMLElement}
+ */
+export const facts = (...pairs) =>
+  el(
+    'dl.facts',
+    {},
+    pairs.map(([name, value]) => value && [el('dt', {}, name), el('dd', {}, value)]),
+  );
+
+/** @type {(...figures: string[][]) => HTMLElement} */
+export const strip = (...figures) =>
+  el(
+    'dl.strip',
+    {},
+    figures.map(([name, value, detail]) =>
+      el('div', {}, el('dt', {}, name), el('dd', {}, value, ' ', el('small', {}, detail))),
+    ),
+  );
+
+/**
+ * Shows grey rows, and then the content or the error in their place.
+ * @type {(visit: Visit, load: (visit: Visit) => Promise<Content>) => HTMLElement}
+ */
+export function loading(visit, load) {
+  const box = el('div.stack');
+  const run = async () => {
+    box.ariaBusy = 'true';
+    replace(box);
+    replace(box, await load(visit).catch(error => failure(visit, error, run)));
+    box.ariaBusy = null;
+  };
+  run();
+  return box;
+}
+
+/**
+ * Content that keeps loading until another page has taken the place of this one.
+ * @type {(href: string) => Promise<Content>}
+ */
+export const redirect = href => new Promise(() => location.replace(href));
+
+/** @type {(visit: Visit, error: Error & { code?: number }, retry: () => void) => HTMLElement} */
+export function failure(visit, { name, message, code }, retry) {
+  const oldest = code === STATE_NOT_KEPT && /\d+$/.exec(message)?.[0];
+  return notice(
+    'bad',
+    name,
+    text(message, 500),
+    !!code && fill(words.code, code),
+    ' ',
+    oldest ? link(visit.with({ at: oldest }), fill(words.oldest, BigInt(oldest))) : button(words.retry, retry),
+  );
+}
+
+/** @type {(selector: string, input: Attributes, go: (value: string) => string, label?: string) => HTMLElement} */
+export function form(selector, input, go, label = undefined) {
+  const field = /** @type {HTMLInputElement} */ (el('input', { autocomplete: 'off', spellcheck: 'false', ...input }));
+  const submit = (/** @type {Event} */ event) => {
+    event.preventDefault();
+    const before = location.href;
+    location.hash = go(field.value.trim());
+    // The same question may have a new answer.
+    if (location.href === before) dispatchEvent(new Event('hashchange'));
+  };
+  return el(selector, { submit }, label ? [el('label', {}, label, field), el('button', {}, words.go)] : field);
+}
+
+/** @type {(visit: Visit, label: string) => HTMLElement} */
+export const momentForm = (visit, label) =>
+  form(
+    'form.tools',
+    { name: 'at', value: visit.query.at, placeholder: words.moment },
+    at => visit.with({ at, start: null }),
+    label,
+  );
+
+/** @type {(...parts: string[]) => HTMLElement} */
+export function command(...parts) {
+  const line = parts
+    .map(part => (/^[\w./:=-]+$/.test(part) ? part : `'${visible(part).replaceAll("'", "'\\''")}'`))
+    .join(' ');
+  return el('p.command', {}, el('code', {}, line), copyButton(line));
+}
+
+/** @type {(subcommand: string, ...parts: string[]) => HTMLElement} */
+export const dgt = (subcommand, ...parts) =>
+  command('dgt', ...subcommand.split(' '), ...parts, '--url', urlOf('').slice(0, -1));
+
+/** @type {(path: string, query?: Query) => HTMLElement} */
+export const curl = (path, query) => command('curl', urlOf(path, query));
+
+/** @type {(...lines: Content[]) => HTMLElement} */
+export const commands = (...lines) => el('details', {}, el('summary', {}, words.commands), lines);

@@ -1,0 +1,44 @@
+// Tells the course of a view as steps, and divides it into the moments of the slow motion.
+
+import { rings as words } from '../words/en.js';
+import { fill } from '../words/format.js';
+
+/** @typedef {{ ms: number | null, stage: string, sentence: string }} Step */
+
+/** @type {(view: Rest.View) => Step[]} */
+export function stepsOf(view) {
+  const silent = Object.keys(view.votes).filter(validator => view.votes[validator].every(ms => ms === null));
+  /** @type {(ms: number | null, texts: string[]) => Step} */
+  const step = (ms, [stage, sentence]) => ({
+    ms,
+    stage,
+    sentence: fill(sentence, view.leader, BigInt(view.block_num ?? 0), silent.join(', ') || words.nobody),
+  });
+  const reached = [
+    step(0, view.block_num ? words.proposed : words.notProposed),
+    step(view.certified_ms, words.certified),
+    step(view.notarized_ms, words.notarized),
+    step(view.nullified_ms, words.nullified),
+    step(view.final_ms, words.final),
+  ].filter(({ ms }) => ms !== null);
+  return ['FINAL', 'NULLIFIED'].includes(view.outcome) ? reached : [...reached, step(null, words.undecided)];
+}
+
+/**
+ * Every step gets three moments, over which its votes are spread. In real time, most would arrive at once.
+ * @type {(view: Rest.View) => number[]}
+ */
+export function momentsOf(view) {
+  const votes = Object.values(view.votes)
+    .flat()
+    .flatMap(ms => ms ?? [])
+    .sort((a, b) => a - b);
+  const ends = stepsOf(view)
+    .flatMap(step => step.ms ?? [])
+    .sort((a, b) => a - b);
+  const moments = ends.flatMap((end, at) => {
+    const arrivals = votes.filter(ms => ms > ends[at - 1] && ms < end);
+    return [...[1, 2].map(third => arrivals[Math.ceil((third * arrivals.length) / 3) - 1] ?? ends[at - 1] ?? 0), end];
+  });
+  return [...moments.slice(1), Infinity];
+}

@@ -1,0 +1,57 @@
+// The table of validators: who is down, behind or Byzantine, or has a wrong clock.
+
+import { labels, network as words } from '../words/en.js';
+import { duration, fill, number } from '../words/format.js';
+import { el } from './dom.js';
+import { hasWrongClock } from './health.js';
+import { badge, href, link, visible } from './inline.js';
+import { note } from './layout.js';
+import { table } from './table.js';
+
+/** @type {(node: NodeStatus, validators: Validator[], views: Rest.View[]) => Content} */
+export function validatorTable(node, validators, views) {
+  // Votes of the newest view may still be on their way.
+  const ended = views.slice(1).filter(view => view.outcome !== 'OPEN' && view.epoch === node.epoch);
+  const rows = validators.map(it => ({ ...it, peer: node.links.find(link => link.validator === it.validator) }));
+  return [
+    table(rows, [
+      [
+        labels.validator,
+        it => [link(href('search', it.name), visible(it.name)), it.name !== it.validator && ` ${it.validator}`],
+      ],
+      [labels.cluster, it => visible(it.cluster)],
+      [labels.role, it => roleOf(node, it)],
+      [labels.link, ({ peer, validator }) => (peer ? linkState(peer) : validator === node.name ? words.self : '–')],
+      [labels.behind, ({ peer }) => (peer?.final_height ? behind(node, peer.final_height) : '–'), 'number'],
+      [
+        labels.clock,
+        ({ peer }) => {
+          const offset = duration(peer?.clock_offset_ms);
+          return peer && hasWrongClock(peer) ? badge('warn', offset) : offset;
+        },
+        'number',
+      ],
+      [
+        labels.missed,
+        it => number(ended.filter(view => view.votes[it.validator]?.every(ms => ms === null)).length),
+        'number',
+      ],
+    ]),
+    note(fill(words.columns, ended.length)),
+  ];
+}
+
+/** @type {(node: NodeStatus, validator: Validator) => Content} */
+function roleOf(node, { name, validator }) {
+  if (node.offenders.some(it => it.name === name)) return badge('bad', words.byzantine);
+  return node.leader === validator ? el('b', {}, words.leads) : words.votes;
+}
+
+/** @type {(link: NodeStatus['links'][0]) => Content} */
+const linkState = ({ is_up, trouble }) => [
+  is_up ? badge('good', words.up) : badge('bad', words.down),
+  trouble && el('small.trouble', {}, visible(trouble)),
+];
+
+/** @type {(node: NodeStatus, height: string) => string} */
+const behind = (node, height) => number(Math.max(0, Number(BigInt(node.final_height) - BigInt(height))));

@@ -1,0 +1,90 @@
+// The trust anchor: follows a network from its network file, through rollbacks and epochs, to a final block.
+
+import { fromHex, fromInteger, toHex } from '../codec/bytes.js';
+import { checkCertificate } from './certificate.js';
+import { committeeOf } from './committee.js';
+import { ensure } from './ensure.js';
+import { decodeHeader } from './header.js';
+import { sha512_256 } from './sha2.js';
+
+/**
+ * Reads the output of `dgt genesis show`.
+ * @type {(text: string) => Trust | undefined}
+ */
+export function parseTrust(text) {
+  const lines = [
+    /^\s*network\s+([0-9a-f]{64})\b/m,
+    /^\s*committee\s+([0-9a-f]{64})\b/m,
+    /^\s*block 0\s+([0-9a-f]{128})\b/m,
+  ];
+  const [network, committee, genesis] = lines.map(line => line.exec(text)?.[1]);
+  return network && committee && genesis ? { network, committee, genesis } : undefined;
+}
+
+/**
+ * Hashes a node's answer to `/network`, and compares it with what the user trusts.
+ * @type {(answer: Rest.HistoryAnswer['data'], trust: Trust | undefined) => Anchor}
+ */
+export function anchorOf(answer, trust) {
+  const committee = committeeOf(0n, answer.topology);
+  const rollbacks = [];
+  let network = answer.first_network_id;
+  for (const rollback of answer.rollbacks) {
+    const [height, block] = [BigInt(rollback.height), rollback.block_id];
+    network = toHex(sha512_256('dgt-rollback', fromHex(network, 32), fromInteger(height, 8), fromHex(block, 64)));
+    rollbacks.unshift({ height, block, network });
+  }
+  ensure(!trust || (trust.network === network && trust.committee === committee.hash), 'trust');
+  return { first: answer.first_network_id, rollbacks, committees: [committee], genesis: trust?.genesis };
+}
+
+/**
+ * Checks that the block of the first header is final. Each committee vouches for the next.
+ * @type {(anchor: Anchor, evidence: any) => Promise<Claim>}
+ */
+export async function checkFinal(anchor, { certificate, headers, epochs }) {
+  const { committees } = anchor;
+  for (const proof of epochs ?? []) {
+    const epoch = BigInt(proof.epoch);
+    if (epoch < committees.length) continue;
+    const { header } = await checkChain(anchor, [proof.header], proof.certificate);
+    const committee = { ...committeeOf(epoch, proof.topology), boundary: header };
+    ensure(header.epoch + 1n === epoch && header.nextCommittee === committee.hash, 'committee');
+    committees.push(committee);
+  }
+  return checkChain(anchor, headers, certificate);
+}
+
+/** @type {(anchor: Anchor, encoded: string[], certificate?: string) => Promise<Claim>} */
+async function checkChain(anchor, encoded, certificate) {
+  const headers = encoded.map(decodeHeader);
+  headers.forEach(header => checkHeader(anchor, header));
+  const last = headers.reduce((parent, child) => {
+    ensure(child.parent === parent.id && child.height === parent.height + 1n, 'chain');
+    ensure(child.epoch === parent.epoch + (parent.nextCommittee ? 1n : 0n), 'chain');
+    return child;
+  });
+  // The network file itself makes block 0 and the blocks of rollbacks final.
+  const defined = last.height ? agreedBlock(anchor, last.height) : (anchor.genesis ?? last.id);
+  ensure(certificate || last.id === defined, 'genesis');
+  const committee = anchor.committees[Number(last.epoch)];
+  return { header: headers[0], signers: certificate ? await checkCertificate(certificate, last, committee) : [] };
+}
+
+/** @type {(anchor: Anchor, header: Header) => void} */
+function checkHeader(anchor, { height, id, network, epoch, committee }) {
+  ensure(network === (anchor.rollbacks.find(it => it.height < height)?.network ?? anchor.first), 'network');
+  ensure(id === (agreedBlock(anchor, height) ?? id), 'network');
+  const [own, next] = anchor.committees.slice(Number(epoch));
+  ensure(own, 'epoch');
+  // A committee decides only the blocks between its boundaries, although its keys can sign others.
+  const hasBegun = !own.boundary || height > own.boundary.height;
+  const hasEnded = next?.boundary && height >= next.boundary.height && id !== next.boundary.id;
+  ensure(committee === own.hash && hasBegun && !hasEnded, 'committee');
+}
+
+/** @type {(anchor: Anchor, height: bigint) => string | undefined} */
+function agreedBlock({ rollbacks }, height) {
+  const newest = rollbacks.find(it => it.height <= height);
+  return newest?.height === height ? newest.block : undefined;
+}

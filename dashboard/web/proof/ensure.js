@@ -1,0 +1,14 @@
+// Ends the check of a proof with a reason.
+
+import { reasons } from '../words/en.js';
+
+export class Invalid extends Error {}
+
+/**
+ * @param {unknown} condition
+ * @param {keyof reasons} reason
+ * @returns {asserts condition}
+ */
+export function ensure(condition, reason) {
+  if (!condition) throw new Invalid(reasons[reason]);
+}

@@ -1,0 +1,51 @@
+// Checks that a transaction or its receipt is in a block (RFC 9162, 2.1.3.2).
+
+import { Reader, framed, fromBase64, fromHex, toBase64, toHex } from '../codec/bytes.js';
+import { Message } from '../codec/protobuf.js';
+import { ensure } from './ensure.js';
+import { sha256 } from './sha2.js';
+
+/** @type {(answer: Rest.Inclusion, header: Header) => Partial<Claim>} */
+export function checkInclusion(answer, header) {
+  const { domain, root, count, read } = {
+    entries_root: { domain: 'dgt-entries', root: header.entriesRoot, count: header.entries, read: readBatch },
+    receipts_root: { domain: 'dgt-receipts', root: header.receiptsRoot, count: header.receipts, read: readReceipt },
+  }[answer.root];
+  const content = fromBase64(answer.content);
+  ensure(rootOf(sha256([0], domain, framed(content)), answer.leaf_index, count - 1, answer.path) === root, 'root');
+  return { transactionId: answer.id, ...read(new Reader(content), answer.id) };
+}
+
+/** @type {(node: Bytes, index: number, last: number, path: string[]) => string} */
+function rootOf(node, index, last, path) {
+  ensure(Number.isInteger(index) && index >= 0 && index <= last, 'root');
+  for (const sibling of path.map(hash => fromHex(hash, 32))) {
+    ensure(last > 0, 'root');
+    // A last node without a sibling moves up unchanged.
+    while (index === last && index % 2 === 0) index = last = last / 2;
+    node = index % 2 ? sha256([1], sibling, node) : sha256([1], node, sibling);
+    [index, last] = [index >>> 1, last >>> 1];
+  }
+  ensure(last === 0, 'root');
+  return toHex(node);
+}
+
+/** @type {(reader: Reader, id: string) => Partial<Claim>} */
+function readReceipt(reader, id) {
+  ensure(reader.hex(64) === id, 'transaction');
+  const change = () => ({ address: reader.hex(35), data: reader.flag() ? toBase64(reader.framed()) : null });
+  return { values: reader.list(reader.number(4), change) };
+}
+
+/** @type {(reader: Reader, id: string) => Partial<Claim>} */
+function readBatch(reader, id) {
+  const isRejection = reader.flag();
+  ensure(!isRejection, 'transaction');
+  const [batch] = [reader.hex(64), reader.framed()];
+  const transaction = () => ({ id: reader.hex(64), header: reader.framed(), payload: reader.framed() });
+  const all = reader.list(reader.number(4), transaction);
+  const found = all.find(it => it.id === id);
+  ensure(found, 'transaction');
+  const header = new Message(found.header);
+  return { transaction: { batch, family: header.text(3), signer: header.text(10), payload: toBase64(found.payload) } };
+}

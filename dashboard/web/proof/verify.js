@@ -1,0 +1,35 @@
+// The verdict on a proof or a certificate, by the rules of `dgt verify-proof` and `dgt verify-certificate`.
+
+import { reasons } from '../words/en.js';
+import { anchorOf, checkFinal } from './anchor.js';
+import { Invalid, ensure } from './ensure.js';
+import { checkInclusion } from './inclusion.js';
+import { checkState } from './state.js';
+
+/**
+ * @param {any} document A node's answer, or the output of `dgt transaction proof`.
+ * @param {any} network The `data` of `/network`.
+ * @param {Trust | undefined} trust
+ * @returns {Promise<Verdict>}
+ */
+export async function verify(document, network, trust) {
+  try {
+    const anchor = anchorOf(network, trust);
+    const claim = await ('certificate' in document.data ? checkFinal : checkProof)(anchor, document.data);
+    if (document.receipt) {
+      const { transactionId, values } = await checkProof(anchor, document.receipt);
+      ensure(transactionId && transactionId === claim.transactionId, 'transaction');
+      claim.values = values;
+    }
+    return { result: trust ? 'proven' : 'consistent', claim };
+  } catch (error) {
+    // Any other error comes from a field that is missing or malformed.
+    return { result: 'invalid', reason: error instanceof Invalid ? error.message : reasons.encoding };
+  }
+}
+
+/** @type {(anchor: Anchor, answer: any) => Promise<Claim>} */
+async function checkProof(anchor, answer) {
+  const block = await checkFinal(anchor, answer.block);
+  return { ...block, ...(typeof answer.root === 'string' ? checkInclusion : checkState)(answer, block.header) };
+}

@@ -1,0 +1,7 @@
+// All texts, in English. {0}, {1} and so on stand for values.
+
+export * from './en/frame.js';
+export * from './en/ledger.js';
+export * from './en/money.js';
+export * from './en/network.js';
+export * from './en/proofs.js';

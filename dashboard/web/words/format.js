@@ -1,0 +1,60 @@
+// Formats numbers and times in the browser's language, and fills them into texts.
+
+const NUMBER = new Intl.NumberFormat();
+const AMOUNT = new Intl.NumberFormat(undefined, { maximumFractionDigits: 20 });
+const LOCAL_TIME = new Intl.DateTimeFormat(undefined, { dateStyle: 'medium', timeStyle: 'long' });
+/** @type {[number, string][]} */
+const UNITS = [
+  [864e5, 'day'],
+  [36e5, 'hour'],
+  [6e4, 'minute'],
+  [1e3, 'second'],
+  [1, 'millisecond'],
+];
+const DURATIONS = UNITS.map(([size, unit]) => ({
+  size,
+  unit: new Intl.NumberFormat(undefined, { style: 'unit', unit }),
+}));
+
+/** @type {(value: number | bigint | string) => string} */
+export const number = value => NUMBER.format(typeof value === 'string' ? BigInt(value) : value);
+
+/**
+ * Intl formats decimal text exactly, whereas a number would be rounded.
+ * @type {(text: string) => string}
+ */
+export const amount = text => AMOUNT.format(/** @type {any} */ (text));
+
+/** @type {(ms: number | null | undefined) => string} */
+export function duration(ms) {
+  if (typeof ms !== 'number') return '–';
+  const { size, unit } = DURATIONS.find(({ size }) => Math.abs(ms) >= size) ?? DURATIONS[4];
+  return unit.format(Number((ms / size).toFixed(Math.abs(ms / size) < 10 && size <= 1e3 ? 1 : 0)));
+}
+
+/** @type {(date: Date) => string} */
+export const localTime = date => LOCAL_TIME.format(date);
+
+/**
+ * Replaces {0}, {1} and so on.
+ * @type {(template: string, ...values: (string | number | bigint)[]) => string}
+ */
+export const fill = (template, ...values) =>
+  template.replace(/{(\d)}/g, (_, at) => (typeof values[at] === 'string' ? `${values[at]}` : number(values[at])));
+
+/**
+ * Reads a height, which may have separators of thousands.
+ * @type {(text: string) => bigint | undefined}
+ */
+export const parseHeight = text =>
+  /^(\d{1,19}|\d{1,3}([\s,.'’]\d{3}){1,5})$/.test(text) ? BigInt(text.replace(/\D/g, '')) : undefined;
+
+/**
+ * Reads a date and time as in ISO 8601. It is local unless it names a zone; a date alone means the end of that day.
+ * @type {(text: string) => number}
+ */
+export function parseTime(text) {
+  const [, day, time = '23:59:59.999'] = /^(\d{4}-\d\d-\d\d)(?:[ T](.+))?$/.exec(text) ?? [];
+  // Date.parse would take 30 February for a day in March.
+  return new Date(day).toJSON()?.startsWith(day) ? Date.parse(`${day}T${time.replace(' UTC', 'Z')}`) : NaN;
+}

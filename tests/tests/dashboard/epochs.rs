@@ -1,0 +1,35 @@
+//! The page across changes of the committee and a rollback.
+
+use tests::load::set;
+use tests::testnet::Testnet;
+
+use crate::browser::Browser;
+use crate::proofs;
+use crate::sample::{genesis, signed};
+
+#[test]
+fn the_network_file_proves_blocks_of_later_committees_and_after_a_rollback() {
+    let mut browser = Browser::start();
+    let mut network = Testnet::start(1, 1);
+    let (client, file) = (network.client(0).clone(), network.home(0).path().join("etc/network.toml"));
+    browser.open(client.url());
+    browser.trust(&genesis(network.home(0), &file));
+    network.commit(0, &network.rotation(0));
+    network.wait("epoch 1", || (network.epoch(0) == 1).then_some(()).ok_or_else(String::new));
+    (0..2).for_each(|n| network.commit(0, &signed(&[set(&format!("meter-{n}"), n)])));
+    browser.go("").see("proposes block 3");
+    browser.go("block/1").see("change the vote key to");
+    browser.go("block/2").click("Check").see("Proven by");
+
+    browser.leave();
+    let block = client.get("/dag?start=0x2")["data"][0]["id"].take();
+    network.stop(0);
+    let home = network.home(0);
+    home.dgt(["rollback", "--to-height", "2", "--to-block", block.as_str().unwrap(), "--home", home.path().to_str().unwrap()]).ok();
+    network.start_node(0);
+    network.commit(0, &signed(&[set("meter-2", 2)]));
+    browser.open(client.url());
+    browser.go("block/3").click("Check").see("After a rollback, use the new file");
+    browser.go("check").click("Forget").trust(&genesis(network.home(0), &file));
+    proofs::compare(&mut browser, network.client(0), &file, 60);
+}

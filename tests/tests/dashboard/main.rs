@@ -1,0 +1,19 @@
+//! The dashboard in a real Chromium. Screenshots of every page and state go to `target/screenshots`.
+#![allow(
+    clippy::unwrap_used,
+    clippy::panic,
+    clippy::print_stdout,
+    reason = "a test fails by panicking, and prints figures"
+)]
+
+mod browser;
+mod busy;
+mod chromium;
+mod consortium;
+mod files;
+mod lone;
+mod proofs;
+mod proxy;
+mod sample;
+mod epochs;
+mod money;
