@@ -11,9 +11,9 @@ use tower_http::compression::CompressionLayer;
 
 use crate::limits::ApiLimits;
 use crate::routes::{
-    batches, blocks, certificates, dag, dec, legacy, docs, events, find, health, history, live, metrics, network, pages,
-    proofs, receipts, rejections, revisions, runs, state, status, statuses, subscriptions, transactions,
-    views,
+    batches, blocks, certificates, dag, dec, docs, events, find, health, history, legacy, live, metrics,
+    network, pages, proofs, receipts, rejections, revisions, runs, state, status, statuses, subscriptions,
+    transactions, views,
 };
 use crate::shared::{ApiContext, ApiState};
 use crate::{after, answers, error};

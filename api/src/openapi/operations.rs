@@ -60,8 +60,9 @@ pub(super) enum Parameter {
 }
 
 use Parameter::{
-    After, Family, PathAccount, FromEpoch, Head, Height, IdPrefix, Ids, IdsRequired, LastEventId, Limit, OwnLimit,
-    PathAddress, PathHeight, PathId, Prefix, Prefixes, Proof, Reverse, Signer, Start, Wait, WaitForBlock,
+    After, Family, FromEpoch, Head, Height, IdPrefix, Ids, IdsRequired, LastEventId, Limit, OwnLimit,
+    PathAccount, PathAddress, PathHeight, PathId, Prefix, Prefixes, Proof, Reverse, Signer, Start, Wait,
+    WaitForBlock,
 };
 
 impl Parameter {

@@ -2,10 +2,11 @@
 
 const SVG_TAGS = new Set(['svg', 'g', 'circle', 'path', 'text', 'title']);
 
-/** @type {(content: Content) => Node[]} */
-function nodesOf(content) {
-  if (Array.isArray(content)) return content.flatMap(nodesOf);
-  return content ? [typeof content === 'string' ? new Text(content) : content] : [];
+/** @type {(content: Content, nodes: Node[]) => Node[]} */
+function collect(content, nodes) {
+  if (Array.isArray(content)) for (const part of content) collect(part, nodes);
+  else if (content) nodes.push(typeof content === 'string' ? new Text(content) : content);
+  return nodes;
 }
 
 /**
@@ -22,19 +23,19 @@ export function el(selector, attributes = {}, ...content) {
     if (typeof value === 'function') element.addEventListener(name, value);
     else if (value || value === 0) element.setAttribute(name, `${value}`);
   }
-  element.append(...nodesOf(content));
+  element.append(...collect(content, []));
   return element;
 }
 
 /** @type {(parent: Element, ...content: Content[]) => void} */
-export const replace = (parent, ...content) => parent.replaceChildren(...nodesOf(content));
+export const replace = (parent, ...content) => parent.replaceChildren(...collect(content, []));
 
 /**
  * Like `replace`, but writes only what has changed, so that focus and selection stay. So do the old listeners.
  * @type {typeof replace}
  */
 export function patch(parent, ...content) {
-  const [before, after] = [[...parent.childNodes], nodesOf(content)];
+  const [before, after] = [childrenOf(parent), collect(content, [])];
   before.slice(after.length).forEach(node => node.remove());
   after.forEach((node, at) => {
     const old = before[at];
@@ -53,5 +54,12 @@ function update(old, node) {
     if (value === null) old.removeAttribute(name);
     else if (value !== old.getAttribute(name)) old.setAttribute(name, value);
   }
-  patch(old, [...node.childNodes]);
+  patch(old, childrenOf(node));
+}
+
+/** @type {(parent: Node) => ChildNode[]} */
+function childrenOf(parent) {
+  const children = [];
+  for (let child = parent.firstChild; child; child = child.nextSibling) children.push(child);
+  return children;
 }

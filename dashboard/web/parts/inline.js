@@ -75,7 +75,7 @@ export function copyButton(value) {
 export function time(ms) {
   const date = new Date(Number(ms));
   const datetime = date.toISOString();
-  const utc = date.getTimezoneOffset() !== 0 && el('small', {}, `${datetime.slice(0, 19).replace('T', ' ')} UTC`);
+  const utc = date.getTimezoneOffset() !== 0 && el('small', {}, `(${datetime.slice(0, 19).replace('T', ' ')} UTC)`);
   return el('time', { datetime, title: datetime }, localTime(date), ' ', utc);
 }
 

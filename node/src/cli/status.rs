@@ -68,7 +68,9 @@ fn print_status(out: &mut dyn Write, status: &Value) -> Result<()> {
         ],
     };
     let fault = node["fault"].as_str().map(|fault| ("fault", fault.to_owned()));
-    for (name, line) in lines.into_iter().chain(membership_lines(node)).chain(network_state(node)).chain(of_role).chain(fault) {
+    for (name, line) in
+        lines.into_iter().chain(membership_lines(node)).chain(network_state(node)).chain(of_role).chain(fault)
+    {
         writeln!(out, "{name:<9}  {}", printable(&line))?;
     }
     if count_of(node, "links") > 0 {

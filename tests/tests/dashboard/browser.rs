@@ -179,6 +179,9 @@ impl Browser {
             [("phone", "light", 390), ("dark", "dark", DESKTOP), ("light", "light", DESKTOP)]
         {
             self.emulate(scheme, width);
+            if !format!("{name}-{variant}").contains(&std::env::var("DGT_SCREENSHOTS").unwrap_or_default()) {
+                continue;
+            }
             let clip = json!({"x": 0, "y": 0, "width": width, "height": self.eval("document.body.scrollHeight"), "scale": 1});
             let params = json!({"clip": clip, "captureBeyondViewport": true, "optimizeForSpeed": true});
             let picture = self.chromium.call("Page.captureScreenshot", &params);

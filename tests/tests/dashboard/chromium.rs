@@ -55,7 +55,7 @@ impl Chromium {
             "--no-startup-window",
         ]);
         command.args(["--disable-extensions", "--disable-component-update"]);
-command.arg(format!("--host-resolver-rules=MAP {HOST} 127.0.0.1, MAP * ~NOTFOUND"));
+        command.arg(format!("--host-resolver-rules=MAP {HOST} 127.0.0.1, MAP * ~NOTFOUND"));
         command.arg(format!("--user-data-dir={}", folder.path().display())).env("TMPDIR", folder.path());
         let process = ProcessGroup(
             command.process_group(0).stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap(),

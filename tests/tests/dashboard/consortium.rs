@@ -5,7 +5,7 @@ use std::time::Instant;
 use serde_json::Value;
 use tests::client::Client;
 use tests::load::set;
-use tests::testnet::Testnet;
+use tests::testnet::{Testnet, wait};
 use txfamilies::bgt;
 
 use crate::browser::Browser;
@@ -40,26 +40,40 @@ fn a_network_is_browsed_verified_and_watched_through_failures() {
     every_page(&mut browser, &sample);
     network.wait_same_head();
     proofs::check_files(&mut browser, network.client(5), &sample);
-    proofs::compare(&mut browser, &client, &network_file, 1_000);
 
     browser.open(&Proxy::to(client.url()).url);
     by_keyboard(&mut browser, &sample);
     browser.open(client.url());
     lose_the_quorum(&mut browser, &mut network);
     lose_the_node(&mut browser, &mut network);
+    proofs::compare(&mut browser, network.client(0), &network_file, 1_000);
 }
 
 fn watch_a_view(browser: &mut Browser) {
     let rings = |outer: &str, inner: &str| format!("document.querySelector('.ring.{outer} + .ring.{inner}')");
+    // On a busy machine the newest view may have been nullified.
+    browser.see("in slow motion");
+    step_back_to(browser, "both rings double");
     browser.until(&rings("final", "final"));
     browser.screenshots("network");
     browser.click("Replay").until(&rings("open", "open"));
-    browser.until("document.querySelector('.ring + .ring.closed') && !probe.control('Pause').click()");
+    browser.until("document.querySelector('.ring + .ring.closed') && !probe.control('Pause')?.click()");
     browser.screenshots("network-paused");
     let view = "Number(/View (\\d+) in slow/.exec(probe.text())[1])";
     let shown = browser.eval(view);
     browser.click("← Earlier").until(&format!("{view} < {shown}"));
     browser.click("Resume").until(&format!("{view} >= {shown}"));
+}
+
+fn step_back_to(browser: &mut Browser, story: &str) {
+    wait(story, || {
+        let text = browser.eval("document.querySelector('.story').innerText").to_string();
+        if text.contains(story) {
+            return Ok(());
+        }
+        browser.click("← Earlier").until(&format!("document.querySelector('.story').innerText !== {text}"));
+        Err(text)
+    });
 }
 
 fn ten_questions(browser: &mut Browser, client: &Client, sample: &Sample) {
@@ -176,12 +190,9 @@ fn lose_the_quorum(browser: &mut Browser, network: &mut Testnet) {
     (0..16).for_each(|n| network.commit(0, &signed(&[set(&format!("unstable-{n}"), n)])));
     browser.until(r"/ down .*– – [1-9]/.test(probe.text())");
     browser.screenshots("network-unstable");
-    network.wait("a nullified view", || {
-        let text = browser.click("← Earlier").eval("probe.text()").to_string();
-        (text.contains("c2-4 leads, but no block") && text.contains("Silent: c2-4."))
-            .then_some(())
-            .ok_or(text)
-    });
+    browser.click("Pause");
+    step_back_to(browser, "c2-4 leads, but no block");
+    browser.click("Replay").until("/Nullified.*Silent: [^.]*c2-4/.test(probe.text())");
     browser.until("document.querySelector('.story .done:last-child')");
     browser.screenshots("network-nullified");
     browser.click("Resume");

@@ -25,7 +25,16 @@ fn the_network_file_proves_blocks_of_later_committees_and_after_a_rollback() {
     let block = client.get("/dag?start=0x2")["data"][0]["id"].take();
     network.stop(0);
     let home = network.home(0);
-    home.dgt(["rollback", "--to-height", "2", "--to-block", block.as_str().unwrap(), "--home", home.path().to_str().unwrap()]).ok();
+    home.dgt([
+        "rollback",
+        "--to-height",
+        "2",
+        "--to-block",
+        block.as_str().unwrap(),
+        "--home",
+        home.path().to_str().unwrap(),
+    ])
+    .ok();
     network.start_node(0);
     network.commit(0, &signed(&[set("meter-2", 2)]));
     browser.open(client.url());

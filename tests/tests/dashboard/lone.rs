@@ -198,7 +198,8 @@ fn proposals_and_replicas_are_shown() {
     browser.open(replica.client().url());
     browser.until("/REPLICA This copy.*Height 3 .*A replica hears no votes/.test(probe.text())");
     browser.screenshots("network-replica");
-    // The page of the REST interface has the same policy.
+    // The page of the REST interface has the same policy. It has no icon, which Chromium asks for.
+    browser.requests_may_fail = true;
     let docs = browser.eval("probe.control('REST').href");
     browser.chromium.call("Page.navigate", &json!({"url": docs}));
     browser.see("/state/{address}/history");
@@ -212,7 +213,8 @@ fn policies_roles_and_certificates_are_decoded_and_found_by_name() {
     lone.node.client().commit(&signed(&[
         identity::Payload::policy("staff", rules).transaction(),
         identity::Payload::role("transactor.batch_signer", "staff").transaction(),
-        xcert::Payload { verb: xcert::Verb::Set, owner: signer(), value: b"-----BEGIN".to_vec() }.transaction(),
+        xcert::Payload { verb: xcert::Verb::Set, owner: signer(), value: b"-----BEGIN".to_vec() }
+            .transaction(),
     ]));
     browser.search("staff").see(&format!("Value permit {}, deny \"*\"", signer()));
     browser.search("transactor.batch_signer").see("policy staff role transactor.batch_signer: policy staff");

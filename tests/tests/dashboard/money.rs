@@ -38,7 +38,8 @@ fn the_coin_accounts_and_payments_are_shown_with_exact_amounts() {
     ] {
         lone.dgt(&format!("dec {command}")).ok();
     }
-    let [alice, bob] = ["alice", "bob"].map(|name| lone.dgt(&format!("dec account id {name}.pub")).ok().trim().to_owned());
+    let [alice, bob] =
+        ["alice", "bob"].map(|name| lone.dgt(&format!("dec account id {name}.pub")).ok().trim().to_owned());
     let balance = "123,456,648.750000001";
 
     browser.go("").click("Money").see("Supply 9,000,000,000 CHF");
@@ -47,7 +48,8 @@ fn the_coin_accounts_and_payments_are_shown_with_exact_amounts() {
     }
     browser.screenshots("money");
     browser.search(&alice).see(&format!("Balance {balance}"));
-    browser.until("/send -100.25 123,456,688.750000001 .* rent-may.*order-17 40 .*GOLD 2.5/.test(probe.text())");
+    browser
+        .until("/send -100.25 123,456,688.750000001 .* rent-may.*order-17 40 .*GOLD 2.5/.test(probe.text())");
     browser.click("Check").see("Consistent");
     browser.screenshots("account");
     browser.click("send").see("123,456,789.000000001 123,456,688.750000001");

@@ -27,7 +27,8 @@ const KEEP_ALIVE: u64 = 5 * SECOND;
 const BLOCKS: usize = 10;
 /// How long a view that has ended is held back, so that its late votes are included.
 const LATE_VOTES: Duration = Duration::from_millis(100);
-/// After this time a view is reported even if it has not ended.
+/// This long after its proposal, a view is reported even if it has not ended. Without a proposal, the last view of an
+/// idle network never ends.
 const STUCK: Duration = Duration::from_secs(2);
 /// Smaller changes of a peer's clock offset are noise.
 const CLOCK_STEP_MS: i64 = 100;
@@ -116,7 +117,7 @@ fn view_event(api: &ApiState) -> Option<Bytes> {
     let is_older = |at: Option<Instant>, age| at.is_some_and(|at| at.elapsed() >= age);
     let settled = |record: &ViewRecord| {
         let is_settled =
-            is_older(record.finalized.or(record.nullified), LATE_VOTES) || is_older(record.began(), STUCK);
+            is_older(record.finalized.or(record.nullified), LATE_VOTES) || is_older(record.proposed, STUCK);
         is_settled.then(|| ViewShape::of(record))?
     };
     api.metrics.pipeline().views().newest(1, settled).first().map(|view| event("view", view))
