@@ -21,10 +21,10 @@ pub(super) fn of(
 ) -> Roster {
     let mut peers: BTreeMap<NetKey, PeerConfig> = BTreeMap::new();
     for (id, validator) in epoch.topology.validators() {
-        // The setting takes precedence, but it may still name a machine that has been replaced.
+        // The ledger's address comes first, because the setting may still name the place's previous machine.
         let addresses = in_order(
-            configured(settings, &epoch.topology, id),
             membership.addresses.get(&validator.name).map(String::as_str),
+            configured(settings, &epoch.topology, id),
         );
         peers.insert(
             validator.net_key,

@@ -98,7 +98,8 @@ pub(super) fn of_outsider(
             return Ok(SeatStatus { leaving, ..SeatStatus::default() });
         }
         (None, None, None) => {
-            "no proposal lists this node's keys: a member must run the command that `dgt join` printed"
+            "no proposal lists this node's keys in the blocks copied so far: a member must run the command that \
+             `dgt join` printed"
                 .to_owned()
         }
     };

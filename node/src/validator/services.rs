@@ -164,7 +164,10 @@ impl StatusSource for ValidatorStatus {
     fn not_ready(&self) -> Option<String> {
         match &self.term.get().activity {
             Activity::Votes { engine, .. } => engine.not_ready(),
-            Activity::Follows { services, .. } => services.status.not_ready(),
+            Activity::Follows { services, .. } => services.status.fault().or_else(|| {
+                let behind = services.status.not_ready()?;
+                Some(self.context.seat.lock().leaving.clone().map_or(behind, |leaving| leaving.detail))
+            }),
         }
     }
 

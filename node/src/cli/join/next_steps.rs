@@ -41,6 +41,9 @@ pub(super) fn for_members(
     for arguments in change.steps.iter().filter_map(arguments) {
         writeln!(out, "  dgt topology {arguments}{}", connection.flag())?;
     }
+    if let [ChangeStep::Replace { name, .. }] = &change.steps[..] {
+        writeln!(out, "There already is a validator {}: this replaces its machine.", printable(name))?;
+    }
     if let Err(reason) = membership.check(change) {
         writeln!(out, "As it stands, that change will be refused. {}.", printable(&reason))?;
     }

@@ -111,7 +111,10 @@ impl Starting {
         if self.member.process().is_none() {
             return Some("it has not locked its keys yet".to_owned());
         }
-        self.member.admin().probe(path, PROBE).err().map(|error| format!("{error:#}"))
+        let error = self.member.admin().probe(path, PROBE).err()?;
+        // A node that has left the committee may never be ready again.
+        let status = self.member.connection().probe("/status", PROBE).unwrap_or_default();
+        status["data"]["node"]["leaving"].is_null().then(|| format!("{error:#}"))
     }
 
     fn has_ended(&mut self) -> bool {
