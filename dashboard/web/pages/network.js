@@ -8,7 +8,7 @@ import { health } from '../parts/health.js';
 import { button } from '../parts/inline.js';
 import { card, commands, curl, dgt, failure, heading, loading, note } from '../parts/layout.js';
 import { Player, compareViews } from '../parts/player.js';
-import { footer, table } from '../parts/table.js';
+import { footer } from '../parts/table.js';
 import { validatorTable } from '../parts/validators.js';
 import { labels, network as words } from '../words/en.js';
 

@@ -9,6 +9,7 @@ use tests::workspace;
 
 use crate::chromium::{Chromium, HOST};
 
+const SHIFT: u8 = 8;
 const DESKTOP: u64 = 1280;
 
 pub(crate) struct Browser {
@@ -102,6 +103,7 @@ impl Browser {
     /// Presses keys, whose names are separated by spaces.
     pub(crate) fn press(&mut self, keys: &str) -> &mut Self {
         for key in keys.split(' ') {
+            let (key, modifiers) = key.strip_prefix("Shift+").map_or((key, 0), |key| (key, SHIFT));
             let (code, text) = match key {
                 "Tab" => (9, ""),
                 "Enter" => (13, "\r"),
@@ -109,7 +111,9 @@ impl Browser {
                 character => (0, character),
             };
             for kind in ["keyDown", "keyUp"] {
-                let event = json!({"type": kind, "key": key, "text": text, "windowsVirtualKeyCode": code});
+                let event = json!({
+                    "type": kind, "key": key, "modifiers": modifiers, "text": text, "windowsVirtualKeyCode": code,
+                });
                 self.chromium.call("Input.dispatchKeyEvent", &event);
             }
         }

@@ -158,8 +158,9 @@ fn every_page(browser: &mut Browser, sample: &Sample) {
 
 /// Presses Tab until the focus is on a control that matches.
 fn tab_to<'a>(browser: &'a mut Browser, selector: &str) -> &'a mut Browser {
+    let key = if selector.starts_with("header") { "Shift+Tab" } else { "Tab" };
     let has_focus = format!("{selector}:focus-visible");
-    assert!((0..100).any(|_| browser.press("Tab").count(&has_focus) == 1), "Tab does not reach {selector}");
+    assert!((0..100).any(|_| browser.press(key).count(&has_focus) == 1), "Tab does not reach {selector}");
     browser
 }
 
@@ -167,7 +168,7 @@ fn by_keyboard(browser: &mut Browser, sample: &Sample) {
     browser.press("g b").see("Leader View Id");
     assert_eq!(browser.count("h1:focus"), 1);
     browser.press("j j k Enter").see("Who decided it");
-    tab_to(browser, "[href='#/transactions']").press("Enter").see("open bob");
+    tab_to(browser, "header [href='#/transactions']").press("Enter").see("open bob");
     browser.press("j Enter").see("What it changed");
     tab_to(browser, ".primary").press("Enter").see("Consistent");
     browser.press("g s").see("Who votes on a change");
@@ -175,7 +176,7 @@ fn by_keyboard(browser: &mut Browser, sample: &Sample) {
     browser.press("j Enter").see("create game lunch");
     browser.search(&sample.large_batch).see("COMMITTED");
     browser.search("AB.ab1").see("c2-1, AB.ab1");
-    tab_to(browser, "[href='#/check']").press("Enter").see("A proof from another node");
+    tab_to(browser, "header [href='#/check']").press("Enter").see("A proof from another node");
     browser.screenshots("check");
     browser.press("?").see("Next row");
     browser.screenshots("shortcuts");
