@@ -83,12 +83,16 @@ export const dec = {
     } = asMap(decodeCbor(bytes).val);
     const value = unwrap(unwrap(asMap(Value)));
     const fields = Verb === 'faucet' ? value : asMap(value[Verb] ?? value[Verb.replace('token_', '')]);
-    const [subject, receiver] = [name === COIN ? words.dec.coin : sentence('{0}', name), To?.[0]?.[0]];
     const { val, ...rest } = fields;
-    const action = ['send', 'pay'].includes(Verb)
-      ? [sentence(words.dec.payment, Verb, `${val}`), subject, sentence(words.dec.to, receiver), notation(rest)]
-      : [Verb, subject, receiver && sentence(words.dec.to, receiver), notation(fields)];
-    return action.filter(part => part && part !== '{}').join(' ');
+    const subject = name !== COIN && sentence('{0}', name);
+    const action = [
+      Verb.replace('_', ' '),
+      val !== undefined && sentence('{0}', `${val}`),
+      ['send', 'pay'].includes(Verb) ? fill(words.dec.from, subject || words.dec.pool) : subject,
+      To?.[0] && sentence(words.dec.to, To[0][0]),
+    ];
+    const details = Object.entries(rest).map(([key, it]) => `${sentence('{0}', key)} ${notation(it)}`);
+    return [action.filter(Boolean).join(' '), ...details].join(', ');
   },
   state: {
     namespace,

@@ -83,7 +83,7 @@ export function showVerdict(verdict) {
       ? notice('good', words.proven)
       : notice('warn', words.consistent, link(href('check'), words.addTrust)),
     facts(
-      [labels.block, [number(header.height), ', ', time(header.time)]],
+      [labels.block, [number(header.height), ' · ', time(header.time)]],
       [words.signedBy, signers.length > 0 && text(signers.join(', '), Infinity)],
       [labels.transaction, transactionId && id(transactionId)],
       [labels.action, transaction && longText(describePayload(transaction.family, transaction.payload))],

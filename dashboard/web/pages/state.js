@@ -59,7 +59,7 @@ async function values(visit, prefix) {
     prefix === SETTINGS && loading(visit, () => rules(visit, block.id)),
     card(
       stateOf(prefix)?.title ?? prefix,
-      note(words.afterBlock, blockLink(block.block_num), ', ', time(block.time_ms)),
+      note(words.afterBlock, blockLink(block.block_num), ' · ', time(block.time_ms)),
       data.length
         ? valueList(data, at, pager(visit, paging.next_position, { at: block.block_num }))
         : [note(words.noValues), dgt('bgt set alice 100')],

@@ -45,7 +45,7 @@ async function content(visit) {
       facts(
         [labels.name, name && longText(name)],
         [labels.value, valueText(value, longText)],
-        [words.afterBlock, [blockLink(block.block_num), ', ', time(block.time_ms)]],
+        [words.afterBlock, [blockLink(block.block_num), ' · ', time(block.time_ms)]],
         [
           labels.address,
           [id(address), ' ', link(href('state', namespace, { at }), stateOf(address)?.title ?? namespace)],

@@ -165,8 +165,8 @@ fn a_ledger_is_followed_from_empty_to_pruned() {
         .see("PENDING The batch waits for a block. Reason The dependency");
     browser.screenshots("batch-pending");
 
-    lone.dgt("proposal create dgt.state.keep_versions=16").ok();
-    (0..50).for_each(|n| client.commit(&signed(&[set(&format!("filler-{n}"), n)])));
+    lone.dgt("proposal create dgt.state.keep_versions=64").ok();
+    (0..70).for_each(|n| client.commit(&signed(&[set(&format!("filler-{n}"), n)])));
     browser.go("blocks").click("Older").until("probe.control('Newer') && probe.control('0')");
     browser.fill("[name=at]", "1999-03-01").see("did not exist at that time");
     browser.search("alice").see("The history ends here");

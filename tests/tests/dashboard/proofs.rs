@@ -51,7 +51,7 @@ fn paths(client: &Client) -> impl Iterator<Item = String> {
     let paths: Vec<_> =
         blocks.iter().map(|block| format!("/blocks/{}/certificate", id(block))).chain(inclusions).collect();
     paths.into_iter().chain((0..).map(move |n| {
-        let address = intkey::address(&format!("meter-{}", n / blocks.len()));
+        let address = intkey::address(&format!("{}-{}", ["meter", "absent"][n % 2], n / blocks.len()));
         format!("/state/{address}?proof=true&head={}", id(&blocks[n % blocks.len()]))
     }))
 }

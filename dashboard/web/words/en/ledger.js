@@ -80,8 +80,8 @@ export const families = {
   },
   dec: {
     title: 'Money',
-    coin: 'the coin',
-    payment: '{0} {1} from',
+    pool: 'a pool',
+    from: 'from {0}',
     to: 'to {0}',
     hold: 'set aside by {0} for {1}',
     token: 'supply {0}, issued by {1}',
