@@ -36,7 +36,7 @@ pub(crate) fn spare(topology: &Topology) -> String {
     occupied(topology).map(of_cluster).collect::<Vec<_>>().join(", ")
 }
 
-/// How many nodes may be down, whichever they are.
+/// How many nodes may be down in the worst case.
 pub(crate) fn spare_anywhere(topology: &Topology) -> usize {
     Quorum::of(topology).may_fail(topology.validators().map(|(id, _)| id)).unwrap_or(0)
 }

@@ -1,4 +1,4 @@
-//! Presents the records of the family dec to the REST interface. Amounts are decimal text, because many JSON parsers
+//! Renders the records of the dec family for the REST interface. Amounts are decimal text, because many JSON parsers
 //! would round them.
 
 use api::{AccountChange, CoinError, CoinSource, StateAtHeight};
@@ -11,7 +11,7 @@ use txfamilies::dec::{
     RecordKind, RecordName,
 };
 
-/// The most holds and tokens shown with an account. Strangers can send it any number of tokens.
+/// Maximum number of holds, and of tokens, listed with an account. Anyone can send an account any number of tokens.
 const LISTED: usize = 1_000;
 
 pub(crate) struct DecRecords;
@@ -48,7 +48,8 @@ impl CoinSource for DecRecords {
         let holdings: Vec<Holding> = records_of(state, RecordGroup::Holdings, account.id)?;
         let mut shown = summary(&account);
         shown["owners"] = signers(&account.signers(|| coin(state))?);
-        // A prefix has only 88 bits of the account, so someone could make two accounts that share it.
+        // Filter by owner: an address prefix contains only 88 bits of the account id, so two accounts could be crafted
+        // to share one.
         let own_holds = holds.iter().take(LISTED).filter(|it| it.payer == account.id);
         let own_holdings = holdings.iter().take(LISTED).filter(|it| it.account == account.id);
         shown["holds"] = own_holds.map(|it| hold(it, &account)).collect();

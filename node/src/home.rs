@@ -116,14 +116,14 @@ impl Home {
         self.root.join("keys")
     }
 
-    /// Identifies the last run of this node. It is never part of a backup: that is how a restored vote store
-    /// is recognised.
+    /// The file that identifies the last run of this node. It is never part of a backup: that is how a restored vote
+    /// store is recognised.
     pub(crate) fn vote_generation_file(&self) -> PathBuf {
         self.keys().join("vote-generation")
     }
 
-    /// Names the newest epoch that this node has entered, once it has seen a boundary. From then on, its keys and peers
-    /// need not be in the network file.
+    /// The file that records the newest epoch this node has entered, created at its first boundary. From then on, the
+    /// node's keys and peers need not be in the network file.
     pub(crate) fn changed_committee_marker(&self) -> PathBuf {
         self.keys().join("committee-changed")
     }

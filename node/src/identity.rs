@@ -169,7 +169,8 @@ impl Identity {
             keys.write(home)?;
         }
         let Some(file) = &self.new_file else { return Ok(()) };
-        // Do this before replacing the network file, so that rerunning the command after a crash finishes the job.
+        // Discard the stale ledger before replacing the network file, so that rerunning the command after a crash
+        // finishes the job.
         if self.is_ledger_stale {
             unused::discard(&home.data())?;
         }

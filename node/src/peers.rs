@@ -168,7 +168,7 @@ mod tests {
         assert_eq!(listen_address(&Settings::default(), &network(1).topology).unwrap(), None);
         assert!(
             listen_address(&settings(&[]), &network(1).topology).unwrap().is_some(),
-            "it may want to grow"
+            "a network of one may listen, so that other nodes can join"
         );
     }
 

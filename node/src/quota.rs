@@ -8,7 +8,8 @@ use ledger_types::topology::NetKey;
 use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-/// The quotas of all peers for one kind of frame. Only keys that the members have admitted get a link, and so a quota.
+/// The quotas of all peers for one kind of frame. The map is bounded, because only keys that the members have admitted
+/// can open a link.
 pub(crate) struct PeerQuotas {
     by_peer: Mutex<BTreeMap<NetKey, Arc<InboxQuota>>>,
     frames: usize,

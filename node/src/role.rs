@@ -10,7 +10,7 @@ use tokio::sync::watch;
 
 use crate::fault::Fault;
 
-/// What every role works with. It outlasts epochs.
+/// The resources that every role uses. They outlive epochs.
 #[derive(Clone)]
 pub(crate) struct RoleContext {
     pub(crate) ledger: Arc<Ledger>,
@@ -24,7 +24,8 @@ pub(crate) struct RoleContext {
 
 /// Dropping a role stops its threads, and syncs all committed blocks to disk.
 pub(crate) trait RunningRole {
-    /// The height that the ledger must reach before the node serves: what was final before the restart.
+    /// The height that the ledger must reach before the node serves requests: the highest that was final before the
+    /// restart.
     fn recovered_height(&self) -> u64 {
         0
     }

@@ -1,4 +1,4 @@
-//! Listens, and serves the REST interface and the admin port.
+//! Binds and serves the REST interface and the admin port.
 
 use std::net::SocketAddr;
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! Answers the API's questions about the state of the node.
+//! Provides the API with the node's status.
 
 use std::sync::Arc;
 

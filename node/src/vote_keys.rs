@@ -29,7 +29,8 @@ pub(crate) struct StoredVoteKey {
 }
 
 impl VoteKeys {
-    /// Tries twice, because the node and `dgt rotate` each remove key files while the other may be reading them.
+    /// Reads all vote keys. Tries twice, because the node and `dgt rotate` each remove key files while the other may be
+    /// reading them.
     pub(crate) fn read(home: &Home) -> Result<Self> {
         Self::read_once(home).or_else(|_| Self::read_once(home))
     }
@@ -76,13 +77,14 @@ impl VoteKeys {
             }
             self.files(&name).write(&old.private, true)?;
         }
-        // A private key is readable without its public one, but not beside that of another key.
+        // Remove the old public key first: a private key can be read without a .pub file, but not with a mismatched
+        // one.
         self.remove(&[self.files(CURRENT).public])?;
         self.files(CURRENT).write(&next.private, true)?;
         self.remove(&[self.files(NEXT).public, self.files(NEXT).private])
     }
 
-    /// The private files of all keys but `vote`.
+    /// The private key files of all keys except `vote`.
     pub(crate) fn rotation_files(&self) -> Vec<PathBuf> {
         self.keys.iter().filter(|key| key.name != CURRENT).map(|key| self.files(&key.name).private).collect()
     }
@@ -92,7 +94,7 @@ impl VoteKeys {
         self.named(NEXT)
     }
 
-    /// Unlike [`Self::next`], looks at the folder again.
+    /// Whether `vote.next` still exists. Unlike [`Self::next`], this checks the disk.
     pub(crate) fn is_next_on_disk(&self) -> bool {
         self.files(NEXT).private.exists()
     }
@@ -107,7 +109,8 @@ impl VoteKeys {
         Ok(StoredVoteKey { name: NEXT.to_owned(), public: VoteKey(ed25519(&private)?), private })
     }
 
-    /// Deletes the retired keys that are neither in the committee nor `awaited` there, and returns their names.
+    /// Deletes the retired keys that are neither in the committee nor in `awaited` (the keys of pending changes), and
+    /// returns their names.
     pub(crate) fn forget(&self, committee: &Topology, awaited: &[VoteKey]) -> Result<Vec<&str>> {
         let is_listed = |key: &StoredVoteKey| committee.find(&key.public).is_some();
         ensure!(

@@ -24,7 +24,7 @@ impl VoteStore for LedgerVotes {
     }
 }
 
-/// The vote store of a process that has already searched it for damage. Loading it skips the archive.
+/// The vote store of a process that has already checked it for damage. Loading skips the finalization archive.
 pub(crate) struct LiveVotes(pub(crate) Arc<Ledger>);
 
 impl VoteStore for LiveVotes {

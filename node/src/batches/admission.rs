@@ -14,7 +14,7 @@ pub(super) const LATE_MS: u64 = 10_000;
 
 pub(crate) struct Admission {
     pub(super) pool: Arc<Pool>,
-    /// Batches of peers that are not admitted yet.
+    /// Batches from peers that have not been admitted yet.
     pub(super) arriving: Arc<Arriving>,
     reader: Reader,
     clock: Clock,

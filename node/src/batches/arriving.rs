@@ -41,8 +41,8 @@ pub(super) struct Begun {
     permit: Arc<Permit>,
 }
 
-/// A batch with valid signatures. It counts as arriving until this is dropped, when the batch is in the pool
-/// or not needed.
+/// A batch with valid signatures. It counts as arriving until this guard is dropped, which happens once the batch is in
+/// the pool or no longer needed.
 pub(super) struct VerifiedBatch {
     pub(super) batch: Verified<Batch>,
     _end: End,
@@ -104,7 +104,7 @@ impl Arriving {
         });
     }
 
-    /// The invalid batch that a peer sent, if any. Each is returned only once.
+    /// What was wrong with the last invalid batch from this peer, if any. Each offence is returned only once.
     pub(super) fn offence(&self, of: NetKey) -> Option<String> {
         self.held.lock().offences.remove(&of)
     }
@@ -126,7 +126,7 @@ impl ArrivingBatches {
 }
 
 impl Begun {
-    /// Verifies the batch. If its signatures are invalid, returns `None` and records that for its sender.
+    /// Verifies the batch. If its signatures are invalid, returns `None` and records an offence against its sender.
     pub(super) fn verify(self) -> Option<VerifiedBatch> {
         let Self { batch, end, permit } = self;
         match batch.verify() {

@@ -24,8 +24,8 @@ use crate::thread::Joined;
 
 /// Bytes of batches that one job verifies, unless a single batch is larger. This takes a few milliseconds.
 const PIECE_BYTES: usize = 16 << 10;
-/// Bytes of batches that are admitted together, unless a single submission is larger. The limit is low
-/// because the peers should receive a batch soon after it enters the pool.
+/// Bytes of batches that are admitted together, unless a single submission is larger. The limit is low because peers
+/// should receive a batch soon after it enters the pool.
 const GROUP_BYTES: usize = 64 << 10;
 /// Maximum bytes of client batches accepted but not yet admitted; further submissions wait. Each batch is
 /// charged its encoded size plus `BATCH_BYTES` of memory overhead.

@@ -36,9 +36,9 @@ impl Collector {
         Self { admission, pool_changed: Box::new(pool_changed) }
     }
 
-    /// Looks for batches in the pool, among the arriving batches, and in the batch list that a peer sent. Any
-    /// that are not in the pool yet are verified immediately and added if there is room, because the
-    /// proposal's view may fail, and a peer that answers in parts must not be asked for the same part twice.
+    /// Looks for batches in the pool, among the arriving batches, and in the batch list that a peer sent. Any that are
+    /// not in the pool yet are verified immediately and added if there is room. They are kept because the proposal's
+    /// view may fail, and a peer that answers in parts must not be asked for the same part twice.
     pub(crate) fn collect(
         &self,
         wanted: Vec<BatchId>,

@@ -77,7 +77,7 @@ impl PeerIntake {
         let hold = move || batches.hold(from, frame, permit);
         match is_small {
             true => hold(),
-            // The runtime is stopping, so nothing could verify them.
+            // If the task is cancelled, the runtime is stopping, so the batches could not be verified anyway.
             false => spawn_blocking(hold).await.unwrap_or(Ok(())),
         }
     }
@@ -126,7 +126,7 @@ fn admit_all(checked: &Receiver<Vec<VerifiedBatch>>, admission: &Admission, engi
         let group: Vec<Vec<VerifiedBatch>> = std::iter::once(first).chain(checked.try_iter()).collect();
         let mut is_new = false;
         for VerifiedBatch { batch, .. } in group.iter().flatten() {
-            // It may have been committed while it waited.
+            // The batch may have been decided while it was queued.
             match admission.is_decided(&batch.id) {
                 Ok(false) => {}
                 Ok(true) => continue,

@@ -72,7 +72,7 @@ impl Drop for Verifiers {
 
 impl SharedJobs {
     fn work(&self) {
-        // If the system does not allow it, the threads keep the normal priority.
+        // If this fails, the threads keep the normal priority.
         let _ = rustix::process::nice(NICENESS);
         while let Some((source, job)) = self.next() {
             let begun = Instant::now();

@@ -21,7 +21,7 @@ pub(super) struct AdminKey {
 }
 
 impl AdminKey {
-    /// The user's private key. Fails unless it is among the public keys that are authorized for the action.
+    /// The user's private key. Fails unless its public key is authorized for the action.
     pub(super) fn among(&self, authorized: &[String], action: &str) -> Result<PrivateKey> {
         let path = match &self.key {
             Some(path) => path.clone(),

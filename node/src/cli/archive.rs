@@ -15,7 +15,7 @@ use crate::clock::wall_ms;
 use crate::home::Home;
 use crate::runs::{self, ChainSource, Fetched, RunReader, RunVerifier};
 
-/// How long a request waits for a new block, and so how late a file may be finished.
+/// How long a request waits for a new block. Finishing a file can be delayed by up to this long.
 const POLL: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Args)]
@@ -62,7 +62,8 @@ impl Archive {
             });
             run.iter().try_for_each(|run| archive.append(run))?;
             requests_without_blocks = if run.is_some() { 0 } else { requests_without_blocks + 1 };
-            // A busy network always has another block, so one that is newer than this command ends it too.
+            // A busy network always has another block, so also stop at the first block created after this command
+            // started.
             let is_new = run.is_some_and(|run| run.last().time_ms > began_ms);
             is_done = self.every.is_none() && (is_new || requests_without_blocks >= self.from.len());
             let age = if is_done { Duration::ZERO } else { self.every.unwrap_or(Duration::MAX) };

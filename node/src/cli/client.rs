@@ -63,7 +63,7 @@ impl Connection {
         }
     }
 
-    /// Gets the value in the state at the address of a setting.
+    /// Gets the raw state value at a setting's address.
     pub(super) fn setting_value(&self, key: &str) -> Result<Option<Vec<u8>>> {
         let found = self.find(&format!("/state/{}", setting::address(key)), &[])?;
         found.map(|found| bytes_at(&found, "/data")).transpose()

@@ -73,7 +73,7 @@ fn check_peers(home: &Home, settings: &Settings) -> Result<()> {
     let own = VoteKeys::read(home).ok().and_then(|keys| Some(keys.seat_in(topology)?.0));
     let is_complete = topology.validators().all(|(id, _)| Some(id) == own || addresses.contains_key(&id));
     match peers::refuse_strangers(&strangers) {
-        // As at the start: these nodes may be about to join.
+        // Not an error, just as in `dgt start`: the unknown nodes may be about to join.
         Err(error) if is_complete => eprintln!("warning: {error}"),
         checked => checked?,
     }

@@ -51,7 +51,7 @@ struct Written {
     transaction: Value,
     /// SET or DELETE.
     kind: String,
-    /// As an item of `/state`.
+    /// The value, in the format of a `/state` item.
     value: Value,
 }
 

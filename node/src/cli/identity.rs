@@ -138,7 +138,8 @@ impl Signing {
     }
 }
 
-/// Says what to do where the ledger would only answer that the family is unknown.
+/// Fails with upgrade instructions if the network's protocol is too old. The ledger itself would only report an unknown
+/// family.
 fn require_protocol(connection: &Connection) -> Result<()> {
     let (key, needed) = (setting::PROTOCOL, Protocol::V2.number());
     let protocol = read_setting(connection, key)?.and_then(|value| value.parse().ok());
@@ -161,7 +162,8 @@ fn allowed_keys(connection: &Connection) -> Result<Vec<String>> {
     Ok(keys)
 }
 
-/// The ledger stores a role of any name, so a misspelled one would leave the network open without notice.
+/// Warns about a role that has no effect. The ledger accepts any role name, so a typo would silently leave the network
+/// open.
 fn warn_unless_enforced(role: &str) {
     let families = txfamilies::registry().describe_all();
     let restricted = families

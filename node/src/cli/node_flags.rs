@@ -82,7 +82,7 @@ pub(super) fn settings_of(home: &Home) -> Result<Settings> {
     Ok(resolve(file.as_deref(), environment(), [])?.settings)
 }
 
-/// The environment's variables. Text that is not Unicode becomes an invalid value, which is refused like others.
+/// The environment variables. Non-Unicode text is converted lossily and then validated like any other value.
 pub(super) fn environment() -> Vec<(String, String)> {
     let text = |text: std::ffi::OsString| text.to_string_lossy().into_owned();
     std::env::vars_os().map(|(name, value)| (text(name), text(value))).collect()

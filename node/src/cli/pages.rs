@@ -61,7 +61,7 @@ pub(super) struct End {
     pub(super) head: Option<String>,
     /// The value of `--start` that continues the list.
     next: Option<String>,
-    /// In a history, the height below which the state was pruned.
+    /// For a history query, the height below which the state was pruned.
     oldest_state: Option<String>,
 }
 

@@ -1,4 +1,4 @@
-//! The choice of a quorum rule, and its consequences in words.
+//! Chooses a quorum rule and explains its consequences.
 
 use std::io::Write;
 
@@ -58,7 +58,8 @@ impl QuorumChoice {
         network.with_rule(rule)
     }
 
-    /// The flag after a separator, to repeat the choice in another command. Empty if it was not given.
+    /// The `--quorum` flag prefixed with `separator`, for repeating the choice in another command. Empty if it was not
+    /// given.
     pub(super) fn flag(self, separator: &str) -> String {
         self.quorum.map(|by| format!("{separator}--quorum={}", rule_name(by.into()))).unwrap_or_default()
     }
@@ -87,7 +88,7 @@ pub(super) fn print_advice(out: &mut dyn Write, topology: &Topology) -> Result<(
     Ok(())
 }
 
-/// How many nodes may be down, whichever they are.
+/// Describes how many nodes may be down in the worst case.
 pub(super) fn tolerance(topology: &Topology) -> String {
     match clusters::spare_anywhere(topology) {
         0 => "one node that is down can stop the network".to_owned(),

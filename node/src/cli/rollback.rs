@@ -67,7 +67,7 @@ impl Rollback {
             report(out, "would roll", &undone, before, after)?;
             return report_committee(out, committee, &home);
         }
-        // This comes first: from here on, a node does not start until the rollback is complete.
+        // Update the network file first: from then on, the node refuses to start until the rollback is complete.
         if step == Step::Whole {
             tell(&network, &rollback)?;
         }
@@ -255,6 +255,6 @@ mod tests {
         assert_eq!(step(&once, &once, &to(5), Some(once.current())).unwrap(), Step::Whole);
         assert_eq!(step(&once, &once, &to(4), None).unwrap(), Step::Whole);
         assert_eq!(step(&once, &twice, &to(5), None).unwrap(), Step::Rest);
-        assert_eq!(step(&never, &twice, &to(5), None).unwrap(), Step::Rest, "one after the other");
+        assert_eq!(step(&never, &twice, &to(5), None).unwrap(), Step::Rest, "rollbacks run in order");
     }
 }

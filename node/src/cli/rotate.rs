@@ -1,5 +1,5 @@
-//! `dgt rotate`. The new key is on disk before the ledger learns of it, and every further attempt uses the same key.
-//! So the command can be interrupted at any point.
+//! `dgt rotate`. The command can be interrupted at any point: the new key is on disk before the ledger learns of it,
+//! and every retry uses the same key.
 
 use std::io::Write;
 use std::os::unix::fs::MetadataExt as _;
@@ -62,7 +62,8 @@ impl Rotate {
     }
 }
 
-/// A validator would lose its vote if the new key were written to a copy of its folder, or by another user.
+/// Checks that the running node will be able to read the new key. A validator would lose its vote if the new key were
+/// written to a copy of its folder, or by another user.
 fn check_node_can_read(home: &Home) -> Result<()> {
     let lock = home.vote_lock();
     if let Ok(owner) = lock.metadata().map(|lock| lock.uid()) {

@@ -26,7 +26,7 @@ impl Kind {
     /// The list to search, the JSON pointer to an item's id, and the name of such an id in messages.
     fn list(self) -> (&'static str, &'static str, &'static str) {
         match self {
-            // Block ids without the blocks' contents.
+            // `/dag` lists block ids without the blocks' contents.
             Self::Block => ("/dag", "/id", "block id"),
             Self::Batch => ("/batches", "/header_signature", "batch id"),
             Self::Transaction => ("/transactions", "/header_signature", "transaction id"),

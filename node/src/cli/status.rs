@@ -113,7 +113,7 @@ fn going(node: &Value) -> String {
     rate.unwrap_or_default() + &remaining.unwrap_or_default()
 }
 
-/// The validators with proven equivocation.
+/// The validators proven to have equivocated.
 fn offenders(node: &Value) -> Result<String> {
     let offenders = node["offenders"].as_array().map(Vec::as_slice).unwrap_or_default();
     let shown = |offender: &Value| {

@@ -105,7 +105,7 @@ fn proof(node: &Connection, id: &str, network: &Path) -> Result<Value> {
         Ok::<_, anyhow::Error>(node.get(&(path_of(resource, id)? + "/proof"), &[])?["data"].take())
     };
     let mut transaction = fetch("transactions")?;
-    // A proof's own list of epochs may end early.
+    // The proof's list of epochs may be truncated, so replace it with the full history.
     if let Some(epochs) = transaction.pointer_mut("/block/epochs") {
         let trusted = read_network(network)?.lineage().current();
         *epochs = NetworkHistory::fetch(node, trusted)?.answer["epochs"].take();

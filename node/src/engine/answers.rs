@@ -1,5 +1,5 @@
-//! The thread that answers peers' requests for blocks and batches. It may have to read megabytes from files,
-//! which the driver must not wait for.
+//! The thread that answers peers' requests for blocks and batches. An answer may require reading megabytes from disk,
+//! which must not block the driver.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -50,7 +50,7 @@ pub(super) struct Committer {
 
 impl Committer {
     pub(super) fn run(self, decided: &Receiver<Decided>) {
-        // The last writes of an earlier run may not be synced yet. The vote store still has those blocks.
+        // The last writes of the previous process may not be synced yet. The vote store still has those blocks.
         let mut synced = 0;
         let mut watch = Watch::default();
         loop {

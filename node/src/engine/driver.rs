@@ -67,7 +67,7 @@ impl Driver {
         let ended = ended.and_then(|()| self.turns(events));
         // The other threads exit after a fault. Do not report that as a second fault.
         if let Some(error) = ended.err().filter(|_| self.fault.get().is_none()) {
-            // Nothing from the failed write has left the node, so it can continue after a restart with free
+            // Nothing from the failed write has left the node, so the node can continue after a restart with free
             // space.
             match error.downcast_ref::<StoreError>().is_some_and(StoreError::is_out_of_space) {
                 true => self.fault.set(reason(&error)),

@@ -86,7 +86,7 @@ impl EngineHandle {
         self.shown.lock().peers.clone()
     }
 
-    /// How many more of the voting validators may fail, whichever they are. `None` if they are no quorum.
+    /// How many more of the voting validators may fail in the worst case. `None` if they do not form a quorum.
     pub(crate) fn may_fail(&self) -> Option<usize> {
         let shown = self.shown.lock();
         let voting = shown.heard.iter().copied().filter(|id| !shown.doubtful.contains(id));

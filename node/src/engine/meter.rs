@@ -72,7 +72,8 @@ impl BlockTimer {
         }
     }
 
-    /// A proposal may arrive again, with entries that were missing.
+    /// Starts timing a block, unless it is already being timed: a proposal is checked again when its missing entries
+    /// arrive.
     fn proposed(&mut self, block: BlockId) {
         if self.find(&block).is_none() {
             let timed = Timed { block, proposed: Instant::now(), notarized: None };

@@ -1,5 +1,5 @@
-//! How a proposal refers to its entries: by batch ids, and with rejections in full. Peers have the batches in
-//! their pools.
+//! How a proposal refers to its entries: batches by id, rejections in full. Peers already have the batches in their
+//! pools.
 
 use bytes::Bytes;
 use ledger_types::codec::{CodecError, Decoder, Encoder};

@@ -1,4 +1,4 @@
-//! Records the course of each view for `GET /views`. No decision depends on these records.
+//! Records the timeline of each view for `GET /views`. No decision depends on these records.
 
 use std::sync::Arc;
 use std::time::Instant;
@@ -8,7 +8,8 @@ use consensus::{Change, Committee, Effect, Input, Message, Record};
 use ledger_types::certificate::{Certificate, Certified};
 use ledger_types::{BlockHeader, ValidatorId};
 
-/// How far a recorded view may be ahead of the current one. Votes in far later views must not evict real records.
+/// How far a recorded view may be ahead of the current one. Votes for views far in the future must not evict real
+/// records.
 const AHEAD: u64 = 2;
 
 pub(super) struct ViewRecorder {

@@ -38,7 +38,7 @@ pub(crate) enum Occasion {
     Launch(Operator),
     /// The running process enters the next epoch.
     Boundary,
-    /// The running process has proof that no earlier one can have voted in a coming epoch (SPEC 3.16 E5).
+    /// The running process has proof that no earlier process can have voted in a future epoch (SPEC 3.16 E5).
     NoLostVotes,
 }
 

@@ -1,4 +1,4 @@
-//! The thread `follow`: executes verified runs and commits them.
+//! The `follow` thread: executes verified runs and commits them.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -17,7 +17,8 @@ use crate::runs::{Fetched, VerifiedRun};
 
 /// How often an idle thread checks whether it must stop.
 const TICK: Duration = Duration::from_millis(100);
-/// How often state and receipts are synced. After a power loss, a start computes the rest from the blocks.
+/// How often state and receipts are synced. After a power loss, the next start recomputes the unsynced part from the
+/// blocks.
 const SYNC_EVERY: Duration = Duration::from_secs(1);
 
 pub(super) struct Applier {
@@ -74,12 +75,12 @@ impl Applier {
         Ok(())
     }
 
-    /// If a block cannot be executed, those before it are still committed.
+    /// Executes and commits a run. If a block cannot be executed, those before it are still committed.
     fn apply(&mut self, run: &VerifiedRun) -> Result<(), LedgerError> {
         let mut executed = Vec::new();
         let replayed =
             run.blocks().iter().try_for_each(|block| self.ledger.replay(block).map(|it| executed.push(it)));
-        // Certificates first, so that no crash leaves a block without its proof.
+        // Write the certificates first, so that no crash leaves a block without its proof.
         self.certificates.write(run)?;
         self.ledger.commit(&executed)?;
         for block in executed.iter().map(|executed| executed.block()) {

@@ -1,5 +1,5 @@
-//! Keeps a replica's vote store as a validator that never voted would: so the replica can prove its blocks to
-//! others, and can become a validator.
+//! Maintains a replica's vote store like that of a validator that never voted, so that the replica can prove its blocks
+//! to others and can become a validator.
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ pub(super) struct CertificateWriter {
     votes: LiveVotes,
     /// The block that the network last rolled back to.
     origin: Option<Rollback>,
-    /// Epoch and view.
+    /// The floor's epoch and view.
     floor: (u64, u64),
     /// The record of the finalization at the floor.
     highest: Option<RecordKey>,
@@ -27,8 +27,8 @@ impl CertificateWriter {
         let mut votes = LiveVotes(ledger);
         let records = votes.load()?.records;
         if !records.iter().any(|record| matches!(record, Record::Incarnation(_))) {
-            // Whoever starts this folder with a validator's keys has none of that validator's votes. This makes
-            // the node ask its peers for them, even if the operator forgets `--restored`.
+            // If this folder is later started with a validator's keys, it will lack that validator's votes. The guard
+            // record makes the node ask its peers for them, even if the operator forgets `--restored`.
             votes.write(&[Change::Put(Record::Guard { epoch: 0, bound: None })])?;
         }
         let floor = records.iter().find_map(|record| match record {
@@ -47,8 +47,8 @@ impl CertificateWriter {
         let mut changes = Vec::new();
         if let Some((certificate, finalized)) = proof {
             for height in ledger.head().height + 1..=finalized.height {
-                // An earlier run may have reached beyond its bodies. Its certificate must stay, because the runs
-                // that this node serves can end only at a block that has its own.
+                // An earlier run may have proven more blocks than it had bodies for. Keep its certificate, because a
+                // run that this node serves can end only at a block with a finalization of its own.
                 if finalization(ledger.consensus(), height)?.is_none() {
                     changes
                         .push(Change::Put(Record::FinalizedAt { height, certificate: certificate.clone() }));

@@ -1,4 +1,4 @@
-//! Forwards the batches of clients to a source, which verifies and admits them.
+//! Forwards client batches to a source, which verifies and admits them.
 
 use std::sync::Arc;
 
@@ -61,7 +61,7 @@ impl Forwarder {
         }
         let slot = self.slots.clone().acquire_owned().await.map_err(failed)?;
         let since_height = self.pending.begin().ok_or(IntakeError::QueueFull)?;
-        // Signatures of clients are valid in any network, so only sources known to have this chain get them.
+        // Client signatures are valid in any network, so forward batches only to sources known to have this chain.
         let targets: Vec<_> =
             self.targets.iter().filter(|it| self.status.is_working(it.index)).cloned().collect();
         let ids: Vec<BatchId> = batches.iter().map(|batch| batch.id).collect();

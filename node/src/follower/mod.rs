@@ -1,7 +1,7 @@
-//! What runs in a replica instead of the engine (docs/replicas.md).
+//! The follower, which takes the place of the engine in a replica (docs/replicas.md).
 //!
-//! The thread `fetch` requests and verifies runs, while the thread `follow` executes and commits the previous
-//! one. Batches of clients are forwarded to a source.
+//! The `fetch` thread requests and verifies the next run while the `follow` thread executes and commits the previous
+//! one. Client batches are forwarded to a source.
 
 mod apply;
 mod certificates;
@@ -31,7 +31,8 @@ pub(crate) struct Follower {
 }
 
 impl Follower {
-    /// With `linked`, which a joining or leaving node has, it follows only to the end of the current epoch.
+    /// Starts the threads. A joining or leaving node passes `linked`; the follower then stops at the end of the current
+    /// epoch.
     pub(crate) fn start(
         context: RoleContext,
         sources: &[ChainSource],
@@ -65,7 +66,7 @@ impl Follower {
         };
 
         let (sender, fetched) = sync_channel(0);
-        // Never joined: it may be waiting for a source, and it holds none of the ledger's files.
+        // This thread is never joined: it may be waiting for a source, and it holds none of the ledger's files.
         let fetch = move |(): &()| while sender.send(reader.fetch(POLL)).is_ok() {};
         thread::spawn("fetch", (), fetch, on_panic.clone()).context("starting a thread")?;
         let thread =
@@ -83,7 +84,7 @@ impl RunningRole for Follower {
 
 impl Drop for Follower {
     fn drop(&mut self) {
-        // The thread is joined next.
+        // Signal the thread to stop; dropping `_thread` then joins it.
         self.disconnect();
     }
 }

@@ -35,7 +35,7 @@ impl ForwardedBatches {
     /// Adds a batch unless it is decided already: its block can arrive before the source's answer. A rejection up
     /// to `since_height` belongs to an earlier submission.
     pub(super) fn add(&self, id: BatchId, since_height: u64) -> Result<(), StoreError> {
-        // Locked first, so that a block committed after the lookups finds the batch here.
+        // Lock before the lookups, so that a block committed after them still finds and removes this entry.
         let mut accepted_at = self.accepted_at.lock();
         if self.reader.batch_place(&id)?.is_none() && self.reader.rejection_height(&id)? <= Some(since_height)
         {
@@ -54,7 +54,8 @@ impl ForwardedBatches {
         pending.map(|(id, _)| *id).collect()
     }
 
-    /// The block must be readable, so that no client sees UNKNOWN in between.
+    /// Removes the batches that a block decided. Call this only once the block is readable, so that no client sees
+    /// UNKNOWN in between.
     pub(super) fn remove_decided(&self, block: &Block) {
         let mut accepted_at = self.accepted_at.lock();
         block.entries.iter().for_each(|entry| _ = accepted_at.remove(&entry.batch_id()));

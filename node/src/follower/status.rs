@@ -56,7 +56,7 @@ impl FollowerStatus {
         Ok(Self { ledger, epochs, fault, state: Mutex::new(state) })
     }
 
-    /// Takes the result of a request once its blocks are committed.
+    /// Records the result of a request once its blocks are committed.
     pub(super) fn record(&self, Fetched { source, result }: &Fetched, received: Instant) {
         let state = &mut *self.state.lock();
         if let Ok(delivery) = result {
@@ -98,14 +98,15 @@ impl SourceState {
 }
 
 impl FollowerState {
-    /// The highest block that a working source claims to have. It is only displayed.
+    /// The highest block that a working source claims to have. The claim is unverified, and is never used to accept
+    /// blocks.
     fn goal(&self) -> u64 {
         let claims = self.sources.iter().filter_map(|source| source.last.as_ref()?.as_ref().ok().copied());
         claims.fold(self.head.height, u64::max)
     }
 
-    /// The greatest age that a missing block can have. An idle network makes no blocks, so the age of the head
-    /// alone would overstate it.
+    /// An upper bound on the age of any block that this replica lacks. An idle network makes no blocks, so the age of
+    /// the head alone would overstate it.
     fn behind(&self) -> Duration {
         let head_age = Duration::from_millis(wall_ms().saturating_sub(self.head.time_ms));
         self.current_at.map_or(head_age, |at| at.elapsed().min(head_age))

@@ -1,5 +1,5 @@
-//! Lets only one process use each key. Every process picks a random id at startup. While one process is
-//! linked, others with the same key are refused. SPEC 3.10 describes what is left to the guard.
+//! Lets only one process use each key. Every process picks a random id at startup. While one process is linked, others
+//! with the same key are refused. SPEC 3.10 describes the remaining cases, which the rollback guard handles.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -97,8 +97,8 @@ pub(super) async fn read<I: Inbox>(
     shared.ended(place, error).await;
 }
 
-/// Whether the process at the other end is accepted. It identifies itself on the consensus stream, and the
-/// other streams wait for that.
+/// Whether the process at the other end is accepted. It identifies itself on the consensus stream; the other streams
+/// wait for the outcome.
 async fn admit<I>(
     shared: &LinkContext<I>,
     place: StreamId,

@@ -65,7 +65,7 @@ struct LinkTable {
     epoch: u64,
     believed: usize,
     entries: BTreeMap<NetKey, LinkEntry>,
-    /// The traffic of peers that are no longer listed, so that the totals never fall.
+    /// The traffic of peers that are no longer listed, so that the totals never decrease.
     of_former_peers: Totals,
 }
 
@@ -107,7 +107,7 @@ impl Links {
         entry.map_or(0, |entry| entry.peer.track(way).lane.waiting())
     }
 
-    /// Links to peers that stay in the roster are not interrupted.
+    /// Replaces the roster. Links to peers that remain in it are not interrupted.
     pub(crate) fn set_roster(&self, Roster { epoch, peers, believed }: Roster) {
         let table = &mut *self.table.write();
         let mut before = std::mem::take(&mut table.entries);

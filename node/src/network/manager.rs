@@ -259,7 +259,7 @@ impl<I: Inbox> ConnectionManager<I> {
         self.on_closed(connection);
     }
 
-    /// Opens the outbound streams on the oldest connection, unless another one is in use.
+    /// Opens the outbound streams on the oldest connection, unless this node is already sending on one.
     fn choose(&mut self, peer: NetKey) {
         let Some(remote) = self.remotes.get_mut(&peer) else { return };
         if let Some(connection) = remote.choose() {

@@ -9,7 +9,8 @@ use ledger_types::topology::NetKey;
 pub(crate) struct Roster {
     /// The epoch that outgoing frames name, and to which the places refer.
     pub(crate) epoch: u64,
-    /// By the key with which they authenticate. Unlike a place, it tells a machine from its replacement.
+    /// The peers, by the net key that authenticates them. Unlike a place, the key distinguishes a machine from its
+    /// replacement.
     pub(crate) peers: BTreeMap<NetKey, PeerConfig>,
     /// The smallest number of validators that cannot all be faulty.
     pub(crate) believed: usize,
@@ -17,21 +18,21 @@ pub(crate) struct Roster {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct PeerConfig {
-    /// For the log.
+    /// The name used in log messages.
     pub(crate) name: String,
     /// `None` for a node that is joining or has left.
     pub(crate) place: Option<ValidatorId>,
-    /// `HOST:PORT`, tried in turn. Without any, the peer has to dial this node.
+    /// `HOST:PORT` addresses, tried in turn. If there are none, the peer has to dial this node.
     pub(crate) addresses: Vec<String>,
     /// `None` unless the node has left the committee.
     pub(crate) handover: Option<Handover>,
 }
 
-/// The time after a boundary in which a removed validator may still read new blocks and pass on batches.
+/// The grace period after a boundary during which a removed validator may still read new blocks and pass on batches.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Handover {
-    /// The height of the boundary. Blocks up to there stay available, so that the node can learn of its removal.
+    /// The height of the boundary. Blocks up to this height stay available, so that the node can learn of its removal.
     pub(crate) height: u64,
-    /// In milliseconds since 1970.
+    /// When the handover ends, in milliseconds since 1970.
     pub(crate) ends_ms: u64,
 }

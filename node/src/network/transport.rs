@@ -19,7 +19,7 @@ use super::streams::Names;
 
 /// Timeout for connecting and the handshake, and again for opening the streams and receiving the peer's welcome.
 pub(super) const HANDSHAKE: Duration = Duration::from_secs(3);
-/// Yamux divides a 1 GiB receive window among a connection's streams. Allowing this many pins each window at
+/// Yamux divides a 1 GiB receive window among a connection's streams. Allowing this many streams pins each window at
 /// 256 KiB, whatever round-trip time the peer fakes. At 50 ms, that is 5 MB/s per stream.
 const STREAMS: usize = 4_096;
 

@@ -51,7 +51,7 @@ impl LinkProblem {
         matches!(self, Self::Foreign | Self::HangsUp) || self.is_wrong_address()
     }
 
-    /// Whether the settings have a wrong address for the peer. It may still dial this node.
+    /// Whether the settings have a wrong address for the peer. The peer may still dial this node.
     pub(super) fn is_wrong_address(&self) -> bool {
         matches!(self, Self::OtherKey(_) | Self::Own)
     }

@@ -14,11 +14,11 @@ use super::verify::{Cursor, VerifiedRun};
 use crate::network_file::write_whole;
 use crate::text_file::read_text_file;
 
-/// The size from which a file takes no more runs.
+/// The size at which a file is full.
 const FILE_BYTES: usize = 64 << 20;
 const NEXT: &str = "next";
 
-/// The file `next`: the block with which the archive continues.
+/// The contents of the `next` file, which records where the archive resumes.
 #[derive(Deserialize, Serialize)]
 struct NextBlock {
     height: u64,
@@ -42,7 +42,7 @@ pub(crate) struct Archive {
     lineage: Lineage,
     /// The last block appended.
     cursor: Cursor,
-    /// The epochs after the first that have begun at the cursor.
+    /// The epochs that have begun as of the cursor, except epoch 0.
     epochs: Vec<Epoch>,
     unfinished: Option<UnfinishedFile>,
     _lock: FileLock,
@@ -95,7 +95,8 @@ impl Archive {
     pub(crate) fn finish_file(&mut self, age: Duration) -> Result<Option<PathBuf>> {
         let due = self.unfinished.take_if(|it| it.bytes >= FILE_BYTES || it.created.elapsed() >= age);
         let Some(UnfinishedFile { file, path, .. }) = due else { return Ok(None) };
-        // The file first: after a crash in between, its blocks are written again instead of skipped.
+        // Publish the file before updating `next`: after a crash in between, the file's blocks are written again
+        // instead of skipped.
         file.publish().with_context(|| format!("writing {}", path.display()))?;
         let Cursor { height, block } = self.cursor;
         let next = NextBlock {
@@ -109,7 +110,7 @@ impl Archive {
     }
 }
 
-/// The cursor and epochs in the file `next`, taken back by the rollbacks since it was written.
+/// The cursor and epochs in the `next` file, rewound by any rollbacks since it was written.
 fn resume(text: &str, lineage: &Lineage) -> Result<(Cursor, Vec<Epoch>)> {
     let NextBlock { height, parent, network, mut epochs } =
         toml::from_str(text).context("damaged; delete it to archive from block 1 again")?;

@@ -50,7 +50,8 @@ pub(super) struct RunFile {
 }
 
 impl RunFile {
-    /// Finds the blocks of a file. It skips their bodies, so damage there shows only when they are verified.
+    /// Determines which blocks a file contains. Bodies are skipped, so damage in them is detected only during
+    /// verification.
     pub(super) fn scan(path: PathBuf, name: RunFileName) -> Self {
         let first = name.first_height;
         let claimed_end = first.saturating_add(1);
@@ -78,7 +79,8 @@ impl RunFile {
         }
     }
 
-    /// Whether the system failed to read the file. Unlike damaged contents, that may pass while the file stays the same.
+    /// Whether reading failed with an OS error. Unlike damaged contents, such an error may go away without the file
+    /// changing.
     pub(super) fn is_unreadable(&self) -> bool {
         self.damage.as_ref().and_then(Error::downcast_ref).and_then(io::Error::raw_os_error).is_some()
     }

@@ -11,10 +11,10 @@ use super::file::{RunFile, RunFileName};
 use super::verify::{Cursor, RunVerifier, VerifiedRun};
 use crate::reason::reason;
 
-/// How many problems a message names.
+/// Maximum number of problems listed in an error message.
 const PROBLEMS: usize = 10;
 
-/// One version of a file. Writing to the file or replacing it makes another.
+/// One version of a file. Writing to the file or replacing it creates a new version.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct FileVersion {
     name: RunFileName,
@@ -25,7 +25,7 @@ struct FileVersion {
 
 pub(super) struct RunFolder {
     path: PathBuf,
-    /// The files as of the last listing, those after the newest rollback last.
+    /// The files as of the last listing, ordered so that those written after the newest rollback come last.
     files: BTreeMap<FileVersion, RunFile>,
 }
 

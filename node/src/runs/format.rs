@@ -7,9 +7,9 @@ use bytes::Bytes;
 use consensus::message::MESSAGE_BYTES;
 use ledger_types::BlockHeader;
 
-/// The limit on the receipts of a run. Only a run of a single block can come near it.
+/// Size limit of a run's receipts. Only a run of a single block can come near it.
 pub(super) const RECEIPTS_BYTES: usize = 256 << 20;
-/// More than any encoded block header has.
+/// An upper bound on the size of an encoded block header.
 const HEADER_BYTES: usize = 1024;
 
 /// A run that is neither decoded nor verified.
@@ -72,7 +72,7 @@ pub(super) fn truncated() -> io::Error {
     io::Error::new(ErrorKind::UnexpectedEof, "truncated in the middle of a run")
 }
 
-/// Memory grows with the bytes that arrive, not with the length that they claim.
+/// Reads a length-prefixed frame. Memory is allocated as bytes arrive, not up front for the declared length.
 fn read_frame(input: &mut impl Read, limit: usize) -> io::Result<Bytes> {
     let len = read_len(input, limit)?;
     let mut frame = Vec::new();

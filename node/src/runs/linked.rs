@@ -19,7 +19,8 @@ const LINK_CHECK: Duration = Duration::from_millis(100);
 /// How long the other validators are preferred to one that did not answer.
 const PENALTY: Duration = Duration::from_secs(60);
 
-/// Frames of the consensus stream that no vote key signs. Their first byte follows the versions of messages.
+/// Frames of the consensus stream that no vote key signs. Their tag byte takes the values after the consensus message
+/// versions, so the two cannot be confused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum FollowerFrame {
     /// Asks for a RUN.
@@ -79,7 +80,7 @@ impl LinkedSource {
         Self { links, state: Mutex::default(), answered: Condvar::new() }
     }
 
-    /// Ignores answers that nobody waits for.
+    /// Passes an answer to the waiting request. Unsolicited answers are ignored.
     pub(crate) fn deliver(&self, from: NetKey, answer: LinkAnswer) {
         let mut state = self.state.lock();
         if state.awaited.take_if(|awaited| *awaited == from).is_some() {
@@ -97,7 +98,8 @@ impl LinkedSource {
         !self.links.reachable().is_empty()
     }
 
-    /// `None` if there is no link, or if it went down.
+    /// Asks the next validator for a run. Returns `None` if no link is up, or if the link goes down before the answer
+    /// arrives.
     pub(super) fn ask(&self, from_height: u64) -> Result<Option<LinkAnswer>> {
         let mut state = self.state.lock();
         let next = self.links.reachable().into_iter().min_by_key(|(id, _)| state.turns.get(id).copied());

@@ -1,5 +1,5 @@
-//! Runs: consecutive final blocks with their receipts (docs/replicas.md). A run proves itself, so it may come from
-//! any node, proxy or file.
+//! Runs: consecutive final blocks with their receipts (docs/replicas.md). A run carries its own proof, so it may come
+//! from any node, proxy or file.
 //!
 //! A [`RunServer`] reads runs from the ledger. A [`RunReader`] fetches them from its sources, and returns only
 //! those that are verified and continue its chain.

@@ -17,14 +17,14 @@ use crate::reason::reason;
 const TURN: Duration = Duration::from_secs(10);
 /// How long a failed source is skipped while another node works.
 const REST: Duration = Duration::from_secs(30);
-/// The least time between the start of a request that brought no blocks and the next one to that source.
+/// Minimum interval between the starts of two requests to a source, if the first returned no blocks.
 const RETRY: Duration = Duration::from_millis(250);
 
 /// The result of one request to one source.
 pub(crate) struct Fetched {
     /// The index of the source.
     pub(crate) source: usize,
-    /// The error says why the source is of no use now.
+    /// The error says why the source is currently unusable.
     pub(crate) result: Result<Delivery, String>,
 }
 
@@ -33,7 +33,7 @@ pub(crate) struct Delivery {
     pub(crate) run: Option<VerifiedRun>,
     /// The height that the source claims to have.
     pub(crate) height: Option<u64>,
-    /// How long ago the network had no block above that height, if the source knows.
+    /// How long ago that height was last known to be the network's newest, if the source knows.
     pub(crate) behind: Option<Duration>,
 }
 
@@ -89,7 +89,8 @@ impl RunReader {
         Ok(Self { verifier, cursor, sources, current: 0, turn_began: now })
     }
 
-    /// Asks one source for the next blocks, and moves past them. A node waits up to `wait` for a new block.
+    /// Asks one source for the next blocks, and advances the cursor past them. A node waits up to `wait` for a new
+    /// block.
     pub(crate) fn fetch(&mut self, wait: Duration) -> Fetched {
         let source = self.current;
         std::thread::sleep(self.sources[source].next_request.saturating_duration_since(Instant::now()));
@@ -119,7 +120,8 @@ impl RunReader {
         let TrackedSource { open, health, .. } = &mut self.sources[self.current];
         match open {
             OpenSource::Node(node) => {
-                // A source must show at once that it works, since writes are forwarded only to those that do.
+                // Do not long-poll until the source is known to work, because batches are forwarded only to working
+                // sources.
                 let wait = if *health == SourceHealth::Working { wait } else { Duration::ZERO };
                 check_answer(node.run(self.cursor.height + 1, wait, limit)?, &self.verifier, self.cursor)
             }

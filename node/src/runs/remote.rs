@@ -15,11 +15,11 @@ use super::verify::Cursor;
 use crate::http;
 
 const CONNECT: Duration = Duration::from_secs(3);
-/// How long a source may send nothing.
+/// How long a source may stay silent.
 const SILENCE: Duration = Duration::from_secs(10);
-/// How long a whole request may take: a run of 16 MiB at 1 Mbit/s.
+/// How long a whole request may take: enough for a run of 16 MiB at 1 Mbit/s.
 const REQUEST: Duration = Duration::from_secs(150);
-/// How much of an error is read.
+/// Size limit of an error response.
 const ERROR_BYTES: u64 = 4096;
 
 #[derive(Clone)]

@@ -43,7 +43,7 @@ impl RunServer {
     ) -> Result<Self> {
         let (requests, mut queue) = mpsc::channel(1);
         let serve = move || {
-            // If the system does not allow it, the thread keeps the normal priority.
+            // If this fails, the thread keeps the normal priority.
             let _ = rustix::process::nice(NICENESS);
             while let Some(RunRequest { from_height, answer }) = queue.blocking_recv() {
                 // The client may have disconnected.
@@ -66,7 +66,8 @@ impl RunSource for RunServer {
     }
 }
 
-/// The run that a validator would get, with the receipts of its bodies. It has fewer bodies if these are large.
+/// Encodes the run that a validator would get, plus the receipts of its bodies. If the receipts are large, fewer bodies
+/// are included.
 pub(super) fn prepare(
     ledger: &Ledger,
     origin: Option<Rollback>,

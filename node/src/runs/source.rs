@@ -1,4 +1,4 @@
-//! Where runs come from, as the operator names it.
+//! A source of runs, as configured by the operator.
 
 use std::fmt;
 use std::path::PathBuf;
@@ -23,7 +23,8 @@ impl FromStr for ChainSource {
         let url = match text.trim_end_matches('/') {
             "" => return Err("expected a URL or a folder".to_owned()),
             url if url.rsplit_once(':').is_some_and(is_endpoint) => format!("http://{url}"),
-            // A mistyped URL must not become the name of a folder, which is logged with its password.
+            // A mistyped URL must not be taken for a folder name, which would be logged in full, including any
+            // password.
             url if text.contains(":/") => url.to_owned(),
             _ => return Ok(Self::Folder(text.into())),
         };

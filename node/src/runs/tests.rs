@@ -141,7 +141,7 @@ fn of_an_old_run_only_the_blocks_that_rollbacks_kept_are_taken() {
     assert_eq!(heights(verify(&chain, &run, 0)), [1, 2]);
     assert!(refusal(verify(&chain, &chain.run_from(3), 2)).starts_with("another history: block 3 belongs"));
     let fork = Chain::new().grow(11..=15);
-    assert!(refusal(verify(&chain, &fork, 0)).starts_with("invalid run"), "it lacks the agreed block");
+    assert!(refusal(verify(&chain, &fork, 0)).starts_with("invalid run"), "the fork lacks the agreed block");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Verifies a run with nothing but the network file: it takes neither state nor trust in the source.
+//! Verifies a run with nothing but the network file: this requires neither state nor trust in the source.
 
 use anyhow::{Context as _, Result, bail, ensure};
 use bytes::Bytes;
@@ -21,7 +21,7 @@ pub(crate) struct Cursor {
 }
 
 impl Cursor {
-    /// Fails if a source has another block at this height.
+    /// Fails if a source has a different block at this height.
     pub(super) fn check_same(&self, theirs: BlockId) -> Result<()> {
         let Self { height, block } = self;
         ensure!(
@@ -123,7 +123,7 @@ impl RunVerifier {
     }
 
     fn verify_blocks(&self, range: &BlockRange) -> Result<VerifiedRun> {
-        // Finality first, so that nobody without a quorum's signatures can make this node decode bodies.
+        // Check finality first, so that nobody without a quorum's signatures can make this node decode bodies.
         let BlockRange { headers, bodies, certificate } = self.final_part(range)?;
         let blocks = headers.iter().zip(bodies).map(|(header, body)| {
             check_body(header, body).with_context(|| format!("invalid run: block {}", header.height))

@@ -19,17 +19,17 @@ use crate::vote_keys::{StoredVoteKey, VoteKeys};
 
 /// How long a declaration is valid, and so how long a node that has died can still count as ready.
 const VALID_MS: u64 = 60_000;
-/// The least time between two declarations for one change.
+/// Minimum interval between two declarations for one change.
 const RETRY: Duration = Duration::from_secs(1);
-/// A ready node lacks at most this many blocks.
+/// How many blocks a node may be behind and still count as ready.
 const LAG: u64 = 2;
-/// A ready follower was known to be up to date at most this long ago.
+/// How recently a follower must have been confirmed up to date to count as ready.
 const BEHIND_MS: u64 = 5_000;
 
 /// The declarations of one epoch.
 #[derive(Default)]
 pub(super) struct Declarer {
-    /// The newest one for each change.
+    /// The newest declaration for each change, by change id.
     sent: BTreeMap<String, SentDeclaration>,
 }
 
@@ -47,7 +47,7 @@ struct Prospect<'a> {
 }
 
 impl Declarer {
-    /// Whether a declaration of this process is committed.
+    /// Whether a declaration sent by this process is committed.
     pub(super) fn has_committed(&self, context: &ValidatorContext) -> Result<bool, StoreError> {
         let reader = context.role.ledger.reader();
         self.sent
@@ -128,7 +128,7 @@ impl Prospect<'_> {
         let of_activity = match &term.activity {
             Activity::Votes { engine, .. } => {
                 let status = engine.status();
-                // Newcomers may take days, and each declaration adds a block.
+                // Wait until the newcomers are ready: they may take days, and each declaration adds a block.
                 self.waiting_for(newcomers(term.committee.topology(), &self.next))
                     .or_else(|| (status.duty != Duty::Votes).then(|| "this node is not voting".to_owned()))
                     .or_else(|| lag(status.final_height))
@@ -147,7 +147,7 @@ impl Prospect<'_> {
         of_activity.or_else(|| missing_links(context, &self.next, "next"))
     }
 
-    /// Names those of these nodes that are not ready.
+    /// Lists the given nodes that are not ready yet, or returns `None` if all are.
     fn waiting_for<'v>(&self, nodes: impl Iterator<Item = (ValidatorId, &'v Validator)>) -> Option<String> {
         let missing = nodes.filter(|(_, node)| !self.agreed.is_ready(&node.vote_key, wall_ms()));
         let names: Vec<&str> = missing.map(|(_, node)| node.name.as_str()).collect();
@@ -155,7 +155,7 @@ impl Prospect<'_> {
     }
 }
 
-/// Names the missing links if the others do not reach a quorum of this committee.
+/// Lists the missing links, unless this node and its linked peers form a quorum of the committee.
 fn missing_links(context: &ValidatorContext, committee: &Topology, which: &str) -> Option<String> {
     let is_linked = |node: &Validator| node.net_key == context.net_key || context.links.is_up(&node.net_key);
     let (linked, missing): (Vec<_>, Vec<_>) = committee.validators().partition(|(_, node)| is_linked(node));

@@ -17,7 +17,7 @@ use crate::role::RoleContext;
 use crate::runs::{FollowerFrame, range};
 use crate::votes::finalization;
 
-/// The least time between two answers of one kind to one peer.
+/// Minimum interval between two answers of one kind to one peer.
 const PACE: Duration = Duration::from_millis(20);
 
 /// How many bytes of blocks a peer may request within [`PACE`].
@@ -26,7 +26,7 @@ const PACE_BYTES: u32 = 1 << 20;
 pub(super) struct HistoryServer {
     role: RoleContext,
     links: Links,
-    /// When each peer may get the next boundary.
+    /// The earliest time at which each peer may be sent another boundary finalization.
     boundary_at: Mutex<BTreeMap<NetKey, Instant>>,
 }
 
@@ -35,7 +35,8 @@ impl HistoryServer {
         Self { role, links, boundary_at: Mutex::default() }
     }
 
-    /// The peer's stream waits meanwhile, which limits its requests.
+    /// Sends a run to a peer, then pauses. The peer's stream is not read in the meantime, which rate-limits its
+    /// requests.
     pub(super) async fn send_run(&self, peer: NetKey, from_height: u64) {
         let began = Instant::now();
         let run = match self.links.ended_handover(&peer) {

@@ -35,7 +35,7 @@ pub(crate) struct PeerInbox {
     batches: PeerIntake,
     history: HistoryServer,
     links: Links,
-    /// The last epoch for which a frame of each peer has waited.
+    /// For each peer, the last epoch that one of its frames waited for.
     awaited: Mutex<BTreeMap<NetKey, u64>>,
 }
 
@@ -90,8 +90,9 @@ impl PeerInbox {
         Ok(())
     }
 
-    /// Nodes cross a boundary a few milliseconds apart. Without waiting, the first messages of the faster ones would
-    /// be lost, and each boundary would cost a timeout.
+    /// Returns the term in which to handle a frame, waiting briefly if the frame belongs to the next epoch. Nodes cross
+    /// a boundary a few milliseconds apart. Without waiting, the first messages of the faster nodes would be lost, and
+    /// each boundary would cost a timeout.
     async fn term_for(&self, from: NetKey, frame: &Frame) -> Arc<Term> {
         let term = self.term.get();
         let next = term.committee.epoch() + 1;

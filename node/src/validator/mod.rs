@@ -1,8 +1,8 @@
 //! A node with keys: a validator, or a node that is joining or has left the committee.
 //!
-//! Links, pool and admission last as long as the process. What adds blocks lasts for one epoch, a [`Term`]: the engine
-//! if the committee lists one of this node's vote keys, otherwise a follower. The [`Supervisor`] replaces it at each
-//! boundary.
+//! Links, pool and admission last as long as the process. The component that adds blocks lasts for one epoch, a
+//! [`Term`]: the engine if the committee lists one of this node's vote keys, otherwise a follower. The [`Supervisor`]
+//! replaces it at each boundary.
 
 mod declarer;
 mod history;
@@ -71,7 +71,7 @@ impl RunningValidator {
         let supervisor = Supervisor::start(context.clone(), operator)?;
         let term = supervisor.term();
         let on_panic = {
-            // Threads that are never joined keep this, so it must not keep the files open.
+            // Threads that are never joined hold this closure, so it must not keep the files open.
             let fault = context.role.fault.clone();
             move |reason| fault.set_fatal(reason)
         };
@@ -120,7 +120,7 @@ impl RunningRole for RunningValidator {
 
 impl Drop for RunningValidator {
     fn drop(&mut self) {
-        // The thread is joined next. Sending fails only if it has already ended.
+        // Dropping `_supervisor` then joins the thread. Sending fails only if the thread has already ended.
         let _ = self.wake.send(Wakeup::Stop);
     }
 }

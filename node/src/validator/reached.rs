@@ -10,7 +10,7 @@ use crate::home::Home;
 use crate::keys::write_line;
 use crate::text_file::read_text_file;
 
-/// An epoch from before a rollback does not count.
+/// Reads the recorded epoch. Returns 0 if there is none, or if it predates a rollback.
 pub(super) fn read(home: &Home, network_id: NetworkId) -> Result<u64> {
     let path = home.changed_committee_marker();
     if !path.exists() {

@@ -16,7 +16,7 @@ use super::shared::ValidatorContext;
 use crate::runs::LinkedSource;
 use crate::vote_keys::VoteKeys;
 
-/// The end of this node's last seat.
+/// This node's most recent departure from the committee.
 #[derive(Clone)]
 pub(super) struct Departure {
     name: String,
@@ -25,7 +25,8 @@ pub(super) struct Departure {
 }
 
 impl Departure {
-    /// Searches the epochs from `first` up to the current one, in which this node has no seat.
+    /// Finds this node's last departure, searching back as far as epoch `first`. The node must have no seat in the
+    /// current epoch.
     pub(super) fn find(epochs: &Epochs, first: u64, keys: &VoteKeys) -> Result<Option<Self>, StoreError> {
         for number in (first..epochs.current().number).rev() {
             let topology = &epochs.get(number)?.topology;
@@ -36,7 +37,8 @@ impl Departure {
         Ok(None)
     }
 
-    /// The next committee needs this node until a quorum of it has the boundary (SPEC 3.16 E8).
+    /// Reports whether this node may be switched off. It is needed until a quorum of the next committee has the
+    /// boundary block (SPEC 3.16 E8).
     fn progress(&self, context: &ValidatorContext, source: &LinkedSource) -> Transition {
         let Epoch { height, topology, .. } = &*self.epoch;
         let is_replaced = topology.validators().any(|(_, validator)| validator.name == self.name);
@@ -74,7 +76,7 @@ pub(super) fn of_restored(epoch: &Epoch, reached: u64) -> SeatStatus {
     }
 }
 
-/// The status of a node without a seat that no agreed change needs.
+/// The status of a node that has no seat and is not part of any agreed change.
 pub(super) fn of_outsider(
     context: &ValidatorContext,
     epoch: &Epoch,

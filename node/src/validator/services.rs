@@ -20,7 +20,8 @@ use crate::engine::EngineHandle;
 use crate::network::LinkState;
 use crate::status::{catching_up, disk_free_bytes, files, quorum};
 
-/// Batches go into the pool and over the links. Only a node that has neither a seat nor links forwards them.
+/// Adds client batches to the pool and broadcasts them. A node without a seat forwards them to a source instead if it
+/// lacks links to a quorum or its handover has ended.
 pub(super) struct ValidatorIntake {
     pub(super) context: Arc<ValidatorContext>,
     pub(super) term: CurrentTerm,

@@ -83,7 +83,7 @@ impl ValidatorContext {
         loop {
             let height = reader.head().height;
             match reader.state(&setting::address(key), height) {
-                // Commits in between have pruned that state.
+                // Concurrent commits have pruned the state at that height: retry at the new head.
                 Err(StoreError::NoState { .. }) if reader.head().height > height => {}
                 value => return value.map(Option::unwrap_or_default),
             }
@@ -102,7 +102,7 @@ impl ValidatorContext {
     pub(super) fn timing(&self) -> Result<Timing, StoreError> {
         let read = |key| self.setting(key).map(|text| text.and_then(|text| text.trim().parse().ok()));
         let delta_ms = read(setting::DELTA0_MS)?.unwrap_or(Timing::LAN.delta_ms);
-        // The two settings are changed one at a time, so the first estimate may exceed the maximum for a while.
+        // The two settings are changed one at a time, so the initial estimate may exceed the maximum for a while.
         let delta_max_ms = read(setting::DELTA_MAX_MS)?.unwrap_or(Timing::LAN.delta_max_ms).max(delta_ms);
         Ok(Timing { delta_ms, delta_max_ms, ..Timing::LAN })
     }

@@ -137,6 +137,6 @@ mod tests {
         let checks = remembering.verifier.0.load(Relaxed);
         assert_eq!(say(2, 0), checks, "still remembered");
         assert_eq!(say(1, 2 * REMEMBERED), checks, "the newest are remembered");
-        assert_eq!(say(1, 0), checks + 1, "the oldest are not");
+        assert_eq!(say(1, 0), checks + 1, "the oldest are evicted");
     }
 }

@@ -1,5 +1,5 @@
-//! The thread `epochs`: applies what commits change about this node. At a boundary it restarts the engine on the
-//! ledger's head, as a start after a crash would (SPEC 3.16 E4).
+//! The `epochs` thread: applies committed membership and timing changes to this node. At a boundary it restarts the
+//! engine on the ledger's head, as a start after a crash would (SPEC 3.16 E4).
 
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
@@ -26,7 +26,7 @@ use crate::reason::reason;
 use crate::runs::LinkedSource;
 use crate::vote_keys::VoteKeys;
 
-/// How often links and lag are checked while a change waits or this node has no seat.
+/// How often links and lag are checked while an agreed change is pending or this node has no seat.
 const TICK: Duration = Duration::from_millis(100);
 
 pub(super) enum Wakeup {
@@ -50,7 +50,7 @@ enum EpochWorker {
 
 struct EpochState {
     epoch: Arc<Epoch>,
-    /// The newest epoch that this node had entered before this one began. After a restore it may be a later one.
+    /// The newest epoch that this node had entered before `epoch` began. After a restore, it may be later than `epoch`.
     reached: u64,
     keys: VoteKeys,
     membership: Membership,
@@ -135,8 +135,9 @@ impl Supervisor {
         self.report(progress)
     }
 
-    /// If a declaration of this process is committed, no later epoch had begun when the process started. So no earlier
-    /// process can have voted in one, whatever happened to the vote store (SPEC 3.16 E5).
+    /// Clears the rollback guard once a declaration sent by this process is committed. That proves that no later epoch
+    /// had begun when the process started, so no earlier process can have voted in such an epoch, whatever happened to
+    /// the vote store (SPEC 3.16 E5).
     fn clear_guard_if_proven(&mut self) -> Result<()> {
         if !self.has_seat()
             && !self.state.is_guard_cleared
@@ -231,7 +232,8 @@ impl EpochState {
     fn begin(&self, context: &ValidatorContext, occasion: Occasion) -> Result<(EpochWorker, Arc<Term>)> {
         let ValidatorContext { role, home, .. } = context;
         let Epoch { number, topology, .. } = &*self.epoch;
-        // Before the keys are renamed: without this file, a start refuses a key that the network file does not list.
+        // Record the epoch before renaming the keys: without this file, the next start refuses a key that the network
+        // file does not list.
         if *number > self.reached {
             reached::write(home, role.lineage.current(), *number)?;
         }
@@ -271,10 +273,10 @@ impl EpochState {
         self.epoch.number < self.reached
     }
 
-    /// Takes up new agreed changes, declarations and addresses.
+    /// Picks up newly agreed changes, declarations and addresses.
     fn follow_membership(&mut self, context: &ValidatorContext) -> Result<()> {
         let stored = context.state_of(setting::TOPOLOGY)?;
-        // Another committee means that a boundary has just been committed. The next step handles that.
+        // A different committee means that a boundary has just been committed. The next step handles that.
         if stored != self.stored_membership
             && let Some(membership) =
                 Membership::decode(&stored).filter(|it| it.committee == self.epoch.topology)
@@ -296,8 +298,8 @@ impl EpochState {
             &context.settings,
         );
         let is_listed = roster.peers.remove(&context.net_key).is_some();
-        // The others refuse a node that is not listed. It dials anyway if it may be listed in a later epoch and knows of
-        // that epoch, or has no other way to learn of it.
+        // Peers refuse a node that is not in the roster, so such a node does not dial. There are two exceptions, as a
+        // later epoch may list it: it knows that such an epoch exists, or links are its only way to find out.
         if !is_listed && !self.is_past() && (self.departure.is_some() || !context.settings.join.is_empty()) {
             roster.peers.clear();
         }

@@ -34,7 +34,7 @@ pub(crate) enum Activity {
     },
 }
 
-/// Always gives the newest term. Cheap to clone.
+/// A handle to the current term. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct CurrentTerm {
     terms: watch::Receiver<Arc<Term>>,
@@ -63,7 +63,7 @@ impl CurrentTerm {
         self.terms.borrow().clone()
     }
 
-    /// Waits until the node has entered this epoch, or stops.
+    /// Waits until the node has entered this epoch, or is shutting down.
     pub(super) async fn reached(&self, epoch: u64) {
         let _ = self.terms.clone().wait_for(|term| term.committee.epoch() >= epoch).await;
     }

@@ -43,7 +43,7 @@ async fn small_queued_batches_are_processed_together() {
     assert_eq!((bench.pool.size().0, links.waiting(validator(2), StreamKind::Batches)), (0, 0));
     drop(release);
     assert!(submitted.await.into_iter().all(|answer| answer.is_ok()));
-    assert_eq!(bench.pool.size().0, 40, "each batch once");
+    assert_eq!(bench.pool.size().0, 40, "each batch is admitted once");
     let frames = links.waiting(validator(2), StreamKind::Batches);
     assert!((1..=3).contains(&frames), "{frames} frames of 40 batches");
     assert_eq!(bench.changes.try_iter().count(), frames);

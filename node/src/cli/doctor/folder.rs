@@ -75,7 +75,7 @@ pub(super) fn folder(home: &Home) -> Vec<Finding> {
         );
         findings.push(Finding::warning(what, "run `dgt doctor` as the user that runs the node"));
     }
-    // Files of another user are already reported and would fail this check.
+    // Files owned by another user are already reported and would fail this check.
     if findings.iter().all(|finding| finding.severity == Severity::Warning) {
         findings.extend(home.check_access().err().map(Finding::from));
     }

@@ -89,7 +89,7 @@ fn limit_of(pid: Pid, name: &str) -> Option<u64> {
     line.split_whitespace().next()?.parse().ok()
 }
 
-/// Checks that a node's threads can be started. Several system limits apply, so this simply tries it.
+/// Checks that a node's threads can be started. Several system limits apply, so the simplest test is to start them.
 pub(super) fn threads() -> Vec<Finding> {
     let needed = OTHER_THREADS + 3 * std::thread::available_parallelism().map_or(1, usize::from);
     let started = start_threads(needed);

@@ -27,7 +27,7 @@ pub(super) fn ports(settings: &Settings) -> Vec<Finding> {
     {
         findings.push(not_bound("network.address", address, &error));
     }
-    // Kept open until all are tried, to find two settings with the same port.
+    // The listeners stay open until all addresses have been tried, to detect two settings with the same port.
     let mut held = Vec::new();
     for (key, address) in places {
         match TcpListener::bind(address) {

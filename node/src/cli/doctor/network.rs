@@ -25,7 +25,7 @@ pub(super) fn unreachable(
             || host.trim_matches(['[', ']']).parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback())
     };
     let is_far = |address: &String| address.rsplit_once(':').is_some_and(|(host, _)| !is_local(host));
-    // Without an own place, `topology` may be outdated.
+    // If this node's place is unknown, `topology` may be outdated.
     let place = |name: &str| own.and(names::find(topology, name));
     let is_own = |name: &str| own.is_some() && place(name) == own;
     let (name, address) = settings.peers.iter().find(|(name, address)| !is_own(name) && is_far(address))?;
@@ -79,7 +79,8 @@ pub(super) fn reach(
     findings
 }
 
-/// Why none of a peer's addresses accepts a connection. `None` if one does, or if there is none: then the peer dials.
+/// Why none of a peer's addresses accepts a connection. `None` if one does, or if no address is known, in which case
+/// the peer dials this node.
 fn failure(addresses: BTreeSet<&String>) -> Option<String> {
     let reasons =
         addresses.into_iter().map(|address| Some(format!("at {address}: {}", connect(address).err()?)));

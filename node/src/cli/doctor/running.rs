@@ -1,4 +1,4 @@
-//! Checks running nodes by their own status.
+//! Checks running nodes using the status that they report.
 
 use std::time::Duration;
 
@@ -89,7 +89,7 @@ fn committee(url: &str) -> Option<Topology> {
     Some(Membership::decode(&bytes_at(&answer, "/data").ok()?)?.committee)
 }
 
-/// Reports a node on its way into or out of the committee, and a change that waits.
+/// Reports a node on its way into or out of the committee, and an agreed change that has not taken effect.
 fn transitions(node: &Value) -> impl Iterator<Item = Finding> {
     let details = [
         ("the node has not joined yet", &node["joining"]["detail"]),
@@ -205,8 +205,8 @@ fn of_network(node: &Value, genesis: &Genesis, who: &str) -> Vec<Finding> {
     finding.into_iter().collect()
 }
 
-/// A node's status, and how far its clock is ahead of this machine's, in milliseconds. The time of the request makes
-/// the difference uncertain, so this is the smallest possible one.
+/// A node's status, and how far its clock is ahead of this machine's, in milliseconds. Request latency makes the offset
+/// uncertain, so this returns the smallest offset consistent with the measurement.
 fn status(url: &str) -> Result<(Value, Option<i64>), String> {
     let before_ms = wall_ms();
     let answer = Connection::new(url.to_owned()).probe("/status", PATIENCE);

@@ -20,7 +20,7 @@ use crate::network_file::{read_network, write_whole};
 use crate::node_keys::{self, ed25519};
 use crate::{names, unused};
 
-/// The distance from the port for peers to the port for clients, as in test networks: 8101 and 8108.
+/// The offset of the API port from the network port, as in test networks: 8101 and 8108.
 const API_PORT_DISTANCE: u16 = 7;
 /// The file for `dgt topology change`, in the node's folder.
 const CHANGE_FILE: &str = "change.json";
@@ -85,7 +85,7 @@ pub(super) fn write(
     let stored = if file.exists() { file_values(&file)? } else { FileValues::new() };
     let values = settings(join, network, stored.clone())?;
     home.create()?;
-    // This file comes first: after an interruption, it keeps `dgt start` from creating a network of one.
+    // Write the network file first: after an interruption, it keeps `dgt start` from creating a network of one.
     write_whole(&home.network_file(), &network.file.to_toml())?;
     keys.write(home)?;
     if values != stored {
@@ -96,7 +96,7 @@ pub(super) fn write(
     })
 }
 
-/// Adds the settings of a joining node to those that the operator has made.
+/// Adds the settings of a joining node to the operator's existing settings.
 fn settings(join: &Join, network: &ServedNetwork, mut values: FileValues) -> Result<FileValues> {
     let default_listen = listen_address(&join.address)?;
     if join.api.is_some() || !values.contains_key("api.address") {
@@ -109,7 +109,7 @@ fn settings(join: &Join, network: &ServedNetwork, mut values: FileValues) -> Res
     }
     let known = parse_peers(values.get("network.peers").map_or("", String::as_str));
     let peers = peers(join, network, known.map_err(anyhow::Error::msg).context("network.peers")?);
-    // A replica never votes.
+    // This setting would make the node a replica, which never votes.
     values.remove("network.follow");
     values.extend([
         ("network.address", join.listen.unwrap_or(default_listen).to_string()),
@@ -157,7 +157,8 @@ fn peers(join: &Join, network: &ServedNetwork, mut peers: Vec<(String, String)>)
     peers
 }
 
-/// The node at `url` reports a wildcard as its own address if it listens on all interfaces and advertises none.
+/// Makes a reported address dialable, or returns `None` if it is invalid. A wildcard IP is replaced with the host of
+/// `url`: that node reports one as its own address if it listens on all interfaces and advertises no address.
 fn dialable(address: &str, url: &str) -> Option<String> {
     let address = match address.parse::<SocketAddr>() {
         Ok(socket) if socket.ip().is_unspecified() => {

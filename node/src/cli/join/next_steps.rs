@@ -1,4 +1,4 @@
-//! Prints what a joining node still needs, with the commands.
+//! Prints the remaining steps for a joining node, and the commands to run.
 
 use std::io::Write;
 use std::path::Path;
@@ -10,7 +10,7 @@ use crate::cli::client::Connection;
 use crate::cli::output::{printable, shell_word};
 use crate::cli::proposal::open_changes;
 
-/// `change` is `None` if the node is a validator already.
+/// Prints what the members must do to admit the node. `change` is `None` if the node is a validator already.
 pub(super) fn for_members(
     out: &mut dyn Write,
     connection: &Connection,

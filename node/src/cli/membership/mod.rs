@@ -1,4 +1,4 @@
-//! What the commands that change the committee have in common: they read it from a node, describe changes, and check
+//! Helpers for the commands that change the committee: reading it from a node, describing changes, and checking
 //! evidence.
 
 pub(super) mod evidence;

@@ -35,7 +35,8 @@ impl<'a> NodeSigner<'a> {
             reported_network_id(connection)? == network_id,
             "the node that answers is in another network than {folder}; choose another one with --url"
         );
-        // The keys are read first, so that the committee is at least as new as the names of their files.
+        // Read the keys first: a rotation renames key files, and the committee must be at least as recent as those
+        // names.
         let keys = VoteKeys::read(home)?;
         let membership = read_changeable(connection)?;
         let committee = &membership.committee;
@@ -48,12 +49,13 @@ impl<'a> NodeSigner<'a> {
         Ok(Self { connection, key, validator, keys, membership, network_id })
     }
 
-    /// Safe to print.
+    /// The validator's name, escaped for printing.
     pub(in crate::cli) fn name(&self) -> String {
         printable(&self.validator.name)
     }
 
-    /// Returns once the declaration is committed. Sends it again if another change of the committee took its block.
+    /// Submits a declaration and waits until it is committed. Retries if it is rejected because its block already
+    /// contains another committee change.
     pub(in crate::cli) fn declare(&self, declaration: &Declaration, wait: Duration) -> Result<()> {
         let deadline = Instant::now() + wait;
         let is_second_change =

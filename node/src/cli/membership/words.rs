@@ -35,7 +35,8 @@ fn step(step: &ChangeStep) -> String {
     })
 }
 
-/// Prints all that a voter needs to know: the steps with their keys, and places and quorum before and after.
+/// Prints everything a voter needs to know: each step with its keys, then the places and the quorum before and after
+/// the change.
 pub(in crate::cli) fn print_change(
     out: &mut dyn Write,
     change: &TopologyChange,

@@ -46,7 +46,7 @@ impl<'a> List<'a> {
         Ok(())
     }
 
-    /// Ends the list. `head` is printed only after [`List::with_head`].
+    /// Ends the list. `head` is printed only if [`List::with_head`] was called.
     pub(in crate::cli) fn finish(mut self, head: Option<&str>) -> Result<()> {
         // An empty list has a heading, too.
         self.print(&[])?;

@@ -97,7 +97,7 @@ fn scalar(string: &str) -> String {
 
 /// Whether YAML parses this as a string without quotes.
 fn is_plain(string: &str) -> bool {
-    // An id or a key. With `e` as its only letter it could be a number, and so could `0b` with digits.
+    // Hex ids and keys need no quotes, unless their only letters are `b` or `e`: `1e5` and `0b11` are numbers.
     let is_hex = string.bytes().all(|byte| byte.is_ascii_hexdigit()) && string.contains(['a', 'c', 'd', 'f']);
     let begins_well =
         string.starts_with(|first: char| first.is_ascii_alphabetic() || first == '_' || first == '/');

@@ -16,7 +16,7 @@ use super::super::item::{bytes_at, number_at};
 #[derive(Clone)]
 pub(in crate::cli) struct Anchor {
     genesis: Genesis,
-    /// By number, from 0 on.
+    /// Indexed by epoch number.
     epochs: Vec<Epoch>,
 }
 
@@ -138,7 +138,7 @@ impl Anchor {
         Ok(certificate.signers().map(name).collect())
     }
 
-    /// Checks that the network file defines this block: it is block 0, or that of a rollback.
+    /// Checks that the network file defines this block: it is block 0, or the target of a rollback.
     fn check_defined(&self, header: &BlockHeader) -> Result<()> {
         if self.genesis.lineage.agreed(header.height) == Some(header.id()) {
             return Ok(());

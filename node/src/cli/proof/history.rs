@@ -9,10 +9,10 @@ use super::super::client::Connection;
 use super::super::item::{number_at, text_at};
 use super::anchor::Anchor;
 
-/// A node's account of its network, verified against the network's id.
+/// The network's history as reported by a node, verified against the network's id.
 pub(in crate::cli) struct NetworkHistory {
     pub(in crate::cli) anchor: Anchor,
-    /// The answer's `data`, with the `epochs` of all pages. Nothing proves its `addresses`.
+    /// The answer's `data`, with the `epochs` of all pages. Its `addresses` are unverified.
     pub(in crate::cli) answer: Value,
 }
 

@@ -31,7 +31,7 @@ fn listener(port: u16) -> String {
     format!("process {pid} ({})", printable(&command))
 }
 
-/// Whether the port is in use, but not by this process, whose open files must be readable.
+/// Whether a process other than `pid` listens on the port. Requires permission to list the open files of `pid`.
 pub(in crate::cli) fn is_of_another_process(port: u16, pid: Pid) -> bool {
     let sockets = listening_sockets(port);
     !sockets.is_empty() && !has_open(pid.as_raw_nonzero().get().unsigned_abs(), &sockets)

@@ -107,7 +107,7 @@ impl Starting {
     }
 
     fn probe(&self, path: &str) -> Option<String> {
-        // Another program may answer on this node's port.
+        // Check the lock first, because another program could be answering on this node's port.
         if self.member.process().is_none() {
             return Some("it has not locked its keys yet".to_owned());
         }

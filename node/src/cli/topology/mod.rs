@@ -187,7 +187,7 @@ impl Proposing {
     }
 }
 
-/// The step, and if it removes a delegate that its cluster cannot spare, a second one that appoints another.
+/// Returns the step. If it removes a delegate that its cluster cannot spare, adds a step that appoints a successor.
 fn with_successor(step: &ChangeStep, committee: &ledger_types::Topology) -> Vec<ChangeStep> {
     let is_valid = |steps: &Vec<ChangeStep>| {
         TopologyChange { steps: steps.clone(), force: false }.apply_to(committee).is_ok()

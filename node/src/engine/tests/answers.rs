@@ -76,7 +76,7 @@ fn a_run_is_as_long_as_its_bodies_fit_and_longer_only_for_its_proof() {
         }
         (bodies.list.len(), bodies.is_full)
     };
-    assert_eq!(count(&[BLOCK_BYTES + 9]), (1, false), "the first one fits always");
+    assert_eq!(count(&[BLOCK_BYTES + 9]), (1, false), "the first body always fits");
     assert_eq!(count(&[BLOCK_BYTES / 2, BLOCK_BYTES / 2, 1]), (2, true));
     assert_eq!(count(&[BLOCK_BYTES, 1]), (1, true));
     assert_eq!(count(&[1; RUN_BODIES + 1]), (RUN_BODIES, true));

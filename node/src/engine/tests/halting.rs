@@ -35,7 +35,7 @@ async fn a_node_that_sees_a_fork_stops_keeps_the_proof_and_does_not_start_again(
             tokio::task::yield_now().await;
         }
     };
-    tokio::time::timeout(Duration::from_secs(60), stopped).await.expect("a fault");
+    tokio::time::timeout(Duration::from_secs(60), stopped).await.expect("timed out waiting for the fault");
     assert_eq!(handle.fault().unwrap(), "consensus halted: two blocks are final in one view");
     drop(engine);
 

@@ -12,8 +12,9 @@ async fn a_node_refuses_batches_and_stops_after_a_panic_of_its_consensus_thread(
     let handle = engine.handle();
     assert_eq!(handle.fault(), None);
     handle.inputs.send(EngineEvent::Panic).unwrap_or_else(|_| unreachable!("the thread runs"));
-    let reason =
-        tokio::time::timeout(Duration::from_secs(60), engine.handle.fault.fatal()).await.expect("a fault");
+    let reason = tokio::time::timeout(Duration::from_secs(60), engine.handle.fault.fatal())
+        .await
+        .expect("timed out waiting for the fault");
     assert_eq!(reason, "the thread consensus panicked: requested by the test");
     assert_eq!((handle.fault(), handle.not_ready()), (Some(reason.clone()), Some(reason)));
     drop(engine);

@@ -1,4 +1,4 @@
-//! Situations that must not stop a node from voting until an operator intervenes.
+//! Situations that must not leave a node unable to vote and waiting for its operator.
 
 use consensus::guard::{Host, Standing};
 use consensus::store::{Operator, begin};
@@ -22,7 +22,7 @@ fn a_request_to_build_on_an_abandoned_block_proposes_nothing() {
 fn damage_that_the_operator_has_acknowledged_is_not_reported_again() {
     for operator in [Operator::Restored, Operator::Trusts] {
         let bench = Bench::new(4);
-        // In the archive, which no start needs.
+        // Damage a record in the finalization archive, which is not needed at startup.
         let key = RecordKey::FinalizedAt { height: 1 }.encode();
         let mut writer = bench.ledger.consensus().file().write().unwrap();
         writer.put_stored(&key, &[7; 200]).unwrap();

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use super::super::history::NetworkHistory;
 use super::network::{ANCHOR, GENESIS, certificate_in, header};
 
-/// Epoch 0 has both clusters. Later epochs have one of them in turn, so they share no key with their neighbours.
+/// Epoch 0 has both clusters. Later epochs alternate between the two, so consecutive ones share no key.
 fn committee(epoch: u64) -> Topology {
     match epoch {
         0 => GENESIS.topology.clone(),
@@ -21,7 +21,7 @@ fn block(epoch: u64, height: u64) -> BlockHeader {
     BlockHeader { epoch, cfg_hash: committee(epoch).cfg_hash(), ..header(height, BlockId::ZERO) }
 }
 
-/// Epoch N begins on block 10 N.
+/// Epoch N begins on block `10 * N`.
 fn boundary(epoch: u64) -> BlockHeader {
     BlockHeader { next_cfg_hash: Some(committee(epoch).cfg_hash()), ..block(epoch - 1, 10 * epoch) }
 }
