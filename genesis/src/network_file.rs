@@ -1,4 +1,4 @@
-//! The network file: a hand-written TOML file. It is validated when it is read, and unknown keys are errors.
+//! Parses and validates the network file, which is TOML and may be written by hand. Unknown keys are errors.
 
 use ledger_types::topology::{Cluster, NetKey, QuorumRule, TooFewDelegates, TopologyError, Validator};
 use ledger_types::{BatchError, ConfigHash, Lineage, NetworkId, PublicKey, Rollback, Topology, VoteKey};
@@ -37,7 +37,7 @@ pub enum NetworkFileError {
     Delegates(#[from] TooFewDelegates),
     #[error("settings: {message}")]
     Setting { message: String },
-    /// The setting has its own key in the file, or genesis sets it.
+    /// `settings.other` contains a setting that has a dedicated key in the file, or that dgt itself writes.
     #[error("settings.other must not contain {key}")]
     NotFree { key: &'static str },
     #[error("settings.protocol: {protocol} is invalid; use 2, or omit the line for protocol 1")]

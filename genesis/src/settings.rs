@@ -130,7 +130,7 @@ impl NetworkSettings {
             }
         }
         let refused = |message| NetworkFileError::Setting { message };
-        // Block 0 has no parent that could select another protocol.
+        // Block 0 always runs under protocol 1, because it has no parent state that could select another.
         let check = |key: &str, value: &str| check_value(key, value, Protocol::V1).map_err(refused);
         check(setting::AUTHORIZED_KEYS, &self.authorized_keys_value())?;
         for (key, value) in self.on_ledger() {

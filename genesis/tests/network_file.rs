@@ -257,7 +257,7 @@ fn the_keys_that_sign_block_0_lose_their_authorization() {
     let batches = file.batches().unwrap();
     let signers: BTreeSet<String> =
         batches.iter().flat_map(|batch| &batch.transactions).map(|t| t.signer.to_string()).collect();
-    assert_eq!(signers.len(), 2, "as many as the threshold");
+    assert_eq!(signers.len(), 2, "the number of signers equals the threshold");
     assert!(signers.iter().all(|signer| !real.contains(signer)));
 }
 

@@ -14,8 +14,8 @@ pub struct TempFile {
 }
 
 impl TempFile {
-    /// Creates the file with the permissions `mode`, less the process's umask. Removes what a killed process may have
-    /// left.
+    /// Creates the file with the permissions `mode`, masked by the umask. First removes any temporary file left by a
+    /// killed process.
     pub fn create(target: &Path, mode: u32) -> io::Result<Self> {
         let path = temp_path(target);
         unless_missing(fs::remove_file(&path))?;
@@ -55,7 +55,7 @@ impl Drop for TempFile {
 pub struct TempFolder(PathBuf);
 
 impl TempFolder {
-    /// Creates an empty folder, and its parents if needed. Removes what a killed process may have left.
+    /// Creates an empty folder, and its parents if needed. First removes any folder left there by a killed process.
     pub fn create(path: &Path) -> io::Result<Self> {
         unless_missing(fs::remove_dir_all(path))?;
         fs::create_dir_all(path)?;

@@ -6,7 +6,7 @@ use std::path::Path;
 /// The memory that a node needs apart from the page cache: the top of the state tree, the newest ids and waiting
 /// batches.
 const PROCESS_BYTES: u64 = 768 << 20;
-/// How many times larger the block store is than its index, whose pages change with every block.
+/// The ratio of the block store's size to that of its index, whose pages change with every block.
 const BLOCKS_PER_INDEX: u64 = 3;
 
 /// The machine's memory, or the smallest limit of the process's control groups if that is lower. `None` if the system

@@ -161,8 +161,8 @@ impl Pool {
         let mut admitted = Vec::with_capacity(new.len());
         for (batch, missing) in new {
             let missing = match missing.as_deref().map(str::parse::<TransactionId>) {
-                // A dependency in the pool may precede the batch in the next block. One committed meanwhile is not
-                // missing either.
+                // A dependency is not missing if it was committed meanwhile, or if it is in the pool and so may precede
+                // the batch in the next block.
                 Some(Ok(id))
                     if inner.transactions.contains(&id) || reader.transaction_place(&id)?.is_some() =>
                 {

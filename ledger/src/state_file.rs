@@ -98,7 +98,7 @@ impl PresenceCursor for StateView<'_> {
     }
 }
 
-/// The key may be longer than a stored one.
+/// Prepends the tag of the presence table. Takes a slice, because a seek key may be longer than a stored key.
 fn tagged(key: &[u8]) -> Vec<u8> {
     [&[schema::STATE_PRESENCE], key].concat()
 }

@@ -22,10 +22,10 @@ pub(crate) enum Item<'a> {
     Text(Cow<'a, str>),
     Bytes(Cow<'a, [u8]>),
     Map(Map<'a>),
-    /// Stands for any valid value of the following kinds, which only [`read_tree`] returns.
+    /// A placeholder for a valid nested map or value of the kinds below, which only [`read_tree`] returns.
     Other,
     Negative(Int),
-    /// The bits of a double, so that nobody computes with it.
+    /// A double, kept as raw bits to rule out floating-point arithmetic.
     Double(u64),
     Bool(bool),
     Null,
@@ -69,8 +69,8 @@ pub(crate) fn read_payload(bytes: &[u8], protocol: Protocol) -> Result<Map<'_>, 
     CborReader { decoder: Decoder::new(bytes), lengths, is_tree: false }.whole()
 }
 
-/// Decodes a payload with all its nested values, and also accepts doubles. The result can be many times larger than
-/// the input, so the caller must limit that.
+/// Decodes a payload with all its nested values, and also accepts doubles. The result can be many times larger than the
+/// input, so the caller must limit the input's size.
 pub(crate) fn read_tree(bytes: &[u8]) -> Result<Map<'_>, InvalidCbor> {
     CborReader { decoder: Decoder::new(bytes), lengths: Lengths::Any, is_tree: true }.whole()
 }

@@ -17,7 +17,7 @@ macro_rules! map {
 }
 pub(crate) use map;
 
-/// The entries of two maps. Those of the second replace those of the first.
+/// Merges two maps. If both have a key, the second map's value wins.
 pub(crate) fn merged<'a>(mut first: Item<'a>, second: Item<'a>) -> Item<'a> {
     if let (Item::Map(entries), Item::Map(more)) = (&mut first, second) {
         entries.extend(more);

@@ -1,4 +1,5 @@
-//! Rules and error messages that intkey and bgt share for names and 32-bit values.
+//! Addresses, rules and error messages for names and 32-bit values. intkey and bgt share all of them; other families
+//! use some.
 
 use data_encoding::HEXLOWER;
 use ledger_types::Address;
@@ -17,7 +18,7 @@ pub(crate) fn address(namespace: &str, name: &str) -> Address {
         .expect("invariant: namespace and key are 6 and 64 lower-case hex digits")
 }
 
-/// A field that a payload must have.
+/// Looks up a mandatory field of a payload.
 pub(crate) fn required<'a, 'b>(fields: &'b Map<'a>, key: &str) -> Result<&'b Item<'a>, ApplyError> {
     fields.get(key).ok_or_else(|| ApplyError::invalid(format!("{key} is required")))
 }
@@ -63,7 +64,7 @@ pub(crate) fn absent(verb: &str, name: &str) -> ApplyError {
     ApplyError::invalid(format!("Verb is \"{verb}\" but name \"{name}\" not in state"))
 }
 
-/// The error for invalid data in state. Only the family writes there, so clients never see it.
+/// The error for invalid data in state. Clients never see this error, because only the family writes to its addresses.
 pub(crate) fn unreadable_state() -> ApplyError {
     ApplyError::invalid("Failed to load state data")
 }

@@ -115,9 +115,9 @@ impl Ledger {
         executed
     }
 
-    /// Executes on a parent. Commits during execution can prune the state that it reads, or write index records that
-    /// its snapshot lacks. In both cases execution starts again on a newer state. If the parent itself is that old, it
-    /// counts as unknown: a competing child was committed long ago.
+    /// Runs `execute` on the state of a parent. Concurrent commits can prune the state being read, or write index
+    /// records that the snapshot lacks. In both cases execution restarts from a newer committed base. If there is none,
+    /// the parent itself is too old and counts as unknown: a competing child was committed long ago.
     pub(crate) fn on_parent<T>(
         &self,
         parent: &BlockId,
@@ -143,8 +143,8 @@ impl Ledger {
         let reader = self.reader();
         let mut layers = Vec::new();
         let mut next = *parent;
-        // A commit publishes the new head before it drops the executed blocks, so every block is in one of the two
-        // places.
+        // A commit publishes the new head before it drops the executed blocks, so every block is found either through
+        // the reader or in `executed`.
         let executed = self.executed.lock();
         loop {
             if let Some(height) = reader.height_of(&next)? {

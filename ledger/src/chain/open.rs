@@ -28,7 +28,7 @@ pub struct GenesisBlock {
     pub cfg_hash: ConfigHash,
     /// In milliseconds since 1970.
     pub time_ms: u64,
-    /// All of them must be valid.
+    /// Every batch must be valid, or opening the ledger fails.
     pub batches: Vec<Verified<Batch>>,
 }
 

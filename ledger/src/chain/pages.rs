@@ -6,9 +6,8 @@ use std::path::Path;
 use super::Ledger;
 use crate::store::{FileKind, StoreError, pages};
 
-/// Checks files of at most `check_bytes`, and always the vote store, which decides whether this node may vote. The
-/// seals of its records are not checked here: a damaged vote makes the node an observer, but does not keep it from
-/// starting.
+/// Checks files of at most `check_bytes`, and always the vote store, which decides whether this node may vote. The vote
+/// store's seals are not checked here: a damaged vote makes the node an observer, but does not keep it from starting.
 pub(super) fn check_before_opening(directory: &Path, check_bytes: u64) -> Result<(), StoreError> {
     let path = |kind: FileKind| directory.join(kind.file_name());
     let size = |kind| std::fs::metadata(path(kind)).map_or(0, |found| found.len());

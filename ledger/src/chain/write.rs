@@ -17,7 +17,7 @@ const BLOCKS_PER_WRITE: usize = 32;
 /// Blocks are added to a write until it has this many transactions. Larger writes would save little per transaction,
 /// but need a lot of free disk space at once.
 const TRANSACTIONS_PER_WRITE: u64 = 2_000;
-/// The corresponding limit on the total size of the blocks.
+/// A write also ends once its blocks reach this total size.
 const BYTES_PER_WRITE: usize = 4 << 20;
 const _: () =
     assert!(BLOCKS_PER_WRITE as u64 <= SLICES, "a write includes each slice of the index at most once");
@@ -120,8 +120,8 @@ fn blocks_of_next_write(blocks: &[Arc<Executed>]) -> usize {
     is_full.map_or(blocks.len().min(BLOCKS_PER_WRITE), |last| last + 1)
 }
 
-/// The blocks that a file lacks. After a power loss one of two files may be behind, and the other must not get a
-/// block twice: that would prune twice, too.
+/// The blocks above a file's head. After a power loss, the receipt store and the state store may have different heads.
+/// The store that is ahead must not get a block twice, or the state would be pruned twice.
 fn above_head<'a>(file: &File, blocks: &'a [Arc<Executed>]) -> Result<&'a [Arc<Executed>], StoreError> {
     let head = Head::of(file)?.map(|head| head.height);
     let held = blocks.partition_point(|executed| Some(executed.header().height) <= head);

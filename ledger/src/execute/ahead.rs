@@ -1,8 +1,8 @@
 //! Executes a block's batches in parallel, before they are added to the block. The result equals sequential execution:
 //! conflicting batches keep their order, and the block takes the outcomes in the order of the batches.
 //!
-//! The threads are the caller's and those of a dedicated pool. On the shared pool, execution would queue behind
-//! signature verification while votes wait for the block.
+//! Work runs on the caller's thread and on a dedicated thread pool. On the global thread pool, execution would queue
+//! behind signature verification while votes wait for the block.
 
 use std::cmp::Reverse;
 use std::collections::VecDeque;
@@ -28,7 +28,7 @@ pub(super) struct Ahead {
     pub(super) least_transactions: usize,
     /// Splits batches into groups that do not conflict with each other.
     pub(super) plan: fn(&[&Batch]) -> Vec<Group>,
-    /// Skips planning where it has not helped.
+    /// Backs off from planning while plans find no parallelism.
     pub(super) pause: Arc<Pause>,
 }
 
@@ -83,8 +83,8 @@ pub(super) struct Ground<'a> {
     pub(super) done: &'a Effects,
 }
 
-/// A pool that, together with the caller's thread, has `threads` threads. `None` if one thread is enough, or if the
-/// pool cannot be created.
+/// A thread pool with `threads - 1` threads, since the caller's thread works too. `None` if one thread is enough, or if
+/// the pool cannot be created.
 pub(super) fn helpers(threads: usize) -> Option<Arc<ThreadPool>> {
     let name = |index| format!("execute-{index}");
     let pool = ThreadPoolBuilder::new().num_threads(threads.checked_sub(1)?.max(1)).thread_name(name);
@@ -92,8 +92,8 @@ pub(super) fn helpers(threads: usize) -> Option<Arc<ThreadPool>> {
 }
 
 impl Ahead {
-    /// The outcomes of the batches in order, as if they were executed one after the other. Empty if sequential
-    /// execution is better. An error is a storage fault of this node.
+    /// The outcomes of the batches in order, as if they were executed one after the other. Empty if the caller should
+    /// execute them sequentially instead. An error is a storage fault of this node.
     pub(super) fn execute(
         &self,
         ground: &Ground<'_>,

@@ -103,7 +103,7 @@ impl<'a> BlockBuilder<'a> {
         self
     }
 
-    /// For replaying: the limits were enforced when the block became final.
+    /// Disables the size limits for a replay. They were enforced before the block became final.
     pub(super) fn without_limits(mut self) -> Self {
         self.limits = Limits::NONE;
         self
@@ -204,7 +204,8 @@ impl<'a> BlockBuilder<'a> {
         self.entries.push(entry);
     }
 
-    /// The committee that the block leaves in the state, if it is not the one that votes on the block (SPEC 3.16 E1).
+    /// The committee in the state after this block, if it differs from the committee that votes on the block (SPEC 3.16
+    /// E1).
     fn next_committee(&self) -> Option<Topology> {
         let committee = committee_in(self.effects.changes.get(&COMMITTEE_ADDRESS)?.as_ref()?)?;
         (self.rules.protocol >= Protocol::V2 && committee.cfg_hash() != self.template.cfg_hash)

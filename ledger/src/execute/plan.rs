@@ -72,7 +72,7 @@ impl Declared {
         declared
     }
 
-    /// Splits `batches` batches into groups.
+    /// Partitions the batch indices `0..batches` into groups.
     pub(super) fn groups(mut self, batches: usize) -> Vec<Group> {
         let mut sets = Sets::new(batches);
         let mut at = HashMap::with_capacity(self.ids.len());

@@ -41,7 +41,8 @@ impl Rules {
         })
     }
 
-    /// Why the roles do not permit the batch, or `None` if they do. `past` must have the parent of these rules.
+    /// Why the roles do not permit the batch, or `None` if they do. `past` must be the parent state from which these
+    /// rules were read.
     pub(super) fn denial(&self, past: &Past<'_>, batch: &Batch) -> Result<Option<Denial>, StoreError> {
         if self.protocol < Protocol::V2 {
             return Ok(None);

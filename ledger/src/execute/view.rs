@@ -51,7 +51,7 @@ impl ParentView {
 /// alive.
 pub(crate) struct Past<'a> {
     parent: &'a ParentView,
-    /// The height of a block that the snapshot of the block store contains.
+    /// A lower bound on the height of the head in the block store's snapshot.
     head: Option<u64>,
     block: Snapshot<'a>,
     merkle: Snapshot<'a>,
@@ -104,8 +104,8 @@ impl<'a> Past<'a> {
         Ok(value.and_then(|value| setting::value_of(key, &value)))
     }
 
-    /// The parent's header; `None` for genesis. Reads from the open snapshot: opening another one while holding
-    /// this could deadlock with threads that do the same.
+    /// The parent's header; `None` for genesis. Reuses the open snapshot: snapshots are limited in number, so threads
+    /// that each open a second one could deadlock.
     pub(super) fn header(&self) -> Result<Option<BlockHeader>, StoreError> {
         match (self.parent.layers.first(), self.parent.base_height) {
             (Some(parent), _) => Ok(Some(parent.header().clone())),

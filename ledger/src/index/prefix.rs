@@ -1,8 +1,8 @@
-//! The first characters of an id, by which people search.
+//! Id prefixes, as users enter them in a search.
 
 use data_encoding::HEXLOWER;
 
-/// The beginning of the id of a block, batch or transaction.
+/// A hex prefix of the id of a block, batch or transaction.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct IdPrefix {
     /// Padded with a zero if the number of digits is odd. No matching id sorts before these bytes.

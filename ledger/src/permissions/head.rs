@@ -8,7 +8,8 @@ use parking_lot::Mutex;
 use super::check::{Denial, Permissions};
 use crate::reader::{ReadError, Reader};
 
-/// Follows the head. Roles and policies are read once per block, however many batches are checked.
+/// Checks batches against the permissions at the current head. Roles and policies are read once per block, however many
+/// batches are checked.
 pub struct HeadPermissions {
     reader: Reader,
     /// A height, and the permissions of its state.

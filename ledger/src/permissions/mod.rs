@@ -1,5 +1,6 @@
-//! Decides who may sign batches and transactions, by the roles and policies in state. Execution asks the state of
-//! the block's parent, and its answer is binding. REST asks the head's, so that clients learn of a denial at once.
+//! Decides who may sign batches and transactions, based on the roles and policies in state. The authoritative check
+//! runs during execution, against the state of the block's parent. REST also checks against the head's state, so that
+//! clients learn of a denial at once.
 
 mod check;
 mod head;

@@ -38,7 +38,7 @@ impl fmt::Display for Restriction {
     }
 }
 
-/// The roles and policies of one state that have been needed so far, including absent ones.
+/// Caches the lookups of roles and policies in one state, including lookups that found nothing.
 #[derive(Debug, Default)]
 pub(super) struct RoleCache {
     roles: HashMap<String, Option<Arc<Restriction>>>,
@@ -88,7 +88,7 @@ impl RoleCache {
     }
 }
 
-/// The role that applies if this one does not exist.
+/// The fallback role if `role` does not exist.
 fn more_general(role: &str) -> Option<&'static str> {
     [TRANSACTION_SIGNER, TRANSACTOR].into_iter().find(|general| role != *general && role.starts_with(general))
 }

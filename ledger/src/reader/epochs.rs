@@ -21,7 +21,7 @@ impl Reader {
         Ok(Epochs { reader: self.clone(), first: Arc::new(Epoch::first(first, block_0)) })
     }
 
-    /// Finds the current epoch when the files are opened.
+    /// Loads the current epoch. Called when the files are opened.
     pub(crate) fn load_epoch(&self) -> Result<(), ReadError> {
         let number = self.header(self.head().height)?.map_or(0, |head| head.next_epoch());
         if number > 0 {
@@ -37,7 +37,7 @@ impl Epochs {
         self.reader.0.epoch.read().as_ref().unwrap_or(&self.first).clone()
     }
 
-    /// An epoch up to the current one.
+    /// The epoch with this number, which must not be later than the current epoch.
     pub fn get(&self, number: u64) -> Result<Arc<Epoch>, ReadError> {
         match [self.first.clone(), self.current()].into_iter().find(|epoch| epoch.number == number) {
             Some(epoch) => Ok(epoch),

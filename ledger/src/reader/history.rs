@@ -1,5 +1,5 @@
-//! The history of an address. It needs no index: a leaf has the height that wrote it, and a presence record the height
-//! of a deletion.
+//! The history of an address. No index is needed: a leaf records the height at which it was written, and a presence
+//! record gives the height of a deletion.
 
 use bytes::Bytes;
 use ledger_types::receipt::Receipt;
@@ -10,7 +10,7 @@ use crate::state::{presence, tree};
 use crate::state_file::{self, StateView};
 use crate::store::StoreError;
 
-/// What a block left at an address that it wrote to.
+/// The value of an address after a block that wrote to it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Revision {
     pub height: u64,

@@ -26,7 +26,7 @@ impl Reader {
 
     /// The matching ids, including those above the head.
     fn candidates(&self, prefix: &IdPrefix, limit: usize) -> Result<BTreeSet<ItemId>, ReadError> {
-        // Memory comes first: an id that is evicted in between is in the file by then.
+        // Search memory before the file, so that an id evicted between the two searches is still found.
         let (batches, transactions) = self.0.recent.read().with_prefix(prefix);
         let mut ids: BTreeSet<_> = batches.into_iter().map(ItemId::Batch).collect();
         ids.extend(transactions.into_iter().map(ItemId::Transaction));

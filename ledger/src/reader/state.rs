@@ -36,7 +36,7 @@ impl Reader {
     /// The values in a range of the state, in reading order.
     pub fn state_range(&self, query: &StateQuery) -> Result<Vec<(Address, Bytes)>, ReadError> {
         self.look_at_state(|view| {
-            // The presence records alone do not show whether the height is kept.
+            // Fails if the height is pruned, which the presence records alone would not reveal.
             tree::root(view, query.height)?;
             let addresses = presence::range(view, query)?.into_iter();
             let value = |address| {

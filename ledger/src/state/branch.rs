@@ -28,7 +28,7 @@ impl Leaf {
 pub(super) enum Child {
     /// A leaf, which has no record of its own, and its hash.
     Leaf(Leaf, Hash),
-    /// The version that wrote a branch, never newer than the parent's own, and the branch's hash.
+    /// A child branch: the version that wrote it (never newer than the parent's version) and its hash.
     Branch(u64, Hash),
 }
 

@@ -168,8 +168,8 @@ impl RecordReader<'_> {
         Some(Leaf { version, key_hash: Hash(self.array()?), value_hash: Hash(self.array()?) })
     }
 
-    /// Decodes an age and returns the version that it stands for. Each age has only one valid encoding, and no version
-    /// is below 0.
+    /// Decodes an age and returns the version that it stands for. Rejects non-canonical encodings, and ages that would
+    /// give a negative version.
     fn version(&mut self) -> Option<u64> {
         let mut age = 0u64;
         for shift in (0..64).step_by(7) {

@@ -88,8 +88,8 @@ pub fn changed_at(
     Ok((of == *address).then_some(version))
 }
 
-/// The stored keys of an address's records that no version from `oldest_kept` on needs, newest first. These are all
-/// records older than the one that is valid at `oldest_kept`, and that one too if it says that there is no value.
+/// The stored keys of an address's records that no version from `oldest_kept` on needs, newest first: all records older
+/// than the record in effect at `oldest_kept`, plus that record itself if it marks the address as absent.
 ///
 /// An address has such records only if its presence changed at or before the oldest kept version.
 pub fn superseded(

@@ -83,8 +83,8 @@ fn beyond(
     }
 }
 
-/// A key above all records of an address and below those of the next one: the address's lowest version with one more
-/// byte.
+/// A key that sorts after all records of an address and before those of the next address: the key of version 0 with one
+/// byte appended.
 fn behind(address: &Address) -> [u8; KEY_BYTES + 1] {
     let mut bytes = [0; KEY_BYTES + 1];
     bytes[..KEY_BYTES].copy_from_slice(&presence::key(address, 0));

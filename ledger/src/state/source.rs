@@ -33,7 +33,7 @@ impl Deref for LoadedBranch<'_> {
 }
 
 impl LoadedBranch<'_> {
-    /// The branch. It is copied if it belongs to an update.
+    /// Converts the branch into an `Arc`, cloning it if it is borrowed from an update.
     pub(super) fn share(self) -> Arc<Branch> {
         match self {
             Self::Shared(branch) => branch,

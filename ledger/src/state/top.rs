@@ -13,7 +13,8 @@ use super::tree_update::TreeUpdate;
 /// How many levels of nodes are kept, from the root down. They have at most 69,905 nodes, whatever addresses clients
 /// choose.
 const LEVELS: usize = 5;
-/// The number of nodes in all kept levels, and in all but the last one, which has fifteen times as many as the others.
+/// The number of nodes in all cached levels. `FEW_NODES` excludes the last level, which has about fifteen times as many
+/// nodes as the others together.
 const NODES: usize = (16usize.pow(LEVELS as u32) - 1) / 15;
 const FEW_NODES: usize = NODES / 16;
 /// The minimum memory that a process needs to cache the last level.

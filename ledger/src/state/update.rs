@@ -22,8 +22,8 @@ struct TreeChange<'a> {
     value_hash: Option<Hash>,
 }
 
-/// An update in progress. The branches that no later update needs are at the end of the list, and are removed as soon
-/// as they are written.
+/// An update in progress. Branches below the cached levels are used like a stack: they sit at the end of
+/// `made.branches` and are popped as soon as they are encoded.
 pub(super) struct Update<'a> {
     source: &'a dyn NodeSource,
     made: TreeUpdate,
@@ -145,14 +145,14 @@ impl Update<'_> {
         self.made.branches.len() - 1
     }
 
-    /// Removes a branch if it is the last one.
+    /// Pops the branch at `at` if it is the last in `made.branches`.
     fn give_back(&mut self, at: usize) {
         if at + 1 == self.made.branches.len() {
             self.made.branches.pop();
         }
     }
 
-    /// What is left of a changed branch: the branch, a single leaf, or nothing.
+    /// Collapses a changed branch that is now empty or holds only a leaf.
     fn settled(&mut self, at: usize) -> Made {
         let branch = &self.made.branches[at];
         let made = match branch.only() {

@@ -46,7 +46,7 @@ pub fn prune(writer: &mut Writer<'_>, height: u64, keep: Option<NonZeroU64>) -> 
 /// Makes `version` the oldest one. The version before it must have been the oldest.
 fn drop_before(writer: &mut Writer<'_>, version: u64) -> Result<(), StoreError> {
     if version == 1 {
-        // Nothing is older than version 0, so just delete its list.
+        // Version 0 has no predecessor to prune, so only its own stale list is deleted.
         take_stale(writer, 0)?;
     }
     let stale = take_stale(writer, version)?;

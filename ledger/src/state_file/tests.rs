@@ -315,7 +315,7 @@ fn verify_detects_every_changed_or_missing_record_of_a_pruned_file() {
         }
         write(key, None);
         let error = quick().err();
-        assert!(error.is_some(), "{key:02x?} is missing");
+        assert!(error.is_some(), "the deletion of {key:02x?} was not detected");
         write(key, Some(value));
     }
     // Put back records that were pruned.
@@ -325,7 +325,7 @@ fn verify_detects_every_changed_or_missing_record_of_a_pruned_file() {
         self::records(&path).into_iter().filter(|(key, _)| !records.iter().any(|(found, _)| found == key));
     for (key, value) in gone.step_by(9) {
         write(&key, Some(&value));
-        assert!(quick().is_err(), "{key:02x?} is back");
+        assert!(quick().is_err(), "the reinserted record {key:02x?} was not detected");
         write(&key, None);
     }
     quick().unwrap();

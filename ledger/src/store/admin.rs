@@ -105,7 +105,8 @@ impl File {
     }
 }
 
-/// Whether another process has an LMDB file open. This process must not have it open: it would lose its locks (fcntl).
+/// Whether another process has an LMDB file open. The calling process must not have the file open, because this check
+/// would release its fcntl locks.
 pub fn is_open_somewhere(path: &Path) -> std::io::Result<bool> {
     super::lock::ReaderTable::of(path).is_held()
 }

@@ -55,7 +55,7 @@ pub struct File {
     pub(super) most_map_bytes: Option<usize>,
     /// Admits reads through the map and holds them back while the map is resized.
     pub(super) gate: ReadGate,
-    /// Held by the current writer.
+    /// The writer lock: held during a write transaction and while the map grows.
     pub(super) turn: Mutex<()>,
     /// Whether the disk has reported a failure. Nothing is written after one.
     has_failed: AtomicBool,
@@ -72,7 +72,7 @@ impl File {
             let file = name.clone();
             move |source: heed::Error| StoreError::Failed { file, operation, source }
         };
-        // heed takes the parent of a bare file name to be an empty path.
+        // Make the path absolute, because heed treats the parent of a bare file name as an empty path.
         let path = std::path::absolute(path).map_err(|e| failed("resolving the path")(e.into()))?;
         if options.must_exist && !path.exists() {
             let missing = std::io::Error::from(ErrorKind::NotFound);

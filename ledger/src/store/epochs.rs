@@ -11,7 +11,7 @@ use ledger_types::{Address, BlockHeader, BlockId, Epoch, Topology, setting};
 use super::{File, FileKind, FileOptions, StoreError, Writer, pages, read_block, schema};
 use crate::place::Head;
 
-/// Where the state has the committee of the next block.
+/// The state address that holds the committee of the next block.
 pub static COMMITTEE_ADDRESS: LazyLock<Address> = LazyLock::new(|| setting::address(setting::TOPOLOGY));
 
 /// Decodes the committee from the value at [`COMMITTEE_ADDRESS`].
@@ -41,7 +41,7 @@ pub(crate) fn after(file: &File, header: &BlockHeader) -> Result<Option<Epoch>, 
     (number > 0).then(|| read(file, number)).transpose()
 }
 
-/// Reads an epoch after the first, whose boundary is in the file.
+/// Reads an epoch other than epoch 0. The boundary that precedes it must be in the file.
 pub(crate) fn read(file: &File, number: u64) -> Result<Epoch, StoreError> {
     let damaged = |reason: String| StoreError::damaged(file.name(), format!("epoch {number}"), reason);
     let value =

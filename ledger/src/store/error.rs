@@ -25,7 +25,7 @@ pub enum StoreError {
          restart"
     )]
     NoRoom { file: String, free_bytes: u64, reserve_bytes: u64 },
-    /// What the disk holds after a failed write is unknown, and a later sync could succeed although data is missing.
+    /// After a failed write the disk's contents are unknown, and a later sync could succeed although data is missing.
     #[error("{file}: a previous write failed, so nothing more is written to this file; restart dgt")]
     PreviousFailure { file: String },
     #[error("{file}: not a dgt file: it has records but no meta record")]

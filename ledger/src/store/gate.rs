@@ -1,4 +1,4 @@
-//! Admits reads through a file's memory map: many at once, but none while the map is resized.
+//! A reader-writer gate for a file's memory map: it allows many concurrent reads, but none during a resize.
 
 use std::time::Duration;
 
@@ -7,8 +7,8 @@ use parking_lot::{Condvar, Mutex};
 /// The maximum number of reads at once. LMDB's table has room for 126 readers, so no read fails because the
 /// table is full.
 const READS_AT_ONCE: usize = 100;
-/// How long a resize holds back new reads. After that they go ahead, because the read that blocks the resize may
-/// belong to a thread that is waiting for one of them.
+/// How long a resize blocks new reads. The timeout prevents a deadlock: the thread whose read delays the resize may
+/// itself be waiting for one of the blocked reads.
 const PATIENCE: Duration = Duration::from_millis(100);
 
 #[derive(Default)]
@@ -45,7 +45,7 @@ impl ReadGate {
         state.is_closed = true;
         self.changed.wait_while_for(&mut state, |state| state.readers > 0, PATIENCE);
         state.is_closed = false;
-        // New reads wait for the lock on `state` now.
+        // The gate is open again, but new reads stay blocked for as long as `state` is locked.
         let done = (state.readers == 0).then(act);
         drop(state);
         self.changed.notify_all();

@@ -6,8 +6,8 @@ use super::{Durability, File, FileOptions, StoreError, Writer};
 
 /// The map size of a new file.
 const FIRST_MAP_BYTES: usize = 16 << 20;
-/// A map grows when it is smaller than this many times the file's size. A file that `mdb_load` writes from a dump has
-/// the same map size, but may have twice as many pages.
+/// A map grows when it is smaller than this many times the file's size. The headroom is for `mdb_load`: a file restored
+/// from a dump gets the same map size, but may need twice as many pages.
 const SPARE: usize = 4;
 
 impl File {

@@ -107,8 +107,8 @@ impl ReaderTable {
         Self(table.into())
     }
 
-    /// Whether another process has the data file open. This process must not have it open: closing the table would
-    /// release its locks (fcntl).
+    /// Whether another process has the data file open. The calling process must not have it open, because closing the
+    /// table here would release the caller's fcntl locks.
     pub(super) fn is_held(&self) -> std::io::Result<bool> {
         let table = match OpenOptions::new().read(true).write(true).open(&self.0) {
             // On a read-only file system no process can have a reader table.

@@ -11,7 +11,8 @@ use crate::state::{NodeKey, presence};
 
 /// The format of new files.
 pub(crate) const FORMAT_VERSION: u32 = 4;
-/// The format of a block store that has a boundary. Programs without epochs refuse it, instead of voting in epoch 0.
+/// The format of a block store that contains a boundary. Versions of dgt that predate epochs refuse this format, so
+/// they cannot go on voting in epoch 0.
 pub(crate) const EPOCHS_FORMAT_VERSION: u32 = 5;
 /// The position of the format version in the meta record.
 const META_VERSION: Range<usize> = 5..9;

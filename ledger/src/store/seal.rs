@@ -5,7 +5,7 @@
 //! against tampering: hashes tie blocks, receipts and state to the headers, and signatures protect votes.
 
 const LEN: usize = 4;
-/// The key of the only record without a seal: the record names the format of the file.
+/// The key of the meta record. It is the only record without a seal, because it identifies the file's format.
 const META: &[u8] = &[0x00];
 /// The reason in an error about a record whose seal does not match.
 pub(super) const BROKEN: &str = "checksum mismatch";
@@ -52,7 +52,7 @@ mod tests {
                     changed[at] ^= change;
                     assert_eq!(open(key, &changed), None);
                 }
-                assert_eq!(open(key, &stored[..at]), None, "cut");
+                assert_eq!(open(key, &stored[..at]), None, "a truncated record");
             }
             for at in 0..key.len() {
                 let mut other = key.to_vec();

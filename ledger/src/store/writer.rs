@@ -124,7 +124,7 @@ impl Writer<'_> {
         cleared.map_err(|source| self.file.write_error("writing", source))
     }
 
-    /// Adds to the size of this write: bytes of a key and value, and pages that are copied for them.
+    /// Adds to the size estimate of this write: the bytes of a key and value, and the pages copied to store them.
     pub(super) fn count(&mut self, bytes: usize, pages: usize) {
         self.size.bytes = self.size.bytes.saturating_add(bytes);
         self.size.changed = self.size.changed.saturating_add(pages * self.file.page_bytes);

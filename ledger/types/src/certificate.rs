@@ -236,7 +236,8 @@ impl Certificate {
         self.votes.values().map(|vote| vote.from_view).max().unwrap_or(self.view())
     }
 
-    /// Whether this is a finalization of the block. That of a boundary may be from a later view than its header.
+    /// Whether this is a finalization of the block. A boundary may be finalized in a later view than the one in its
+    /// header.
     pub fn finalizes(&self, header: &BlockHeader) -> bool {
         let Certified::Finalization(Candidate { view, height, block }) = self.certified else { return false };
         let is_its_view = view == header.view || (view > header.view && header.is_boundary());

@@ -61,7 +61,7 @@ impl Encoder {
         self.raw(&value.to_be_bytes())
     }
 
-    /// Appends bytes without a length. The reader must know it.
+    /// Appends bytes without a length prefix. The decoder must know the length.
     pub fn raw(&mut self, bytes: &[u8]) -> &mut Self {
         self.0.extend_from_slice(bytes);
         self

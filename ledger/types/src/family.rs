@@ -14,7 +14,8 @@ pub trait TransactionFamily: Send + Sync {
     /// Describes the family for display and for the route `/tx_families`.
     fn describe(&self) -> FamilyDescription;
 
-    /// The protocol that introduced the family. Under earlier ones it is unknown, as it is to older programs.
+    /// The protocol that introduced the family. Under earlier protocols the family counts as unknown, matching older
+    /// versions of dgt.
     fn since(&self) -> Protocol {
         Protocol::V1
     }
@@ -99,7 +100,7 @@ impl ApplyError {
     }
 }
 
-/// Why a context refused an operation. The messages are those of Sawtooth, where it has one.
+/// Why a context refused an operation. The messages match Sawtooth's wherever Sawtooth has the same error.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum ContextError {
     #[error("Tried to get unauthorized address: ['{0}']")]

@@ -18,7 +18,7 @@ pub const ALLOWED_KEYS: &str = "sawtooth.identity.allowed_keys";
 pub const ANY_KEY: &str = "*";
 /// The policy that applies where no role does.
 pub const DEFAULT_POLICY: &str = "default";
-/// The role for all signers that have no more specific one.
+/// The fallback role for signers to whom no more specific role applies.
 pub const TRANSACTOR: &str = "transactor";
 /// The role for signers of batches.
 pub const BATCH_SIGNER: &str = "transactor.batch_signer";
@@ -30,8 +30,8 @@ pub fn family_role(family: &str) -> String {
     format!("{TRANSACTION_SIGNER}.{family}")
 }
 
-/// Whether the family governs the network. Neither roles nor the list of permitted families restrict these, or a
-/// mistake could never be corrected. Each of them checks its signers itself.
+/// Whether the family governs the network. Such families are exempt from roles and from the list of permitted families;
+/// otherwise a mistake in either could never be corrected. Each of them checks its own signers.
 pub fn is_governance(family: &str, version: &str) -> bool {
     matches!((family, version), ("sawtooth_settings" | "dgt_settings" | FAMILY | "dgt_topology", "1.0"))
 }

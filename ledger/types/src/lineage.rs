@@ -75,7 +75,8 @@ impl Lineage {
         self.rollbacks.last().map(|(rollback, _)| *rollback)
     }
 
-    /// The id under which the block at this height became final: the one after the last rollback to a lower height.
+    /// The network id under which the block at this height became final: the id created by the last rollback to a lower
+    /// height, or the first id if there is no such rollback.
     pub fn of_height(&self, height: u64) -> NetworkId {
         let last = self.rollbacks.iter().rev().find(|(rollback, _)| rollback.height < height);
         last.map_or(self.first, |(_, id)| *id)

@@ -13,7 +13,8 @@ pub enum Protocol {
     /// The rules of networks without the setting, and of block 0 of every network.
     #[default]
     V1,
-    /// Adds CBOR of indefinite length in payloads, and the setting values that Sawtooth documents.
+    /// Adds committee changes, signer permissions, further families, CBOR of indefinite length in payloads, and the
+    /// setting values that Sawtooth documents.
     V2,
 }
 

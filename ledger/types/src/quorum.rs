@@ -111,12 +111,11 @@ impl Quorum {
             && beyond > faulty(occupied(&self.shape))
     }
 
-    /// How many of these nodes may fail, whichever they are, so that the rest is still a quorum. `None` if they are
-    /// not a quorum.
+    /// How many arbitrary failures these nodes tolerate while remaining a quorum. `None` if they are not a quorum.
     pub fn may_fail(&self, up: impl IntoIterator<Item = ValidatorId>) -> Option<usize> {
         let counts = self.counts(up);
         let in_total = counts.iter().sum::<usize>().checked_sub(self.flat_quorum)?;
-        // For each cluster that has its node quorum, the number of failures that take it away.
+        // For each cluster that has its node quorum, how many failures would break that quorum.
         let mut margins: Vec<usize> = counts
             .iter()
             .zip(&self.node_quorums)
@@ -128,7 +127,7 @@ impl Quorum {
         Some(fatal.map_or(in_total, |fatal| in_total.min(fatal - 1)))
     }
 
-    /// How many nodes any two quorums share at least.
+    /// The minimum number of nodes that any two quorums share.
     pub fn overlap(&self) -> usize {
         2 * self.flat_quorum - self.shape.iter().sum::<usize>()
     }

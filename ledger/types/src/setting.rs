@@ -26,7 +26,7 @@ pub const DELTA0_MS: &str = "dgt.consensus.delta0_ms";
 pub const DELTA_MAX_MS: &str = "dgt.consensus.delta_max_ms";
 /// Has no effect. It stays valid because network files and votes may contain it.
 pub const RETAIN_HEIGHTS: &str = "dgt.consensus.retain_heights";
-/// The most coins that the faucet of the family dec gives at once. Without it, or with 0, there is no faucet.
+/// The maximum number of coins that the dec faucet pays at once. If unset or 0, the faucet is disabled.
 pub const DEC_FAUCET: &str = "dgt.dec.faucet";
 /// How many versions of the state are kept.
 pub const KEEP_VERSIONS: &str = "dgt.state.keep_versions";

@@ -99,7 +99,7 @@ pub fn verify_all<'a>(
     let mut equations = Strict::default();
     for (number, claim) in claims.into_iter().enumerate() {
         if let Err(error) = claim.check(number, &mut equations) {
-            // All collected equations belong to earlier signatures.
+            // The collected equations belong to earlier signatures, so a failure among them is reported first.
             return unequal(&equations).and(Err((number, error)));
         }
         if equations.len() == TOGETHER {

@@ -51,7 +51,7 @@ pub struct Validator {
 }
 
 impl Validator {
-    /// Holds the place of a removed validator.
+    /// A placeholder for a removed validator, so that the others keep their indices.
     pub const VACANT: Self =
         Self { name: String::new(), vote_key: VoteKey::ZERO, net_key: NetKey::ZERO, delegate: false };
 
@@ -65,7 +65,7 @@ impl Validator {
 pub struct Cluster {
     /// Unique among all clusters and validators.
     pub name: String,
-    /// By place, including vacant ones.
+    /// Indexed by place, including vacant places.
     pub validators: Vec<Validator>,
 }
 
@@ -187,7 +187,7 @@ impl Topology {
         Ok(())
     }
 
-    /// By index, including clusters whose places are all vacant.
+    /// All clusters in index order, including those whose places are all vacant.
     pub fn clusters(&self) -> &[Cluster] {
         &self.clusters
     }

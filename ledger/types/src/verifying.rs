@@ -226,8 +226,8 @@ mod tests {
         }
     }
 
-    /// With R = 0 and s = ka the equation holds, byte by byte, under an honest key. Only the rule on R rejects the
-    /// signature.
+    /// With R the identity and s = ka, the equation holds even for an honest key. Only the small-order check on R
+    /// rejects the signature.
     #[test]
     fn a_signature_whose_r_is_the_identity_is_rejected() {
         let signing = SigningKey::from_bytes(&[7; 32]);
@@ -280,7 +280,8 @@ mod tests {
         }
     }
 
-    /// Such a key has a component of small order. k must multiply it unreduced, not modulo the group's order.
+    /// For such a key, scalars that are equal modulo the group's order give different points. So the key must be
+    /// multiplied by exactly the same k as in `verify_strict`.
     #[test]
     fn keys_with_a_small_order_component_are_verified_like_verify_strict() {
         let torsion = CompressedEdwardsY(SMALL_ORDER[4]).decompress().unwrap();

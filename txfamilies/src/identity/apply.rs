@@ -40,7 +40,8 @@ impl TransactionFamily for IdentityFamily {
 }
 
 fn check_signer(context: &mut dyn Context, signer: &str) -> Result<(), ApplyError> {
-    // Not `Context::setting`: as in Sawtooth, a key that is added or removed counts at once, even within a block.
+    // `Context::setting` would read the parent's state. As in Sawtooth, adding or removing a key must take effect
+    // immediately, even within a block.
     let value = context.get(&setting::address(ALLOWED_KEYS))?;
     let allowed = value.and_then(|value| setting::value_of(ALLOWED_KEYS, &value)).unwrap_or_default();
     if allowed_keys(&allowed).any(|key| key == signer) {

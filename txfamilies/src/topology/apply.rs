@@ -12,7 +12,7 @@ use super::payload::{Declaration, FAMILY};
 pub struct TopologyFamily;
 
 impl TopologyFamily {
-    /// The rejection after which a declaration should be sent again.
+    /// The rejection message that tells a node to resubmit its declaration.
     pub const SECOND_CHANGE: &str = "The committee has already changed in this block: try again";
 }
 
@@ -59,7 +59,7 @@ pub(crate) fn check_proposal(context: &mut dyn Context, value: &str) -> Result<(
         .map_err(ApplyError::Invalid)
 }
 
-/// Stores an accepted proposal, which then waits for its nodes.
+/// Stores an accepted proposal, which then waits for the nodes to declare themselves ready.
 pub(crate) fn agree(context: &mut dyn Context, id: &str, value: &str) -> Result<(), ApplyError> {
     update(context, |membership| membership.agree(id, TopologyChange::parse(value)?))?;
     add_event(context, "topology/agreed", [("change", id)])
@@ -80,7 +80,8 @@ fn update(
     let before = membership.committee.clone();
     let dropped = change(&mut membership).map_err(ApplyError::Invalid)?;
     if membership.committee != before {
-        // Each change is checked against the committee before it, so that one must be the committee that votes.
+        // Allow only one change per block: a change is validated against the committee that it replaces, which must
+        // therefore be the committee that votes on this block.
         let voting: Option<Topology> =
             context.setting(setting::TOPOLOGY)?.and_then(|json| serde_json::from_str(&json).ok());
         if voting != Some(before) {

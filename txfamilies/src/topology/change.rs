@@ -24,7 +24,7 @@ pub struct TopologyChange {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "do", rename_all = "lowercase", deny_unknown_fields)]
 pub enum ChangeStep {
-    /// Takes the cluster's first vacant place, or a new one. An unknown cluster is created.
+    /// Adds a validator at the cluster's first vacant place, or at a new place. Creates the cluster if necessary.
     Add {
         name: String,
         cluster: String,
@@ -53,7 +53,7 @@ pub enum ChangeStep {
     Quorum {
         by: QuorumRule,
     },
-    /// Changes nothing, but replaces the agreed change that waits for this name.
+    /// Cancels the agreed change that is waiting for this validator, without altering the committee.
     Withdraw {
         name: String,
     },
@@ -63,7 +63,8 @@ fn is_delegate_by_default() -> bool {
     true
 }
 
-/// Serde also reads an array as a struct, so `[[...], true]` would force a change without showing voters that word.
+/// Rejects serde's alternative encodings. Serde also reads an array as a struct, so `[[...], true]` would set `force`
+/// without voters ever seeing the word.
 fn has_documented_form(json: &str) -> bool {
     let is_step =
         |step: &Value| step.as_object().is_some_and(|fields| !fields.values().any(Value::is_object));
@@ -84,7 +85,7 @@ impl TopologyChange {
         if json.len() > CHANGE_BYTES {
             return Err(format!("A change of dgt.topology may have at most {CHANGE_BYTES} bytes"));
         }
-        // The parser's own message may differ between versions of its library.
+        // Use a fixed message: rejections are part of the block, and the parser's wording may vary between versions.
         serde_json::from_str(json).ok().filter(|_| has_documented_form(json)).ok_or_else(|| {
             r#"A change of dgt.topology must be JSON of the form {"changes": [{"do": "remove", "name": "c1-4"}], "force": false}"#.to_owned()
         })
@@ -166,7 +167,7 @@ impl ChangeStep {
                 return Err(format!("The {kind} key of {name} is not a valid ed25519 public key"));
             }
         }
-        // Otherwise two machines would share the vote key, and the old one could answer for the new one.
+        // Two machines must not share a vote key, or the old machine could answer for the new one.
         if current.validators().any(|(_, known)| known.vote_key == *vote_key && known.net_key != *net_key) {
             return Err(format!(
                 "The vote key of {name} is in use with another net key: a new machine needs a new one"
@@ -221,7 +222,7 @@ fn add(clusters: &mut Vec<Cluster>, cluster: &str, validator: Validator) -> Resu
     Ok(())
 }
 
-/// Names appear in logs, settings and commands.
+/// Checks that a new name is safe to use in logs, settings and commands.
 pub fn check_name(name: &str) -> Result<(), String> {
     let is_plain = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte));
     let is_valid =

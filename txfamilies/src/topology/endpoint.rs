@@ -11,7 +11,7 @@ pub fn is_endpoint(text: &str) -> bool {
 }
 
 pub(super) fn check_endpoint(name: &str, address: &str) -> Result<(), String> {
-    // A port may have any number of leading zeros.
+    // Limit the total length too, because a port may have any number of leading zeros.
     let is_valid = address.len() <= HOST_BYTES + ":65535".len() && is_endpoint(address);
     is_valid.then_some(()).ok_or_else(|| format!("The address of {name} is not HOST:PORT"))
 }

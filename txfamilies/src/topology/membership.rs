@@ -12,23 +12,25 @@ use serde::{Deserialize, Serialize};
 use super::change::{TopologyChange, committee_of, named, newcomers};
 use super::endpoint::check_endpoint;
 
-/// How many agreed changes may wait. A further one displaces the oldest.
+/// The maximum number of waiting agreed changes. Adding another evicts the oldest.
 pub const AGREED_CHANGES: usize = 16;
 /// The longest time for which a node may declare itself ready.
 pub const READY_MS: u64 = 600_000;
-/// The least time between two rotations of a validator. Each one ends an epoch, and needs no vote.
+/// The minimum interval between two key rotations of a validator. Rotations are rate-limited because each ends an epoch
+/// without a vote.
 pub const ROTATION_INTERVAL_MS: u64 = 600_000;
 
-// A vote on one of these keys would write to another address, so only this module writes these entries.
+// Keys of further entries at the address of `dgt.topology`. Only this module can write them: a vote on one of these
+// keys would write to another address.
 const AGREED: &str = "dgt.topology.agreed";
 const ADDRESSES: &str = setting::TOPOLOGY_ADDRESSES;
 const ROTATED: &str = "dgt.topology.rotated";
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Membership {
-    /// Votes on the next block.
+    /// The committee that votes on the next block.
     pub committee: Topology,
-    /// Oldest first. Each of them is valid for `committee`.
+    /// The waiting changes, oldest first. Each is valid for `committee`.
     pub agreed: Vec<AgreedChange>,
     /// `HOST:PORT` by name. A validator from the network file has none until it declares one.
     pub addresses: BTreeMap<String, String>,
@@ -36,13 +38,13 @@ pub struct Membership {
     pub rotated_ms: BTreeMap<String, u64>,
 }
 
-/// A change that the members have accepted, and that waits for its nodes.
+/// A change that the members have accepted, and that waits for the nodes to declare themselves ready.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AgreedChange {
     /// The id of its proposal.
     pub id: String,
     pub change: TopologyChange,
-    /// Until when each node is ready, in milliseconds since 1970.
+    /// When each node's declaration of readiness expires, in milliseconds since 1970.
     pub ready: BTreeMap<VoteKey, u64>,
 }
 
@@ -123,7 +125,7 @@ impl Membership {
         Ok(dropped)
     }
 
-    /// Records that a node is ready for a change, which takes effect if enough nodes are.
+    /// Records that a node is ready for a change, and applies the change once enough nodes are ready.
     pub(super) fn ready(
         &mut self,
         node: VoteKey,
@@ -155,7 +157,7 @@ impl Membership {
             self.addresses.insert(name.to_owned(), address.to_owned());
             self.rotated_ms.remove(name);
         }
-        // Each node vouched for its links to a committee that the other changes no longer lead to.
+        // The other changes now lead to different committees than those for which nodes declared themselves ready.
         self.agreed.iter_mut().for_each(|other| other.ready.clear());
         Ok(self.install(next))
     }
@@ -181,7 +183,7 @@ impl Membership {
         let mut clusters = self.committee.clusters().to_vec();
         named(&mut clusters, &name)?.vote_key = new;
         let next = committee_of(clusters, self.committee.rule())?;
-        // A change that moves or renames the validator lists its old key, which may have been stolen.
+        // Drop changes that move or rename the validator: they would restore its old key, which may have been stolen.
         let mut dropped = self.drop_changes(|change| {
             change.keys().any(|key| key == old.0).then(|| format!("{name} has rotated its key"))
         });
@@ -204,7 +206,8 @@ impl Membership {
             .ok_or_else(|| format!("{node} is not the vote key of a validator"))
     }
 
-    /// Replaces the committee, and drops whatever does not fit the new one.
+    /// Replaces the committee. Drops the records of departed validators and the agreed changes that are no longer
+    /// valid.
     fn install(&mut self, next: Topology) -> Vec<DroppedChange> {
         let is_listed = |name: &String| next.validators().any(|(_, validator)| validator.name == *name);
         self.addresses.retain(|name, _| is_listed(name));

@@ -17,7 +17,7 @@ pub enum Declaration {
     Ready {
         /// The id of the change's proposal.
         change: String,
-        /// In milliseconds since 1970.
+        /// When the declaration expires, in milliseconds since 1970.
         until_ms: u64,
     },
     Rotate {
@@ -30,7 +30,8 @@ pub enum Declaration {
 }
 
 impl Declaration {
-    /// What a new vote key signs to prove that it exists and succeeds `old` in this network.
+    /// The message that a node signs with its new vote key, to prove that it holds the key and that the key replaces
+    /// `old` in this network.
     pub fn rotation_bytes(network_id: NetworkId, old: VoteKey) -> Vec<u8> {
         [b"dgt-rotate".as_slice(), &network_id.0, &old.0].concat()
     }

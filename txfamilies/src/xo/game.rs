@@ -116,7 +116,7 @@ pub(super) fn encode(games: &Games) -> Bytes {
             format!("{name},{},{},{},{}", game.board, game.state.as_str(), game.player1, game.player2)
         })
         .collect();
-    // This differs from the order of the names, which may contain characters that sort before the comma.
+    // Sorting the texts differs from sorting by name, because a name may contain characters that sort before the comma.
     texts.sort();
     texts.join("|").into()
 }

@@ -34,7 +34,7 @@ fn under_protocol_1_any_value_is_stored_and_only_2_has_an_effect() {
     }
     propose_protocol(&mut context, "2").unwrap();
     assert_eq!(protocol(&context), Ok(Protocol::V2));
-    // The rest of the block still has the rules of its parent.
+    // The rest of the block still runs under protocol 1, which the parent's state selects.
     propose_protocol(&mut context, "5").unwrap();
     assert_eq!(protocol(&context), Ok(Protocol::V1));
 }

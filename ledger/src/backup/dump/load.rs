@@ -8,8 +8,8 @@ use super::{DumpError, DumpReader};
 use crate::durable::TempFile;
 use crate::store::{Durability, File, FileOptions, StoreError, Writer, is_open_somewhere};
 
-/// How many bytes of records are written in one transaction. They are kept until it is committed, in case the map must
-/// grow first.
+/// How many bytes of records are written in one transaction. The records stay in memory until the commit, so that the
+/// write can be retried with a larger map.
 const CHUNK_BYTES: usize = 8 << 20;
 /// The map size if the dump does not specify one. It is LMDB's default.
 const DEFAULT_MAP_BYTES: u64 = 1 << 20;
@@ -26,7 +26,8 @@ pub enum Replace {
 pub struct LoadReport {
     pub records: u64,
     pub map_bytes: u64,
-    /// The map size that the dump asks for, if it is not a multiple of the page size or too small for the records.
+    /// The map size in the dump's header, if it had to be adjusted: rounded up to whole pages, or grown to fit the
+    /// records.
     pub asked_map_bytes: Option<u64>,
 }
 

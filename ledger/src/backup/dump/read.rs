@@ -8,7 +8,8 @@ use super::DumpError;
 use super::text::{DATA_END, HEADER_END};
 use crate::store::KeyValue;
 
-/// The longest value. LMDB supports longer ones, but no file of dgt has them, and a line must not use up the memory.
+/// The maximum length of a value, so that a single line cannot exhaust memory. LMDB supports longer values, but dgt
+/// never writes them.
 pub const MAX_VALUE_BYTES: usize = 256 << 20;
 /// The longest key that LMDB supports.
 const MAX_KEY_BYTES: usize = 511;
@@ -174,7 +175,8 @@ struct DumpLines<R> {
 }
 
 impl<R: BufRead> DumpLines<R> {
-    /// The next line, without its line ending. `expected` is what is missing if the dump ends here.
+    /// The next line, without its line ending. `expected` describes the line for the error message if the dump ends
+    /// here.
     fn next(&mut self, most_bytes: usize, expected: &str) -> Result<&[u8], DumpError> {
         self.line.clear();
         self.number += 1;

@@ -1,10 +1,10 @@
 //! Rolls the files of a stopped node back to a block that the members agreed on. Everything above that block is
 //! removed, and the network continues under a new id, so that all old votes are void.
 //!
-//! Each store changes in one transaction, which also writes the new network id into the store's meta record. The block
-//! store is last, and the network file was changed before all stores. If the process dies in between, the node refuses
-//! to start, because the block store is behind the network file. When the rollback is run again, the ids show which
-//! stores still need to be rolled back.
+//! Each store changes in one transaction, which also writes the new network id into the store's meta record. The
+//! network file is updated first and the block store last. If the process dies in between, the node refuses to start,
+//! because the block store is behind the network file. When the rollback is run again, the ids show which stores still
+//! need to be rolled back.
 
 mod blocks;
 mod receipts;
@@ -26,7 +26,8 @@ use crate::store::{
     pages, schema,
 };
 
-/// Decides which records of the vote store survive a rollback. The consensus crate knows what they mean.
+/// Decides which records of the vote store survive a rollback. The records are opaque to the ledger; the consensus
+/// crate defines them.
 pub trait Votes {
     /// Whether an intact record is kept after a rollback to block `last`.
     fn outlives(&self, key: &[u8], record: Bytes, last: &BlockHeader) -> bool;
@@ -162,7 +163,7 @@ impl Rollbacks {
         state::check_root(&self.merkle, &to)
     }
 
-    /// Whether a store already belongs to the network after the rollback.
+    /// Whether a store has already been rolled back, judging by its network id.
     fn is_done(&self, file: &File, kind: FileKind, after: &Lineage) -> Result<bool, StoreError> {
         match schema::network_of(file, kind)? {
             found if found == after.current() => Ok(true),

@@ -31,8 +31,8 @@ pub(super) fn truncate(
             }
         }
     }
-    // The store has only the newest rejection of a batch. If that was removed, write the previous one again, if there
-    // is one.
+    // The store keeps only the newest rejection of each batch. For each rejection just removed, restore the batch's
+    // previous one, if any.
     for height in (0..=to.height).rev() {
         if overwritten.is_empty() {
             break;

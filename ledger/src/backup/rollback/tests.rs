@@ -162,7 +162,7 @@ fn a_node_refuses_to_start_until_an_interrupted_rollback_is_completed() {
         let to = Rollback { height: 2, block: ids[2] };
         let after = Lineage::from(NETWORK).then(to);
         first_steps(folder.path(), count, &to);
-        // The rollback is added to the network file before the first step.
+        // Start with the new lineage: a real rollback updates the network file before its first step.
         let refusal = start(folder.path(), &after).unwrap_err();
         assert!(matches!(refusal, LedgerError::NotRolledBack { .. }), "{refusal}");
         assert!(refusal.to_string().contains("dgt rollback --to-height 2"), "{refusal}");

@@ -12,7 +12,7 @@ use crate::store::{File, Snapshot, StoreError, schema};
 pub(super) struct Audit<'a> {
     view: Snapshot<'a>,
     head: Option<Head>,
-    /// The number of correct records of each tag. Each record must be counted once.
+    /// The number of verified records for each tag. Each record must be counted exactly once.
     seen: BTreeMap<u8, u64>,
 }
 

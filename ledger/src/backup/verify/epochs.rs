@@ -9,7 +9,7 @@ use crate::store::{StoreError, epochs, schema};
 pub(super) struct EpochCheck {
     /// The committee of the next block. `None` before block 0.
     cfg_hash: Option<ConfigHash>,
-    /// From epoch 1 on.
+    /// The epochs found so far, starting with epoch 1.
     epochs: Vec<Epoch>,
 }
 

@@ -18,12 +18,12 @@ pub struct Finalized {
     pub block: BlockId,
 }
 
-/// What the check of the block store has found.
+/// The result of checking the block store.
 #[derive(Clone, Debug)]
 pub struct CheckedChain {
     /// The height of the head.
     pub height: u64,
-    /// From epoch 1 on.
+    /// All epochs except epoch 0, in order.
     pub epochs: Vec<Epoch>,
 }
 
@@ -62,8 +62,9 @@ pub(super) fn check(
     let head = chain.height;
     let file = consensus.file();
     let blocks = committed.block.read()?;
-    // Anyone can append a boundary that names their own keys. So a committee counts only if the previous one
-    // finalized its boundary, or the members agreed on a descendant. Finalizations come in the order of heights.
+    // Anyone can append a boundary that names their own keys. So a committee is trusted only if the previous committee
+    // finalized that boundary, or the members agreed on a rollback to it or to a descendant. The scan below visits
+    // finalizations in ascending order of height.
     let agreed = lineage.origin().map(|origin| origin.height).filter(|height| *height <= head);
     let mut unproven = chain.epochs.iter().skip_while(|epoch| Some(epoch.height) <= agreed).peekable();
     let mut finality = FinalityCheck::default();

@@ -39,7 +39,7 @@ pub(super) fn check(
     let stored = state_head.map_or(0, |head| head.height.saturating_add(1));
     let oldest = state_file::oldest(&files.committed.merkle.read()?)?;
     let mut next = if oldest > 0 { oldest.saturating_add(1) } else { 0 };
-    // The parent of the first block above the state store is the store's head.
+    // Blocks up to the state store's head replay in parallel. Later ones are layered on that head in memory.
     while next < heights.min(stored) {
         let end = heights.min(stored).min(next + BLOCKS_AT_ONCE);
         let results: Vec<_> = (next..end).into_par_iter().map(|height| replay.on_parent(height)).collect();
@@ -98,7 +98,7 @@ impl Replay<'_> {
     }
 }
 
-/// A snapshot of a store, if the store reaches a height.
+/// A snapshot of a store, or `None` if its head is below `height`.
 fn reaching(file: &File, height: u64) -> Result<Option<Snapshot<'_>>, StoreError> {
     match Head::of(file)? {
         Some(head) if head.height >= height => file.read().map(Some),

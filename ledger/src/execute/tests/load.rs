@@ -187,7 +187,7 @@ impl Load {
             payload.push(what);
             payload.extend_from_slice(&address.0);
             payload.push(if what == b'p' { self.random.below(8) } else { self.random.below(96) } as u8);
-            // Settings need no input.
+            // Reading a setting needs no declared input.
             if what != b'c' && !self.random.once_in(48) {
                 let is_input = what == b'g' || what == b'i';
                 let prefix = self.prefix(&address);

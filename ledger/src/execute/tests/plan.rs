@@ -138,5 +138,5 @@ fn batches_with_too_many_declarations_are_not_planned() {
     let batches = [declaring(1, &many, &[]), declaring(2, &["ff"], &["ff"])];
     let batches: Vec<&Batch> = batches.iter().map(|batch| &**batch).collect();
     assert_eq!(groups(&batches), [vec![0, 1]]);
-    assert_eq!(Declared::of(&batches).groups(2).len(), 2, "they do not conflict");
+    assert_eq!(Declared::of(&batches).groups(2).len(), 2, "the batches do not conflict");
 }

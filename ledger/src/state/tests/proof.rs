@@ -149,7 +149,7 @@ fn all_kinds_of_proof_occur() {
 fn an_empty_sibling_has_only_one_encoding() {
     let explicit = [&[1, 0, 1, 0x80][..], &EMPTY_ROOT.0].concat();
     assert!(StateProof::decode(explicit.into()).is_err());
-    assert!(StateProof::decode(vec![1, 0, 1, 0x40].into()).is_err(), "padding");
+    assert!(StateProof::decode(vec![1, 0, 1, 0x40].into()).is_err(), "nonzero padding bits");
     assert!(StateProof::decode(vec![1, 1, 1].into()).is_err(), "257 siblings");
     assert!(StateProof::decode(vec![1, 0, 1, 0].into()).is_ok());
 }

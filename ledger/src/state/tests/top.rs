@@ -1,4 +1,4 @@
-//! Updates give the same result with the top of the tree in memory, and copies held by others do not change.
+//! Caching the top of the tree does not change the result of an update, and never mutates a shared branch.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

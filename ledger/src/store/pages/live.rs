@@ -4,7 +4,7 @@ use super::{PageCount, Pages, check_seals, open};
 use crate::store::{File, StoreError};
 
 impl File {
-    /// Checks the pages and seals of the newest state, also while the file is being written. Calls `go_on` for each
+    /// Checks the pages and seals of the newest state, even while the file is being written. Calls `go_on` for each
     /// record and stops with an error when it returns `false`.
     pub fn check_pages(&self, go_on: &dyn Fn() -> bool) -> Result<PageCount, StoreError> {
         let (name, file) = open(self.path())?;

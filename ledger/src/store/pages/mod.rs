@@ -144,7 +144,7 @@ struct FreeList<'a> {
     image: &'a Image<'a>,
     /// The last transaction that freed a page.
     newest: Option<u64>,
-    /// For each free page, the page that lists it and its own number.
+    /// For each free page: the number of the page that lists it, then its own number.
     pages: Vec<(u64, u64)>,
 }
 
@@ -168,8 +168,9 @@ impl FreeList<'_> {
         Ok(())
     }
 
-    /// Every transaction frees the previous root, unless there was none. This detects an older meta page whose changed
-    /// transaction number makes it look like the newest.
+    /// Checks that `transaction` is the newest in the free list: every transaction frees the previous root, unless
+    /// there was none. This detects an older meta page whose corrupted transaction number makes it look like the
+    /// newest.
     fn check_newest(&self, transaction: u64, follows_empty: bool, meta_page: u64) -> Result<(), StoreError> {
         let frees_nothing = transaction <= 1 || follows_empty;
         match self.newest {

@@ -118,7 +118,7 @@ pub(super) fn word64(bytes: &[u8], at: usize) -> u64 {
     u64::from_le_bytes(array(bytes, at))
 }
 
-/// The bytes at an offset, or zeros if it is out of bounds, which no caller should cause.
+/// The `N` bytes at an offset. Callers stay within bounds; otherwise the result is all zeros.
 fn array<const N: usize>(bytes: &[u8], at: usize) -> [u8; N] {
     bytes.get(at..).and_then(|rest| rest.first_chunk()).copied().unwrap_or([0; N])
 }

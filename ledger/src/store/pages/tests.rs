@@ -126,7 +126,7 @@ fn a_check_sees_one_state_while_the_file_is_written() {
         Ok(())
     };
     assert_eq!(pages.walk(visit).unwrap().entries, before.len() as u64);
-    assert!(seen == *before, "another state");
+    assert!(seen == *before, "the check saw later writes");
     drop(view);
     assert_eq!(file.check_pages(&|| true).unwrap().entries, before.len() as u64);
     assert!(file.check_pages(&|| false).unwrap_err().to_string().contains("checking"));

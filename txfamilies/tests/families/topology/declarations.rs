@@ -1,4 +1,4 @@
-//! READY, ROTATE and ADDRESS.
+//! The READY, ROTATE and ADDRESS declarations of nodes.
 
 use ledger_types::NetworkId;
 use txfamilies::UnsignedTransaction;

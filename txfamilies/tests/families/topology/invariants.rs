@@ -1,4 +1,4 @@
-//! What holds after any sequence of proposals and declarations.
+//! Invariants that hold after any sequence of proposals and declarations.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,7 +11,7 @@ use txfamilies::topology::{AGREED_CHANGES, AgreedChange, Membership, READY_MS};
 
 use super::network::{Network, add, delegate, quorum, ready, remove, replace, vote_key, withdraw};
 
-/// So few that names and keys collide.
+/// A small range, so that names and keys often collide.
 const NODES: std::ops::Range<u8> = 1..10;
 
 #[derive(Clone, Debug)]
@@ -69,7 +69,8 @@ fn check_handover(old: &Topology, new: &Topology, agreed: &AgreedChange, is_read
     }
 }
 
-/// `declared` is the test's own record of until when each key is ready for this change.
+/// Declares a node ready and checks any resulting handover. `declared` is the test's own record of when each key's
+/// readiness for this change expires.
 fn declare(network: &mut Network, agreed: &AgreedChange, node: u8, declared: &mut BTreeMap<VoteKey, u64>) {
     let old = network.membership().committee;
     let until_ms = network.now_ms + READY_MS;
