@@ -6,16 +6,17 @@ use ledger_types::receipt::Receipt;
 use ledger_types::{AddressPrefix, TransactionId, VoteKey};
 use serde_json::Value;
 
-/// Presents the coin and its accounts as JSON, by the schemas in the OpenAPI description. The node implements this trait.
+/// Presents the coin and its accounts as JSON, following the schemas in the OpenAPI description. The node implements
+/// this trait.
 pub trait CoinSource: Send + Sync + 'static {
     fn coin(&self, state: StateAtHeight<'_>) -> Result<Value, CoinError>;
 
     fn account(&self, state: StateAtHeight<'_>, account: &str) -> Result<Value, CoinError>;
 
-    /// Covers the addresses of all accounts.
+    /// The address prefix that all accounts share.
     fn accounts_prefix(&self) -> AddressPrefix;
 
-    /// Presents the value at such an address as an item of a list.
+    /// Converts an account's stored value to an item of the account list.
     fn account_summary(&self, value: &[u8]) -> Result<Value, CoinError>;
 
     /// The latest transaction that changed an account's balance.
@@ -42,7 +43,7 @@ pub struct StateAtHeight<'a> {
 pub struct AccountChange {
     /// A JSON object.
     pub fields: Value,
-    /// The transaction of the entry before.
+    /// The transaction of the previous entry.
     pub previous: Option<TransactionId>,
 }
 

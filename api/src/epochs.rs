@@ -10,7 +10,7 @@ use crate::error::{ApiResult, ErrorKind};
 use crate::shapes::Base64;
 use crate::shared::ApiContext;
 
-/// About how many bytes a place of a topology takes in a response.
+/// The approximate size of one validator's entry in the JSON of a topology.
 const PLACE_BYTES: usize = 350;
 
 #[derive(Serialize)]
@@ -24,7 +24,7 @@ pub(crate) struct EpochShape {
 }
 
 impl EpochShape {
-    /// The epochs with these numbers. The list ends early when it has the size of a page.
+    /// The epochs with these numbers. The list ends early when it reaches the size limit of a page.
     pub(crate) fn list(shared: &ApiContext, numbers: RangeInclusive<u64>) -> ApiResult<Vec<Self>> {
         let mut shapes = Vec::new();
         let mut bytes = 0;

@@ -34,8 +34,8 @@ pub struct ApiLimits {
     pub connections: usize,
     /// How long the header of a request may take to arrive, and how long a new connection may stay silent.
     pub header_timeout: Duration,
-    /// How long a connection may stay open between two requests. Proxies usually close theirs after 60 s and should do
-    /// so first: if the node closes a connection, the next request may already be on its way.
+    /// How long a connection may stay open between two requests. Proxies usually close idle connections after 60 s, and
+    /// should be the first to close: if the node closes a connection, the next request may already be on its way.
     pub idle_timeout: Duration,
     /// The maximum number of concurrent subscriptions (WebSockets and event streams). Others are refused.
     pub streams: usize,

@@ -53,8 +53,8 @@ pub(crate) fn forwarded_host(headers: &HeaderMap) -> Option<&str> {
     forwarded(headers, "host", "x-forwarded-host")
 }
 
-/// A forwarded value: `key=value` or `key="value"` in `Forwarded`, otherwise the value of the other header. If there
-/// are several proxies, the first value wins, because it comes from the proxy nearest to the client.
+/// A forwarded value: `key=value` or `key="value"` in `Forwarded`, otherwise the value of `header`. If there are
+/// several proxies, the first value wins, because it comes from the proxy nearest to the client.
 fn forwarded<'a>(headers: &'a HeaderMap, key: &str, header: &str) -> Option<&'a str> {
     let text = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
     let first = |list: &'a str| list.split(',').next().unwrap_or(list).trim();

@@ -110,12 +110,12 @@ pub struct SeatStatus {
     pub place: Option<ValidatorId>,
     pub joining: Option<Transition>,
     pub leaving: Option<Transition>,
-    /// What the oldest agreed change that keeps this validator is waiting for.
+    /// Why the oldest agreed committee change in which this validator keeps its seat has not taken effect yet.
     pub change: Option<String>,
 }
 
 impl SeatStatus {
-    /// For example `c1-1`.
+    /// The node's place, such as `c1-1`, or `replica` if it has none.
     pub(crate) fn name(&self) -> String {
         self.place.map_or_else(|| "replica".to_owned(), |place| place.to_string())
     }
@@ -123,7 +123,7 @@ impl SeatStatus {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Transition {
-    /// What is still missing, in words.
+    /// A human-readable description of what is still missing.
     pub detail: String,
     pub stage: TransitionStage,
 }

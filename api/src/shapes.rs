@@ -38,7 +38,7 @@ pub(crate) struct BlockShape<'a> {
     batches: Vec<BatchShape<'a>>,
     header: BlockHeaderShape<'a>,
     header_signature: BlockId,
-    /// Not in the header, because that has exactly the fields of Sawtooth's protobuf message.
+    /// Not in the header, which has exactly the fields of Sawtooth's protobuf message.
     time_ms: String,
 }
 

@@ -22,7 +22,7 @@ use crate::limits::ApiLimits;
 const LINGER: Duration = Duration::from_secs(10);
 /// A client that sends nothing for this long is assumed to have finished.
 const SILENCE: Duration = Duration::from_secs(1);
-/// How much is discarded at a time.
+/// The size of the buffer for discarding input after the last response.
 const DISCARDED_BYTES: usize = 8 * 1024;
 
 /// A per-connection counter, incremented when a request begins and when its response ends. Odd while a request is in

@@ -15,8 +15,9 @@ pub(crate) fn is_open(cluster: u16, candidate: Candidate, notarize: &Ballot, com
         || notarize.has_section(proposing, Certified::Notarization(candidate), committee.quorum())
 }
 
-/// Builds the certificate of an outcome if its votes are a quorum. Includes every known vote. A nullification
-/// includes only as many votes as a quorum needs, the widest ranges first, so that a short range cannot narrow it.
+/// Builds the certificate of an outcome if its votes are a quorum. A notarization or finalization includes every known
+/// vote. A nullification includes only as many votes as a quorum needs, the widest ranges first, so that a short range
+/// cannot narrow it.
 pub(crate) fn certify(certified: Certified, ballot: &Ballot, committee: &Committee) -> Option<Certificate> {
     let mut votes: Vec<&Vote> = ballot.votes_for(certified).collect();
     votes.sort_by_key(|vote| vote.statement.from_view());

@@ -14,7 +14,7 @@ use crate::message::Propose;
 pub(crate) struct TrackedBlock {
     pub(crate) source: BlockSource,
     pub(crate) check: Check,
-    /// Whether it came in a run, which proved it final.
+    /// Whether the block came in a run, which proved it final.
     pub(crate) is_final: bool,
 }
 
@@ -232,7 +232,7 @@ impl BlockTree {
         dropped.into_iter().map(take).collect()
     }
 
-    /// The proposals up to a view that were neither checked nor part of a run.
+    /// The proposals up to `view` whose check has not begun and that are not part of a run.
     pub(crate) fn untouched_up_to(&self, view: u64) -> impl Iterator<Item = BlockId> {
         let is_untouched = move |block: &TrackedBlock| {
             block.header().view <= view && matches!(block.check, Check::Waiting(None)) && !block.is_final

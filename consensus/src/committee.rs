@@ -41,7 +41,7 @@ impl Committee {
         Self::new(lineage, epoch.number, epoch.topology.clone(), &epoch.block)
     }
 
-    /// The network's current id. Signatures are made under this one.
+    /// The network's current id, under which all new signatures are made.
     pub fn network_id(&self) -> NetworkId {
         self.lineage.current()
     }

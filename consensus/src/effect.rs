@@ -75,8 +75,8 @@ pub enum Effect {
     },
     /// Send a message. Every record that it depends on is already durable.
     Send { to: Recipients, message: Message },
-    /// Make this block the committed head. It is final, its finalization is durable, and it was built or checked
-    /// here. Commits come in height order without gaps. A restart repeats them for the blocks above its tip.
+    /// Make this block the committed head. It is final, its finalization is durable, and it was built or checked here.
+    /// Commits come in height order without gaps. A restart repeats them for the blocks above the restored head.
     ///
     /// A boundary is the last commit of this core: sync it, then restore a new core on it (SPEC 3.16 E4).
     Commit {

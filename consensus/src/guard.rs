@@ -2,13 +2,13 @@
 
 use ledger_types::codec::{CodecError, Decoder, Encoder};
 
-/// Identifies one run of a node, from start to stop. Before the node sends anything, it writes this to the
-/// vote store and then to `vote-generation`, a file that backups exclude.
+/// Identifies one lifetime of a node's process, from start to stop. Before the node sends anything, it writes the
+/// incarnation to the vote store and then to `vote-generation`, a file that backups exclude.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Incarnation {
     /// Grows with each start.
     pub counter: u64,
-    /// 8 random bytes, which tell apart two runs with the same counter, then the id of the vote store.
+    /// 8 random bytes, which tell apart two incarnations with the same counter, then the id of the vote store.
     pub nonce: [u8; 16],
 }
 
@@ -66,8 +66,8 @@ pub enum Standing {
 pub struct Start {
     /// The incarnation that the store contained.
     pub previous: Option<Incarnation>,
-    /// The new incarnation. The shell writes it to the store, syncs that, then writes it to the file, all before
-    /// `restore`.
+    /// The new incarnation. The shell writes it to the store, syncs the store, then updates `vote-generation`, all
+    /// before `restore`.
     pub current: Incarnation,
     pub standing: Standing,
 }
@@ -80,8 +80,8 @@ impl Start {
         nonce[..8].copy_from_slice(&host.random);
         nonce[8..].copy_from_slice(&host.store_id);
         let current = Incarnation { counter: last.saturating_add(1), nonce };
-        // The file is one behind after a crash between the two writes, and after an unproven start that was never
-        // settled.
+        // The file's counter is one behind the store's after a crash between the two writes, and after an unproven
+        // start whose guard never recorded a result.
         let may_be_newest =
             host.file.is_none_or(|file| stored.is_some_and(|stored| stored.counter > file.counter));
         let is_copy = has_votes && stored.is_some_and(|life| life.nonce[8..] != host.store_id);

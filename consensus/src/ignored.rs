@@ -12,7 +12,7 @@ pub enum Ignored {
     Conflicting,
     /// Answers a request that this node did not send.
     Unasked,
-    /// A peer reports a higher mark than its certificate or this node's floor supports.
+    /// A peer claims to have signed in a higher view than its certificate or this node's floor supports.
     Unproven,
     /// The peer exceeded its limit of requests.
     TooMany,

@@ -74,8 +74,8 @@ pub enum Input {
     BlockDurable { height: u64 },
     /// The members changed the delay estimates.
     Timing(Timing),
-    /// The peers whose links are up when a running node enters an epoch. Without it, the new core would consider
-    /// all peers unreachable at first.
+    /// The peers whose links are up when a running node enters an epoch. Without this input, the new core would
+    /// consider all peers unreachable at first.
     Reachable(Vec<ValidatorId>),
     /// Time has passed. Send it when `next_deadline` is reached.
     Tick,

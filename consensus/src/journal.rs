@@ -1,7 +1,9 @@
-//! The records written in a turn, and the values that must wait until those records are durable.
+//! The records written in a turn (the handling of one input), and the values that must wait until those records are
+//! durable.
 //!
-//! Every signature that needs a record is created inside an [`Unsynced`]. Only a [`Synced`] opens it, and only the
-//! shell's `Persisted` creates one. Sending a vote before it is durable is therefore a type error (SPEC 3.5 V5).
+//! Every signature that needs a record is created inside an [`Unsynced`]. Opening it takes a [`Synced`] that covers the
+//! record, and only the shell's `Persisted` produces that proof. Sending a vote before it is durable is therefore a
+//! type error (SPEC 3.5 V5).
 
 use crate::record::{Change, Record, RecordKey};
 

@@ -2,7 +2,7 @@
 //!
 //! Keys begin with a tag byte; 0x00 is reserved for the owner of the file. Tags below 0x20 are *live*: there are few
 //! such records, and every start reads them all. Tags from 0x20 on are an archive that grows with the chain and is
-//! never needed to continue.
+//! never needed to resume after a restart.
 
 use bytes::Bytes;
 use ledger_types::certificate::{Certificate, VoteKind};
@@ -126,7 +126,7 @@ pub enum Record {
     },
     /// Proof that a validator is faulty. Only the first one is kept.
     Evidence { epoch: u64, evidence: Evidence },
-    /// A certificate that is still needed to continue.
+    /// A certificate that is still needed to resume after a restart.
     Certificate(Certificate),
     /// The finalization of the block at a height, or of its nearest descendant that has one.
     FinalizedAt { height: u64, certificate: Certificate },
@@ -156,7 +156,7 @@ impl Record {
         }
     }
 
-    /// The epoch with which the record becomes obsolete. `None` for records that outlast epochs.
+    /// The epoch at whose end the record becomes obsolete. `None` for records that outlast epochs.
     pub(crate) fn ends_with(&self) -> Option<u64> {
         match self {
             Self::Proposed { epoch, .. } | Self::Voted { epoch, .. } | Self::Guard { epoch, .. } => {

@@ -38,7 +38,8 @@ pub(crate) struct Safety {
     signer: Box<dyn Signer>,
     floor: u64,
     /// Whether the recorded floor belongs to a later epoch, because only the block store was restored. The votes of
-    /// this epoch were dropped with that floor, so nothing may be signed here, and the record must stay (V6).
+    /// this epoch were deleted when that floor was written, so nothing may be signed in this epoch, and the floor's
+    /// record must not be overwritten (V6).
     has_left_epoch: bool,
     silence: Silence,
     /// Votes up to this view may have been lost, and this node never signs there again. Seeing such a vote therefore
@@ -250,7 +251,7 @@ impl Safety {
         self.may_finalize(candidate.view).then(|| self.sign_vote(journal, Statement::Finalize(candidate)))
     }
 
-    /// Signs a NULLIFY from `from_view` to `view`, once per `view`. That must be the current view or an earlier one.
+    /// Signs a NULLIFY from `from_view` to `view`, once per `view`. The range must end at or before the current view.
     pub(crate) fn nullify(
         &mut self,
         journal: &mut Journal,
@@ -278,7 +279,7 @@ impl Safety {
         Heartbeat { signature, ..unsigned }
     }
 
-    /// Signs a guard request. Its incarnation was durable before this run began.
+    /// Signs a guard request. Its incarnation was durable before the core started.
     pub(crate) fn guard_request(&self, unsigned: GuardRequest) -> GuardRequest {
         let signature = self.signer.sign(&question_bytes(&self.committee, &unsigned));
         GuardRequest { signature, ..unsigned }

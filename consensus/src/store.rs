@@ -61,8 +61,8 @@ pub fn begin<S: VoteStore>(
         Operator::Restored => start.standing = Standing::Old,
         Operator::Trusts => start.standing = Standing::Trusted,
     }
-    // Keeps the store one ahead of the file, so that the next start is unproven too unless the guard settles this
-    // one.
+    // Keep the store's counter one ahead of `vote-generation`, so that the next start is unproven too unless the guard
+    // records a result for this start.
     let ahead = u64::from(start.standing == Standing::Unproven);
     let counter = start.current.counter.saturating_add(ahead);
     let mut changes = Vec::new();

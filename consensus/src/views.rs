@@ -51,7 +51,7 @@ pub(crate) struct Views {
 }
 
 impl Views {
-    /// Returns a view and creates it if it is unknown.
+    /// Returns the state of a view, creating it if necessary.
     pub(crate) fn slot(&mut self, view: u64) -> &mut ViewState {
         self.slots.entry(view).or_default()
     }
@@ -90,7 +90,7 @@ impl Views {
         same.into_iter().chain(others).find_map(|held| Evidence::votes(held, *vote))
     }
 
-    /// Keeps and records a notarization, or a nullification that covers more views than the current one.
+    /// Keeps and records a notarization, or a nullification that covers more views than the one already held.
     pub(crate) fn add_certificate(
         &mut self,
         certificate: Certificate,

@@ -176,7 +176,7 @@ fn nothing_is_committed_without_a_finalization() {
     }
     assert_eq!(committed(&node.take_effects()), []);
     node.hear(node.certificate(Certified::Finalization(candidate(&chain[1]))));
-    assert_eq!(committed(&node.take_effects()), [1, 2], "not the block above");
+    assert_eq!(committed(&node.take_effects()), [1, 2], "block 3 is only notarized");
 }
 
 #[test]
@@ -221,7 +221,7 @@ fn a_finalization_below_the_head_halts_the_node() {
 fn a_run_brings_the_body_of_a_block_whose_entries_are_missing() {
     let (mut node, chain) = behind();
     node.hear(node.propose(&chain[0]));
-    // Its parent is executed, but the finalization is for a later view, and the blocks between are unknown.
+    // The proposal's parent is executed, but the finalization is for a later view, and the blocks between are unknown.
     let (peer, _) = node.asked_for_run();
     node.hear_from(peer, node.run(&chain));
     assert_eq!(execute_all(&mut node), [1, 2, 3, 4, 5]);

@@ -206,7 +206,7 @@ fn if_no_peer_has_the_entries_the_proposal_is_requested_again() {
     let (mut node, header) = waiting();
     let block = header.id();
     node.hear(node.certificate(Certified::Notarization(candidate(&header))));
-    // The peers send the entries of the block, not those that the refs name, so these stay missing.
+    // The peers send the entries of the block, but the refs name other entries, which stay missing.
     let mut asked_for_proposal = BTreeSet::new();
     for _ in 0..100 {
         for (to, wanted) in node.take_questions() {

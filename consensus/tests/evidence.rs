@@ -183,7 +183,7 @@ fn statements_of_an_honest_node_are_never_evidence() {
         }
     }
     let other = node.vote(node.others()[0], Statement::Nullify { from_view: 1, view: 1 });
-    assert_eq!(Evidence::votes(votes[1], other), None, "two signers");
+    assert_eq!(Evidence::votes(votes[1], other), None, "votes of different signers never conflict");
     votes.into_iter().for_each(|vote| _ = node.hear(vote));
     node.hear(node.certificate(Certified::Notarization(first)));
     assert_eq!(found(&node), []);

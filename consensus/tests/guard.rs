@@ -70,8 +70,8 @@ fn a_current_node_votes_once_it_and_the_answering_peers_are_a_quorum() {
         assert_eq!(node.replica.status().duty, Duty::Asks);
         assert!(!votes_for_a_block(&mut node));
         let answer = Answer { standing, ..Answer::NEW };
-        assert_eq!(hear_answers(&mut node, &answer, 1), [], "two of four");
-        assert_eq!(hear_answers(&mut node, &answer, 1), [], "the same peer again");
+        assert_eq!(hear_answers(&mut node, &answer, 1), [], "two of four are not a quorum");
+        assert_eq!(hear_answers(&mut node, &answer, 1), [], "a peer counts only once");
         assert_eq!(hear_answers(&mut node, &answer, 2), [(VoteKind::Notarize, 1)]);
         assert_eq!((node.replica.status().duty, bound(&node)), (Duty::Votes, None));
     }
@@ -109,7 +109,7 @@ fn a_guarded_node_asks_until_it_has_a_bound() {
     node.wait(1_000);
     let asked = |message: &Message| matches!(message, Message::GuardRequest(_));
     let count = |node: &mut Subject| node.take_messages().iter().filter(|(_, it)| asked(it)).count();
-    assert_eq!(count(&mut node), 10, "every 2 delta");
+    assert_eq!(count(&mut node), 10, "one request every 2 delta");
     let answer = reached(&node, 10);
     hear_answers(&mut node, &answer, 3);
     node.take_effects();
@@ -127,7 +127,7 @@ fn nothing_is_signed_up_to_one_view_above_the_highest_mark() {
         let header = node.child_of_genesis(view);
         let notarization = node.certificate(Certified::Notarization(candidate(&header)));
         node.feed(Input::Pending { since_ms: Some(0) });
-        assert_eq!(node.wait(10_000), [], "and no NULLIFY");
+        assert_eq!(node.wait(10_000), [], "no NULLIFY is signed either");
         if view == 10 {
             let votes = node.hear(notarization);
             assert!(votes.iter().all(|(_, view)| *view > 10), "no FINALIZE either: {votes:?}");
@@ -262,8 +262,12 @@ fn an_answer_shows_the_askers_newest_vote_and_request() {
         node.hear(Message::GuardRequest(request));
     }
     let answer = answer_of(&mut node, asker);
-    assert_eq!(answer.seen_vote, Some(votes[1]), "of the highest view");
-    assert_eq!(answer.seen_request.map(|it| it.current), Some(incarnation(9)), "of the highest incarnation");
+    assert_eq!(answer.seen_vote, Some(votes[1]), "the vote of the highest view");
+    assert_eq!(
+        answer.seen_request.map(|it| it.current),
+        Some(incarnation(9)),
+        "the request of the highest incarnation"
+    );
 }
 
 #[test]
@@ -321,7 +325,7 @@ fn a_nullify_never_reaches_down_to_the_bound() {
 #[test]
 fn an_answer_to_an_earlier_question_does_not_count() {
     let mut node = node(Standing::Current);
-    let first = node.question.expect("asked");
+    let first = node.question.expect("a guard request was sent");
     hear_answers(&mut node, &Answer::NEW, 3);
     node.wait(10);
     let lost = node.vote(node.own, Statement::Nullify { from_view: 1, view: 1 });
@@ -369,13 +373,13 @@ fn the_bound_covers_a_vote_shown_in_an_answer() {
     assert_eq!(bound(&node), Some(Some(50)));
     node.skip_to(50);
     node.now.wall_ms += 5;
-    assert!(!votes_for_a_block(&mut node), "a second block of view 50");
+    assert!(!votes_for_a_block(&mut node), "the node voted for a second block in view 50");
 }
 
 #[test]
 fn answers_from_before_a_snapshot_of_the_running_machine_do_not_count() {
     let mut node = node(Standing::Old);
-    let (first, answer) = (node.question.expect("asked"), reached(&node, 3));
+    let (first, answer) = (node.question.expect("a guard request was sent"), reached(&node, 3));
     hear_answers(&mut node, &answer, 2);
     // The snapshot is restored an hour later. Only the wall clock has moved on.
     node.now.wall_ms += 3_600_000;
@@ -397,7 +401,7 @@ fn a_foreign_run_covered_by_the_bound_changes_nothing_at_later_starts() {
     hear_answers(&mut node, &Answer::NEW, 3);
     assert_ne!(node.replica.status().duty, Duty::Forgot);
     let Some(Record::Incarnation(recorded)) = node.stored(&RecordKey::Incarnation) else { unreachable!() };
-    assert_eq!(recorded.counter, 10, "above the other run");
+    assert_eq!(recorded.counter, 10, "the counter must exceed that of the other process");
     node.start.current = recorded;
     for _ in 0..3 {
         node.restart(Standing::Unproven);
@@ -412,7 +416,7 @@ fn an_unproven_node_votes_at_once_above_the_views_that_peers_reached() {
     let answer = reached(&node, 5);
     hear_answers(&mut node, &answer, 2);
     node.skip_to(6);
-    assert!(!votes_for_a_block(&mut node), "view 6 is one above");
+    assert!(!votes_for_a_block(&mut node), "the bound is view 6, one above the peers' view");
     node.skip_to(7);
     assert!(votes_for_a_block(&mut node));
 }

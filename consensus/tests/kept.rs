@@ -1,5 +1,5 @@
-//! Rules that only a single replica can show: what must be kept, and what must not be resent.
-//! The crate `mutants` breaks each rule and runs these tests against it.
+//! Rules that can only be tested on a single replica: what must be kept, and what must not be resent. The crate
+//! `mutants` breaks each rule and runs these tests against it.
 #![allow(unreachable_pub, reason = "called by the crate `mutants`")]
 
 mod common;
@@ -22,7 +22,10 @@ pub fn the_body_of_a_decided_block_stays_until_the_block_file_has_it() {
     assert_eq!(node.replica.status().decided_height, 2);
     node.feed(Input::BlockDurable { height: 1 });
     assert_eq!(node.stored(&RecordKey::Body { block: first.id() }), None);
-    assert!(node.stored(&RecordKey::Body { block: second.id() }).is_some(), "the only copy here");
+    assert!(
+        node.stored(&RecordKey::Body { block: second.id() }).is_some(),
+        "this is the node's only durable copy"
+    );
 }
 
 /// A node that voted in view 1, then lost vote history, and must not vote up to view 10.
@@ -43,7 +46,7 @@ fn recovered() -> Subject {
 #[test]
 pub fn stored_votes_up_to_the_bound_are_not_resent() {
     let mut node = recovered();
-    assert_eq!(node.restart(Standing::Current), [], "another run may have voted differently there");
+    assert_eq!(node.restart(Standing::Current), [], "another incarnation may have voted differently");
 }
 
 #[test]

@@ -69,7 +69,7 @@ fn two_restored_nodes_cannot_replace_decided_blocks() {
         );
         assert_eq!(duties(&world)[..2], [Some(Duty::Forgot); 2]);
         for node in [0, 1, 3] {
-            let status = world.statuses()[node].expect("up");
+            let status = world.statuses()[node].expect("the node is up");
             assert!(!status.is_quorum_voting, "node {node} must report that no quorum votes");
         }
         // Node 2 has the blocks that were reported to clients as committed.
@@ -111,7 +111,7 @@ fn an_idle_network_reports_when_too_few_nodes_may_vote() {
     }
     world.run_for(30_000);
     let reports: Vec<bool> =
-        world.statuses().into_iter().map(|it| it.expect("up").is_quorum_voting).collect();
+        world.statuses().into_iter().map(|it| it.expect("the node is up").is_quorum_voting).collect();
     assert_eq!(reports, [false; 4], "every node must report the lost quorum: {:?}", duties(&world));
     world.assert_safe();
 }
@@ -207,7 +207,7 @@ fn nodes_that_ran_alone_can_move_with_all_their_files() {
         world.start(node);
         world.run_for(5_000);
         world.kill(node);
-        // `vote-generation` moves along.
+        // `vote-generation` moves to the new machine too.
         world.nodes[node].machine += 1;
     }
     world.start_all();

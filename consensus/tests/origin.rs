@@ -87,7 +87,7 @@ fn a_node_below_the_origin_signs_nothing_and_requests_blocks_from_all_peers() {
     let archived = node.stored(&RecordKey::FinalizedAt { height: 2 });
     assert!(matches!(archived, Some(Record::FinalizedAt { .. })), "{archived:?}");
 
-    // A restart halfway continues and finds no lost votes: the floor matches the blocks.
+    // A node that restarts halfway resumes catching up and finds no lost votes: the floor matches the blocks.
     node.tip = chain[1].clone();
     node.restart(Standing::Trusted);
     assert_eq!(node.replica.status().duty, Duty::Follows);
@@ -115,7 +115,10 @@ fn messages_from_before_a_rollback_are_invalid_after_it() {
     assert_eq!(run(proven.clone()), Ok(()));
     assert_eq!(run(agreed(&chain[..3])), Ok(()));
     let certificate = proven.certificate.unwrap();
-    assert!(verdict(Message::Certificate(certificate.clone())).is_err(), "it only proves blocks");
+    assert!(
+        verdict(Message::Certificate(certificate.clone())).is_err(),
+        "an old finalization is valid only in a run"
+    );
     assert!(run(agreed(&chain[..2])).is_err(), "the last block is not the origin");
     assert!(run(agreed(&chain[..4])).is_err(), "the rollback removed the fourth block");
     // A fork of the old network must not replace the origin.

@@ -1,4 +1,4 @@
-//! A message that `Status::has_passed` reports as passed has no effect on the replica, whatever its state.
+//! A message that `ReplicaStatus::has_passed` reports as obsolete has no effect on the replica, whatever its state.
 
 mod common;
 
@@ -76,7 +76,8 @@ fn passed_messages_change_nothing() {
             assert_eq!(node.replica.status(), before, "{name} of view {view}");
         }
     }
-    // With 0 to 5 decided blocks: one for each block below the highest final one. Runs include that one too.
+    // Totals over 0 to 5 decided blocks. Each block below the highest final block has one obsolete message of each
+    // kind, and each skipped view adds a nullification. A run that begins at the highest final block is obsolete too.
     let expected =
         [("finalization", 10), ("notarization", 10), ("nullification", 25), ("proposal", 10), ("run", 15)];
     assert_eq!(passed, expected.into());

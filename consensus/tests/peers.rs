@@ -37,7 +37,7 @@ fn wait_with(node: &mut Subject, seconds: u64, heard: &[ValidatorId]) -> Vec<(Vo
 #[test]
 fn a_node_sends_a_heartbeat_every_second() {
     let mut node = node(&[4]);
-    assert_eq!(heartbeats(&node.take_messages()), 1, "at its start");
+    assert_eq!(heartbeats(&node.take_messages()), 1, "one heartbeat at the start");
     node.wait(5_000);
     assert_eq!(heartbeats(&node.take_messages()), 5);
     let mut lone = Subject::new(&[1], |_, _| true);
@@ -117,7 +117,7 @@ fn a_peer_that_lags_behind_a_quiet_network_gets_help() {
     assert!(helped.contains(&finalization) && helped.contains(&Certified::Nullification { view: 4 }));
     node.wait(10);
     node.hear(node.heartbeat(peer, 1, 0, 0));
-    assert_eq!(help(&mut node, peer), [], "once per delta");
+    assert_eq!(help(&mut node, peer), [], "a peer gets help only once per delta");
     node.wait(2_000);
     node.take_effects();
     node.hear(node.heartbeat(peer, 5, 1, 1));
@@ -142,7 +142,7 @@ fn a_peer_whose_clock_was_set_back_gets_help() {
         help(node, peer)
     };
     hear_late(&mut node, 5, 0);
-    // The peer restarts with a clock that is an hour late, and has lost its view.
+    // The peer restarts with a clock that is an hour behind, and has lost its view.
     node.wait(10_000);
     let helped: Vec<Certified> = (0..5)
         .flat_map(|_| {
@@ -160,7 +160,7 @@ fn a_peer_far_behind_gets_help_at_once() {
     let peer = node.others()[0];
     node.take_effects();
     node.hear(node.heartbeat(peer, 12, 1, 1));
-    assert_eq!(help(&mut node, peer), [], "eight views behind");
+    assert_eq!(help(&mut node, peer), [], "eight views behind is not far enough");
     node.wait(10);
     node.hear(node.heartbeat(peer, 11, 1, 1));
     assert!(help(&mut node, peer).contains(&finalization));
@@ -239,7 +239,7 @@ fn a_returning_quorum_resets_the_delay_estimate() {
     node.wait(7_000);
     assert!(!node.replica.status().is_quorum_heard);
     node.hear(node.heartbeat(heard[0], 20, 0, 0));
-    assert_eq!(node.replica.status().delta_ms, slow_ms, "two of four");
+    assert_eq!(node.replica.status().delta_ms, slow_ms, "two of four are not a quorum");
     node.hear(node.heartbeat(heard[1], 20, 0, 0));
     assert_eq!((node.replica.status().is_quorum_heard, node.replica.status().delta_ms), (true, 50));
 }
@@ -304,7 +304,7 @@ fn nodes_with_lost_vote_history_are_noticed_over_slow_links() {
         for peer in &others {
             node.hear(node.heartbeat(*peer, 1, 0, 0));
         }
-        // Every 2 delta, with a delta of 2 s.
+        // Guard requests are repeated every 2 delta, with a delta of 2 s.
         for peer in others.iter().take(2).filter(|_| second % 4 == 0) {
             let incarnation = Incarnation { counter: 5, nonce: [5; 16] };
             node.hear(Message::GuardRequest(node.guard_request(*peer, None, incarnation)));

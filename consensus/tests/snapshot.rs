@@ -31,7 +31,7 @@ fn answer(node: &mut Subject, answer: &Answer) {
     }
 }
 
-/// A guard request with this node's key from a run that it does not know.
+/// A guard request with this node's key from an incarnation that the node does not know.
 fn foreign_request(node: &Subject, counter: u64) -> GuardRequest {
     node.guard_request(node.own, None, Incarnation { counter, nonce: [77; 16] })
 }
@@ -40,7 +40,7 @@ fn has_lost_votes(node: &Subject) -> bool {
     let recorded = node.stored(&RecordKey::Guard { epoch: 0 });
     let is_recorded = recorded == Some(Record::Guard { epoch: 0, bound: None });
     let is_guarded = node.replica.status().duty == Duty::Forgot;
-    assert!(is_recorded || !is_guarded, "recorded at once");
+    assert!(is_recorded || !is_guarded, "lost vote history must be recorded at once");
     is_guarded
 }
 
@@ -127,11 +127,11 @@ fn another_run_with_the_same_key_means_lost_vote_history() {
     node.restart(Standing::Current);
     answer(&mut node, &Answer::NEW);
     node.hear_from(node.own, Message::GuardRequest(echoed));
-    assert!(!has_lost_votes(&node), "the request of its previous run");
+    assert!(!has_lost_votes(&node), "the request of its previous incarnation");
     node.restart(Standing::Current);
     answer(&mut node, &Answer::NEW);
     node.hear_from(node.own, Message::GuardRequest(echoed));
-    assert!(!has_lost_votes(&node), "the request of an earlier run");
+    assert!(!has_lost_votes(&node), "the request of an earlier incarnation");
 }
 
 #[test]
@@ -173,11 +173,11 @@ fn a_foreign_run_shown_again_after_recovery_changes_nothing() {
     let mut node = node(Standing::Current);
     let request = foreign_request(&node, 9);
     let shown = Answer { seen_request: Some(request), ..Answer::NEW };
-    let first = node.question.expect("asked");
+    let first = node.question.expect("a guard request was sent");
     let peer = node.others()[0];
     node.hear(node.guard_answer(peer, shown.clone()));
     assert!(has_lost_votes(&node));
-    let second = node.question.expect("asked");
+    let second = node.question.expect("a guard request was sent");
     answer(&mut node, &shown);
     assert!(!has_lost_votes(&node), "enough peers have answered");
     for question in [first, second] {
@@ -186,11 +186,11 @@ fn a_foreign_run_shown_again_after_recovery_changes_nothing() {
     }
     for from in [peer, node.own] {
         node.hear_from(from, Message::GuardRequest(request));
-        assert!(!has_lost_votes(&node), "nor does a replayed request");
+        assert!(!has_lost_votes(&node), "a replayed request changes nothing");
     }
     let later = Answer { seen_request: Some(foreign_request(&node, 10)), ..Answer::NEW };
     node.hear(node.guard_answer_to(&second, peer, later));
-    assert!(has_lost_votes(&node), "a later run matters");
+    assert!(has_lost_votes(&node), "a later incarnation activates the guard again");
 }
 
 #[test]
@@ -209,7 +209,7 @@ fn votes_signed_before_the_discovery_are_not_sent() {
     let vote = node.vote(node.own, Statement::Notarize(candidate(&other)));
     node.hear(vote);
     assert!(has_lost_votes(&node));
-    assert_eq!(node.give_receipts(), [], "they could conflict with the lost vote");
+    assert_eq!(node.give_receipts(), [], "unsent votes could conflict with the lost vote");
 }
 
 /// Shows each of two processes the other one's votes. Returns whether both have detected lost vote history.

@@ -94,7 +94,7 @@ impl VoteStore for Worn {
     }
 }
 
-/// A vote store after one earlier run, with an optional guard record.
+/// A vote store after one earlier start, with an optional guard record.
 fn worn(is_damaged: bool, guard: Option<Record>) -> Worn {
     let mut store = Store::new();
     let changes: Vec<Change> = [Some(Record::Incarnation(incarnation(3, 1))), guard]

@@ -151,7 +151,7 @@ impl Pipeline {
         Arc::new(pipeline)
     }
 
-    /// Counts missed votes for these validators, too.
+    /// Adds validators to those whose missed votes are counted.
     pub fn add_validators(&self, validators: impl Iterator<Item = ValidatorId>) {
         for id in validators {
             drop(self.missed_votes.get_or_create(&ValidatorLabels { validator: id.to_string() }));
@@ -177,12 +177,12 @@ impl Pipeline {
         &self.views
     }
 
-    /// Records that the node hears a quorum.
+    /// Records that a quorum is reachable.
     pub fn quorum_heard(&self) {
         self.has_heard_quorum.store(true, Ordering::Relaxed);
     }
 
-    /// Whether the node has heard a quorum since it started.
+    /// Whether a quorum has been reachable at any time since the node started.
     pub(crate) fn has_heard_quorum(&self) -> bool {
         self.has_heard_quorum.load(Ordering::Relaxed)
     }

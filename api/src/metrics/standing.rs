@@ -43,7 +43,7 @@ const GAUGES: &[Read<u64>] = &[
     ("offenders", "Validators with a proven equivocation", |it| it.status.offenders.len() as u64),
 ];
 
-/// A replica omits these, since their values would raise alerts.
+/// Gauges that only validators report. On a replica, their values would raise alerts.
 const VALIDATOR_GAUGES: &[Read<u64>] = &[
     ("votes", "Whether the node may vote", |it| {
         matches!(it.status.duty, VotingState::Votes | VotingState::Silent).into()

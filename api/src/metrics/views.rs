@@ -23,7 +23,7 @@ pub struct ViewRecord {
     pub notarized: Option<Instant>,
     pub finalized: Option<Instant>,
     pub nullified: Option<Instant>,
-    /// The NOTARIZE, FINALIZE and NULLIFY of each validator.
+    /// When each validator's NOTARIZE, FINALIZE and NULLIFY arrived.
     pub(crate) votes: BTreeMap<ValidatorId, [Option<Instant>; 3]>,
 }
 
@@ -97,8 +97,8 @@ impl ViewLog {
         }
     }
 
-    /// Up to `limit` results of `select`, newest view first. The lock is released after each, because the consensus
-    /// thread needs it.
+    /// Up to `limit` results of `select`, newest view first. The lock is released after each result, because the
+    /// consensus thread needs it.
     pub(crate) fn newest<T>(&self, limit: usize, select: impl Fn(&ViewRecord) -> Option<T>) -> Vec<T> {
         let mut before = (u64::MAX, u64::MAX);
         let next = || {

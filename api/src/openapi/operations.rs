@@ -40,7 +40,7 @@ pub(super) enum Parameter {
     Head,
     Start,
     Limit,
-    /// A limit with its own default and maximum, which the text states.
+    /// A limit with its own default and maximum, which the given description states.
     OwnLimit(&'static str),
     IdPrefix,
     Signer,

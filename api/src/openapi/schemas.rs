@@ -157,7 +157,7 @@ fn vertex() -> Value {
     })
 }
 
-/// Searches, histories and the course of consensus.
+/// The schemas of searches, histories and consensus activity.
 #[rustfmt::skip]
 fn activity() -> Vec<(&'static str, Value)> {
     let time = || nullable("number");

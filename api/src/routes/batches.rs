@@ -45,7 +45,7 @@ pub(crate) async fn submit(State(shared): State<Arc<ApiContext>>, request: Reque
     Ok(envelope::accepted(call.link_to("/batch_statuses", &[("id", &ids)])))
 }
 
-/// Decodes a BatchList and checks its signers against the roles. This comes before the signatures are verified, which
+/// Decodes a BatchList and checks its signers against the roles. This check comes before signature verification, which
 /// costs far more.
 fn decode_permitted(shared: &ApiContext, list: Bytes) -> ApiResult<Vec<Batch>> {
     let batches = decode(list, shared.limits.batches_per_list)?;

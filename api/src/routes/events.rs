@@ -26,7 +26,7 @@ use crate::shared::ApiContext;
 const LAST_EVENT_ID: HeaderName = HeaderName::from_static("last-event-id");
 /// How many blocks this node may lag behind the node that served the client before.
 const BLOCKS_BEHIND: u64 = 1_000;
-/// A comment that keeps proxies from closing a quiet stream.
+/// An SSE comment that keeps proxies from closing a quiet stream.
 const KEEP_ALIVE: &str = ":\n\n";
 
 /// `GET /events?address=prefix,prefix`. Begins with the newest block, or after the one in `Last-Event-ID`.
@@ -112,7 +112,7 @@ impl Feed {
             Ok(Err(_no_more_heads)) => return None,
             Err(_elapsed) => return Some(KEEP_ALIVE.to_owned()),
         }
-        // A read error ends the stream. It has been logged.
+        // A read error ends the stream. The error has already been logged.
         let delta = self.shared.delta(next).await.ok()?;
         self.unsent = Some(self.shared.reserve_message(delta.message_bytes(&self.prefixes)).await.ok()?);
         let commit = delta.commit();

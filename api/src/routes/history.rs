@@ -1,5 +1,5 @@
 //! `/network`: the network file, what has changed since, and the validators' addresses. A light client or a new node
-//! begins here. The network id proves everything but the addresses.
+//! bootstraps from this route. Everything except the addresses can be verified against the network id.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -43,7 +43,8 @@ pub(crate) async fn network(State(shared): State<Arc<ApiContext>>, call: Call) -
         .await
 }
 
-/// `HOST:PORT` by name: the address on the ledger, or else the one that this node uses. Unknown ones are omitted.
+/// Each validator's `HOST:PORT` by name: the address on the ledger, or else the one that this node uses. Validators
+/// without a known address are omitted.
 fn addresses<'a>(shared: &ApiContext, committee: &'a Topology) -> ApiResult<BTreeMap<&'a str, String>> {
     let api = &shared.api;
     let stored = api.reader.state(&setting::address(setting::TOPOLOGY), api.reader.head().height)?;

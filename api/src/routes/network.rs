@@ -64,7 +64,7 @@ pub(crate) async fn families(State(shared): State<Arc<ApiContext>>, call: Call) 
 
 /// The current state of the committee, as seen by this node.
 struct CommitteeState {
-    /// The validators with a link that is up, and this one unless it has a fault.
+    /// The validators with a link that is up, and this node unless it has a fault.
     active: BTreeSet<ValidatorId>,
     leader: ValidatorId,
 }
@@ -101,7 +101,7 @@ struct ClusterShape<'a> {
 #[derive(Serialize)]
 struct ValidatorShape<'a> {
     delegate: bool,
-    /// The name in the map notation, for example `AA.aa1`.
+    /// The validator's segment, cluster and number, for example `AA.aa1`.
     mnemonic: String,
     name: &'a str,
     net_key: NetKey,
@@ -109,7 +109,7 @@ struct ValidatorShape<'a> {
     role: &'static str,
     #[serde(rename = "type")]
     kind: &'static str,
-    /// The name in the metric notation, for example `c1-1`.
+    /// The validator's place, for example `c1-1`.
     validator: String,
     vote_key: VoteKey,
 }
@@ -152,7 +152,7 @@ fn segment(cluster: u16) -> char {
     letter(cluster / CLUSTERS_PER_SEGMENT)
 }
 
-/// For example, the second node of the third cluster is `AC.ac2`: segment A, cluster C.
+/// A validator's mnemonic name. The second node of the third cluster is `AC.ac2`: segment A, cluster C.
 fn mnemonic(id: ValidatorId) -> String {
     let segment = segment(id.cluster);
     let cluster = letter(id.cluster % CLUSTERS_PER_SEGMENT);

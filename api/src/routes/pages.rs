@@ -17,7 +17,8 @@ use crate::error::not_found;
 use crate::shared::ApiContext;
 
 const REVALIDATE: &str = "no-cache";
-/// Debug builds read the files from disk, where they may change.
+/// The `Cache-Control` value for the dashboard's assets. Debug builds require revalidation because they read the files
+/// from disk, where they may change.
 const KEEP: &str = if cfg!(debug_assertions) { REVALIDATE } else { "public, max-age=31536000, immutable" };
 
 /// The files of the page that shows `/openapi.json`: path, media type and content.

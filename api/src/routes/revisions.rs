@@ -19,14 +19,15 @@ use crate::shapes::Base64;
 use crate::shared::ApiContext;
 
 const DEFAULT_REVISIONS: usize = 20;
-/// Lower than in other lists, because each revision reads all receipts of its block.
+/// The limit for revisions on a page. It is lower than in other lists, because each revision reads all receipts of its
+/// block.
 const MOST_REVISIONS: usize = 100;
 
 /// `GET /state/{address}/history`.
 pub(crate) async fn list(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
     let address: Address = call.id_before_last().map_err(|_| ErrorKind::InvalidStateAddress)?;
     let request = call.query.page(&shared.limits)?.bounded(DEFAULT_REVISIONS, MOST_REVISIONS);
-    // A revision leads only to the one before it.
+    // Revisions can only be traversed from newest to oldest.
     if call.query.order("block_num")? == SortOrder::Reversed {
         return Err(ErrorKind::SortInvalid.into());
     }

@@ -44,18 +44,18 @@ impl<'a> NodeStatusShape<'a> {
 #[derive(Serialize)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 enum NetworkState {
-    /// No quorum has been heard since the node started.
+    /// No quorum has been reachable since the node started.
     InitWait,
-    /// All validators are heard.
+    /// All validators are reachable.
     Stable,
-    /// A quorum is heard, but not all validators.
+    /// A quorum is reachable, but not all validators.
     Unstable,
     /// The quorum was lost.
     Wait,
 }
 
 impl NetworkState {
-    /// `None` on a replica, which hears no validators.
+    /// `None` on a replica, which has no links to validators.
     fn of(status: &NodeStatus, validators: usize, has_heard_quorum: bool) -> Option<Self> {
         status.following.is_none().then_some(match status.is_quorum_heard {
             true if status.heard >= validators => Self::Stable,

@@ -14,7 +14,7 @@ use crate::envelope::Envelope;
 use crate::error::{ApiResult, ErrorKind};
 use crate::shared::ApiContext;
 
-/// Up to this many ids are looked up on the runtime's thread. More are looked up on a separate one.
+/// Up to this many ids are looked up on the runtime's thread. More are looked up on a blocking thread.
 const INLINE_IDS: usize = 16;
 /// How long a batch may take to arrive from the node that received it.
 const ARRIVAL: Duration = Duration::from_secs(3);

@@ -1,4 +1,4 @@
-//! `/views`: the course of the newest views, as this node observed it.
+//! `/views`: the timeline of the newest views, as this node observed it.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -27,7 +27,7 @@ pub(crate) async fn list(State(shared): State<Arc<ApiContext>>, call: Call) -> A
         .await
 }
 
-/// Times count from the beginning of the view.
+/// The timeline of a view. Times count from the arrival of the proposal or, without one, of the first vote.
 #[derive(Serialize)]
 pub(crate) struct ViewShape {
     block_id: Option<BlockId>,
@@ -69,7 +69,7 @@ impl ViewShape {
     }
 }
 
-/// With fractions, because many votes arrive within one millisecond.
+/// Converts to fractional milliseconds, because many votes arrive within one millisecond.
 pub(crate) fn milliseconds(time: Duration) -> f64 {
     time.as_micros() as f64 / 1_000.0
 }

@@ -38,7 +38,7 @@ async fn ids_are_found_by_any_prefix_in_memory_and_in_the_file() {
         ("transaction", good.transactions[0].id.to_string()),
         ("rejected", bad.id.to_string()),
     ];
-    // After 128 more blocks, every id has left the memory.
+    // After 128 more blocks, the ids are no longer in memory and must be found in the file.
     for blocks in [0, 130] {
         (0..blocks).for_each(|_| node.commit());
         for (kind, id) in &items {

@@ -127,7 +127,7 @@ async fn messages_to_subscribers_share_a_memory_budget() {
     }
     .await;
     drop(stuck);
-    assert_eq!(block(&waiting.next().await.unwrap()).2, "24", "it is served once there is memory");
+    assert_eq!(block(&waiting.next().await.unwrap()).2, "24", "the stream is served once there is memory");
     drop(waiting);
     let (_, mut stream) = Stream::open(node.address, "/events", "").await;
     assert!(stream.next().await.unwrap().len() > 1_000_000, "a message above the limit is sent alone");

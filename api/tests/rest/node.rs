@@ -30,8 +30,9 @@ use tokio::sync::{oneshot, watch};
 use crate::client::{self, Answer};
 use crate::signing::list;
 
-/// A family for these tests. The payload `ADDRESS VALUE` sets a value, `ADDRESS` deletes it, and any other payload is
-/// rejected with itself as the message, except that of [`crate::signing::setting_batch`].
+/// A family for these tests. The payload `ADDRESS VALUE` sets a value, `ADDRESS` deletes it, and the payload of
+/// [`crate::signing::setting_batch`] stores settings. Any other payload is rejected, with the payload as the error
+/// message.
 struct Put;
 
 impl TransactionFamily for Put {

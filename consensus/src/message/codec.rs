@@ -15,7 +15,7 @@ use crate::guard::Incarnation;
 
 /// The first byte of a frame of epoch 0, and of a message outside a frame.
 const MESSAGE_VERSION: u8 = 1;
-/// The first byte of any other frame. The epoch follows.
+/// The first byte of a frame of any later epoch. The epoch follows.
 const EPOCH_VERSION: u8 = 2;
 /// The size of the longest message: a PROPOSE with nine certificates of 4096 signers. A RUN adds headers, but has
 /// only one certificate.
@@ -39,7 +39,7 @@ impl Message {
         self.encode_frame(0)
     }
 
-    /// Encodes the [`Frame`] of a sender in this epoch.
+    /// Encodes the message as the [`Frame`] of a sender that is in `epoch`.
     pub fn encode_frame(&self, epoch: u64) -> Vec<u8> {
         let mut writer = Encoder::new();
         match epoch {

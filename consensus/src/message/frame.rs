@@ -18,12 +18,12 @@ pub struct Frame {
 pub enum Route {
     /// Verify the message and give it to the core.
     Core,
-    /// Answer with a RUN. The request needs no verification: the link shows who asks.
+    /// Answer with a RUN. The request needs no verification: the link authenticates the sender.
     SendRun {
         from_height: u64,
     },
-    /// Answer with the finalization of the boundary that ended this epoch, at a limited rate. The sender then
-    /// catches up as after any finalization that it missed.
+    /// Answer with the finalization of the boundary that ended `epoch`, at a limited rate. The sender then catches up
+    /// as after any finalization that it missed.
     SendBoundary {
         epoch: u64,
     },
@@ -33,7 +33,8 @@ pub enum Route {
 }
 
 impl Frame {
-    /// `committee` is that of the receiver's epoch. `are_validators` says whether both nodes belong to it.
+    /// Decides what to do with the frame. `committee` is the committee of the receiver's epoch, and `are_validators`
+    /// says whether both sender and receiver belong to it.
     pub fn route(&self, committee: &Committee, are_validators: bool) -> Route {
         let own_epoch = committee.epoch();
         if let Message::Request(Request { wanted: Wanted::Blocks { from_height }, .. }) = self.message

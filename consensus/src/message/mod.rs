@@ -48,8 +48,8 @@ pub struct Propose {
     pub refs: Bytes,
     /// The notarization or finalization of the parent; `None` if the parent begins the epoch.
     pub parent: Option<Certificate>,
-    /// Nullifications for the views between the parent's and this one. Any that do not fit are sent ahead of the
-    /// PROPOSE.
+    /// Nullifications for the views between the parent's view and the proposal's. Any that do not fit are sent ahead of
+    /// the PROPOSE.
     pub nullifications: Vec<Certificate>,
     /// The leader's signature over the view, the block id and the hash of `refs`. The certificates have signatures of
     /// their own.
@@ -147,8 +147,8 @@ pub struct GuardRequest {
     pub previous: Option<Incarnation>,
     /// The signer's current incarnation.
     pub current: Incarnation,
-    /// The signer's clock when it began to ask, in milliseconds since 1970. Together with the incarnation it excludes
-    /// old answers.
+    /// The signer's clock when it began to ask, in milliseconds since 1970. Together with the incarnation, it keeps
+    /// answers to earlier requests from being accepted.
     pub asked_ms: u64,
     pub signature: Signature,
 }
@@ -158,7 +158,7 @@ pub struct GuardRequest {
 pub struct GuardAnswer {
     pub signer: ValidatorId,
     pub asker: ValidatorId,
-    /// The hash of the question.
+    /// The hash of the guard request that is being answered.
     pub question: Hash,
     /// Whether the signer votes.
     pub standing: AnswerStanding,
@@ -174,7 +174,7 @@ pub struct GuardAnswer {
     pub signature: Signature,
 }
 
-/// Whether a node that answers a guard request votes itself.
+/// Whether the sender of a guard answer is itself voting.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub enum AnswerStanding {

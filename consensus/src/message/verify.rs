@@ -152,7 +152,7 @@ pub(crate) fn heartbeat_bytes(committee: &Committee, heartbeat: &Heartbeat) -> V
     writer.finish()
 }
 
-/// The signed bytes of a guard request. Their hash identifies the question.
+/// The signed bytes of a guard request. Their hash identifies the request in answers.
 pub(crate) fn question_bytes(committee: &Committee, request: &GuardRequest) -> Vec<u8> {
     let mut writer = committee.signed_bytes(GUARD_REQUEST_KIND);
     request.encode_fields(&mut writer);

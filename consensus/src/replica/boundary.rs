@@ -25,7 +25,8 @@ impl Replica {
         self.blocks.header(&tip.block).is_some_and(|header| self.ends_epoch(header)).then_some(tip)
     }
 
-    /// Whether anything is undecided here that may turn out to be a boundary of an earlier view.
+    /// Whether the epoch may still end in a view below `view`, because a pending batch or an undecided block may yet
+    /// produce a boundary there.
     pub(super) fn may_end_before(&self, view: u64) -> bool {
         let head_view = self.blocks.head().header.view;
         let is_busy = self.pending_since_ms.is_some()
@@ -48,7 +49,7 @@ impl Replica {
         let again = Candidate { view: self.view, ..boundary };
         let vote = self.safety.notarize(&mut self.journal, self.view, again);
         if let Some(notarization) = self.views.notarization_of(boundary).filter(|_| vote.is_some()).cloned() {
-            // No proposal carries it. Peers that missed it would keep voting for an older boundary.
+            // No proposal carries this notarization. Peers that missed it would keep voting for an older boundary.
             self.send(Recipients::Others, Message::Certificate(notarization));
         }
         self.hold_vote(vote)
@@ -68,7 +69,7 @@ impl Replica {
     }
 
     /// Whether a record is a guard whose lost votes may extend beyond its epoch. Only a bound at or below the view of
-    /// that epoch's boundary rules it out, and the boundary is known here only if it is the head.
+    /// that epoch's boundary rules that out, and the boundary is known here only if it is the head.
     fn reaches_past_boundary(&self, record: &Record) -> bool {
         let Record::Guard { epoch, bound } = record else { return false };
         let head = &self.blocks.head().header;

@@ -139,7 +139,7 @@ impl Replica {
         Ok(())
     }
 
-    /// Keeps the finalization of a run: the highest one, or one that proves blocks below that.
+    /// Keeps the finalization of a run. It either becomes the highest finalization or proves blocks below the highest.
     pub(super) fn keep_finalization(&mut self, certificate: Certificate) {
         let Some(Candidate { view, height, .. }) = certificate.certified().candidate() else { return };
         if view > self.safety.floor() {

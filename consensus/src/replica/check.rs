@@ -110,7 +110,7 @@ impl Replica {
                 self.blocks.get(&block).is_some_and(|known| self.is_certified(known.candidate()));
             if is_certified && self.gathers.attempts(&block) >= sources.len() {
                 // Nobody has these entries, yet a quorum accepted the block, so the proposer must have signed other
-                // refs for that quorum. Ask the next signer for them.
+                // refs for that quorum. Ask the next signer for its copy of the proposal.
                 self.fetch_anew(block);
             } else if let Some((peer, wanted)) = self.gathers.next_request(block, &sources, retry_at_ms) {
                 self.request_from(peer, wanted);
@@ -192,8 +192,8 @@ impl Replica {
             || self.blocks.get(&candidate.block).is_some_and(|block| block.is_final)
     }
 
-    /// Whether the block lost: a finalization of its view or a later one is held, and the block is not an ancestor of
-    /// the finalized one.
+    /// Whether the block is on a losing branch: a finalization of its view or a later one is held, and the block is not
+    /// an ancestor of the finalized one.
     fn is_conflicting(&self, id: &BlockId) -> bool {
         let Some(block) = self.blocks.get(id) else { return false };
         let is_below = block.header().view <= self.safety.floor();

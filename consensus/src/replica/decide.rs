@@ -52,15 +52,15 @@ impl Replica {
         Ok(())
     }
 
-    /// Whether a finalization up to the floor is news, because the record of the floor's own was damaged. If that was
-    /// a boundary's, no higher one will ever come.
+    /// Whether a finalization at or below the floor is still needed, because the stored finalization of the floor's
+    /// view was damaged. If the damaged one finalized a boundary, no higher finalization will ever replace it.
     fn replaces_lost_finalization(&self, candidate: Candidate) -> bool {
         let (floor, head) = (self.safety.floor(), &self.blocks.head().header);
         let known_view = self.highest_finalization().map_or(0, Certificate::view).max(head.view);
         known_view < candidate.view && candidate.view <= floor && !self.has_finalization_of(candidate)
     }
 
-    /// Whether a finalization of the block itself is held, of any view.
+    /// Whether this node holds a finalization, from any view, of the block itself rather than of a descendant.
     pub(super) fn has_finalization_of(&self, candidate: Candidate) -> bool {
         let finalized =
             self.finalizations.get(&candidate.height).and_then(|held| held.certified().candidate());
@@ -86,8 +86,8 @@ impl Replica {
     }
 
     /// The path from the head to the highest finalized block that is reachable through known blocks. Higher
-    /// finalizations must not delay it: a restarted node has to commit the blocks in its own files before it can get
-    /// any others.
+    /// finalizations must not hold these blocks back: a restarted node has to commit the blocks in its own files before
+    /// it can get any others.
     pub(super) fn decided_path(&self) -> Option<Path> {
         let head = self.blocks.head().header.height;
         let above = self.finalizations.range(head..).rev();

@@ -22,8 +22,8 @@ impl Replica {
         true
     }
 
-    /// The certificate with the highest view, if that is not below the current one: a finalization, a nullification,
-    /// or a notarization whose block is executed here.
+    /// The highest certificate that ends the current view or a later one: a finalization, a nullification, or a
+    /// notarization whose block is executed here.
     fn opening_certificate(&self) -> Option<Certificate> {
         let opens = |(view, slot): (u64, &ViewState)| {
             let is_usable = |block: Candidate| self.blocks.is_executed(&block.block);
@@ -67,7 +67,7 @@ impl Replica {
     }
 
     /// This node's vote, if it may be resent. Its votes enter the ballots once they are durable (SPEC 3.5 V5), but so
-    /// do votes that it lost and a peer sent back. Those are not resent.
+    /// do votes that it lost and a peer sent back. Such lost votes are not resent.
     fn own_durable_vote(&self, kind: VoteKind, view: u64) -> Option<Vote> {
         let vote = self.views.get(view)?.ballot(kind).get(self.own)?;
         (!self.safety.has_forgotten(&vote.statement) && !self.safety.is_silent(view)).then_some(vote)

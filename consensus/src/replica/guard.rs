@@ -17,11 +17,11 @@ use crate::message::{AnswerStanding, GuardAnswer, GuardRequest, Message, Vote, q
 use crate::record::Record;
 use crate::safety::Silence;
 
-/// How long a node with an unproven vote store waits in a view for the others to leave it, in milliseconds. After
-/// that it votes there.
+/// How long a node with an unproven vote store waits in a view for the others to leave it, in milliseconds. After that,
+/// the node votes in the view.
 const PATIENCE_MS: u64 = 2_000;
-/// How long a question is valid by the wall clock, in milliseconds. If a snapshot of the running machine is restored,
-/// answers from before say nothing about what the node signed afterwards.
+/// How long a guard request is valid by the wall clock, in milliseconds. If a snapshot of the running machine is
+/// restored, answers from before the snapshot say nothing about what the node signed afterwards.
 const QUESTION_MS: u64 = 10_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -30,7 +30,8 @@ enum Phase {
     Observing,
     /// Has no sign of lost votes. Signs nothing until enough peers confirm that.
     Asking,
-    /// Has lost vote history. Signs nothing until enough voting peers have reported their marks.
+    /// Has lost vote history. Signs nothing until enough voting peers have reported their marks: the highest views in
+    /// which they may have signed.
     Forgot,
     /// Cannot prove that its vote store is current. Does not vote up to a bound, but waits only a limited time in
     /// each view.
@@ -39,7 +40,7 @@ enum Phase {
     Voting,
 }
 
-/// A peer's answer to the current question.
+/// A peer's answer to the current guard request.
 #[derive(Clone, Copy, Debug)]
 struct PeerAnswer {
     standing: AnswerStanding,
@@ -68,7 +69,7 @@ pub(super) struct Guard {
     forgiven: Option<Incarnation>,
     /// The highest view for which a peer has shown a signature that this node made but has no record of.
     shown: u64,
-    /// The current question and its hash.
+    /// The current guard request and its hash.
     question: Option<(GuardRequest, Hash)>,
     /// At most one answer per peer.
     answers: BTreeMap<ValidatorId, PeerAnswer>,
@@ -101,7 +102,7 @@ impl Guard {
         }
     }
 
-    /// Restores the bound that an earlier run recorded.
+    /// Restores the bound that an earlier incarnation recorded.
     pub(super) fn restore(&mut self, bound: Option<u64>) {
         match bound {
             Some(bound) => self.bound = self.bound.max(bound),
@@ -144,8 +145,8 @@ impl Guard {
         }
     }
 
-    /// Whether a request comes from another process with this node's key. Ignores the runs that this node knows of,
-    /// older ones, and those that the bound covers.
+    /// Whether a request comes from another process with this node's key. Ignores the incarnations that this node knows
+    /// of, older ones, and those that the bound covers.
     fn is_foreign(&mut self, request: &GuardRequest) -> bool {
         let shown = request.current;
         let is_own = shown == self.start.current || Some(shown) == self.start.previous;
@@ -158,7 +159,7 @@ impl Guard {
     }
 
     /// Whether a stored vote or proposal may be resent after a restart. Resending is forbidden in views where another
-    /// run may have signed something else.
+    /// incarnation may have signed something else.
     pub(super) fn may_repeat(&self, view: u64) -> bool {
         view > self.bound && !matches!(self.phase, Phase::Forgot | Phase::Observing)
     }
@@ -200,8 +201,9 @@ impl Replica {
             Phase::Forgot => self.end_of_forgetting(),
             // The peers have left these views without this node, so the bound stays.
             Phase::Patient { .. } if self.view > self.guard.quiet => {
-                // The node votes in either phase. But a recorded bound above a boundary's view would guard it in the
-                // next epoch, whose committee may have no quorum without it (SPEC 3.16 E5).
+                // The node votes in either phase, but `Voting` records the bound. A recorded bound above a boundary's
+                // view would keep the node from voting in the next epoch, whose committee may need it for a quorum
+                // (SPEC 3.16 E5).
                 (!self.may_end_before(self.guard.quiet)).then_some(Phase::Voting)
             }
             Phase::Patient { .. } if self.patience_ends_ms() <= Some(self.now.monotonic_ms) => {
@@ -227,14 +229,15 @@ impl Replica {
         true
     }
 
-    /// Records the result of this start, so that the next one does not have to ask again whether the store is old.
+    /// Records the result of this start, so that the next start does not have to ask again whether the store is old.
     fn settle(&mut self) {
         let Guard { start, quiet, foreign, .. } = self.guard;
         if quiet > self.guard.bound {
             self.guard.bound = quiet;
             self.journal.put(Record::Guard { epoch: self.committee.epoch(), bound: Some(quiet) });
         }
-        // Must exceed the counter of the other process: peers show the highest incarnation that they saw.
+        // The recorded counter must exceed that of the other process, because peers show the highest incarnation that
+        // they saw.
         let above = foreign.filter(|life| life.counter >= start.current.counter);
         let counter = above.map_or(start.current.counter, |life| life.counter.saturating_add(1));
         if above.is_some() || start.standing == Standing::Unproven {
@@ -291,7 +294,7 @@ impl Replica {
         tracing::error!(own = %self.own, view = self.view, "own signature missing from the vote store");
         self.journal.put(Record::Guard { epoch: self.committee.epoch(), bound: None });
         self.guard.phase = Phase::Forgot;
-        // Answers to an earlier question may be older than the lost votes.
+        // Answers to an earlier request may be older than the lost votes.
         (self.guard.question, self.guard.answers, self.guard.ask_at_ms) = (None, BTreeMap::new(), 0);
         self.obey_guard();
         // Unsent votes may conflict with the lost ones.
@@ -349,7 +352,7 @@ impl Replica {
 
     fn new_question(&mut self) -> GuardRequest {
         let Start { previous, current, .. } = self.guard.start;
-        // Together with the incarnation, the time makes each question unique, even after a snapshot of the running
+        // Together with the incarnation, the time makes each request unique, even after a snapshot of the running
         // process was restored: the clock has moved on by then.
         let asked_ms = self.now.wall_ms;
         let (signer, signature) = (self.own, Signature::ZERO);
@@ -369,7 +372,7 @@ impl Replica {
             return Err(Ignored::Duplicate);
         }
         let seen = self.guard.seen.entry(request.signer).or_default();
-        // Of several requests with one counter, the first is kept.
+        // Of several requests with the same counter, the first is kept.
         if seen.request.is_none_or(|held| held.current.counter < request.current.counter) {
             seen.request = Some(*request);
         }
@@ -409,7 +412,7 @@ impl Replica {
         if let Some(vote) = answer.seen_vote {
             self.check_own_vote(&vote);
         }
-        // An answer to any other question may be older than the lost votes.
+        // An answer to any other request may be older than the lost votes.
         if !is_asked || self.guard.question.is_none() {
             return Err(Ignored::Unasked);
         }
@@ -438,7 +441,7 @@ impl Replica {
     }
 
     /// Whether nothing was certified since genesis or the last rollback. A new epoch has no certificate either, but
-    /// does not count.
+    /// does not count as a new network.
     fn is_network_new(&self) -> bool {
         let first_height = self.committee.origin().map_or(0, |origin| origin.height);
         self.newest_certificate().is_none() && self.blocks.head().header.height == first_height

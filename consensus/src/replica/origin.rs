@@ -8,8 +8,8 @@ use super::state::Replica;
 use crate::effect::Effect;
 
 impl Replica {
-    /// Whether this node lacks the origin. All new votes concern blocks above it, so until then this node signs
-    /// nothing and its guard answers say that it does not vote.
+    /// Whether this node lacks the origin. All new votes concern blocks above it, so until the origin arrives, this
+    /// node signs nothing and its guard answers say that it does not vote.
     pub(super) fn is_below_origin(&self) -> bool {
         let head = self.blocks.head().header.height;
         self.committee.origin().is_some_and(|origin| head < origin.height)
@@ -34,7 +34,7 @@ impl Replica {
         if self.only_follows() { None } else { self.guard_deadline() }
     }
 
-    /// Takes the finalization that proves a run.
+    /// Keeps the finalization that proves a run.
     pub(super) fn take_proof(&mut self, certificate: Certificate) {
         let Some(Candidate { height, .. }) = certificate.certified().candidate() else { return };
         if self.committee.origin().is_some_and(|origin| height <= origin.height) {

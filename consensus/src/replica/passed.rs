@@ -17,8 +17,9 @@ impl ReplicaStatus {
     pub fn has_passed(&self, message: &Message) -> bool {
         match message {
             Message::Certificate(certificate) => {
-                // A boundary can be finalized in several views. While it is missing here, an earlier finalization
-                // shows that its sender can provide it, and may replace a damaged one.
+                // A boundary can be finalized in several views. While this node lacks the boundary, a finalization from
+                // an earlier view is still useful: it shows that the sender has the block, and it may replace a damaged
+                // finalization.
                 let goal = self.final_height.max(self.decided_height + 1);
                 let is_of_goal =
                     matches!(certificate.certified(), Certified::Finalization(it) if it.height >= goal);

@@ -23,7 +23,7 @@ const ASKED_MS: u64 = 3_000;
 /// A peer this many views behind gets help even while the network is busy.
 const FAR_BEHIND: u64 = 8;
 /// An idle network skips views on request, but at most this many above the last final one. Past views take memory, so
-/// one member must not be able to create them without limit.
+/// one validator must not be able to create them without limit.
 const VIEWS_LEFT_IDLE: u64 = 64;
 
 /// What is known about a peer, for operators and metrics.
@@ -42,7 +42,7 @@ pub struct PeerStatus {
 
 #[derive(Debug)]
 pub(super) struct Peers {
-    /// From when on a peer that was never heard counts as unreachable.
+    /// The time after which a peer that was never heard from counts as unreachable.
     listened_ms: u64,
     heartbeat_at_ms: u64,
     /// At most one entry per validator.
@@ -87,7 +87,8 @@ impl Replica {
         self.peers.listened_ms <= self.now.monotonic_ms
     }
 
-    /// Records that a peer is not voting: it asks for its vote bound, or to leave its own view.
+    /// Records that a peer is not voting: it has asked for its vote bound, or asked the others to leave its current
+    /// view.
     pub(super) fn note_not_voting(&mut self, peer: ValidatorId) {
         let (now_ms, lasts_ms) = (self.now.monotonic_ms, self.asked_ms());
         if peer != self.own && self.committee.vote_key(peer).is_some() {
@@ -104,8 +105,8 @@ impl Replica {
         ASKED_MS.max(self.timing.delta_max_ms.saturating_mul(3))
     }
 
-    /// Whether a peer asks to leave its current view because it may not vote there (SPEC 3.10, G5). A leader only
-    /// asks about earlier views.
+    /// Whether a peer asks to leave its current view because it may not vote there (SPEC 3.10, G5). A leader that lacks
+    /// nullifications sends the same request, but only for earlier views.
     pub(super) fn is_silent_in(&self, peer: ValidatorId, (from_view, to_view): (u64, u64)) -> bool {
         let view = self.peers.known.get(&peer).map_or(0, |known| known.view);
         from_view == to_view && to_view >= view

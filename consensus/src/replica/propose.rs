@@ -100,9 +100,9 @@ impl Replica {
         }
     }
 
-    /// Requests the nullifications that this node would need as leader, before it leads. Restored nodes lack those of
-    /// earlier views and may not sign them again. Once the last node that has them is restored too, no leader could
-    /// ever propose.
+    /// Requests the nullifications that this node would need as leader, before it leads. Restored nodes lack the
+    /// nullifications of earlier views and may not sign them again. Without these requests, no leader could ever
+    /// propose once the last node that has them is restored too.
     pub(super) fn keep_cover(&mut self) {
         let parent = self.best_parent();
         if let Some(missing) = self.uncovered_view(parent.view) {

@@ -137,7 +137,7 @@ impl Replica {
                 self.views.slot(candidate.view).proposal.get_or_insert(candidate.block);
                 self.blocks.insert(TrackedBlock::restored(*propose, body));
             }
-            // A record that `RestoredSafety` has taken, or one of another epoch or of the archive.
+            // A record that `RestoredSafety` has already restored, or one of another epoch or of the archive.
             _ => {}
         }
     }
@@ -150,7 +150,8 @@ impl Replica {
         self.safety.forget_below_floor(&mut self.journal);
     }
 
-    /// Resends what earlier runs signed above the floor. It is durable, but may never have been sent.
+    /// Resends the proposals and votes that earlier incarnations signed above the floor. They are durable, but may
+    /// never have been sent.
     fn resend(&mut self, proposals: &[BlockId], votes: &[Vote]) {
         let proposals = proposals.iter().filter_map(|block| self.blocks.proposal(block));
         let proposals = proposals.filter(|propose| self.guard.may_repeat(propose.header.view));

@@ -1,7 +1,7 @@
 //! The replica's state, and the dispatch of inputs.
 //!
-//! This module and those of the rules import each other. Each rule is a method of [`Replica`], and the part of the
-//! state that only one rule changes is a type beside that rule, with private fields. Without the loop, these fields
+//! This module and the rule modules import each other. Each rule is a method of [`Replica`], and the part of the state
+//! that only one rule changes is a type beside that rule, with private fields. Without the import cycle, these fields
 //! would have to be visible to all rules.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -66,9 +66,10 @@ pub struct Replica {
     pub(super) peers: Peers,
     /// The first evidence against each faulty validator.
     pub(super) evidence: BTreeMap<ValidatorId, Evidence>,
-    /// The start of each peer's current window of requests, and their cost so far. At most one entry per validator.
+    /// The start of each peer's current rate-limit window, and the cost of its requests so far. At most one entry per
+    /// validator.
     pub(super) questions: BTreeMap<ValidatorId, (u64, u32)>,
-    /// When each lagging peer last got help. At most one entry per validator.
+    /// When each lagging peer was last sent certificates. At most one entry per validator.
     pub(super) answered_ms: BTreeMap<ValidatorId, u64>,
     /// Messages and commits that wait for their records to become durable, oldest first.
     pub(super) held: VecDeque<Unsynced<Held>>,

@@ -26,8 +26,8 @@ pub enum Duty {
     Votes,
     /// It has just started and asks its peers about its vote history.
     Asks,
-    /// It lost vote history, or must assume so, and too few voting peers have reported their marks. It signs nothing.
-    /// If this lasts, too many nodes lost vote history at once.
+    /// It lost vote history, or must assume so, and too few voting peers have reported how far they have voted. It
+    /// signs nothing. If this lasts, too many nodes lost vote history at once.
     Forgot,
     /// It signs nothing in this view or below.
     SilentUpTo(u64),

@@ -21,11 +21,11 @@ enum Verdict {
     Accept,
     /// Something is still missing.
     Wait,
-    /// Its timestamp is too far ahead. It becomes acceptable at the given monotonic time.
+    /// The timestamp is too far ahead. The proposal becomes acceptable at the given monotonic time.
     WaitUntil(u64),
-    /// Its time is too far in the past.
+    /// The timestamp is too far in the past.
     Outdated,
-    /// It can never get a vote.
+    /// The proposal can never get a vote.
     Refuse,
 }
 

@@ -13,8 +13,11 @@ use ledger_types::{
 use super::{Committed, WALL_START_MS};
 
 pub fn key(node: usize) -> PrivateKey {
-    PrivateKey::from_bytes(Curve::Ed25519, [u8::try_from(node).expect("few nodes") + 1; 32])
-        .expect("any bytes are a valid key")
+    PrivateKey::from_bytes(
+        Curve::Ed25519,
+        [u8::try_from(node).expect("the node's number fits in u8") + 1; 32],
+    )
+    .expect("any bytes are a valid key")
 }
 
 pub fn signer(node: usize) -> Box<Ed25519Signer> {
@@ -27,7 +30,7 @@ pub fn topology(shape: &[usize]) -> Topology {
     let mut validator = || {
         let PublicKey::Ed25519(vote_key) = key(index).public_key() else { unreachable!("an ed25519 key") };
         index += 1;
-        let number = u8::try_from(index).expect("few nodes");
+        let number = u8::try_from(index).expect("the node's number fits in u8");
         let name = format!("n{index}");
         Validator { name, vote_key: VoteKey(vote_key), net_key: NetKey([number; 32]), delegate: true }
     };

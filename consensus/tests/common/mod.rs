@@ -76,7 +76,7 @@ pub struct World {
     pub now_ms: u64,
     /// Every message that any node sent, in order.
     pub sent: Vec<(ValidatorId, Message)>,
-    /// One of this many messages is lost; 0 loses none.
+    /// On average, one in this many messages is lost. 0 disables losses.
     pub loses_one_in: u64,
     /// Whether nodes check their vote stores at the start. If not, every store is trusted.
     pub is_guarded: bool,
@@ -200,7 +200,7 @@ impl World {
             0 => self.sync(node),
             1 => {
                 let input =
-                    self.nodes[node].answers.pop_front().expect("there is one, or it would not be a choice");
+                    self.nodes[node].answers.pop_front().expect("the chosen node has a pending answer");
                 self.feed(node, input);
             }
             _ => {
@@ -220,7 +220,7 @@ impl World {
         }
         let deadline = |node: &Node| node.replica.as_ref().and_then(Replica::next_deadline);
         let Some(next) = self.nodes.iter().filter_map(deadline).min() else { return false };
-        assert!(next > self.now_ms, "a deadline lies ahead");
+        assert!(next > self.now_ms, "the next deadline must be in the future");
         self.now_ms = next;
         for node in 0..self.nodes.len() {
             if self.nodes[node]
@@ -283,7 +283,7 @@ impl World {
         for one in &self.nodes {
             for other in &self.nodes {
                 let both = one.chain.iter().zip(&other.chain);
-                assert!(both.into_iter().all(|(one, other)| one.id == other.id), "two chains");
+                assert!(both.into_iter().all(|(one, other)| one.id == other.id), "the chains have forked");
             }
         }
         let mut proposals: BTreeMap<(ValidatorId, u64), BlockId> = BTreeMap::new();
@@ -332,7 +332,7 @@ impl World {
 
     /// A random number below `below`.
     pub fn draw(&mut self, below: usize) -> usize {
-        usize::try_from(self.draw_number() % below as u64).expect("below a usize")
+        usize::try_from(self.draw_number() % below as u64).expect("the remainder fits in usize")
     }
 
     fn draw_number(&mut self) -> u64 {

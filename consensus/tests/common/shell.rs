@@ -85,7 +85,7 @@ impl World {
             parent,
             proposer: shell.place,
             time_ms,
-            entry_count: u32::try_from(batches.len()).expect("few"),
+            entry_count: u32::try_from(batches.len()).expect("the batch count fits in u32"),
             entries_root: sha256(&[&body]),
             state_root: sha256(&[&parent_root.0, &body]),
             ..self.genesis.header.clone()
@@ -147,16 +147,16 @@ impl World {
         for index in 0..self.nodes.len() {
             let place = self.nodes[index].place;
             let is_meant = to == Recipients::Others && place != from || to == Recipients::One(place);
-            let is_lost =
-                self.loses_one_in > 0 && self.draw(usize::try_from(self.loses_one_in).expect("small")) == 0;
+            let is_lost = self.loses_one_in > 0
+                && self.draw(usize::try_from(self.loses_one_in).expect("fits in usize")) == 0;
             if is_meant && !is_lost && self.nodes[index].replica.is_some() {
                 self.nodes[index].inbox.push((from, bytes.clone()));
             }
         }
     }
 
-    /// Asserts SPEC 3.5 V5: the record of a vote or proposal is in the store before it leaves, unless the stored
-    /// floor is above it.
+    /// Asserts SPEC 3.5 V5: the record of a vote or proposal is in the store before the message is sent, unless the
+    /// stored floor has reached its view.
     pub(super) fn assert_durable(&self, node: usize, message: &Message) {
         let shell = &self.nodes[node];
         let (key, view) = match message {

@@ -43,7 +43,7 @@ impl Subject {
         [head.concat(), fields.concat()].concat()
     }
 
-    /// A certificate signed by the given validators, from a view on.
+    /// A certificate signed by the given validators for the views starting at `from_view`.
     pub fn certificate_by(&self, certified: Certified, from_view: u64, by: &[ValidatorId]) -> Certificate {
         let statement = certified.statement(from_view).expect("a valid range");
         let part = |place: &ValidatorId| {
@@ -75,7 +75,7 @@ impl Subject {
                 [&[2][..], &from_view.to_be_bytes(), &to_view.to_be_bytes()].concat()
             }
             Wanted::Entries { block, indices } => {
-                let count = u32::try_from(indices.len()).expect("few").to_be_bytes();
+                let count = u32::try_from(indices.len()).expect("the index count fits in u32").to_be_bytes();
                 let indices: Vec<u8> = indices.iter().flat_map(|index| index.to_be_bytes()).collect();
                 [&[3][..], &block.0, &count, &indices].concat()
             }
@@ -106,18 +106,18 @@ impl Subject {
         GuardRequest { signature: self.sign(signer, 7, &[&fields]), ..unsigned }
     }
 
-    /// The hash that identifies a question.
+    /// The hash that identifies a guard request.
     pub fn hash_of(&self, question: &GuardRequest) -> Hash {
         sha512_256(&[&self.signed_bytes(7, &[&guard_request_fields(question)])])
     }
 
-    /// A peer's answer to the subject's last question.
+    /// A peer's answer to the subject's last guard request.
     pub fn guard_answer(&self, signer: ValidatorId, answer: Answer) -> Message {
-        let question = self.question.expect("the subject has asked");
+        let question = self.question.expect("the subject has sent a guard request");
         self.guard_answer_to(&question, signer, answer)
     }
 
-    /// A peer's answer to any question of the subject.
+    /// A peer's answer to any guard request of the subject.
     pub fn guard_answer_to(&self, question: &GuardRequest, signer: ValidatorId, answer: Answer) -> Message {
         let Answer { standing, mark, proof, seen_request, seen_vote } = answer;
         let (asker, question) = (question.signer, self.hash_of(question));

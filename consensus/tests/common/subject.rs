@@ -40,7 +40,7 @@ pub struct Subject {
     pub holds_receipts: bool,
     /// The effects since they were last taken, except writes.
     pub effects: Vec<Effect>,
-    /// The last question of the rollback guard.
+    /// The last guard request that the node sent.
     pub question: Option<GuardRequest>,
     /// How many times a deadline was reached.
     pub ticks: u64,
@@ -48,7 +48,7 @@ pub struct Subject {
 }
 
 impl Subject {
-    /// A node that trusts its empty vote store, in the first seat that fits.
+    /// A node that trusts its empty vote store, in the first seat that satisfies `fits`.
     pub fn new(shape: &[usize], fits: impl Fn(&Committee, ValidatorId) -> bool) -> Self {
         Self::starting(shape, fits, Standing::Trusted, Store::new())
     }
@@ -88,7 +88,8 @@ impl Subject {
     /// Restarts the node from its vote store. Returns the votes that it sends.
     pub fn restart(&mut self, standing: Standing) -> Votes {
         let counter = self.start.current.counter + 1;
-        let current = Incarnation { counter, nonce: [u8::try_from(counter).expect("few restarts"); 16] };
+        let current =
+            Incarnation { counter, nonce: [u8::try_from(counter).expect("fewer than 256 starts"); 16] };
         self.start = Start { previous: Some(self.start.current), current, standing };
         self.receipts.clear();
         self.effects.clear();
@@ -141,8 +142,8 @@ impl Subject {
         votes
     }
 
-    /// Receives a message from its signer. If it has none, or the node itself signed it, the first of the other
-    /// validators sends it.
+    /// Receives a message from its signer. A message without a single signer, or one that the node itself signed, comes
+    /// from the first of the other validators.
     pub fn hear(&mut self, message: impl Said) -> Votes {
         let message = message.said();
         let first = self.others()[0];
@@ -164,7 +165,7 @@ impl Subject {
         let mut votes = Vec::new();
         while self.now.monotonic_ms < end_ms {
             let next = self.replica.next_deadline().unwrap_or(u64::MAX).min(end_ms);
-            assert!(next > self.now.monotonic_ms, "a deadline lies ahead");
+            assert!(next > self.now.monotonic_ms, "the next deadline must be in the future");
             let passed = next - self.now.monotonic_ms;
             self.now = Now { monotonic_ms: next, wall_ms: self.now.wall_ms + passed };
             self.ticks += 1;
@@ -281,7 +282,7 @@ impl Subject {
         self.certificate_from(certified, certified.view())
     }
 
-    /// A certificate by all other validators, from a view on.
+    /// A certificate by all other validators, for the views starting at `from_view`.
     pub fn certificate_from(&self, certified: Certified, from_view: u64) -> Certificate {
         self.certificate_by(certified, from_view, &self.others())
     }

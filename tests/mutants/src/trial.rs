@@ -13,7 +13,7 @@ use crate::twins;
 pub enum Sign {
     /// The oracle reports a violation.
     Violation,
-    /// Two histories, in a scenario beyond the fault bounds.
+    /// The chain forks, in a scenario beyond the fault bounds.
     Fork,
     /// A fork at which no node halts, in a scenario beyond the fault bounds.
     NoHalt,
@@ -22,7 +22,7 @@ pub enum Sign {
 /// How to attack a mutant.
 #[derive(Clone, Copy, Debug)]
 pub struct Plan {
-    /// Tried in turn.
+    /// The attacks, which are tried in turn.
     pub attacks: &'static [Attack],
     pub sign: Sign,
 }
@@ -31,7 +31,7 @@ pub struct Plan {
 #[derive(Clone, Debug)]
 pub struct Kill {
     pub attack: &'static str,
-    /// The number of scenarios played, including the one that detected it.
+    /// The number of scenarios played, including the one that detected the mutant.
     pub seeds: u64,
     pub seen: String,
 }
@@ -70,7 +70,7 @@ fn sign_of(name: &'static str, sign: Sign, scenario: &Scenario) -> Option<String
             }
         },
     };
-    // It counts only if the unmutated crate does not show it in the same scenario.
+    // The symptom counts only if the unmutated crate does not show it in the same scenario.
     let is_told_apart = || {
         play(None, scenario).is_ok_and(|unbroken| match sign {
             Sign::Violation => unbroken.violation.is_none(),

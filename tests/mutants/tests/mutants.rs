@@ -24,14 +24,14 @@ macro_rules! say {
 const SEEDS: u64 = 400;
 /// Seeds of each attack played against the unmutated crate.
 const CONTROL_SEEDS: u64 = 12;
-/// Threads. The active mutant is a thread-local setting.
+/// The number of worker threads. The active mutant is a thread-local setting.
 const JOBS: usize = 2;
 
 /// Processes the items on all threads and returns the results in the order of the items.
 fn on_all_threads<T: Sync, R: Send>(items: &[T], work: impl Fn(&T) -> R + Sync) -> Vec<R> {
     let (next, done) = (Mutex::new(0), Mutex::new(BTreeMap::new()));
     let take = || {
-        let mut next = next.lock().expect("nothing panics while it counts");
+        let mut next = next.lock().expect("no thread panics under this lock");
         *next += 1;
         items.get(*next - 1).map(|item| (*next, item))
     };
@@ -40,7 +40,7 @@ fn on_all_threads<T: Sync, R: Send>(items: &[T], work: impl Fn(&T) -> R + Sync) 
             scope.spawn(|| {
                 while let Some((place, item)) = take() {
                     let result = work(item);
-                    done.lock().expect("nothing panics while it inserts").insert(place, result);
+                    done.lock().expect("no thread panics under this lock").insert(place, result);
                 }
             });
         }

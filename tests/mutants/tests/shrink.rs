@@ -5,7 +5,7 @@ use mutants::sim::{Family, Scenario, Verbosity, run, shrink};
 
 /// Mutants that seeds of `sim run` soon expose: a broken restart, a broken quorum, and a network that stops.
 const MUTANTS: [&str; 3] = ["restart-forgets-nullify", "quorum-2f-plus-1", "timers-off"];
-/// The number of seeds among which one must expose the mutant.
+/// At least one of this many seeds must expose each mutant.
 const SEEDS: u64 = 50;
 
 /// The number of nodes and of planned faults.

@@ -27,8 +27,8 @@ const KEEP_ALIVE: u64 = 5 * SECOND;
 const BLOCKS: usize = 10;
 /// How long a view that has ended is held back, so that its late votes are included.
 const LATE_VOTES: Duration = Duration::from_millis(100);
-/// This long after its proposal, a view is reported even if it has not ended. Without a proposal, the last view of an
-/// idle network never ends.
+/// This long after its proposal, a view is reported even if it has not ended. The time counts from the proposal because
+/// the last view of an idle network has no proposal and never ends.
 const STUCK: Duration = Duration::from_secs(2);
 /// Smaller changes of a peer's clock offset are noise.
 const CLOCK_STEP_MS: i64 = 100;
@@ -56,7 +56,7 @@ pub(super) async fn publish(shared: Arc<ApiContext>, channel: watch::Sender<Live
     let (mut last_height, mut last_status) = (None, None);
     for tick in (0_u64..).take_while(|_| !channel.is_closed()) {
         let height = Some(api.reader.head().height);
-        // A failed read has been logged, and listeners still need the status.
+        // Keep going if the read fails: the error is already logged, and listeners still need the status.
         if std::mem::replace(&mut last_height, height) != height
             && let Ok(blocks) = Arc::clone(&shared).heavy(blocks_event).await
         {
@@ -78,7 +78,7 @@ pub(super) async fn publish(shared: Arc<ApiContext>, channel: watch::Sender<Live
     }
 }
 
-/// Removes what changes by the mere passing of time.
+/// Clears or rounds the fields that change merely because time passes, so that statuses can be compared.
 fn without_clocks(mut status: NodeStatus) -> NodeStatus {
     for report in status.links.iter_mut().filter_map(|link| link.heartbeat.as_mut()) {
         report.clock_offset_ms /= CLOCK_STEP_MS;

@@ -13,5 +13,5 @@ pub mod mutant;
 mod patch;
 pub mod table;
 
-// The modules of the copy are found beside this file.
+// The modules of the copy are found beside the included file.
 include!(concat!(env!("OUT_DIR"), "/consensus/lib.rs"));

@@ -6,7 +6,7 @@ use crate::sim::{BoundaryFault, Cut, Family, Harm, Mishap, Model, Moment, Scenar
 
 pub const CHANGES: Attack = Attack { name: "changes, 1x4", draw: |seed| Scenario::draw(seed, &changing(4)) };
 
-/// Some validators are down at a boundary, and one may be dead for good.
+/// Some validators are down at a boundary, and one may never restart.
 pub const BOUNDARY_CRASHES: Attack = Attack {
     name: "changes, crashes, 1x4",
     draw: |seed| Scenario::draw(seed, &Family { crashes: Share::Always, ..changing(4) }),
@@ -37,8 +37,8 @@ pub const BOUNDARY_SPLIT: Attack = Attack {
     },
 };
 
-/// Only node 0 sees the notarization of a boundary. The others give the view up and go on without it, and so many
-/// messages are lost that node 0 skips views.
+/// Only node 0 sees the notarization of a boundary. The others give the view up and go on without the boundary, and so
+/// many messages are lost that node 0 skips views.
 pub const BOUNDARY_WITNESS: Attack = Attack {
     name: "one node sees a boundary notarized, losses, 1x4",
     draw: |seed| {
@@ -52,7 +52,8 @@ pub const BOUNDARY_WITNESS: Attack = Attack {
     },
 };
 
-/// A restored node passes a boundary while no peer hears its questions, and is killed before it learns its bound.
+/// A restored node passes a boundary while no peer receives its guard requests, and is killed before it learns its
+/// bound.
 pub const CROSSES_GUARDED: Attack = Attack {
     name: "a guarded node is killed after a boundary, 1x5",
     draw: |seed| {
@@ -66,7 +67,7 @@ pub const CROSSES_GUARDED: Attack = Attack {
     },
 };
 
-/// A cut after the proposal of the first boundary.
+/// Cuts links after the proposal of the first boundary.
 fn cut(delay_ms: u64, from: u64, to: u64, lasts_ms: u64) -> BoundaryFault {
     BoundaryFault { epoch: 0, moment: Moment::Proposed, delay_ms, harm: Harm::Cut { from, to, lasts_ms } }
 }

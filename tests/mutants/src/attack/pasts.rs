@@ -52,7 +52,7 @@ pub const LONE_WITNESS: Attack = Attack {
         let begin_ms = random.below(2_800..4_300);
         let (back_ms, down_ms) = (begin_ms + random.below(20..400), random.below(1..30));
         part(&mut scenario, away, !away, begin_ms, back_ms + 3_000);
-        // The votes that it resends at its start do not arrive either.
+        // The votes that the witness resends after its restart do not arrive either.
         mute(&mut scenario, 1 << witness, begin_ms, back_ms + down_ms + 20);
         happen(&mut scenario, witness, back_ms, down_ms, Trouble::Killed);
         heal(&mut scenario, back_ms + 3_000);
@@ -68,8 +68,8 @@ pub const SILENCE_WHILE_AWAY: Attack =
 pub const SILENCE_WHILE_SCATTERED: Attack =
     Attack { name: "one silent, batches reach some nodes, 1x4", draw: |seed| fall_silent(seed, false) };
 
-/// Four of seven lose vote history at once, one of them a block that it alone had finalized. Two of the others lag, and
-/// the third is disconnected for a while.
+/// Four of seven nodes lose vote history at once. One of them loses a block that it alone had finalized. Two of the
+/// others lag, and the third is disconnected for a while.
 pub const FOUR_FORGET: Attack = Attack {
     name: "four lose votes, two lag, 1x7",
     draw: |seed| {
@@ -122,7 +122,7 @@ pub const FORGETS_AND_DIES: Attack = Attack {
         let (back_ms, lag_ms) = (3_900 + random.below(0..600), random.below(3_000..3_300));
         part(&mut scenario, lagging, !lagging, lag_ms, back_ms);
         copy(&mut scenario, forgetful, lag_ms);
-        // Isolated at first, so that it learns nothing before it is killed.
+        // The restored node is isolated at first, so that it learns nothing before it is killed.
         part(&mut scenario, 1 << forgetful, !(1 << forgetful), back_ms, back_ms + 200);
         happen(&mut scenario, forgetful, back_ms, 1, Trouble::Restored);
         happen(&mut scenario, forgetful, back_ms + 100, 100, Trouble::Killed);
