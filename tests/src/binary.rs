@@ -23,8 +23,8 @@ fn build() -> PathBuf {
     };
     let built = cargo()
         .current_dir(workspace::root())
-        // Building the whole workspace gives dependencies the same features as `cargo test --workspace`.
-        // Without a test, the dev-dependencies would be missing, and most crates would be compiled again.
+        // Building the whole workspace gives dependencies the same features as `cargo test --workspace`. A test target
+        // is included to pull in the dev-dependencies; without them, most crates would be compiled again.
         .args([
             "build",
             "--workspace",

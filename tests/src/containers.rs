@@ -32,7 +32,7 @@ const CROWD_PATIENCE: Duration = Duration::from_secs(10);
 /// The node's folder in the image.
 pub const HOME: &str = "/dgt";
 
-/// Returns the reason why no containers can run here, or `None`. Also cleans up after killed test processes.
+/// Returns why containers cannot run here, or `None` if they can. Also cleans up after killed test processes.
 pub fn obstacle() -> Option<String> {
     let told = match Command::new("docker").arg("info").output() {
         Err(error) => return Some(format!("docker: {error}")),

@@ -53,7 +53,7 @@ impl Load {
         Self { key: key(curve, prefix), prefix: prefix.to_owned(), names: 1..1, batches: 0, random }
     }
 
-    /// Stops changing the names of earlier batches, because some of those batches may be lost.
+    /// Stops updating the names that earlier batches set, because some of those batches may have been lost.
     pub fn renew(&mut self) {
         self.names.start = self.names.end;
     }

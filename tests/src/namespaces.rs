@@ -39,7 +39,7 @@ pub struct Namespaces {
     nodes: usize,
 }
 
-/// Returns the reason why no namespaces can be created here, or `None`. Also cleans up after killed test processes.
+/// Returns why namespaces cannot be created here, or `None` if they can. Also cleans up after killed test processes.
 pub fn obstacle() -> Option<String> {
     if !rustix::process::geteuid().is_root() {
         return Some("network namespaces need root".to_owned());

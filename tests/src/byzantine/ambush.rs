@@ -37,7 +37,7 @@ impl Ambush {
         let both = [propose.candidate(), second.candidate()];
         let is_alone = stage.committee.topology().clusters().len() == 1;
         let leader = stage.own;
-        // Other clusters vote only after this cluster's certificate.
+        // Other clusters vote only once the leader's cluster has a cluster certificate.
         let openers: Vec<ValidatorId> =
             stage.liars.iter().copied().filter(|id| id.cluster == leader.cluster && !is_alone).collect();
         for (half, shown) in [propose, &second].into_iter().enumerate() {

@@ -2,8 +2,8 @@
 //! one block (Lemma 2), and a finalized view is never nullified (Lemma 3).
 //!
 //! One half of the honest nodes receives the votes of an honest voter. The other half receives the opposite: NOTARIZE
-//! for another block, NULLIFY instead of FINALIZE, FINALIZE instead of NULLIFY. Sometimes one node receives both.
-//! Ranges of NULLIFYs are shortened to one view, so that nullifications cover little.
+//! for another block, NULLIFY instead of FINALIZE, FINALIZE instead of NULLIFY. Sometimes one node receives both. Each
+//! NULLIFY range is shortened to one view, so that nullifications cover as few views as possible.
 
 use consensus::Message;
 use ledger_types::ValidatorId;

@@ -71,7 +71,7 @@ impl Face {
         }
     }
 
-    /// Passes a message to the replica, unless it is invalid apart from its signatures.
+    /// Validates a message, ignoring its signatures, and passes it to the replica if it is valid.
     pub(super) fn hear(&mut self, stage: &Stage<'_>, from: ValidatorId, message: Message) -> Vec<Word> {
         match message.verify(stage.committee, &Gullible) {
             Ok(message) => self.feed(stage, Input::Message { from, message }),
@@ -165,7 +165,8 @@ impl Face {
                 let body = execution::body(&execution::read_refs(&refs).unwrap_or_default());
                 self.learn(&header, &body);
                 inputs.push_back(Input::ProposalAssembled { block, body });
-                // The replica would stop proposing after a false boundary.
+                // Reject a boundary if no committee change is pending. Accepting it would stop the replica from
+                // proposing.
                 let valid = !header.is_boundary() || stage.handover.is_some();
                 inputs.push_back(Input::ProposalChecked { block, valid });
             }

@@ -1,5 +1,5 @@
-//! Sends too many messages. Attacks SPEC 3.8: bounds on views, stored votes and answered questions must limit memory
-//! and work, and honest nodes must still be served.
+//! Sends too many messages. Attacks SPEC 3.8: bounds on views, stored votes and answered requests must limit memory and
+//! work, and honest nodes must still be served.
 //!
 //! It sends in bursts of at most [`BURST`] messages per tick, which keeps runs fast.
 
@@ -16,7 +16,7 @@ use super::wrong_root::garbage;
 
 /// The largest number of messages in one tick, each to one validator.
 const BURST: u64 = 12;
-/// The length of the largest refs. Only one message in a few dozen has them.
+/// The size of oversized refs, which only one message in a few dozen carries.
 const HUGE_REFS: usize = 32 * 1024;
 
 pub(super) struct Flooder {
@@ -41,7 +41,7 @@ impl Flooder {
             6 => (Self::guard_question(stage), "asked as a starting node at a high rate"),
             _ => {
                 let mut bytes = garbage(stage, 400).to_vec();
-                // Half of them begin with a valid version and tag.
+                // Half of the garbage messages begin with a valid version and tag.
                 if stage.random.once_in(2) && bytes.len() >= 2 {
                     (bytes[0], bytes[1]) = (1, bytes[1] % 10);
                 }

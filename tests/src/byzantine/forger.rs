@@ -49,7 +49,7 @@ impl Forger {
     }
 
     fn forge_proposal(stage: &mut Stage<'_>, propose: &Propose) {
-        // The signature is zero, because the leader is honest.
+        // The honest leader's key is not available, so the signature is all zeros.
         let forged = rival(stage, propose);
         let honest = stage.honest();
         stage.send(&honest, &Message::Propose(Box::new(forged)));

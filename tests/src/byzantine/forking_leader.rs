@@ -2,9 +2,9 @@
 //! parent must be notarized, and nullifications must cover every view between it and its child.
 //!
 //! The leader builds on the parent of the newest notarized block or on an older one, with missing or unsuitable
-//! certificates. All faulty validators vote NOTARIZE and FINALIZE for it at once, and also send NULLIFYs with the
-//! longest possible ranges. Two of them that lead successive views cooperate: the first proposes a block dated a day
-//! ahead, which honest nodes can execute but must not vote for, and the second builds on it.
+//! certificates. All faulty validators vote NOTARIZE and FINALIZE for the new block at once, and also send NULLIFYs
+//! with the longest possible ranges. Two of them that lead successive views cooperate: the first proposes a block dated
+//! a day ahead, which honest nodes can execute but must not vote for, and the second builds on it.
 
 use consensus::{Message, Propose, Recipients};
 use ledger_types::certificate::Statement;
@@ -107,7 +107,8 @@ impl Twist for ForkingLeader {
     }
 }
 
-/// Proposes a child of a boundary in the boundary's own epoch, against E3, if this validator leads the next view.
+/// Proposes a child of a boundary in the boundary's own epoch, in violation of E3, if this validator leads the next
+/// view.
 fn extend_boundary(stage: &mut Stage<'_>, boundary: &BlockHeader) {
     let view = boundary.view.saturating_add(1);
     if stage.handover.is_none() || stage.committee.leader(view) != stage.own {

@@ -30,7 +30,7 @@ impl Late {
             let lateness_ms = match stage.random.below(0..5) {
                 0 | 1 => 0,
                 2 => stage.random.below(1..2 * timing.delta_ms.max(1)),
-                // Close to the time at which nodes give a view up.
+                // Close to the view timeout.
                 3 => stage.random.below(give_up_ms / 2..2 * give_up_ms + 1),
                 _ => stage.random.below(0..5_000),
             };

@@ -129,7 +129,7 @@ impl Twist for LiarAboutItsPast {
             }
             Message::Certificate(certificate) => self.note_certificate(certificate),
             Message::GuardRequest(request) => {
-                // Repeated questions get different answers.
+                // Repeated requests get different answers.
                 self.answer(stage, face, request);
                 let seen = self.seen.entry(request.signer).or_default();
                 seen.first_request.get_or_insert(*request);

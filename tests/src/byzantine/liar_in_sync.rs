@@ -3,7 +3,7 @@
 //!
 //! It answers requests for blocks with wrong bodies, wrong heights, unconnected headers or invalid certificates,
 //! requests for proposals with other proposals, requests for entries with garbage, and requests for views with NULLIFYs
-//! that do not cover them. Some requests it ignores.
+//! that do not cover them. It also ignores some requests.
 
 use bytes::Bytes;
 use consensus::{Message, Wanted};
@@ -18,7 +18,7 @@ use super::proposals::Proposals;
 use super::twist::{Twist, say};
 use super::wrong_root::answer_with_garbage;
 
-/// On average, it sends an unrequested answer once in this many ticks.
+/// On average, an unsolicited answer is sent once in this many ticks.
 const VOLUNTEERS_ONCE_IN: u64 = 24;
 
 pub(super) struct LiarInSync {

@@ -67,7 +67,7 @@ impl Twist for LyingCluster {
                 stage.send(&accomplices, &Message::Vote(*vote));
             }
             // The replicas of faulty validators know only the first block, and often see its notarization first. The
-            // second half must not receive it from them.
+            // second half must not receive that notarization from them.
             Word::Say(_, Message::Certificate(certificate))
                 if certificate.certified().candidate().is_some()
                     && stage.is_liar(stage.committee.leader(certificate.view())) =>
@@ -77,7 +77,8 @@ impl Twist for LyingCluster {
                 stage.send(halves.half(0), &certificate);
                 stage.send(&accomplices, &certificate);
             }
-            // Their FINALIZE votes go only to the first half, which has them already.
+            // Of the honest nodes, only the first half should get this FINALIZE vote, and `waver` has already sent it
+            // to them.
             Word::Say(_, Message::Vote(vote)) if vote.statement.kind() == VoteKind::Finalize => {
                 stage.send(&accomplices, &Message::Vote(*vote));
             }

@@ -61,10 +61,10 @@ pub struct Stage<'a> {
     pub random: &'a mut Random,
     /// Returns the signer of a faulty validator, and `None` for an honest one.
     pub signer: &'a dyn Fn(ValidatorId) -> Option<Box<dyn Signer>>,
-    /// The signature of any validator, including honest ones, from *another* network or epoch that uses the same key.
-    /// It covers the statement as encoded by that other committee. Never called with this run's committee.
+    /// Signs a statement as any validator, even an honest one, for the committee of *another* network or epoch in which
+    /// that validator has the same key. Never called with this run's committee.
     pub elsewhere: &'a dyn Fn(ValidatorId, &Committee, &Statement) -> Signature,
-    /// Encoded messages to send this turn, also to other faulty validators.
+    /// Encoded messages to send this turn, including those to other faulty validators.
     pub outbox: &'a mut Vec<(ValidatorId, Bytes)>,
     /// The actions of this turn, by name, for statistics: "proposed twice", "nullified after finalizing", ...
     pub acts: &'a mut Vec<&'static str>,

@@ -108,7 +108,7 @@ impl Plot {
                 (best, worth) = (other, other_worth);
             }
         }
-        // Turns come roughly in order, so the lowest one is the least useful.
+        // Evict the lowest turn. Turns come roughly in order, so it is the least likely to be needed again.
         if self.known.len() >= KEPT {
             self.known.pop_first();
         }

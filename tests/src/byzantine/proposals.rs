@@ -22,7 +22,7 @@ impl Proposals {
         if is_new {
             seen.push(propose.clone());
         }
-        // Proposals may name views far ahead, so this is not always the oldest received one.
+        // Evict the lowest view. It is not always the first one received, because proposals may be for views far ahead.
         if self.0.len() > KEPT_VIEWS {
             self.0.pop_first();
         }

@@ -36,7 +36,7 @@ impl Replayer {
         } else if let Ok(index) = usize::try_from(stage.random.below(0..2 * KEPT as u64))
             && let Some(place) = self.heard.get_mut(index)
         {
-            // Half of the new messages are dropped, so that old ones are kept for long.
+            // Half of the new messages are dropped, so that old ones are kept longer.
             *place = bytes;
         }
     }

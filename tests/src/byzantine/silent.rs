@@ -1,6 +1,6 @@
 //! Withholds all messages, some kinds of messages, or messages to some peers. Attacks liveness: quorums, leader changes
-//! and answers must work without any `f` validators, and certificates that reached only some nodes must reach all (SPEC
-//! 3.5).
+//! and answers must work with any `f` validators missing, and certificates that reached only some nodes must reach all
+//! (SPEC 3.5).
 
 use std::collections::BTreeSet;
 

@@ -22,7 +22,7 @@ use super::{Character, Stage};
 /// Prefixes for messages between faces, one for each half. No regular message begins with these bytes.
 const MARKS: [u8; 2] = [0xa0, 0xb0];
 
-/// How often the halves change, which gives the split another chance.
+/// How often the halves are redrawn. Each new split is another chance to cause a fork.
 const TURN_MS: u64 = 8_000;
 
 pub(super) struct SplitBrain {
@@ -98,7 +98,7 @@ impl SplitBrain {
             let voters = stage.liars;
             stage.send(halves.half(face), &message);
             support(stage, halves.half(face), propose.candidate(), voters);
-            // If the other half accepts the block, its faces must know it already.
+            // The other half may accept the block, so the faces that follow that half must know it too.
             tell_accomplices(stage, other, Recipients::Others, &message);
             faces[other].hear(stage, stage.own, message);
             stage.act("proposed to one half");
@@ -144,8 +144,8 @@ impl Character for SplitBrain {
             self.ambush.take_if(|ambush| ambush.on_vote(stage, vote));
         }
         let halves = self.halves(stage);
-        // Both faces receive proposals of honest leaders and signs of life. Each accepts certificates only from its own
-        // half.
+        // Messages from honest nodes, such as proposals and heartbeats, reach both faces. Certificates are the
+        // exception: each face accepts them only from its own half.
         let is_for_both = !matches!(message, Message::Certificate(_));
         let only = mark.or(halves.of(from)).filter(|_| mark.is_some() || !is_for_both);
         let mut faces = self.faces(stage);

@@ -49,7 +49,7 @@ impl Stage<'_> {
         }
     }
 
-    /// Picks one at random.
+    /// Picks a random element.
     pub(super) fn pick<T: Copy>(&mut self, from: &[T]) -> Option<T> {
         let count = u64::try_from(from.len()).ok().filter(|count| *count > 0)?;
         usize::try_from(self.random.below(0..count)).ok().and_then(|index| from.get(index).copied())

@@ -217,7 +217,7 @@ fn every_character_acts_and_one_of_four_neither_stops_nor_forks_the_chain() {
             theatre.run(3 * SECONDS);
             println!("{:20} seed {seed}: height {:4} {:?}", casting.name(), theatre.height(), theatre.acts);
             assert!(!theatre.has_forked(), "{casting:?} forked seed {seed}");
-            // These honest nodes accept every block as valid, so their reaction to invalid headers means nothing.
+            // These honest nodes accept every block as valid, so their progress under `WrongRoot` is meaningless.
             let is_measured = casting != Casting::WrongRoot;
             assert!(
                 !is_measured || theatre.height() >= 5,
@@ -240,7 +240,7 @@ fn two_of_four_acting_together_fork_the_chain() {
         });
         let count = forks.count();
         println!("{}: {count} of 10 runs forked", casting.name());
-        assert!(count >= 5, "{casting:?} forks only {count} of 10");
+        assert!(count >= 5, "{casting:?} forked only {count} of 10 runs");
     }
 }
 
@@ -255,11 +255,11 @@ fn six_of_sixteen_in_four_clusters_fork_the_chain_but_five_do_not() {
         };
         let count = (0..4).filter(|seed| forked(&six, *seed)).count();
         println!("{}: {count} of 4 runs with six faulty validators forked", casting.name());
-        assert!(count >= 1, "{casting:?} forks only {count} of 4");
+        assert!(count >= 1, "{casting:?} forked only {count} of 4 runs");
         assert_eq!(
             (0..2).filter(|seed| forked(&six[..5], *seed)).count(),
             0,
-            "{casting:?}: five forked the chain"
+            "{casting:?}: five faulty validators forked the chain"
         );
     }
 }

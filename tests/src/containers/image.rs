@@ -15,7 +15,7 @@ use crate::{node, workspace};
 pub enum Release {
     /// The image with which networks start.
     This,
-    /// The image to which they are upgraded. Docker treats it as a different one.
+    /// The image to which they are upgraded. Docker treats it as a different image.
     Next,
 }
 

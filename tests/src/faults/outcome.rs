@@ -42,8 +42,8 @@ impl Network {
     }
 
     /// Checks a data folder after a power loss. It must open without manual repair and contain all votes and all
-    /// batches reported as committed. The remaining final blocks must commit, and the chain must verify. Returns the
-    /// height reached.
+    /// batches reported as committed. Any final blocks missing from the block store must commit successfully, and the
+    /// chain must verify. Returns the height reached.
     ///
     /// # Errors
     /// Describes the first problem.

@@ -340,7 +340,7 @@ pub(super) fn pages() -> Vec<Vec<u8>> {
             for record in 0..20 * commit {
                 let large = record == 7 && commit == 4;
                 let value = vec![commit as u8; if large { 9_000 } else { 100 }];
-                writer.put(&record.to_be_bytes(), &value).expect("room");
+                writer.put(&record.to_be_bytes(), &value).expect("writing test data");
             }
             writer.commit().expect("committing");
         }

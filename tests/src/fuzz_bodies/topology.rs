@@ -13,7 +13,7 @@ use crate::load::key;
 
 const WAITING: &str = r#"{"changes": [{"do": "remove", "name": "b"}]}"#;
 
-/// Two validators and a waiting change. The signer of all fuzzed transactions is a member and a validator.
+/// Two validators and a pending committee change. The signer of all fuzzed transactions is a member and a validator.
 static STATE: LazyLock<MemoryContext> = LazyLock::new(|| {
     let validators = ["fuzz", "b"].map(|name| {
         json!({"name": name, "vote_key": public(name), "net_key": public(&format!("{name} net")), "delegate": true})

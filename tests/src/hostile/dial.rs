@@ -76,7 +76,7 @@ pub fn proposal(name: &str) -> Vec<u8> {
 }
 
 fn line(name: &str) -> Vec<u8> {
-    let length = u8::try_from(name.len() + 1).expect("a short name");
+    let length = u8::try_from(name.len() + 1).expect("the protocol name is short");
     [&[length], name.as_bytes(), b"\n"].concat()
 }
 

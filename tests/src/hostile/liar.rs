@@ -25,11 +25,11 @@ use crate::byzantine::{Casting, Character, Stage, cast};
 use crate::random::Random;
 use crate::testnet::Testnet;
 
-/// The address from which it connects, as honest nodes do.
+/// The source address of the faulty validator's connections. Honest nodes use the same one.
 pub const HOME: Ipv4Addr = Ipv4Addr::LOCALHOST;
 /// How often a strategy acts without being triggered by a message.
 const TICK: Duration = Duration::from_millis(20);
-/// How often it sends a keep-alive.
+/// How often a keep-alive is sent.
 const LIFE: Duration = Duration::from_secs(1);
 /// The pause between two attempts to connect to a node.
 const RETRY: Duration = Duration::from_millis(50);
@@ -90,8 +90,8 @@ impl Liar {
         let read = |name: &str| {
             let path = network.home(index).path().join("keys").join(name);
             let text = std::fs::read_to_string(path).expect("reading the node's key");
-            let secret = HEXLOWER.decode(text.trim().as_bytes()).expect("hex");
-            <[u8; 32]>::try_from(secret).expect("32 bytes")
+            let secret = HEXLOWER.decode(text.trim().as_bytes()).expect("the key is valid hex");
+            <[u8; 32]>::try_from(secret).expect("the key has 32 bytes")
         };
         let secret = ed25519::SecretKey::try_from_bytes(&mut read("net.priv")).expect("a net key");
         Self {

@@ -41,7 +41,7 @@ const COPIES: usize = 20;
 const LARGE: usize = 8 << 20;
 /// The number of pings in one write.
 const PINGS: u32 = 200;
-/// If a write takes longer, the socket is full.
+/// A write that blocks for longer than this means that the socket's buffers are full.
 const STUCK: Duration = Duration::from_secs(1);
 /// The number of connections with full buffers held open at a time. It is below the open file limit.
 const FULL: usize = 400;
@@ -169,7 +169,9 @@ impl Attacker {
         match self.number % 4 {
             0 => ways.blocks.write_all(&u32::MAX.to_be_bytes()).await?,
             1 => {
-                ways.consensus.write_all(&u32::try_from(LARGE).expect("megabytes").to_be_bytes()).await?;
+                ways.consensus
+                    .write_all(&u32::try_from(LARGE).expect("the length fits in u32").to_be_bytes())
+                    .await?;
                 for _ in 0..100 {
                     ways.consensus.write_all(&[0]).await?;
                     ways.consensus.flush().await?;
@@ -211,7 +213,7 @@ impl Attacker {
                 self.acts.add();
             }
         }
-        // The last byte belongs to a signature.
+        // The last byte belongs to a payload, which then no longer matches the hash in its signed header.
         let mut wrong = frame.to_vec();
         if let Some(last) = wrong.last_mut() {
             *last ^= 1;
@@ -255,10 +257,10 @@ impl Attacker {
         raw.open(SECOND).await?;
         let begin = proposal(BLOCKS);
         raw.data(SECOND, &begin).await?;
-        let mut credit = CREDIT - u32::try_from(begin.len()).expect("a short name");
+        let mut credit = CREDIT - u32::try_from(begin.len()).expect("the protocol name is short");
         let entries = Entries { block: BlockId([3; 64]), entries: vec![7; LARGE].into() };
         let message = Message::Entries(entries).encode();
-        let length = u32::try_from(message.len()).expect("megabytes").to_be_bytes();
+        let length = u32::try_from(message.len()).expect("the length fits in u32").to_be_bytes();
         let frame = [&length[..], &message].concat();
         let mut rest = &frame[..];
         loop {

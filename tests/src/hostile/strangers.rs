@@ -18,7 +18,7 @@ use super::liar::Door;
 
 /// The number of concurrent attackers per node.
 const AT_ONCE: usize = 8;
-/// The number of half-open connections that each of them holds.
+/// The number of half-open connections that each attacker holds.
 const HELD: usize = 64;
 /// The timeout for one action.
 const PATIENCE: Duration = Duration::from_secs(2);

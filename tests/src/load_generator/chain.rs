@@ -71,7 +71,8 @@ impl Walk {
         sum(&self.0)
     }
 
-    /// Counts the blocks after `from` up to `to`. Both must be in this walk, or `from` directly before it.
+    /// Counts the blocks after `from` up to `to`. Both must be in this walk, except that `from` may be the parent of
+    /// its oldest block.
     pub(super) fn between(&self, from: &BlockId, to: &BlockId) -> Count {
         let older_than = |id: &BlockId| self.0.iter().position(|it| it.id == *id).unwrap_or(self.0.len());
         sum(self.0.get(older_than(to)..older_than(from)).unwrap_or_default())

@@ -28,7 +28,7 @@ pub struct Measured {
     pub seconds: f64,
     pub committed: u64,
     pub committed_per_second: f64,
-    /// The size of the request bodies per transaction, without those that create accounts.
+    /// The size of the request bodies per transaction, excluding the requests that create accounts.
     pub posted_bytes_per_transaction: f64,
     pub blocks: u64,
     pub blocks_per_second: f64,

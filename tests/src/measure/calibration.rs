@@ -33,7 +33,7 @@ struct Verifying {
     curve: Curve,
     /// With the unmodified crates, on one core.
     one_core: f64,
-    /// The same, on all cores together.
+    /// With the unmodified crates, on all cores together.
     all_cores: f64,
     /// With the node's own code for the signatures of a batch, on one core.
     ours: f64,
@@ -53,7 +53,7 @@ pub fn calibrate() -> Calibration {
 }
 
 impl Calibration {
-    /// Measures both curves and the disk with the folder for temporary files.
+    /// Measures both curves, and the disk that holds the temporary folder.
     ///
     /// # Panics
     /// If the disk cannot be written.
@@ -145,7 +145,7 @@ fn synced_commits(folder: &Path) -> f64 {
     per_second(SPAN, || {
         number += 1;
         let mut writer = file.write().expect("starting a write transaction");
-        writer.put(&number.to_be_bytes(), &[1; 300]).expect("room");
+        writer.put(&number.to_be_bytes(), &[1; 300]).expect("writing test data");
         writer.commit().expect("a synced commit");
     })
 }
@@ -153,7 +153,7 @@ fn synced_commits(folder: &Path) -> f64 {
 fn fdatasync_ms(folder: &Path) -> f64 {
     let mut file = std::fs::File::create(folder.join("calibration")).expect("a new file");
     let mut sync = || {
-        file.write_all(&[1; 4_096]).expect("room");
+        file.write_all(&[1; 4_096]).expect("writing test data");
         let start = Instant::now();
         file.sync_data().expect("syncing the file");
         start.elapsed().as_secs_f64() * 1e3

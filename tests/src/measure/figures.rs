@@ -83,7 +83,7 @@ impl Summary {
         Self { setting, figures, order }
     }
 
-    /// The figures in order, without those that are parts of another figure (`NAME/PART`).
+    /// The figures in order, excluding those that are parts of another figure (`NAME/PART`).
     pub fn whole(&self) -> impl Iterator<Item = (&str, &Spread)> {
         let names = self.order.iter().filter(|name| !name.contains('/'));
         names.filter_map(|name| Some((name.as_str(), self.figures.get(name)?)))

@@ -8,7 +8,7 @@ use std::str::FromStr;
 
 use super::{Figures, Summary};
 
-/// The arguments of the benchmark, without those that cargo adds.
+/// The arguments of the benchmark, excluding those that cargo adds.
 pub fn words() -> impl Iterator<Item = String> {
     std::env::args().filter(|word| word != "--bench")
 }

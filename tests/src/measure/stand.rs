@@ -86,7 +86,7 @@ impl Stand {
         &mut self.network
     }
 
-    /// The number of transactions on the chain, without block 0: those that created accounts, and those of the runs
+    /// The number of transactions on the chain, excluding block 0: those that created accounts, and those of the runs
     /// since the last reset.
     pub fn transactions(&self) -> u64 {
         self.transactions
@@ -121,7 +121,7 @@ impl Stand {
         self.network.kill_all();
         remove_dir_all(self.network.path()).expect("removing a run's data");
         copy_folder(&self.aside(), &self.network.path());
-        // Writing back the cached copies would slow down the run.
+        // Flush the copied files now, so that their writeback does not slow down the run.
         sync();
         self.network.start_all();
         self.network.wait_ready();

@@ -132,7 +132,7 @@ mod tests {
         let folder = crate::workspace::cache_dir();
         let look = || (dirtied(pid), written(&disk(&folder)));
         let before = look();
-        // The folder for temporary files may be in memory.
+        // Avoid the system's temporary folder, which may be in memory.
         let mut file = tempfile::tempfile_in(&folder).unwrap();
         file.write_all(&[7; BYTES]).unwrap();
         file.sync_data().unwrap();

@@ -47,7 +47,8 @@ impl Shell {
         }
     }
 
-    /// Applies the fault that is aimed at this step out of an epoch. Returns whether the process has stopped.
+    /// Injects the fault, if any, that is planned for this step of the transition out of `epoch`. Returns whether the
+    /// process has stopped.
     pub(super) fn crashes_after(&mut self, common: &mut Common, epoch: u64, step: Step) -> bool {
         if self.process != Process::Crossing || common.late_batch.is_some() {
             return false;

@@ -32,13 +32,13 @@ pub(super) struct Era {
     pub(super) committee: Arc<Committee>,
     /// Genesis, or the boundary that ended the previous epoch.
     pub(super) first: BlockHeader,
-    /// The block on which voting begins: the first one, or the origin.
+    /// The block on which voting begins: `first`, or the origin after a rollback.
     pub(super) base: BlockHeader,
     /// The planned change that ends the epoch.
     pub(super) handover: Option<Handover>,
     /// The nodes that are READY for that change, one bit per node.
     pub(super) ready: u64,
-    /// Whether they are enough, so that leaders may propose it.
+    /// Whether enough nodes are READY for leaders to propose the change.
     pub(super) is_ending: bool,
 }
 
@@ -49,15 +49,15 @@ pub(super) struct Common {
     pub(super) rosters: Vec<Roster>,
     /// The epochs that have begun.
     pub(super) eras: Vec<Era>,
-    /// The faults that wait for their moment.
+    /// The boundary faults that have not been triggered yet.
     pub(super) aimed: Vec<BoundaryFault>,
-    /// The honest nodes whose process runs, one bit per node.
+    /// The honest nodes whose process is running, one bit per node.
     pub(super) running: u64,
-    /// The view from which the views to progress are counted.
+    /// The view from which the liveness check counts views without progress.
     pub(super) waits_from: u64,
     pub(super) verifier: Arc<dyn Verifier>,
     pub(super) genesis: Arc<Committed>,
-    /// The place of each node. A newcomer may get that of a removed validator.
+    /// The place of each node. A newcomer may take the place of a removed validator.
     pub(super) places: Vec<ValidatorId>,
     pub(super) now_ms: u64,
     pub(super) queue: Queue,
@@ -103,7 +103,7 @@ impl Common {
         common
     }
 
-    /// Begins the next epoch. See [`Era`] for the two blocks.
+    /// Begins the next epoch. See [`Era`] for the meaning of `first` and `base`.
     pub(super) fn begin_epoch(&mut self, first: &BlockHeader, base: &BlockHeader) {
         let topology = |roster: &Roster| {
             roster.topology(self.scenario.signatures).expect("scenarios have valid committees")
@@ -133,7 +133,8 @@ impl Common {
         self.await_progress();
     }
 
-    /// Counts the views to progress from the highest one ever entered, because a node may be down at this moment.
+    /// Restarts the liveness check. It counts from the highest view ever entered, rather than from the nodes' current
+    /// views, because a node may be down right now.
     pub(super) fn await_progress(&mut self) {
         (self.progress, self.waits_from) = (None, self.oracle.entered());
     }
@@ -156,7 +157,7 @@ impl Common {
         self.lineage.origin().map_or(0, |origin| origin.height)
     }
 
-    /// Schedules the faults that wait for this moment.
+    /// Schedules the boundary faults that `moment` triggers.
     pub(super) fn reach(&mut self, epoch: u64, moment: Moment) {
         for fault in self.aimed.extract_if(.., |fault| fault.epoch == epoch && fault.moment == moment) {
             let at_ms = self.now_ms + fault.delay_ms;
@@ -205,7 +206,7 @@ impl Common {
         }
     }
 
-    /// Draws whether a single request gets through.
+    /// Decides at random whether a single request gets through.
     pub(super) fn connects(&mut self, from: usize, to: usize) -> bool {
         self.arrivals(from, to)[0].is_some()
     }

@@ -20,7 +20,7 @@ pub enum Signatures {
 }
 
 impl Signatures {
-    /// The vote key of a validator; `index` counts all validators in the order of their clusters.
+    /// The vote key with this index; see `Seat::key`.
     pub fn vote_key(self, index: usize) -> VoteKey {
         match self {
             Self::Simulated => VoteKey(mixing::digest(index as u64, b"simulated vote key")),
@@ -77,7 +77,7 @@ struct RememberingVerifier(Mutex<BTreeMap<Signature, (VoteKey, Vec<u8>)>>);
 
 impl Verifier for RememberingVerifier {
     fn verify(&self, key: &VoteKey, message: &[u8], signature: &Signature) -> bool {
-        let mut known = self.0.lock().expect("one thread, no panic while held");
+        let mut known = self.0.lock().expect("the lock is not poisoned");
         if known.get(signature).is_some_and(|(of, over)| of == key && over == message) {
             return true;
         }
@@ -104,7 +104,7 @@ pub(super) struct RecordingSigner {
 
 impl Signer for RecordingSigner {
     fn sign(&self, message: &[u8]) -> Signature {
-        self.signed.lock().expect("one thread, no panic while held").push(message.to_vec());
+        self.signed.lock().expect("the lock is not poisoned").push(message.to_vec());
         self.inner.sign(message)
     }
 }

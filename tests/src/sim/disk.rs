@@ -117,7 +117,7 @@ pub(super) enum Return {
     BesideItsKeys,
     /// On a new machine with the keys, but without `vote-generation`.
     Elsewhere,
-    /// As a snapshot of the whole machine, including `vote-generation`. The start cannot detect it.
+    /// As a snapshot of the whole machine, including `vote-generation`. The node cannot detect this at startup.
     Snapshot,
     /// Only the vote store, on the same machine.
     VotesOnly,
@@ -142,7 +142,7 @@ pub(super) struct Disk {
 }
 
 impl Disk {
-    /// Contains only genesis.
+    /// Creates a disk that contains only the genesis block.
     pub(super) fn new(genesis: Arc<Committed>) -> Self {
         Self {
             store: Store::default(),
@@ -155,7 +155,7 @@ impl Disk {
     }
 
     pub(super) fn head(&self) -> &Arc<Committed> {
-        self.chain.last().expect("genesis at least")
+        self.chain.last().expect("the chain contains at least genesis")
     }
 
     /// Makes the block store durable and returns its height.
@@ -195,7 +195,7 @@ impl Disk {
         };
     }
 
-    /// Does what `dgt rollback` does. A shorter chain stays as it is.
+    /// Does what `dgt rollback` does. A chain that ends below `origin` is not truncated.
     pub(super) fn roll_back(&mut self, origin: u64) {
         self.chain.truncate(origin as usize + 1);
         let mut store = Store::default();

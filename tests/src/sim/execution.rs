@@ -13,7 +13,8 @@ pub const ENTRY_BYTES: usize = 16;
 /// A block with more batches is invalid.
 pub const BLOCK_BATCHES: usize = 4;
 
-/// The batch that changes the committee of epoch e is this number plus e. Batches of clients are far below.
+/// The batch that changes the committee of epoch `e` has the number `FIRST_CHANGE + e`. Client batches have far lower
+/// numbers.
 pub const FIRST_CHANGE: u64 = 1 << 40;
 
 /// A change of the committee. The block that contains its batch is a boundary.
@@ -78,7 +79,8 @@ pub struct Order {
     pub time_ms: u64,
 }
 
-/// Builds a block of a committee, even on a boundary: refusing that is left to the core.
+/// Builds a block for a committee, even if the parent is the boundary that ends its epoch. Rejecting such a block is
+/// left to the core.
 pub fn build(
     committee: &Committee,
     handover: Option<Handover>,

@@ -60,7 +60,7 @@ pub struct Family {
     pub clocks: Share,
     /// Restored old files that the next start can detect.
     pub restores: Share,
-    /// Whole machines rolled back, which no start can detect. Such a node counts as faulty.
+    /// Whole machines rolled back, which a node cannot detect at startup. Such a node counts as faulty.
     pub rollbacks: Share,
     /// Fixed sequences of faults in an idle network: see [`super::Drill`].
     pub drills: Share,

@@ -44,7 +44,8 @@ impl Shell {
         }
     }
 
-    /// Keeps the vote store as new as the blocks, so that a core finds no sign of lost votes (E5).
+    /// Raises the vote store's floor to match the copied blocks, so that a core started later finds no sign of lost
+    /// votes (E5).
     fn raise_floor(&mut self, run: &BlockRange, origin: u64) {
         let Some(last) = run.headers.last() else { return };
         // A finalization from before a rollback only proves blocks. A core must never send it.
@@ -61,7 +62,8 @@ impl Shell {
         }
     }
 
-    /// The READY of this very process is committed, so no earlier one can have voted in the coming epoch (E5).
+    /// Marks the vote store as trusted. This process's own READY is committed, so no earlier process can have voted in
+    /// the coming epoch (E5).
     fn trust_store(&mut self, common: &mut Common) {
         let host = self.host(common);
         match begin(&mut self.disk.store, &host, Operator::Trusts) {

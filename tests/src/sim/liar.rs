@@ -22,7 +22,8 @@ pub(super) struct Liar {
     casting: Casting,
     /// The node's committed head when it became faulty. `None` after a rollback.
     head: Option<BlockHeader>,
-    /// One for each epoch in which it has a seat. Those of earlier epochs keep answering nodes that lag.
+    /// One character for each epoch in which the node has a seat. The characters of earlier epochs keep answering
+    /// lagging nodes.
     characters: BTreeMap<u64, Box<dyn Character>>,
     random: Random,
 }

@@ -86,8 +86,9 @@ impl Shell {
             common.recorder.count("fault: files of an earlier epoch restored");
         }
         self.disk.restore(copy, to);
-        // Without `vote-generation`, a start takes a copy for the newest store if it has only an incarnation, or if
-        // the node was alone then. The operator must say that it is restored (SPEC 3.14).
+        // Without `vote-generation`, a starting node mistakes a restored vote store for the current one if the store
+        // holds only an incarnation, or if the node had no peers when the copy was made. The operator must then start
+        // the node as restored (SPEC 3.14).
         let looks_new = self.disk.store.live() <= 1 || !self.has_peers(common);
         if common.scenario.has_changes() && self.disk.file.is_none() && looks_new {
             self.operator = Operator::Restored;
@@ -218,7 +219,8 @@ impl Shell {
         if start.standing == Standing::Observer && !self.disk.has_new_damage {
             common.oracle.violate(format!("{} starts as an observer without new damage", self.place));
         }
-        // A crash between the two writes leaves `vote-generation` one behind. Nothing was signed in between.
+        // A crash between the two writes leaves `vote-generation` one incarnation behind. Nothing was signed in
+        // between.
         if self.crashes_after(common, self.epoch, Step::StoreBegun) {
             return None;
         }

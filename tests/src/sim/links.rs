@@ -89,7 +89,7 @@ impl Shell {
         }
     }
 
-    /// Routes the frames again that arrived shortly before this epoch.
+    /// Routes the buffered frames that arrived shortly before this epoch began.
     pub(super) fn receive_early(&mut self, common: &mut Common) {
         for (at_ms, from, bytes) in std::mem::take(&mut self.early) {
             if common.now_ms <= at_ms + EARLY_MS {
@@ -99,7 +99,8 @@ impl Shell {
         }
     }
 
-    /// A real node bans the sender of such a frame, so it must not be an honest one.
+    /// Drops an invalid frame. A real node would ban the sender, so within the fault bounds it is a violation if the
+    /// sender is honest.
     pub(super) fn refuse(
         &self,
         common: &mut Common,

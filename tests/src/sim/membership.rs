@@ -23,12 +23,14 @@ pub struct Membership {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct PlannedChange {
-    /// When the members agree on it. It also waits for the previous change, and for READY.
+    /// When the members agree on the change. It takes effect only after the previous change, and once enough nodes are
+    /// READY.
     pub at_ms: u64,
     pub roster: Roster,
 }
 
-/// A fault that happens once, when the end of an epoch reaches a certain point, unless all faults have ended.
+/// A fault that is triggered once, at a given moment of an epoch transition. It is skipped if the faulty phase is over
+/// by then.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct BoundaryFault {
@@ -48,7 +50,7 @@ pub enum Moment {
     Proposed,
     /// The first node has committed the boundary.
     Final,
-    /// The harmed node has completed a step of its own restart (E4).
+    /// The targeted node has completed a step of its own restart (E4).
     Step(Step),
 }
 
@@ -128,8 +130,8 @@ impl Scenario {
         self.mishaps.iter().map(|mishap| (mishap.node, mishap.trouble)).chain(aimed)
     }
 
-    /// The number of epochs, from the first on, in which the network must make progress. A committee with too many
-    /// dead nodes is no excuse: READY must keep it from taking over.
+    /// The number of initial epochs in which the network must make progress. Progress is required even if a later
+    /// committee has too many dead nodes, because the READY rule must keep that committee from taking over.
     pub(super) fn live_epochs(&self) -> usize {
         let is_live = |(epoch, roster): &(usize, &Roster)| {
             let arithmetic = roster.arithmetic();
@@ -138,7 +140,7 @@ impl Scenario {
         if self.is_safe() { self.rosters().iter().enumerate().take_while(is_live).count() } else { 0 }
     }
 
-    /// The number of changes, from the first on, for which enough nodes are certain to become READY.
+    /// The number of initial changes for which enough nodes are certain to become READY.
     pub(super) fn due_changes(&self) -> usize {
         let is_due = |pair: &&[Roster]| {
             let newcomers = pair[1].nodes() & !pair[0].nodes();

@@ -1,4 +1,4 @@
-//! Names messages in counters and stories.
+//! Names and descriptions of messages, for counters and the event log.
 
 use consensus::{Message, Recipients, Wanted};
 use ledger_types::ValidatorId;

@@ -49,7 +49,7 @@ pub struct NetworkPlan {
     pub duplicate_permille: u64,
     /// Delays during the faulty phase.
     pub bad: Delay,
-    /// Delays before and after it.
+    /// Delays before and after the faulty phase.
     pub calm: Delay,
     /// When the faulty phase begins. It ends with all other faults of the scenario.
     pub begin_ms: u64,

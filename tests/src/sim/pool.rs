@@ -36,7 +36,7 @@ impl Pool {
     pub(super) fn new(chain: &[Arc<Committed>]) -> Self {
         let batches = chain.iter().flat_map(|block| execution::batches(&block.body).unwrap_or_default());
         let committed: BTreeSet<u64> = batches.collect();
-        let head = chain.last().expect("genesis at least");
+        let head = chain.last().expect("the chain contains at least genesis");
         let executed = BTreeMap::from([(head.id, Arc::clone(head))]);
         Self { pending: BTreeMap::new(), known: committed.clone(), committed, executed }
     }
@@ -82,7 +82,8 @@ impl Pool {
         let taken = self.taken(order.parent);
         let free = self.pending.keys().filter(|batch| !taken.contains(batch));
         let mut batches: Vec<u64> = free.copied().collect();
-        // A change has the highest number, so a long backlog would keep it waiting behind batches that arrived later.
+        // A committee change has the highest batch number. Move it to the front of a long backlog, or it would keep
+        // waiting behind batches that arrived later.
         if batches.len() > LONG_BACKLOG {
             batches.sort_by_key(|batch| *batch < execution::FIRST_CHANGE);
         }

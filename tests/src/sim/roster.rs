@@ -12,7 +12,7 @@ use super::oracle::Arithmetic;
 #[serde(deny_unknown_fields)]
 pub struct Seat {
     pub node: usize,
-    /// How often the node has changed its vote key.
+    /// How many times the node has changed its vote key.
     pub rotations: u8,
 }
 

@@ -43,7 +43,8 @@ impl Model {
 pub enum Drill {
     /// All nodes are restored from backups, one after the other.
     Restore,
-    /// A machine is rolled back by several starts and recovers. Later it restarts while another node is down.
+    /// A machine is rolled back to a snapshot taken several restarts ago, and recovers. Later it restarts while another
+    /// node is down.
     Rollback,
     /// A record is damaged, and the operator starts the node as restored. Later the node restarts normally.
     Damage,
@@ -115,8 +116,8 @@ pub enum Trouble {
     VotesRestored,
     /// Only the block store of the copy is restored.
     BlocksRestored,
-    /// The copy is restored together with `vote-generation`. No start can detect that, so the node counts as faulty
-    /// from now on, except in a drill.
+    /// The copy is restored together with `vote-generation`. The node cannot detect this at startup, so it counts as
+    /// faulty from now on, except in a drill.
     MachineRolledBack,
     /// `vote-generation` is lost and the process is killed. The vote history stays complete.
     FileLost,
@@ -201,7 +202,8 @@ impl Scenario {
     /// The nodes that are faulty at any time, including those whose machine is rolled back, one bit per node.
     pub fn liars(&self) -> u64 {
         let rolled_back = self.mishaps.iter().filter(|it| it.trouble == Trouble::MachineRolledBack);
-        // In a drill every peer has seen the lost starts, so the node learns of the rollback before it signs.
+        // In a drill every peer has seen the incarnations that the rollback erased, so the node learns of the rollback
+        // before it signs.
         let rolled_back = rolled_back.filter(|_| self.drill.is_none());
         let nodes = self.cast.iter().map(|role| role.node).chain(rolled_back.map(|it| it.node));
         nodes.fold(0, |set, node| set | 1 << node)

@@ -30,7 +30,8 @@ pub(super) enum Failure {
     Device,
 }
 
-/// The limit of effects for one input. A start may resend everything signed since the last final block.
+/// The maximum number of effects for one input. At startup a node may resend everything that it signed since the last
+/// final block.
 const MOST_EFFECTS: usize = 1_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -38,7 +39,7 @@ pub(super) enum Process {
     /// Stopped, and not going to start.
     Off,
     Down,
-    /// Between the commit of a boundary and the next epoch. Links and pool stay.
+    /// Between the commit of a boundary and the next epoch. The links and the pool are kept.
     Crossing,
     Running,
 }
@@ -164,7 +165,7 @@ impl Shell {
     }
 
     fn check_signed(&mut self, common: &mut Common) {
-        let signed = std::mem::take(&mut *self.signed.lock().expect("one thread, no panic while held"));
+        let signed = std::mem::take(&mut *self.signed.lock().expect("the lock is not poisoned"));
         if !self.is_watched || signed.is_empty() {
             return;
         }
@@ -309,7 +310,7 @@ impl Shell {
         if !self.in_flight.is_empty() || common.scenario.model == Model::Beyond {
             return;
         }
-        // The records of a later epoch stay while the node catches up to it.
+        // A node that is catching up to a later epoch keeps that epoch's records.
         if status.duty == Duty::Follows {
             return;
         }

@@ -8,7 +8,7 @@ use super::outcome::Violation;
 use super::record::{Verbosity, stamp};
 use super::scenario::{Load, Scenario};
 
-/// The limit of runs for one scenario.
+/// The maximum number of runs spent on shrinking one scenario.
 const RUNS: u64 = 1_000;
 /// How many other seeds are tried for a smaller plan. Any change of the plan also changes the random choices of the
 /// run, and the violation may depend on them.
@@ -51,7 +51,7 @@ pub struct Shrunk {
     pub seed: u64,
     pub scenario: Scenario,
     pub violation: Violation,
-    /// How many runs it took.
+    /// The number of runs that shrinking took.
     pub runs: u64,
 }
 
@@ -104,7 +104,8 @@ impl Shrunk {
         }
     }
 
-    /// Takes something away from the scenario, unless the violation needs it.
+    /// Applies `remove`, and keeps the result if it still violates the same invariant. Returns whether the result was
+    /// kept.
     fn try_without(&mut self, remove: impl Fn(&mut Scenario)) -> bool {
         let mut smaller = self.scenario.clone();
         remove(&mut smaller);

@@ -10,7 +10,7 @@ use super::shrink::{Shrunk, shrink};
 
 /// The length limit of [`Summary::not_run`].
 const NAMED: usize = 20;
-/// How many of the seeds with a violation are shrunk. A broken rule shows in many seeds, and a few explain it.
+/// How many failing seeds are shrunk. One bug usually fails many seeds, and a few are enough to explain it.
 const SHRUNK: usize = 3;
 
 /// Totals and distributions over many runs, in plain maps that serialize to any format.
@@ -24,7 +24,7 @@ pub struct Summary {
     pub violations: BTreeMap<u64, String>,
     /// Some of the seeds that committed too few blocks to count.
     pub not_run: Vec<u64>,
-    /// The largest number of views to progress after the faults ended, and its seed.
+    /// The largest number of views that any run needed to make progress after the faults ended, and that run's seed.
     pub slowest: (u64, u64),
 }
 

@@ -8,10 +8,10 @@ use super::scenario::{Model, Scenario, Trouble};
 impl Scenario {
     /// A JSON object on one line.
     pub fn to_text(&self) -> String {
-        serde_json::to_string(self).expect("names and numbers can be written")
+        serde_json::to_string(self).expect("a scenario always serializes")
     }
 
-    /// Checks that the parts fit together, and that a correct network passes the oracle.
+    /// Checks that the scenario is consistent, and that a correct implementation can be expected to pass it.
     pub(super) fn check(&self) -> Result<(), String> {
         let size = self.size();
         if size > 64 {
@@ -28,7 +28,7 @@ impl Scenario {
         if self.drill.is_some() && !self.suits_drill() {
             return Err("a drill needs at most 8 nodes, and a quorum while any one of them is down".into());
         }
-        // No start can detect that such a copy is old.
+        // If files are copied while the node runs, the node cannot detect at startup that the copy is old.
         let is_hot = |node| self.mishaps.iter().any(|it| it.node == node && it.trouble == Trouble::Copied);
         if (0..size).any(|node| is_hot(node) && self.liars() >> node & 1 == 0) {
             return Err("files may be copied while an honest node runs only to roll its machine back".into());

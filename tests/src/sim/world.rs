@@ -241,7 +241,8 @@ impl World {
         })
     }
 
-    /// The validators that must get new blocks. Across epochs, that includes those with restored files.
+    /// The validators that must get new blocks. In scenarios with committee changes, this includes those with restored
+    /// files.
     fn live(&self) -> impl Iterator<Item = &Shell> {
         let scenario = &self.common.scenario;
         let live = if scenario.has_changes() { !scenario.membership.dead } else { self.live };

@@ -1,5 +1,5 @@
-//! Changes of a test network's committee, as signed batches. Unlike a command, a batch can be posted again safely when
-//! a node dies.
+//! Changes of a test network's committee, as signed batches. Unlike a `dgt` command, a batch can be posted again safely
+//! when a node dies.
 
 use std::path::Path;
 
@@ -18,7 +18,7 @@ impl Testnet {
     /// Starts a new node that follows node 0, and returns the step that admits it. Clusters are numbered from 0.
     pub fn start_newcomer(&mut self, cluster: u16) -> ChangeStep {
         let index = self.len();
-        let node = u16::try_from(self.cluster(cluster).len()).expect("a small cluster");
+        let node = u16::try_from(self.cluster(cluster).len()).expect("the cluster size fits in u16");
         let validator = ValidatorId { cluster, node };
         let home = Home::within(&self.folder, format!("{FOLDER}/{validator}"));
         let port = free_ports(PORTS_PER_NODE);
@@ -83,11 +83,12 @@ impl Testnet {
 fn read_key(path: &Path) -> PrivateKey {
     let read = |extension| std::fs::read_to_string(path.with_extension(extension)).expect("a key file");
     let public: PublicKey = read("pub").trim().parse().expect("a public key");
-    let secret = HEXLOWER.decode(read("priv").trim().as_bytes()).expect("hex");
-    PrivateKey::from_bytes(public.curve(), secret.try_into().expect("32 bytes")).expect("a private key")
+    let secret = HEXLOWER.decode(read("priv").trim().as_bytes()).expect("the key is valid hex");
+    PrivateKey::from_bytes(public.curve(), secret.try_into().expect("the key has 32 bytes"))
+        .expect("a private key")
 }
 
-/// The public half as a vote key or net key.
+/// The public key of `key`, as a vote key or net key.
 fn public<K: std::str::FromStr>(key: &PrivateKey) -> K {
     key.public_key().to_string().parse().ok().expect("an ed25519 key")
 }

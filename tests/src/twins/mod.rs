@@ -1,6 +1,6 @@
 //! Twins, after the method of DiemBFT's test suite (Bano et al., 2020): Byzantine behaviour without scripted attacks.
-//! One of four validators runs as two processes with the same key and separate memories, and the network decides which
-//! of them a peer hears. Together, two honest processes with one key can send everything that an equivocating validator
+//! One of four validators runs as two processes with the same key and separate state, and the network decides which of
+//! them a peer hears. Together, two honest processes with one key can send everything that an equivocating validator
 //! could: two proposals in a view, two votes, votes on both sides of a partition.
 //!
 //! A scenario consists of the twin's position in the order of leaders (4) and, for each of the views 1 to 4, a split of
@@ -15,10 +15,10 @@
 //! - If no group has a quorum, no node could ever leave the view. So when all timers have expired without effect, the
 //!   NULLIFYs of view 1 reach all processes, the next time those of view 2, and so on. That way every scenario reaches
 //!   all four views.
-//! - When a process enters view 5, or the scenario is still stuck, the groups end and every message arrives.
+//! - When a process enters view 5, or the scenario is still stuck, the partitions heal and every message arrives.
 //!
-//! At every moment all five processes must have one history, and none of them may contradict itself or halt. Within 20
-//! views after the groups end, a new block must be final at all three honest ones.
+//! All five processes must agree on one history at all times, and none of them may contradict itself or halt. Within 20
+//! views after the partitions heal, a new block must be final at all three honest processes.
 //!
 //! All splits are run, including those that are symmetric to each other.
 

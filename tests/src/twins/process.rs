@@ -23,7 +23,7 @@ const TIMING: Timing = Timing { delta_ms: 50, delta_max_ms: 50, execution_ms: 15
 /// The time to build a block, in which lagging processes can catch up.
 const BUILD_MS: u64 = TIMING.execution_ms;
 
-/// A signature that contains only the signer's key. Twins equivocate, but never forge signatures.
+/// A signer whose signatures contain only its key. Twins equivocate, but never forge signatures.
 pub(crate) struct NameSigner(pub(crate) VoteKey);
 
 impl Signer for NameSigner {
@@ -76,7 +76,7 @@ impl Process {
     ) -> (Self, Vec<Act>) {
         let key = *committee.vote_key(place).expect("invariant: the validator is in the committee");
         let nonce = [u8::try_from(number).expect("invariant: process numbers fit in u8"); 16];
-        // It votes at once and ignores signatures of its twin: a faulty validator has no rollback guard.
+        // The process votes at once and ignores signatures of its twin: a faulty validator has no rollback guard.
         let start =
             Start { previous: None, current: Incarnation { counter: 1, nonce }, standing: Standing::Trusted };
         let params = Params { committee, own: place, timing: TIMING, start };

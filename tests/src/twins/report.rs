@@ -8,7 +8,7 @@ pub struct Counts {
     pub withheld: u64,
     /// Heights at which a block became final.
     pub blocks: u64,
-    /// Commits of all processes before the groups ended.
+    /// Commits of all processes before the partitions healed.
     pub early_commits: u64,
 }
 

@@ -3,7 +3,7 @@
 /// One process per validator, plus a second one for the twin.
 pub(crate) const PROCESSES: usize = 5;
 pub(crate) const VALIDATORS: usize = 4;
-/// The number of views with groups. Each validator leads one.
+/// The number of views in which the network is partitioned. Each validator leads one.
 pub(crate) const ROUNDS: u64 = 4;
 /// The number of bits that encode a split of five processes into at most two groups.
 const GROUP_BITS: u32 = 4;
@@ -38,7 +38,7 @@ impl Scenario {
         self.validator(process) == self.twin
     }
 
-    /// Whether two processes hear each other in a view. After the last view with groups, all do.
+    /// Whether two processes hear each other in a view. After the last partitioned view, all do.
     pub(crate) fn are_joined(&self, view: u64, one: usize, other: usize) -> bool {
         self.side(view, one) == self.side(view, other)
     }

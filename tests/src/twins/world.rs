@@ -15,7 +15,7 @@ use super::scenario::{PROCESSES, ROUNDS, Scenario};
 
 /// A scenario is stuck if no process enters a view or commits for this long. It exceeds the longest timer of a view.
 const PATIENCE_MS: u64 = 750;
-/// How many views may pass after the groups end before a new block is final.
+/// How many views may pass after the partitions heal before a new block is final.
 const VIEWS_TO_PROGRESS: u64 = 20;
 /// Far more messages than any scenario needs.
 const MESSAGES: u64 = 20_000;
@@ -85,7 +85,7 @@ impl<'a> World<'a> {
         }
     }
 
-    /// Runs the views with groups, until a process is beyond the last of them or the scenario is stuck.
+    /// Runs the partitioned views, until a process is beyond the last of them or the scenario is stuck.
     fn run_rounds(&mut self) {
         while self.violation.is_none() && self.highest_view() <= ROUNDS {
             if self.step() {
@@ -102,7 +102,7 @@ impl<'a> World<'a> {
         }
     }
 
-    /// Runs without groups until a new block is final at all honest processes.
+    /// Heals the partitions and runs until a new block is final at all honest processes.
     fn run_healed(&mut self) {
         self.is_healed = true;
         let heights: Vec<usize> = self.processes.iter().map(|process| process.chain.len()).collect();

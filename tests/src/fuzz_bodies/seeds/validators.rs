@@ -47,7 +47,7 @@ fn certified(statement: Statement) -> Certificate {
         let Vote { signer, signature, .. } = vote(ValidatorId { cluster: 0, node }, statement);
         (signer, CertificateVote { from_view: statement.from_view(), signature })
     });
-    Certificate::new(EPOCH, statement.certified(), votes).expect("well-formed")
+    Certificate::new(EPOCH, statement.certified(), votes).expect("the certificate is well-formed")
 }
 
 fn certificates() -> Vec<Certificate> {
@@ -56,7 +56,8 @@ fn certificates() -> Vec<Certificate> {
 
 /// Certificates of each kind, and one without signatures.
 pub(in super::super) fn certificate() -> Vec<Vec<u8>> {
-    let unsigned = Certificate::new(1, Certified::Nullification { view: 9 }, []).expect("well-formed");
+    let unsigned = Certificate::new(1, Certified::Nullification { view: 9 }, [])
+        .expect("the certificate is well-formed");
     certificates().iter().chain([&unsigned]).map(Certificate::to_bytes).collect()
 }
 
@@ -243,7 +244,8 @@ mod tests {
         }
     }
 
-    /// The same for records, with the tags of their keys. Votes and certificates have three tags each.
+    /// Like `number`, but for records: returns the tag of the record's key. Votes and certificates have three tags
+    /// each.
     fn tag(record: &Record) -> u8 {
         match record {
             Record::Proposed { .. } => 0x01,

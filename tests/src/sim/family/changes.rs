@@ -11,7 +11,7 @@ use super::{Family, clocks, draw_network, draw_slowness, some_of};
 use crate::byzantine::Casting;
 use crate::random::Random;
 
-/// First committees. Half of all scenarios begin with 1x4 instead.
+/// The shapes of the initial committee. Half of all scenarios use 1x4 instead.
 const SHAPES: [&[usize]; 12] = [
     &[1],
     &[1],
@@ -26,7 +26,7 @@ const SHAPES: [&[usize]; 12] = [
     &[1, 1, 1, 1, 1],
     &[2, 2, 2, 1],
 ];
-/// How often committees are drawn anew if they leave no room for a faulty validator.
+/// The maximum number of attempts to draw committees that tolerate a faulty validator.
 const ATTEMPTS: usize = 100;
 
 /// A scenario that is being drawn.
@@ -148,13 +148,13 @@ impl Draft<'_> {
         }
     }
 
-    /// Makes as many nodes faulty as every committee tolerates. Returns whether there is one.
+    /// Makes as many nodes faulty as every committee tolerates. Returns whether any node became faulty.
     fn draw_cast(&mut self) -> bool {
         let choice = self.family.castings.as_deref().unwrap_or(&Casting::ALL);
         let shared = self.random.once_in(2).then(|| self.pick(choice));
         let most = self.family.liars.unwrap_or_else(|| self.pick(&[1, usize::MAX, usize::MAX]));
         let begin_ms = self.random.below(0..self.scenario.membership.changes[0].at_ms);
-        // Those of the first two committees come first: they are certain to take part.
+        // Try the members of the first two committees first, because they are certain to take part.
         let early = self.scenario.rosters()[..2].iter().fold(0, |set, roster| set | roster.nodes());
         let nodes: Vec<usize> = (0..self.scenario.size()).collect();
         let (early, late) = nodes.split_at(early.count_ones() as usize);
@@ -228,7 +228,8 @@ impl Draft<'_> {
         });
     }
 
-    /// Keeps a change of the scenario if every committee stays within the model, and a boundary stays certain.
+    /// Applies `change` to the scenario, and reverts it unless every committee stays within the fault model and at
+    /// least one boundary is still guaranteed.
     fn attempt(&mut self, change: impl FnOnce(&mut Self)) {
         let before = self.scenario.clone();
         change(self);
@@ -248,7 +249,7 @@ impl Draft<'_> {
         self.scenario.membership.faults.push(BoundaryFault { epoch, moment, delay_ms, harm });
     }
 
-    /// A duration. Short ones are likely, because a boundary takes only a few message delays.
+    /// Draws a duration, biased towards short ones, because a boundary takes only a few message delays.
     fn up_to(&mut self, most_ms: u64) -> u64 {
         let most_ms = self.pick(&[2, 40, most_ms]);
         self.random.below(0..most_ms)

@@ -69,7 +69,7 @@ impl Scenario {
     fn draw_rollback_drill(&mut self, random: &mut Random) {
         let node = index(random, 0, self.size());
         self.plan(BACKUP_MS, node, Trouble::CopiedAtRest, random.below(1..100));
-        // The peers remember the last of these starts, and show it to the node at every later one.
+        // The peers remember the last of these starts, and report it to the node whenever the node starts again.
         for start in 1..random.below(6..9) {
             self.plan(BACKUP_MS + 1_000 * start, node, Trouble::Killed, random.below(1..100));
         }

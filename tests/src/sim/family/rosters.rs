@@ -6,7 +6,7 @@ use super::super::crypto::Signatures;
 use super::super::roster::{Roster, Seat};
 use crate::random::Random;
 
-/// Larger committees take too long to simulate, and do not grow.
+/// Committees do not grow beyond this size, because larger ones take too long to simulate.
 const MOST_VALIDATORS: usize = 8;
 
 impl Roster {

@@ -106,8 +106,8 @@ mod tests {
         let liars = 0b0001_0001_0001_1111;
         assert!(arithmetic.is_m2(liars) && !arithmetic.is_m1(liars));
         assert!(!arithmetic.is_m2(0b0011_0001_0001_1111));
-        assert!(!arithmetic.is_quorum(!liars & 0xffff), "nine of sixteen");
-        assert!(arithmetic.is_quorum(0b0000_0111_1111_1111), "eleven in three clusters");
+        assert!(!arithmetic.is_quorum(!liars & 0xffff), "nine of sixteen are not a quorum");
+        assert!(arithmetic.is_quorum(0b0000_0111_1111_1111), "eleven in three clusters are a quorum");
         assert!(
             !arithmetic.is_quorum(0b0011_0011_1111_1111),
             "twelve, but a node-quorum in only two clusters"

@@ -26,7 +26,7 @@ impl Tally {
         (past.has_forgotten, past.owes_guard) = (true, false);
     }
 
-    /// Notes whether a starting node has a guard record of an earlier epoch that still counts (E5).
+    /// Notes whether a starting node has a guard record of an earlier epoch that still applies (E5).
     pub(super) fn on_start(&mut self, node: usize, disk: &Disk) {
         let mut guards = (0..self.epoch).filter_map(|epoch| disk.store.get(&guard_key(epoch)));
         self.pasts[node].owes_guard |=

@@ -36,7 +36,7 @@ pub(super) struct Oracle {
 }
 
 impl Oracle {
-    /// Knows only genesis.
+    /// Creates an oracle whose chain contains only the genesis block.
     pub(super) fn new(places: &[ValidatorId], genesis: BlockId, is_beyond: bool) -> Self {
         Self {
             places: places.to_vec(),
@@ -55,7 +55,8 @@ impl Oracle {
         self.tallies.push(Tally::new(terms, &self.places, self.is_beyond));
     }
 
-    /// Discards the blocks above a height, and all votes. The remaining epochs must be begun again.
+    /// Discards the blocks above a height, and all votes. The caller must call `begin_epoch` again for each remaining
+    /// epoch.
     pub(super) fn roll_back(&mut self, height: u64) {
         self.origin = height;
         self.chain.truncate(height as usize + 1);

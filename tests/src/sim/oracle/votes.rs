@@ -21,7 +21,7 @@ pub(super) struct Past {
     votes: BTreeMap<(u8, u64), (Said, [u8; 64])>,
     /// Whether its files were ever replaced by older or damaged ones.
     pub(super) has_forgotten: bool,
-    /// Whether it began the epoch with a guard record that still counts (E5).
+    /// Whether the node began the epoch with a guard record that still applies (E5).
     pub(super) owes_guard: bool,
 }
 
@@ -250,7 +250,8 @@ impl Tally {
         self.arithmetic.is_quorum(honest | self.liars)
     }
 
-    /// Whether they could have nullified `view`, alone or in a range that ends below `before`.
+    /// Whether the honest votes so far and all faulty validators together could have nullified `view`, alone or in a
+    /// range that ends below `before`.
     pub(super) fn may_be_nullified(&self, view: u64, before: u64) -> bool {
         let by_liars = self.arithmetic.is_quorum(self.liars);
         by_liars

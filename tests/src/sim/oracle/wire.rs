@@ -196,7 +196,7 @@ pub(super) fn signed_views(bytes: &[u8]) -> Option<(u8, u64, u64)> {
     }
 }
 
-/// The epoch that signed bytes name.
+/// Extracts the epoch from signed bytes.
 pub(super) fn signed_epoch(bytes: &[u8]) -> Option<u64> {
     Cursor(bytes.get(5 + 1 + 32..)?).u64()
 }

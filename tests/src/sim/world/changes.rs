@@ -33,7 +33,7 @@ impl World {
         self.common.plan_in(pause_ms, Event::Poll);
     }
 
-    /// Lets a node copy blocks from a random one that has more.
+    /// Lets a node copy blocks from a random node that has a longer chain.
     fn follow(&mut self, node: usize) {
         let Some(height) = self.shells(1 << node).map(Shell::height).next() else { return };
         let ahead = self.shells(self.common.running).filter(|source| source.height() > height);
@@ -50,7 +50,8 @@ impl World {
         }
     }
 
-    /// Switches a node without a seat off if it was removed and its successors work (E8).
+    /// Shuts down a removed validator once the next committee has committed a block (E8). Returns whether the node was
+    /// shut down.
     fn retire(&mut self, node: usize) -> bool {
         let (Actor::Honest(shell), common) = (&mut self.actors[node], &mut self.common) else { return false };
         let head = &shell.disk.head().header;
@@ -94,7 +95,7 @@ impl World {
         }
     }
 
-    /// Newcomers declare themselves READY first, then the validators that vote. Faulty nodes always do.
+    /// Newcomers declare themselves READY first, then the validators that vote. Faulty nodes always count as READY.
     fn collect_ready(&mut self) {
         let common = &mut self.common;
         let epoch = common.epoch();
@@ -158,7 +159,8 @@ impl World {
         }
     }
 
-    /// Stops all nodes and restarts them on a block near the newest boundary that a live node has (E11).
+    /// Stops all nodes and rolls them back to the block at `offset` from the newest boundary, but no higher than the
+    /// longest chain of a live node (E11).
     fn roll_back(&mut self, offset: i64) {
         let Some(longest) = self.shells(self.live).max_by_key(|shell| shell.height()) else { return };
         let boundary = self.common.era(self.common.epoch()).first.height;
