@@ -1,4 +1,4 @@
-//! Payments of the family dec beside transfers of bgt: `cargo bench -p tests --bench payments`.
+//! Compares dec payments with bgt transfers: `cargo bench -p tests --bench payments`.
 //!
 //! Four nodes commit both loads in turn, between the same random pairs of accounts. Each payer signs with its own
 //! ed25519 key, before the clock starts. A round ends when all nodes have committed it.

@@ -100,7 +100,7 @@ impl Target {
     }
 }
 
-/// Reads one response. Its header contains its length.
+/// Reads one response, which must have a `Content-Length` header.
 async fn receive<'a>(stream: &mut TcpStream, answer: &'a mut [u8]) -> &'a [u8] {
     let mut received = 0;
     loop {

@@ -1,9 +1,9 @@
 //! The throughput of one node: `cargo bench -p tests --bench spine [-- load|state|large|pruned|calibration]`.
 //!
 //! The release binary runs as a separate process with an empty folder and full durability. All batches are signed
-//! before the measurement starts. A few threads post them over REST, each with one request in flight, and
-//! check that every batch is COMMITTED. The transactions are counted in the block store afterwards. The
-//! machine may be busy, so each run includes a calibration: compare ratios instead of absolute figures.
+//! before the measurement starts. A few threads post them over REST, each with one request in flight, and every batch
+//! must end up COMMITTED. The transactions are counted in the block store afterwards. The machine may be busy, so each
+//! run includes a calibration: compare ratios instead of absolute figures.
 #![allow(
     clippy::print_stdout,
     clippy::unwrap_used,

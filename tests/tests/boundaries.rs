@@ -1,6 +1,6 @@
-//! Real nodes that are killed, absent or emptied while their committee changes.
+//! Real nodes that are killed, offline or wiped while their committee changes.
 //!
-//! `DGT_BOUNDARY_KILLS` sets the least number of kills (default 10). `DGT_SEED` reproduces a run's random choices.
+//! `DGT_BOUNDARY_KILLS` sets the minimum number of kills (default 10). `DGT_SEED` reproduces a run's random choices.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 #![allow(clippy::print_stderr, reason = "a long run reports its results")]
 
@@ -18,7 +18,8 @@ use tests::testnet::Testnet;
 use txfamilies::sign_batch;
 use txfamilies::topology::ChangeStep;
 
-/// Posts a batch until all running nodes are in the epoch that it begins.
+/// Waits until all running nodes are in `epoch`. Posts `batch`, which triggers that epoch, whenever node 0 does not
+/// know the batch.
 fn reach(network: &Testnet, epoch: u64, batch: &proto::Batch) {
     network.wait(&format!("epoch {epoch}"), || {
         let outcome =
@@ -60,7 +61,8 @@ struct Killer {
 }
 
 impl Killer {
-    /// Kills one or two of the first `nodes` nodes: on the way to the boundary, or as soon as some node crosses it.
+    /// Ends the epoch with `batch`. Kills and restarts one or two of the first `nodes` nodes, either before the
+    /// boundary or as soon as some node crosses it.
     fn cross(&mut self, batch: &proto::Batch, nodes: usize) {
         let Self { network, random, kills } = self;
         network.wait_ready();
@@ -79,7 +81,7 @@ impl Killer {
         reach(network, epoch, batch);
     }
 
-    /// Makes further boundaries that leave the same validators.
+    /// Crosses more boundaries, without adding or removing validators, until the total number of kills reaches `kills`.
     fn kill_up_to(&mut self, kills: u64, validators: usize) {
         assert_eq!(self.network.status(0)["validators"], validators);
         while self.kills < kills {
@@ -146,7 +148,10 @@ fn nodes_that_missed_several_epochs_catch_up_over_their_links_and_vote() {
     }
     rejoin(&mut network, "emptied");
     let log = network.stop(3);
-    assert!(log.contains("vote history lost"), "the guard must last until the node has a seat: {log}");
+    assert!(
+        log.contains("vote history lost"),
+        "the lost vote history must be remembered until the node has a seat: {log}"
+    );
     check_stopped(network);
 }
 

@@ -201,12 +201,12 @@ fn digests_of(home: &Home, folder: &Path) -> Vec<String> {
     FILES.map(digest).to_vec()
 }
 
-/// A stock tool that keeps a file open, because its output is not read.
+/// Starts `mdb_dump`, which blocks with the file open because nothing reads its output.
 fn stock_tool_on(file: &Path) -> std::process::Child {
     let mut tool = Command::new("mdb_dump").arg("-n").arg(file).stdout(Stdio::piped()).spawn().unwrap();
     let mut byte = [0];
     tool.stdout.as_mut().unwrap().read_exact(&mut byte).unwrap();
-    assert!(tool.try_wait().unwrap().is_none(), "the dump fits into a pipe");
+    assert!(tool.try_wait().unwrap().is_none(), "mdb_dump exited: its dump must overflow the pipe");
     tool
 }
 

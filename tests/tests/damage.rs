@@ -98,8 +98,8 @@ impl Site {
         })
     }
 
-    /// Replaces a file by these bytes. The damage must be reported with the file's name, or the file must have the same
-    /// records; whatever a node would read must equal the original. Returns whether the damage was reported.
+    /// Overwrites a file with `bytes`. Either the damage is reported with the file's name, or the file's records must
+    /// be unchanged; whatever a node would read must equal the original. Returns whether the damage was reported.
     fn check(&self, file: usize, bytes: &[u8], what: &str) -> bool {
         std::fs::write(self.directory.join(FILES[file]), bytes).unwrap();
         let verified = self.verify();

@@ -70,7 +70,7 @@ fn anchors(page: &str) -> Vec<String> {
     headings.map(anchor).collect()
 }
 
-/// Returns why a link is broken, or `None` if it works. Links to other sites are not checked.
+/// Returns `PAGE: LINK` if the link is broken, or `None` if it works. Links to other sites are not checked.
 fn dead_link(page: &Path, link: &str) -> Option<String> {
     if link.contains("://") {
         return None;

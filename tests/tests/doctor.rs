@@ -160,7 +160,7 @@ fn problems_with_keys_and_owners_are_found() {
     if rustix::process::geteuid().is_root() {
         chown(home.file(MERKLE), Some(12_345), None).unwrap();
         fix(examine(&home).only("folder", "error", &[MERKLE, "another user"]));
-        // Two mounted disks that belong to the node's own user, in a folder that belongs to root.
+        // Simulate `data` and `keys` as mount points owned by the node's user, inside a folder owned by root.
         let entries = [&home.data(), &keys].map(|folder| std::fs::read_dir(folder).unwrap());
         let mut mounted: Vec<PathBuf> =
             entries.into_iter().flatten().map(|entry| entry.unwrap().path()).collect();
@@ -329,7 +329,7 @@ fn problems_with_peers_and_their_clocks_are_found() {
     lone.stop();
     foreign_key(&network);
     running(&mut network);
-    // It runs under `faketime`, so it is not a child of this process and must not be stopped twice.
+    // Node 3 runs under `faketime`, so it is not a child of this process and must not be stopped twice.
     network.stop(3);
     network.stop_all();
     at(&network, &[]).one("peers", "error", &["no block can become final", "c1: 1 of 4 heard, 3 must vote"]);
@@ -350,7 +350,7 @@ fn foreign_key(network: &Testnet) {
     pair.iter().for_each(|name| _ = std::fs::copy(kept.join(name), key(0, name)).unwrap());
 }
 
-/// A running node reports more: its peers' clocks, failed links, a lost quorum.
+/// Checks the findings that need a running node: its peers' clock offsets, failed links and a lost quorum.
 fn running(network: &mut Testnet) {
     network.start_node(0);
     network.wait_node_ready(0);

@@ -74,7 +74,7 @@ impl Place {
     /// remain.
     fn load(&self, text: &[u8]) -> Result<u64, DumpError> {
         let file = self.folder.path().join("file.lmdb");
-        // Create the previous file only if the last load replaced it, which saves time.
+        // To save time, create the file to be replaced only if it is missing: a failed load leaves it intact.
         if let Some(before) = self.before.as_ref().filter(|_| !file.exists()) {
             load(DumpReader::new("before", before.as_bytes()).unwrap(), &file, Replace::No, &mut |_| {})
                 .unwrap();

@@ -1,6 +1,6 @@
 //! Sends malformed requests to the REST interface of a real node. Each gets an answer, and the chain stays unchanged.
 //!
-//! `DGT_FUZZ_REQUESTS` sets their number (default 4,000). `DGT_SEED` reproduces a run's random choices.
+//! `DGT_FUZZ_REQUESTS` sets the number of requests (default 4,000). `DGT_SEED` reproduces a run's random choices.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 #![allow(clippy::print_stdout, reason = "the figures are part of the result")]
 
@@ -32,7 +32,7 @@ struct Request {
 struct Answer {
     status: u16,
     is_json: bool,
-    /// `None` for an endless answer: a stream of events.
+    /// `None` for an event stream, which never ends.
     body: Option<Vec<u8>>,
 }
 

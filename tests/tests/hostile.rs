@@ -18,7 +18,7 @@ use tests::hostile::strangers::Stranger;
 use tests::testnet::Testnet;
 
 const MIB: u64 = 1 << 20;
-/// How much more memory an honest node may use under attack by outsiders: it holds few handshakes, and they are small.
+/// How much more memory an honest node may use under attack by outsiders. Pending handshakes are few and small.
 const STRANGERS_BYTES: u64 = 64 * MIB;
 /// How much more memory an honest node may use because of a faulty validator: its outbound queues (16 + 32 + 32 MiB,
 /// and as much again in transit), the inbound queue (32 MiB), three partly read frames, and that validator's batches
@@ -30,7 +30,8 @@ const FILES: u64 = 128;
 const SLOWER: u128 = 10;
 const SLOW_MS: u128 = 2_000;
 
-/// A network under attack, and its failures. They are collected, so that all attacks run even if one succeeds.
+/// A network under attack. Failures are collected and reported at the end, so that all attacks run even if one
+/// succeeds.
 struct Trial {
     siege: Siege,
     failures: Vec<String>,
@@ -108,7 +109,8 @@ fn a_validator_that_violates_the_link_protocol_does_not_stop_the_others() {
         let outcomes = trial.siege.under(phase(), |acts| attack.attack(liar.clone(), acts));
         trial.judge(attack, &outcomes, LIAR_BYTES, most_ms);
     }
-    // Its valid batches have the same priority as any others, so a pool full of them delays other batches.
+    // No latency limit here: the faulty validator's valid batches have the same priority as any others, so a pool full
+    // of them delays honest clients.
     let attack = Member::SendsBatches;
     let outcomes = trial.siege.under(phase(), |acts| attack.attack(liar.clone(), acts));
     trial.judge(attack, &outcomes, LIAR_BYTES, u128::MAX);

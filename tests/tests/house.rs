@@ -28,7 +28,7 @@ const MAY_IMPORT: [(&str, &[&str]); 11] = [
     ("mutated-consensus", &["ledger-types"]),
 ];
 
-/// Mostly generated from the consensus crate, whose sources are linted already.
+/// The crate exempt from the workspace lints. It is mostly generated from the consensus crate, which is linted already.
 const IS_GENERATED: &str = "tests/mutants/core";
 
 /// Libraries, and the only crates that may use them.
@@ -55,7 +55,8 @@ const PRODUCTION: [&str; 8] = [
     "node/src",
 ];
 
-/// Subcommands use the same type names for their arguments and output, and rarely use each other's types.
+/// The folder whose type names need not be unique. Subcommands use the same names for their argument and output types,
+/// and rarely use each other's types.
 const MAY_REPEAT_NAMES: &str = "node/src/cli";
 
 /// Names shared by several types, each with the reason.

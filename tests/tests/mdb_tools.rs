@@ -56,7 +56,7 @@ fn the_binary_prints_the_same_as_the_stock_tools() {
             assert!(comparable(ours) == stock, "dgt mdb {tool} {options:?} {name}");
         }
         let environment = |text: String| {
-            // Only one of the two counts its own reader slot.
+            // The two implementations differ in whether they count their own reader slot.
             text.lines().filter(|line| !line.contains("readers used")).map(str::to_owned).collect::<Vec<_>>()
         };
         let stock = ran("mdb_stat", &[&"-ne", &file]).ok();
@@ -126,8 +126,8 @@ fn mdb_load_merges_like_the_stock_tool_but_atomically() {
             lmdb::remove(&file);
         }
     }
-    // Load from standard input into a new file, then load damaged dumps: the stock tool exits with 0 although data is
-    // missing.
+    // Load from standard input into a new file. Then check that damaged dumps are refused; the stock tool would exit
+    // with 0 although data is missing.
     let whole = lmdb::dump(&home.file(MERKLE));
     let file = home.scratch("merged");
     std::fs::write(&text, &whole).unwrap();

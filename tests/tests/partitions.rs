@@ -56,10 +56,10 @@ struct Cut {
     kind: Kind,
     /// Packets from the first to the second node of each pair are dropped.
     blocked: Vec<(usize, usize)>,
-    /// This node's link is taken down instead.
+    /// If set, this node's network interface is taken down instead of dropping the packets in `blocked`.
     unplugged: Option<usize>,
     end: End,
-    /// Nodes that can still communicate, unless only one direction is blocked.
+    /// Groups of nodes that can still reach each other. Empty if only one direction is blocked.
     groups: Vec<Vec<usize>>,
     lasts: Duration,
 }
@@ -136,7 +136,7 @@ fn shuffled(random: &mut Random) -> Vec<usize> {
     nodes
 }
 
-/// Splits the nodes after the first `first`. Returns the two groups, and all pairs of nodes across them.
+/// Splits `nodes` at index `first`. Returns the two groups, and all ordered pairs with one node from each group.
 fn split(nodes: &[usize], first: usize) -> (Vec<Vec<usize>>, Vec<(usize, usize)>) {
     let (one, other) = nodes.split_at(first);
     let pairs = one.iter().flat_map(|a| other.iter().flat_map(|b| [(*a, *b), (*b, *a)])).collect();

@@ -1,6 +1,6 @@
-//! Power losses. The test records every write and sync of a real node, and from the recording builds every disk content
-//! that a power loss during a sync could leave. A node must recover from each of them without losing a batch that was
-//! reported as committed.
+//! Power losses. The test records every write and sync of a real node, and from the recording builds disk images that a
+//! power loss during a sync could leave. A node must recover from each image without losing a batch that was reported
+//! as committed.
 //!
 //! `DGT_POWER_LOSS=all` tries every sync with 20 random losses each; `E,N` tries every E-th sync with N losses
 //! (default `10,3`). `DGT_SEED` reproduces the random choices, but not the recorded run, so a failure keeps its files
@@ -35,7 +35,7 @@ const CLIENTS: usize = 3;
 /// The number of resulting disk images on which the real binary is started.
 const STARTS: usize = 4;
 
-/// Every `every`-th sync is tried, with `choices` random losses each.
+/// How many power losses to simulate: one sync in `every` is tried, with `choices` random losses each.
 struct Extent {
     every: usize,
     choices: usize,

@@ -1,4 +1,4 @@
-//! Runs thousands of simulated networks of real replicas, checks each with an oracle, and proves that the oracle
+//! Runs thousands of simulated networks of real consensus cores, checks each with an oracle, and proves that the oracle
 //! detects violations.
 
 use std::time::Instant;
@@ -12,18 +12,18 @@ macro_rules! say {
     };
 }
 
-/// The number of seeds in the gate, about four minutes on two cores. `DGT_SIM_SEEDS` overrides it.
+/// The default number of seeds, which take about four minutes on two cores. `DGT_SIM_SEEDS` overrides it.
 const SEEDS: u64 = 8_000;
-/// Seeds of networks with more faulty validators than the protocol tolerates.
+/// The number of seeds for networks with more faulty validators than the protocol tolerates.
 const BEYOND_SEEDS: u64 = 150;
 const JOBS: usize = 2;
 
 /// Seeds that once revealed a bug, with the model in which they did.
 const REGRESSIONS: [(u64, Option<Model>); 0] = [];
-/// The same for seeds with changes of the committee.
+/// Seeds that once revealed a bug in scenarios with committee changes.
 const REGRESSIONS_WITH_CHANGES: [u64; 6] = [3409, 4148, 8287, 35_040, 42_523, 141_113];
 
-/// What must happen in some seed.
+/// Events that must each occur in at least one seed without committee changes.
 const WITH_ONE_COMMITTEE: &[&str] = &[
     "drill: damage",
     "drill: restore",
@@ -90,7 +90,7 @@ const WITH_CHANGES: &[&str] = &[
     "start: newcomer trusted",
 ];
 
-/// Plays the seeds of the gate and checks that none has a violation.
+/// Runs the configured number of seeds and checks that none has a violation.
 fn play_all(family: &Family) -> Summary {
     let seeds = match std::env::var("DGT_SIM_SEEDS") {
         Ok(text) => text.parse().expect("DGT_SIM_SEEDS must be a number"),
@@ -118,7 +118,7 @@ fn no_seed_with_changes_of_the_committee_violates_the_protocol() {
     assert_reach(&summary, &[WITH_CHANGES, &Step::ALL.map(Step::counter)].concat());
 }
 
-/// Checks that the seeds reach the situations in which bugs can show.
+/// Checks coverage: both fault models are common, and every event in `wanted` occurred. Skipped below 1,000 seeds.
 fn assert_reach(summary: &Summary, wanted: &[&str]) {
     let seeds = summary.get("seeds");
     if seeds < 1_000 {

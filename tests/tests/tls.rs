@@ -62,7 +62,7 @@ fn healthcheck_works_over_tls() {
     network.start_with(0, &[&set("tls_certificate", &chain), &set("tls_key", &key)]);
     let (home, url) = (network.home(0), network.client(0).url());
     assert!(url.starts_with("https://"), "{url}");
-    // As in a container, where the variable is meant for other commands.
+    // `healthcheck` must work even with `DGT_API_URL` set, which containers do for the other commands.
     let mut check = home.command();
     check.arg("healthcheck").arg("--home").arg(home.path()).env("DGT_API_URL", url);
     assert_eq!(run(&mut check).ok(), "ready\n");

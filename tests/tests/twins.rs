@@ -1,6 +1,6 @@
 //! Twins: one validator of four runs twice, under every partition of the first four views.
 //!
-//! The gate runs a sample of the 262,144 scenarios. `DGT_TWINS=all` runs all of them, `DGT_TWINS=N` the first `N`.
+//! By default a sample of the 262,144 scenarios runs. `DGT_TWINS=all` runs all of them, `DGT_TWINS=N` the first `N`.
 
 use tests::twins;
 
@@ -11,7 +11,7 @@ macro_rules! say {
     };
 }
 
-/// How many scenarios fit into the gate's time.
+/// The default number of scenarios, chosen to fit the time budget of CI.
 const SHARE: u64 = 20_000;
 
 #[test]
@@ -27,7 +27,7 @@ fn twins_and_partitions_never_fork_the_chain() {
         say!("scenario {number}: {}", twins::describe(number));
     }
     assert_eq!(report.violations, 0);
-    // Check that the scenarios are effective: views fail, and blocks become final, during the partitions.
+    // Check that the scenarios are not trivial: during the partitions, messages are dropped and blocks are committed.
     assert!(report.counts.early_commits > report.scenarios && report.counts.withheld > report.scenarios);
 }
 

@@ -43,7 +43,7 @@ impl Writing<'_> {
     }
 }
 
-/// Stops the writer even if the test fails.
+/// Sets the writer thread's stop flag on drop, so that the thread ends even if the test panics.
 struct Over<'a>(&'a AtomicBool);
 
 impl Drop for Over<'_> {
@@ -144,7 +144,8 @@ fn a_released_network_file_gives_the_same_block_0() {
     }
 }
 
-/// The archive holds the ledger and network file of a released node, and what its `dgt digest data` printed.
+/// The tarball holds the ledger and network file of a node of the released version, and the output of that version's
+/// `dgt digest data`.
 #[test]
 fn a_folder_of_format_4_is_read_in_full() {
     let home = Home::within(&tests::node::folder(), ".");
@@ -152,7 +153,7 @@ fn a_folder_of_format_4_is_read_in_full() {
     let digests = std::fs::read_to_string(home.scratch("digests.txt")).unwrap();
     assert_eq!(home.dgt(["digest", "data"]).ok(), digests);
     home.dgt(["verify", home.data().to_str().unwrap()]).ok();
-    // A replica, because the archive has no keys.
+    // Start the node as a replica, because the tarball has no keys.
     let node = tests::node::Start::new(&home).arg("--follow=backup").serve();
     assert_eq!(node.client().head().height, 4);
     assert!(home.dgt(["bgt", "show", "bob", "--url", node.client().url()]).ok().contains("30"));

@@ -21,10 +21,10 @@ const RUNS: u32 = 3;
 const ACCOUNTS: u32 = 200_000;
 /// The percentage of transactions that change the same account.
 const HOT_SHARE: u32 = 5;
-/// Pairs of minimum batch size and number of transactions in flight when measuring the peak. The `window` part doubles
-/// the number, to show that a larger window does not raise the throughput.
+/// The number of transactions in flight when measuring the peak, as (minimum batch size, transactions). The `window`
+/// part doubles the number, to show that a larger window does not raise the throughput.
 const IN_FLIGHT: [(u32, u32); 2] = [(100, 6_400), (1, 1_024)];
-/// The rate of single transactions. Each is decided long before the next one is sent.
+/// Transactions per second in the `lone` part: slow enough that each is decided long before the next is sent.
 const LONE: u32 = 5;
 /// An upper bound on the transactions per second of a client that waits for each commit.
 const ONE_BY_ONE: f64 = 400.0;
@@ -161,7 +161,7 @@ impl Full {
 }
 
 impl Kind {
-    /// The arguments for a closed-loop run with `times` the window used for the peak.
+    /// The arguments for a closed-loop run whose window is that of the peak measurement multiplied by `times`.
     fn window(self, times: u32) -> String {
         let (_, in_flight) = IN_FLIGHT
             .into_iter()

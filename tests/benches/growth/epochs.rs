@@ -42,7 +42,7 @@ fn with_half_rate(growth: &Growth, shape: Shape) -> (Stand, f64) {
     (stand, peak.expect("invariant: every run reports this figure") / 2.0)
 }
 
-/// Makes a change while the first four nodes get this many transactions per second.
+/// Runs `change` while the first four nodes receive a total of `rate` transactions per second.
 fn under_load(
     network: &Testnet,
     rate: f64,
@@ -66,7 +66,8 @@ fn under_load(
     figures
 }
 
-/// The time from the proposal of a boundary to that of the next block, by the times in their headers.
+/// Crosses `BOUNDARIES` boundaries and measures the pause at each: the time between the proposals of the boundary and
+/// of the next block, according to their headers.
 fn pauses(network: &Testnet) -> Figures {
     for (epoch, delegate) in (1..).zip([true, false].into_iter().cycle()).take(BOUNDARIES) {
         let step = ChangeStep::Delegate { name: network.name(3), delegate };

@@ -1,5 +1,5 @@
-//! How costs grow: `cargo bench -p tests --bench growth [-- accounts nodes payloads sync replica epochs history] [--large]`.
-//! `docs/benchmark.md` explains the parts and their figures.
+//! How costs grow: `cargo bench -p tests --bench growth [-- PARTS..] [--large]`. The parts are `accounts`, `nodes`,
+//! `payloads`, `sync`, `replica`, `epochs` and `history`; `docs/benchmark.md` explains them and their figures.
 #![allow(clippy::print_stdout, clippy::panic, reason = "a benchmark prints and fails by panicking")]
 
 mod epochs;
@@ -17,13 +17,13 @@ use tests::measure::{Calibration, Figures, Output, Shape, Stand, at_most, ceilin
 const ACCOUNTS: u32 = 20_000;
 /// The numbers of accounts for the part `accounts`.
 const SIZES: [u32; 2] = [100_000, 1_000_000];
-/// Added by `--large`. It takes hours and some 50 GB.
+/// The number of accounts that `--large` also measures. That run takes hours and about 50 GB.
 const LARGE: u32 = 10_000_000;
 /// The networks for the part `nodes`. The last two have the same number of nodes.
 const SHAPES: [(u16, u16); 5] = [(1, 1), (1, 2), (1, 4), (1, 8), (2, 4)];
 /// The payload sizes for the part `payloads`.
 const PAYLOADS: [u32; 3] = [100, 1_000, 10_000];
-/// The load of all other parts. It saturates each of these networks.
+/// The load for all parts except `payloads`. It saturates every network in `SHAPES`.
 const LOAD: &str = "--batch-size 100 --window 64";
 /// The load for large payloads. The bytes in flight must fit into a pool.
 const LOAD_OF_LARGE: &str = "--batch-size 100 --window 32";
@@ -90,8 +90,8 @@ struct Growth {
 }
 
 impl Growth {
-    /// Increases the accounts of a single network. All runs share one chain, because copying millions of accounts takes
-    /// long.
+    /// Measures one network at increasing numbers of accounts. All runs share one chain, because copying millions of
+    /// accounts is slow.
     fn accounts(&mut self, shape: Shape, is_large: bool) {
         let sizes: Vec<u32> = match std::env::var("DGT_BENCH_ACCOUNTS") {
             Ok(_) => vec![accounts(), 2 * accounts()],

@@ -12,7 +12,7 @@ use crate::{Growth, LOAD, filled};
 const SMALL_BLOCKS: &str = "--batch-size 1 --window 4";
 /// How often the height of the syncing node is checked.
 const LOOK_EVERY: Duration = Duration::from_millis(20);
-/// How long the height may stay the same.
+/// How long the sync may stall before the benchmark fails.
 const PATIENCE: Duration = Duration::from_secs(120);
 
 /// Measures two chains: one created at the peak rate, and one made of small blocks.

@@ -28,7 +28,7 @@ fn cbor() -> Vec<Vec<u8>> {
         value(&[0x5b, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff]),
         value(&[0xbb, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff]),
         vec![0xbb, 0x00, 0x00, 0x00, 0xff, 0xff, 0xff, 0xff, 0xff],
-        // As the value: a float, a negative number, one beyond 32 bits, the largest one, a text, null, nothing.
+        // Invalid values: a float, a negative integer, 2^32, `u64::MAX`, a string, null, and no value at all.
         value(&[0xfb, 0x3f, 0xf0, 0, 0, 0, 0, 0, 0]),
         value(&[0x20]),
         value(&[0x1b, 0, 0, 0, 1, 0, 0, 0, 0]),
@@ -36,7 +36,7 @@ fn cbor() -> Vec<Vec<u8>> {
         value(b"\x611"),
         value(&[0xf6]),
         value(&[]),
-        // Trailing data, an unterminated map of indefinite length, a duplicate key, a text that is not UTF-8.
+        // Trailing data, an unterminated indefinite-length map, a duplicate key, a string that is not UTF-8.
         value(&[0x01, 0x00]),
         [&[0xbf], &fields(3)[1..], &[0x01]].concat(),
         [fields(4), b"\x01\x65Value\x02".to_vec()].concat(),
@@ -88,7 +88,7 @@ fn numbered(poison: Vec<UnsignedTransaction>) -> Vec<proto::Batch> {
         .into_iter()
         .enumerate()
         .map(|(number, transaction)| transaction.with_nonce(number.to_string()));
-    // A valid transaction in the same batch is rejected along with it.
+    // Each batch also has a valid transaction, which is rejected along with the invalid one.
     with_nonces.map(|transaction| sign_batch(&bob, &[set("valid", 1), transaction])).collect()
 }
 

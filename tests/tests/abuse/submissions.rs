@@ -96,8 +96,8 @@ fn a_transaction_takes_effect_once_under_any_valid_signature() {
         let again = signed_again(&bob, &first);
         let twice = batch_of(&bob, vec![again.clone(), first.clone()]);
         let batches = [first.clone(), again].map(|transaction| batch_of(&bob, vec![transaction]));
-        // Both signatures in one batch; then in two batches, which are either in one list, and so in one block, or
-        // committed one after the other.
+        // First submit both signatures in one batch. Then submit them in two batches: in even rounds as one list, so
+        // that they share a block, and in odd rounds one after the other.
         assert_eq!(victim.submit(std::slice::from_ref(&twice)).status, 202);
         assert!(is_duplicate(&victim.outcomes(&[twice])[0]));
         if number % 2 == 0 {

@@ -14,9 +14,9 @@ use txfamilies::sign_batch;
 
 use crate::wire::Reply;
 
-/// Half of the 1 GiB for which the default limits are meant. It is compared with `VmHWM`, since samples of anonymous
-/// memory could miss peaks. `VmHWM` also counts the program and the resident pages of the stores, which are small
-/// here.
+/// The cap on peak memory: half of the 1 GiB for which the default limits are designed. It is compared with `VmHWM`,
+/// since sampling anonymous memory could miss peaks. `VmHWM` also counts the executable and the resident pages of the
+/// stores, which are small here.
 pub(crate) const MEMORY_CAP: u64 = 512 << 20;
 
 /// A node with committed batches that must survive the abuse.

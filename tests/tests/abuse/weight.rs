@@ -116,7 +116,8 @@ fn the_largest_pages_are_served_or_answered_with_503() {
 #[test]
 fn unread_answers_use_bounded_memory() {
     const READERS: usize = 100;
-    /// This many pages would exceed the cap, even excluding what the kernel buffers.
+    /// The number of responses to wait for. Holding this many pages would exceed `CAP`, even excluding what the kernel
+    /// buffers.
     const ANSWERED: usize = 70;
     /// Far more than two pages being built plus the memory budget for finished responses.
     const CAP: u64 = 384 << 20;

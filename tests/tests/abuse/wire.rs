@@ -59,7 +59,7 @@ fn converse(address: SocketAddr, bytes: &[u8], is_cut_off: bool) -> Vec<u8> {
     received
 }
 
-/// Splits the received bytes into answers. One without a length extends to the end.
+/// Splits the received bytes into responses. A response without `Content-Length` extends to the end of the input.
 fn replies(mut bytes: &[u8]) -> Vec<Reply> {
     let mut found = Vec::new();
     while let Some(end) = bytes.windows(4).position(|window| window == b"\r\n\r\n") {

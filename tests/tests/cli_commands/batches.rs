@@ -29,7 +29,7 @@ fn batch(name: &str) -> proto::Batch {
 #[test]
 fn a_file_of_batches_is_submitted_and_the_command_waits_for_the_outcomes() {
     let site = Site::new();
-    // More than fit into one request.
+    // More batches than fit into one request.
     let batches: Vec<_> = (0..1_050).map(|n| batch(&format!("n{n}"))).collect();
     let path = file(&site, &encode(&batches));
     let printed = site.ok(&["batch", "submit", path.to_str().unwrap(), "--wait", "60"]);

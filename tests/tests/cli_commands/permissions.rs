@@ -27,7 +27,7 @@ impl Operator {
         Self { node: home.start(), home }
     }
 
-    /// Runs a shell script until a command fails.
+    /// Runs a shell script, stopping at the first command that fails.
     fn shell(&self, script: &str) -> Ran {
         let path = format!("{}:/usr/bin:/bin", binary::dgt().parent().unwrap().display());
         let mut shell = self.home.at_home("sh");
@@ -101,7 +101,7 @@ fn after_sawtooths_requests_an_unknown_key_is_refused_and_its_pending_batch_reje
     let list = [by("teller", "first"), by("stranger", "second")];
     assert_refused(client, &list, &format!("batch 1: {}", denial("stranger")));
     assert_eq!(client.try_outcomes(&[list[0].header_signature.clone()], 0).unwrap(), [Outcome::Unknown]);
-    assert_eq!(client.decide(&early), Outcome::Committed, "a retry");
+    assert_eq!(client.decide(&early), Outcome::Committed, "resubmitting a committed batch must succeed");
 
     client.commit(&dependency);
     let transaction = pending.transactions[0].header_signature.clone();

@@ -194,7 +194,7 @@ fn lists_longer_than_a_page_are_complete() {
     let transactions: Vec<_> = (0..250).map(|n| tests::load::set(&format!("long-{n}"), n)).collect();
     site.client().commit(&txfamilies::sign_batch(&key, &transactions));
     let listed = site.csv(&["state", "list", "1cf126"]);
-    // The heading, and the line with the head.
+    // 250 entries, plus the column headings and the line that names the head block.
     assert_eq!(listed.len(), 252);
     let mut addresses: Vec<_> = listed[1..251].iter().map(|row| row[0].clone()).collect();
     let in_order = addresses.clone();

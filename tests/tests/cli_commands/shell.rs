@@ -142,7 +142,7 @@ fn invalid_arguments_give_exit_code_2() {
 fn a_closed_pipe_ends_a_command_without_an_error() {
     let site = Site::new();
     let key = tests::load::key(ledger_types::signature::Curve::Ed25519, "pipe");
-    // Far more than a pipe holds.
+    // Listing these transactions prints far more than a pipe can buffer.
     let transactions: Vec<_> = (0..900).map(|n| tests::load::set(&format!("pipe-{n}"), n)).collect();
     site.client().commit(&txfamilies::sign_batch(&key, &transactions));
     for format in ["default", "csv", "json", "yaml"] {

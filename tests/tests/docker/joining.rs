@@ -33,7 +33,7 @@ fn a_fifth_node_joins_and_another_leaves_without_a_failed_write() {
     let port = free_ports(1);
     let (file, [join, add, up, joining, remove, leaving, stop]) = recipe(&network, port);
     network.project_mut().change(&file);
-    // A test has no terminal.
+    // `exec` needs `-T`, because tests run without a terminal.
     let compose = |line: &str| {
         network.project().compose(&line.replace(" exec ", " exec -T ").split(' ').skip(1).collect::<Vec<_>>())
     };

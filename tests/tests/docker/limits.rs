@@ -65,8 +65,7 @@ fn a_node_with_a_full_volume_recovers_when_space_is_freed() {
         return;
     }
     let mut network = Containers::create(1, 4);
-    // A small tmpfs as the volume of one node. It exists only while it is mounted, so a second container keeps it
-    // mounted.
+    // One node's volume is a small tmpfs. A second container keeps it mounted, since unmounting discards its content.
     network.project_mut().change(&format!(
         "services:\n  keeper:\n    image: ${{DGT_IMAGE}}\n    environment: {{DGT_HOME: /tmp/keeper}}\n    tmpfs: [/tmp]\n    \
          volumes: [\"c1-4:/keep\"]\n  create:\n    depends_on: {{keeper: {{condition: service_started}}}}\nvolumes:\n  c1-4:\n    \

@@ -28,14 +28,14 @@ fn is_skipped() -> bool {
     obstacle.is_some()
 }
 
-/// A batch with a new name each time.
+/// A batch that sets an intkey name not used before.
 fn new_batch() -> proto::Batch {
     static COUNT: AtomicU32 = AtomicU32::new(0);
     let name = format!("observed{}", COUNT.fetch_add(1, Ordering::Relaxed));
     sign_batch(&key(Curve::Ed25519, "observer"), &[set(&name, 1)])
 }
 
-/// Stops a writer even if the test fails.
+/// Sets the writer thread's stop flag on drop, so that the thread ends even if the test panics.
 struct Over<'a>(&'a AtomicBool);
 
 impl Drop for Over<'_> {

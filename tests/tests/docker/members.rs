@@ -41,8 +41,7 @@ fn write(folder: &Path, name: &str, text: &str) {
 /// The address of this machine, which stands in for both members' machines.
 fn this_machine() -> IpAddr {
     let socket = UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 0)).unwrap();
-    // Connecting a UDP socket sends nothing; it only selects a route. The address is reserved for documentation (RFC
-    // 5737).
+    // Connecting a UDP socket only selects a route and sends nothing. RFC 5737 reserves this address for documentation.
     socket.connect((Ipv4Addr::new(203, 0, 113, 1), 9)).unwrap();
     socket.local_addr().unwrap().ip()
 }

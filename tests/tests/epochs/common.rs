@@ -23,7 +23,7 @@ pub(crate) fn batch_of_epoch(epoch: u64) -> proto::Batch {
     batch(&format!("epoch {epoch}"))
 }
 
-/// Starts a network of one, and commits a batch in each epoch up to 3. The node has another vote key from epoch 2 on.
+/// Starts a single-node network and commits a batch in each of epochs 0 to 3. Epoch 2 begins with a rotated vote key.
 pub(crate) fn in_epoch_3(home: &Home) -> Node {
     let node = home.start();
     let client = node.client();
@@ -37,7 +37,7 @@ pub(crate) fn in_epoch_3(home: &Home) -> Node {
     node
 }
 
-/// Ends the epoch of a network of one by a vote.
+/// Ends the epoch of a single-node network by voting to change its quorum rule.
 pub(crate) fn change_quorum(home: &Home, client: &Client, by: &str) {
     let next = epoch(client) + 1;
     let change = json!({"changes": [{"do": "quorum", "by": by}]});
@@ -45,20 +45,20 @@ pub(crate) fn change_quorum(home: &Home, client: &Client, by: &str) {
     wait_epoch(client, next);
 }
 
-/// `owner` is the folder that has `keys/admin.priv`.
+/// Proposes a setting (`KEY=VALUE`), signed with `keys/admin.priv` from the folder `owner`.
 pub(crate) fn propose(home: &Home, client: &Client, owner: &Path, setting: &str) {
     let words = ["proposal", "create", setting, "--url", client.url(), "--key"];
     run(home.command().args(words).arg(owner.join("keys/admin.priv"))).ok();
 }
 
-/// Ends the epoch: gives a node the vote key that is derived from `name`.
+/// Ends the epoch by rotating the node's vote key to one derived from `name`.
 pub(crate) fn rotate(home: &Home, client: &Client, name: &str) {
     let next = epoch(client) + 1;
     let keys = home.path().join("keys");
     let secret = HEXLOWER.decode(std::fs::read(keys.join("vote.priv")).unwrap().trim_ascii()).unwrap();
     let old = PrivateKey::from_bytes(Curve::Ed25519, secret.try_into().unwrap()).unwrap();
     let new = key(Curve::Ed25519, name);
-    // The running node must never see half of the file.
+    // Write and rename, so that the running node never sees a partial file.
     std::fs::write(keys.join("new"), HEXLOWER.encode(new.secret_bytes())).unwrap();
     std::fs::rename(keys.join("new"), keys.join("vote.next.priv")).unwrap();
     let public = |key: &PrivateKey| key.public_key().to_string().parse::<VoteKey>().unwrap();
@@ -81,7 +81,7 @@ pub(crate) fn network_id(client: &Client) -> String {
     client.get("/network")["data"]["network_id"].as_str().unwrap().to_owned()
 }
 
-/// The block on which an epoch begins.
+/// The header of the last block before `epoch`.
 pub(crate) fn boundary(client: &Client, epoch: u64) -> BlockHeader {
     let network = client.get(&format!("/network?from_epoch={epoch}"));
     let header = network["data"]["epochs"][0]["header"].as_str().unwrap();

@@ -45,7 +45,7 @@ fn exports_dumps_backups_and_rebuilds_keep_all_epochs() {
     node.stop();
 }
 
-/// Turns a record's value into another one, or into `None` to delete it.
+/// Maps a record's value to its new value, or to `None` to delete the record.
 type Edit = fn(Vec<u8>) -> Option<Vec<u8>>;
 
 /// Changes a record, and gives it a valid checksum.

@@ -1,4 +1,4 @@
-//! Offline checks with the first network file.
+//! Offline verification of proofs from every epoch, using the original network file.
 
 use tests::binary::run;
 use tests::node::Home;

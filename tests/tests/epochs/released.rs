@@ -1,4 +1,4 @@
-//! Folders of the released program, before and after the first boundary.
+//! Compatibility of node folders with the released version, before and after the first boundary.
 
 use tests::binary::{Ran, run};
 use tests::node::{Home, Start};
@@ -11,7 +11,8 @@ fn by_release(home: &Home, words: &str) -> Ran {
     run(home.at_home(released::dgt()).args(words.split(' ')).arg(home.data()))
 }
 
-/// Both programs print the same digests, and opening the folder does not change its ledger.
+/// Asserts that the released and current versions print the same digests, and that starting the current version leaves
+/// the ledger unchanged.
 fn assert_opens_unchanged(home: &Home) {
     assert_eq!(run(home.command().arg("digest").arg(home.data())).ok(), by_release(home, "digest").ok());
     let digests = home.digests();
@@ -83,7 +84,8 @@ fn the_release_runs_a_network_of_four_until_its_first_boundary() {
     network.commit(1, &batch("fifth"));
     stop(&mut network);
     (1..4).for_each(|index| assert_release_refuses(network.home(index)));
-    // The release looks for its key in the network file before it opens the ledger.
+    // Node 0 fails on its rotated key instead: the released version looks for the vote key in the network file before
+    // it opens the ledger.
     assert_says(&Start::under(network.home(0), &released::instead()).refusal(), "vote key");
     assert_equal(&[0, 1, 2, 3].map(|index| network.home(index)));
 }

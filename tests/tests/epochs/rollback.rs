@@ -60,7 +60,7 @@ fn a_rollback_brings_removed_validators_back() {
     let removal = boundary(network.client(0), 2);
     network.stop_all();
 
-    // The advice after a restore is that for a network of one, although the network file lists four validators.
+    // A restore must print the advice for a single-node network, although the network file lists four validators.
     on_folder(network.home(0), "backup create set").ok();
     network.start_node(0);
     network.stop(0);
@@ -74,7 +74,7 @@ fn a_rollback_brings_removed_validators_back() {
     for index in 0..4 {
         assert_says(&on_folder(network.home(index), &to_agreed).ok(), "c1-1, c1-2, c1-3, c1-4\n");
     }
-    // This one catches up afresh, over its links.
+    // Wipe node 3, so that it has to sync the whole chain from its peers.
     std::fs::remove_dir_all(network.home(3).data()).unwrap();
     network.start_all();
     network.commit(1, &batch("after"));

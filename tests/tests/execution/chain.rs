@@ -209,7 +209,7 @@ impl Chain {
     /// The value of an intkey name that shares its address with no other.
     pub(crate) fn value(&self, name: &str) -> Option<u32> {
         let map = self.state(&intkey::address(name).to_string())?;
-        // CBOR in the shortest form: a map from one text to one unsigned integer.
+        // The value is a CBOR map, in shortest-form encoding, with one entry: the name and an unsigned integer.
         let item = map
             .strip_prefix(&[0xa1, 0x60 + u8::try_from(name.len()).unwrap()])?
             .strip_prefix(name.as_bytes())?;

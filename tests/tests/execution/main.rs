@@ -117,7 +117,7 @@ fn batches_are_atomic() {
         assert!(chain.reader().transaction(&id).unwrap().is_none(), "must be in no block");
         assert!(chain.reader().receipt(&id).unwrap().is_none(), "must have no receipt");
     }
-    // Its transactions do not count as committed: another batch may contain them.
+    // The rejected batch's transactions do not count as committed, so another batch may contain them.
     let rest = batch_of(&alice(), batch.transactions[..2].to_vec());
     chain.commit(std::slice::from_ref(&rest));
     assert_eq!(chain.value("a"), Some(3));
@@ -165,15 +165,15 @@ fn dependencies_must_come_first() {
     let base = one(&set("a", 1));
     let on_base = one(&inc("a", 1).after(id_of(&base, 0)));
     chain.commit(&[base.clone(), on_base.clone()]);
-    assert_eq!(chain.value("a"), Some(2), "earlier in the block");
+    assert_eq!(chain.value("a"), Some(2), "a dependency earlier in the block must count");
     chain.commit(&[one(&inc("a", 2).after(id_of(&base, 0)).after(id_of(&on_base, 0)))]);
-    assert_eq!(chain.value("a"), Some(4), "in an earlier block");
+    assert_eq!(chain.value("a"), Some(4), "a dependency in an earlier block must count");
 
     let (alice, public) = (alice(), alice().public_key());
     let first = inc("a", 3).sign(&alice, &public);
     let second = inc("a", 4).after(first.header_signature.clone()).sign(&alice, &public);
     chain.commit(&[batch_of(&alice, vec![first, second])]);
-    assert_eq!(chain.value("a"), Some(11), "earlier in the batch");
+    assert_eq!(chain.value("a"), Some(11), "a dependency earlier in the batch must count");
 
     let later = inc("a", 5).sign(&alice, &public);
     let early = inc("a", 6).after(later.header_signature.clone()).sign(&alice, &public);

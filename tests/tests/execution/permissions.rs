@@ -18,7 +18,7 @@ fn named(name: &str) -> PrivateKey {
     key(Curve::Ed25519, name)
 }
 
-/// A policy that permits only the key with the same name.
+/// A policy called `name` that permits only the test key derived from `name`.
 fn policy(name: &str) -> UnsignedTransaction {
     Payload::policy(name, [(PermitKey, named(name).public_key())]).transaction()
 }

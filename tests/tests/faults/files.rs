@@ -41,7 +41,8 @@ fn stale_lock_files_do_not_prevent_a_start() {
     let first = batch("first");
     node.client().commit(&first);
     node.kill();
-    // The file only records the last holder; the kernel holds the lock. PID 1 always exists.
+    // A lock file only records the PID of the last holder; the lock itself is kept by the kernel. Write PID 1, which
+    // always exists.
     for lock in ["data/node.lock", "keys/vote.lock"] {
         assert!(home.path().join(lock).exists(), "{lock}");
         std::fs::write(home.path().join(lock), "1\n").unwrap();
@@ -72,7 +73,7 @@ fn an_interrupted_first_start_can_be_repeated() {
         kill(RECEIPTS, Operation::Open, 0),
         kill(MERKLE, Operation::Write, 1),
         kill(MERKLE, Operation::Sync, 1),
-        // The files are in place and are opened there for the first time.
+        // This is the first time that the file is opened at its final path.
         kill(BLOCK, Operation::Open, 2),
     ];
     let count = cuts.len();
@@ -131,8 +132,7 @@ impl Nobody {
             true => format!("setpriv --reuid={0} --regid={0} --clear-groups", Self::ID),
             false => String::new(),
         };
-        // The first argument is the program in the build folder, which the user `nobody` cannot read: run the
-        // copy instead.
+        // The first argument is the program in the build folder, which `nobody` cannot read, so run the copy instead.
         let script = format!("shift; exec {become_nobody} \"$0\" \"$@\"");
         let words = ["sh".into(), "-c".into(), OsString::from(script), self.program.clone().into_os_string()];
         Start::under(home, &words)

@@ -9,7 +9,7 @@
 //! | an unreadable file | [`broken`] |
 //! | a flipped byte, a truncated file | `damage.rs` |
 //! | a missing or foreign file, swapped files, a newer format version | `custody.rs` |
-//! | an outdated store | blocks: `custody.rs`; votes: `vote_store.rs`; state, receipts: [`files`]; all at once: `crash.rs` |
+//! | an outdated store | blocks: `custody.rs`; votes: `vote_store.rs`; state, receipts: [`files`]; several: `crash.rs` |
 //! | wrong permissions, a stale lock, an interrupted first start | [`files`] |
 //! | a file in use by a stock LMDB tool or another process | `custody.rs` |
 //! | `kill -9` under load | `crash.rs` |
@@ -75,7 +75,7 @@ impl Rig {
     fn check_recovered(&mut self, undecided: &proto::Batch, name: &str) {
         let node = self.home.start();
         check_committed(node.client(), &self.committed);
-        // Its outcome was never reported: the batch may or may not be committed already.
+        // The outcome of `undecided` was never reported, so the batch may or may not be committed already.
         node.client().commit(undecided);
         self.committed.push(undecided.header_signature.clone());
         self.commit(&node, name);

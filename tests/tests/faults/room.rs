@@ -140,7 +140,7 @@ fn map_gib_1_limits_each_file_to_1_gib() {
     let node = Start::new(&home).arg("--map-gib").arg("1").serve();
     let first = batch("first");
     node.client().commit(&first);
-    // Far more than fits.
+    // Far more batches than fit into the remaining space.
     let mut answers = load().take(2_000).map(|batch| node.client().try_submit(&[batch]).unwrap());
     assert!(answers.any(|answer| answer.status == 503 && answer.text.contains("map")));
     assert_eq!(map_sizes_without_vote_store(node.client()).into_iter().fold(0.0, f64::max), GIB as f64);
@@ -157,7 +157,7 @@ fn map_gib_1_limits_each_file_to_1_gib() {
     home.dgt(["verify".as_ref(), home.data().as_os_str()]).ok();
 }
 
-/// The sizes of the memory maps in bytes, except for the vote store's: it has enough free pages not to grow early.
+/// The sizes of the memory maps in bytes. The vote store is left out, since its free pages delay the growth of its map.
 fn map_sizes_without_vote_store(client: &Client) -> Vec<f64> {
     let metrics = client.try_get("/metrics").unwrap().text;
     let is_one = |line: &&str| line.starts_with("dgt_store_map_bytes{") && !line.contains(CONSENSUS);

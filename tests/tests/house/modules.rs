@@ -36,7 +36,7 @@ impl Modules {
         modules
     }
 
-    /// `folder` contains the files of the submodules.
+    /// Adds a module and, recursively, its submodules, whose files are in `folder`.
     fn add(&mut self, path: ModulePath, file: &Path, items: Vec<Item>, folder: &Path) {
         let relative = file.strip_prefix(workspace::root()).unwrap().to_owned();
         let mut module = Module { file: relative, types: Vec::new(), uses: Vec::new() };

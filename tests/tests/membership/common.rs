@@ -15,7 +15,7 @@ use txfamilies::sign_batch;
 pub(crate) const ADMIN: &str = "--key net/keys/admin.priv";
 pub(crate) const SECOND_ADMIN: &str = "--key second.priv";
 
-/// A command in the folder that contains the network. It asks the first running node, unless it has `--url`.
+/// Builds a `dgt` command that runs in the network's parent folder. Without `--url`, it queries the first running node.
 pub(crate) fn command(network: &Testnet, line: &str) -> Command {
     let mut command = network.home(0).command();
     command.env("DGT_API_URL", network.client(network.running()[0]).url());
@@ -27,7 +27,7 @@ pub(crate) fn dgt(network: &Testnet, line: &str) -> Ran {
     run(&mut command(network, line))
 }
 
-/// The command that an output suggests.
+/// Finds a suggested command in `printed`: the first line that starts with `beginning`.
 #[track_caller]
 pub(crate) fn suggested<'a>(printed: &'a str, beginning: &str) -> &'a str {
     let found = printed.lines().map(str::trim).find(|line| line.starts_with(beginning));
@@ -67,7 +67,7 @@ pub(crate) fn batch(name: &str) -> proto::Batch {
     sign_batch(&key(Curve::Ed25519, "alice"), &[set(name, 1)])
 }
 
-/// From now on, a change also needs the vote of [`SECOND_ADMIN`].
+/// Raises the approval threshold, so that every change also needs the vote of [`SECOND_ADMIN`].
 pub(crate) fn require_two_votes(network: &Testnet) {
     dgt(network, "keygen second --key-dir .").ok();
     let public = |file| std::fs::read_to_string(network.home(0).scratch(file)).unwrap().trim().to_owned();

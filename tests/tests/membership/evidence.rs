@@ -12,8 +12,9 @@ use crate::common::{
     wait_for_words,
 };
 
-/// Lets the leader propose a block, and a copy of it another one in the same view. Two nodes are paused meanwhile, so
-/// that the view cannot end. Returns the leader, which is stopped, and the node that saw both proposals.
+/// Makes the leader equivocate: it proposes a block, then a copy of the node proposes a different block in the same
+/// view. Two nodes are paused meanwhile, so that the view cannot end. Returns the indices of the leader, now stopped,
+/// and of the node that saw both proposals.
 fn run_the_leader_twice(network: &mut Testnet) -> (usize, usize) {
     let twin = network.home(0).beside("twin");
     let mut attempts = 0;
@@ -29,7 +30,7 @@ fn run_the_leader_twice(network: &mut Testnet) -> (usize, usize) {
             run(Command::new("cp").arg("-aT").arg(network.home(leader).path()).arg(twin.path())).ok();
             network.resume(leader);
             paused.iter().for_each(|index| network.pause(*index));
-            // The leader accepts batches only until it misses the paused nodes.
+            // The leader accepts batches only until it notices that the paused nodes are silent.
             let answer = network.client(leader).try_submit(&[batch(&format!("twice{attempts}"))]).unwrap();
             if answer.status == 202 && network.status(leader)["view"] == view {
                 return Ok(nodes);
@@ -57,7 +58,7 @@ fn a_node_that_runs_twice_is_removed_with_proof_and_false_proofs_get_no_vote() {
     require_two_votes(&network);
     let (offender, witness) = run_the_leader_twice(&mut network);
     let [name, innocent] = [offender, witness].map(|index| network.name(index));
-    // The proof must outlast its epoch.
+    // Start a new epoch, to check that evidence from an earlier epoch stays valid.
     dgt(&network, &format!("rotate --home net/dgt_clust/c1/dgt{}", witness + 1)).ok();
     wait_all_vote_in(&network, 1);
     let vote = |proposed: &str| {

@@ -8,7 +8,7 @@ use crate::common::{
     ADMIN, assert_says, batch, dgt, suggested, wait_all_vote_in, wait_for_words, wait_votes_in,
 };
 
-/// The commands of a section.
+/// The commands in the section of docs/membership.md whose heading starts with `heading`.
 pub(crate) fn recipe<const N: usize>(heading: &str) -> [String; N] {
     let page = std::fs::read_to_string(workspace::root().join("docs/membership.md")).unwrap();
     let section = page.split("\n## ").find(|section| section.starts_with(heading)).unwrap();
@@ -73,10 +73,10 @@ fn a_reader_adds_a_fifth_node_rotates_its_key_and_removes_another() {
     fifth.stop();
     network.commit(0, &batch("three of four"));
     let report = assert_healthy(&network, "node5");
-    assert!(!report.contains("c1-2"), "a removed validator is not missed: {report}");
+    assert!(!report.contains("c1-2"), "a removed validator must not be reported: {report}");
 }
 
-/// Returns the report of `dgt doctor`.
+/// Asserts that `dgt config validate` and `dgt doctor` succeed, and returns the report of `dgt doctor`.
 fn assert_healthy(network: &Testnet, home: &str) -> String {
     dgt(network, &format!("config validate --home {home}")).ok();
     dgt(network, &format!("doctor --home {home}")).ok()

@@ -28,7 +28,7 @@ fn no_key_is_lost_that_the_committee_lists_or_may_list() {
     network.commit(0, &batch("before"));
     let before = network.client(0).head();
     let forget = format!("{ROTATE} --forget");
-    // What a rotation leaves behind if it is interrupted before it sends anything.
+    // Simulate a rotation that was interrupted after writing its new key, but before sending anything.
     let keys = network.home(0).path().join("keys");
     let next = "07".repeat(32);
     std::fs::write(keys.join("vote.next.priv"), &next).unwrap();

@@ -1,5 +1,4 @@
-//! A panic in any thread stops the whole process gracefully: a node without that thread would look healthy
-//! and commit nothing.
+//! A panic in any thread stops the whole process gracefully. Otherwise the node would look healthy but commit nothing.
 
 use std::time::{Duration, Instant};
 
@@ -22,7 +21,7 @@ fn start(home: &Home, variables: &[(&str, &str)]) -> Node {
     Start::under(home, &shim::with(home, &[variables, &trigger].concat())).serve()
 }
 
-/// Triggers the fault and submits batches until the node no longer answers. Returns what the process left.
+/// Triggers the fault and submits batches until the node stops answering. Returns its exit code and output.
 fn trigger_panic(home: &Home, node: Node) -> Ran {
     std::fs::write(home.scratch("trigger"), "").unwrap();
     let batch = |number| sign_batch(&key(Curve::Ed25519, "alice"), &[set(&format!("b{number}"), 1)]);
@@ -41,7 +40,7 @@ fn a_panic_in_any_thread_stops_the_process_and_names_the_thread() {
         assert_eq!(ended.code, Some(1), "{thread}: {ended:?}");
         let last = ended.stderr.lines().last().unwrap();
         assert!(last.starts_with(&format!("error: the thread {thread} panicked: ")), "{thread}: {ended:?}");
-        assert!(!home.file("node.lock").exists(), "{thread}: the stores were not closed in order");
+        assert!(!home.file("node.lock").exists(), "{thread}: the stores were not closed cleanly");
         std::fs::remove_file(home.scratch("trigger")).unwrap();
     }
     let node = home.start();
@@ -53,7 +52,8 @@ fn a_panic_in_any_thread_stops_the_process_and_names_the_thread() {
 #[test]
 fn a_panic_during_verification_affects_only_that_batch() {
     let home = Home::new();
-    // Verification threads read the clock before each piece of work and during it.
+    // The shim triggers the panic on a clock read. Verification threads read the clock before each job and again during
+    // it, so the second read falls inside the job.
     let node = start(&home, &[("SHIM_PANICS", "verify-"), ("SHIM_CALL", "2")]);
     std::fs::write(home.scratch("trigger"), "").unwrap();
     let batch = |number| sign_batch(&key(Curve::Ed25519, "alice"), &[set(&format!("b{number}"), 1)]);

@@ -7,7 +7,7 @@ use tests::testnet::Testnet;
 
 use crate::shim;
 
-/// In seconds.
+/// How long the shim delays each name lookup, in seconds.
 const LOOKUP: &str = "60";
 const STOP: Duration = Duration::from_secs(20);
 
@@ -17,7 +17,7 @@ fn stopping_does_not_wait_for_name_resolution() {
     let home = network.home(0);
     let settings = home.path().join("etc/dgt.toml");
     let text = std::fs::read_to_string(&settings).unwrap();
-    // Only the peers' addresses become names.
+    // Use host names for the peers only; the node's own addresses stay numeric.
     let (own, peers) = text.split_once("peers").expect("a list of peers");
     std::fs::write(&settings, format!("{own}peers{}", peers.replace("127.0.0.1", "localhost"))).unwrap();
     let node = Start::as_settled(home, &shim::with(home, &[("SHIM_RESOLVES", LOOKUP)])).serve();

@@ -17,7 +17,7 @@ use tests::node::Home;
 use tests::testnet::wait;
 use txfamilies::sign_batch;
 
-/// Enough for a busy machine.
+/// The shutdown timeout, long enough for a busy machine.
 const STOP: Duration = Duration::from_secs(20);
 /// Enough requests to overflow the node's queue of log lines.
 const REQUESTS: usize = 1_200;

@@ -12,7 +12,7 @@ pub(crate) fn batch(name: &str) -> proto::Batch {
     sign_batch(&key(Curve::Ed25519, "alice"), &[set(name, 1)])
 }
 
-/// The start of a replica of the network to which `validator` belongs.
+/// Builds the start command for a replica of the network to which `validator` belongs.
 pub(crate) fn follow(home: &Home, validator: &Home, sources: &str) -> Start {
     Start::new(home)
         .arg("--network")

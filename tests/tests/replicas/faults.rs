@@ -46,14 +46,11 @@ fn source_and_replica_are_equal_after_kills_under_load() {
     assert_equal(&home, network.home(0));
 }
 
-/// Passes one request on, and only the first `limit` bytes of the response. Returns whether that was all of it.
+/// Proxies one request to `source` and truncates the response to `limit` bytes. Returns whether the whole response fit.
 fn relay(mut client: TcpStream, source: &str, limit: usize) -> bool {
     let lines = BufReader::new(&client).lines().map(Result::unwrap);
     let request: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
-    assert!(
-        request[0].starts_with("GET /runs/1?"),
-        "the replica accepted a response that was cut: {request:?}"
-    );
+    assert!(request[0].starts_with("GET /runs/1?"), "the replica accepted a truncated response: {request:?}");
     let mut server = TcpStream::connect(source).unwrap();
     server.write_all((request.join("\r\n") + "\r\nconnection: close\r\n\r\n").as_bytes()).unwrap();
     let mut response = Vec::new();
@@ -68,7 +65,7 @@ fn a_connection_that_is_cut_after_any_byte_does_no_harm() {
     let node = home.start();
     node.client().commit(&batch("small"));
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    // A replica asks each failing source only four times a second.
+    // A replica retries a failing source only four times a second, so list the proxy 100 times to speed the test up.
     let sources = vec![listener.local_addr().unwrap().to_string(); 100].join(",");
     let source = node.client().url().replace("http://", "");
     let proxy = std::thread::spawn(move || {
@@ -96,7 +93,7 @@ fn a_fork_with_valid_signatures_is_named_and_not_applied() {
 
     let twin = Start::new(&twin_home).arg("--trust-vote-store").serve();
     let fork = "another history: block 1 is";
-    // The twin is below the replica, then level with it, then above it.
+    // The twin is first behind the replica, then at the same height, then ahead.
     for (height, trouble) in ["it is at height 0, this copy at 1", fork, fork].into_iter().enumerate() {
         let replica = follow(&replica_home, &home, twin.client().url()).serve();
         wait_for_words(replica.client(), "/status", trouble);

@@ -44,7 +44,7 @@ fn a_truncated_and_a_missing_file_are_named_and_waited_for() {
     std::fs::rename(home.scratch("away"), &missing).unwrap();
     std::fs::write(&truncated, whole).unwrap();
     wait_same_head(replica.client(), node.client());
-    assert_eq!(replica.stop().matches(&problems).count(), 1, "the log says it once");
+    assert_eq!(replica.stop().matches(&problems).count(), 1, "the problems must be logged once");
     let mut again = archive(&home, &node);
     node.stop();
     assert!(run(&mut again).failed(1).contains("no source works"));
@@ -60,7 +60,7 @@ fn a_running_archive_feeds_a_replica_and_continues_after_a_kill() {
         let mut running =
             archive(&home, &node).args(["--every", every]).stdout(Stdio::null()).spawn().unwrap();
         stopped::fill(&node, every);
-        // The slow one is killed before it finishes its file.
+        // With `--every 1h`, the archiver is killed before it finishes its file.
         if every != "1h" {
             wait_same_head(replica.client(), node.client());
             assert!(run(&mut archive(&home, &node)).failed(1).contains("archive.lock"));

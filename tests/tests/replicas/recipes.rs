@@ -52,7 +52,7 @@ impl Sites {
     #[allow(clippy::print_stderr, reason = "a skipped test prints the reason")]
     fn set_up_ssh(&self) -> bool {
         if !Path::new(SSHD).exists() {
-            // The package starts a server, which a test must not do to a developer's machine.
+            // Installing the package starts an SSH server, which a test must not do on a developer's machine.
             if std::env::var_os("CI").is_none() {
                 eprintln!("SKIPPED: install openssh-server, or set CI=true to let the test install it");
                 return false;

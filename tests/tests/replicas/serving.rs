@@ -31,7 +31,7 @@ fn a_request_for_a_run_waits_for_its_block() {
 fn a_replica_of_a_replica_serves_reads_and_forwards_writes() {
     let [home, near_home, far_home] = std::array::from_fn(|_| Home::new());
     let node = home.start();
-    // More blocks than one run has.
+    // More blocks than fit into one run.
     (0..8).for_each(|round| stopped::fill(&node, &format!("{round}.")));
     let near = follow(&near_home, &home, node.client().url()).serve();
     let far = follow(&far_home, &home, near.client().url()).serve();
@@ -40,7 +40,7 @@ fn a_replica_of_a_replica_serves_reads_and_forwards_writes() {
     wait_ready(client);
     let status = &client.get("/status")["data"]["node"];
     assert_eq!([&status["role"], &status["duty"]], ["observer", "follows"]);
-    assert!(client.get("/votes?height=1")["data"][0].is_object(), "old blocks have certificates");
+    assert!(client.get("/votes?height=1")["data"][0].is_object(), "old blocks must have certificates");
     let metrics = client.try_get("/metrics").unwrap().text;
     assert!(
         metrics.contains("\ndgt_behind_seconds ") && !metrics.contains("\ndgt_quorum_heard "),
@@ -92,7 +92,7 @@ fn replicas_that_are_cut_off_are_not_ready_but_those_of_an_idle_network_are() {
     }
     node.signal(Signal::CONT);
     wait_ready(far.client());
-    assert_eq!(far.client().head().height, 0, "ready although the newest block is old");
+    assert_eq!(far.client().head().height, 0, "the replica must become ready without a new block");
 }
 
 #[test]
