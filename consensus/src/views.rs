@@ -106,8 +106,8 @@ impl Views {
                 &mut slot.notarization
             }
             Certified::Nullification { .. } => {
-                let covers_less = |held: &Certificate| held.from_view() <= certificate.from_view();
-                if slot.nullification.as_ref().is_some_and(covers_less) {
+                let covers_as_much = |held: &Certificate| held.from_view() <= certificate.from_view();
+                if slot.nullification.as_ref().is_some_and(covers_as_much) {
                     return Err(Ignored::Duplicate);
                 }
                 &mut slot.nullification

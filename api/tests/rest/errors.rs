@@ -200,7 +200,7 @@ async fn request_bodies_share_a_memory_budget() {
 }
 
 #[tokio::test]
-async fn browsers_are_redirected_from_the_root_to_the_documentation() {
+async fn browsers_are_redirected_from_the_root_to_the_dashboard() {
     let node = Node::start().await;
     let accept = "accept: text/html,application/xhtml+xml,*/*;q=0.8\r\n";
     for method in ["GET", "HEAD"] {

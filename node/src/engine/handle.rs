@@ -197,7 +197,7 @@ pub(super) fn below_quorum(heard: &[ValidatorId], committee: &Committee) -> Stri
         more => format!("{more} more are back"),
     };
     let lacking =
-        clusters::lacking(topology, |id| heard.contains(&id)).filter(|_| topology.clusters().len() > 1);
+        clusters::lacking(topology, |id| heard.contains(&id)).filter(|_| clusters::count(topology) > 1);
     let lacking = lacking.map(|lacking| format!("; {lacking}")).unwrap_or_default();
     format!(
         "{} of {count} validators are heard, but {needed} must vote (the quorum{lacking}): writes are \
