@@ -155,8 +155,9 @@ fn of_xcert(payload: &xcert::Payload) -> String {
     format!("{verb} the certificate of {}", word(&payload.owner))
 }
 
-/// The name itself if it is one plain word, otherwise quoted and escaped.
-pub(crate) fn word(name: &str) -> String {
+/// The name itself if it is one plain word, otherwise quoted and escaped. The result depends on Unicode
+/// tables, so it must not be part of a rejection.
+fn word(name: &str) -> String {
     let is_plain = |character: char| character.is_alphanumeric() || "-_.".contains(character);
     match !name.is_empty() && name.chars().all(is_plain) {
         true => name.to_owned(),

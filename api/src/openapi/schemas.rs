@@ -77,7 +77,10 @@ fn money() -> Vec<(&'static str, Value)> {
         "amount": amount, "kind": {"type": "string", "enum": ["fungible", "unique"]}, "token": text(),
     })));
     whole["truncated"] = flag.clone();
-    let gate = with_optional(json!({"addr": text(), "this": flag}), &["this"]);
+    let gate = with_optional(
+        json!({"addr": text(), "cluster": text(), "gate": reference("Validator"), "this": flag}),
+        &["cluster", "gate", "this"],
+    );
     vec![
         ("Account", object(whole)),
         ("AccountAnswer", pinned("Account")),

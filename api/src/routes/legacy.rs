@@ -7,14 +7,18 @@ use std::sync::Arc;
 use axum::extract::State;
 use serde::Serialize;
 
+use super::network::{CommitteeState, GateShape};
 use crate::call::Call;
 use crate::envelope::Envelope;
 use crate::error::ApiResult;
 use crate::shared::ApiContext;
 
 #[derive(Serialize)]
-struct LegacyGateShape {
+struct LegacyGateShape<'a> {
     addr: String,
+    /// The fields of `/gates`. A replica has none.
+    #[serde(flatten)]
+    gate: Option<GateShape<'a>>,
     /// The client only tests whether this key is present.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     this: bool,
@@ -24,18 +28,20 @@ struct LegacyGateShape {
 pub(crate) async fn gates(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
     let seat = shared.api.status.status().seat;
     let epoch = shared.api.description.epochs.current();
+    let view = CommitteeState::of(&shared);
     let mut gates = BTreeMap::new();
     for (id, validator) in epoch.topology.validators() {
         let this = seat.place == Some(id);
         if this || validator.delegate {
-            let cluster = epoch.topology.clusters().get(usize::from(id.cluster)).map_or("", |it| &it.name);
+            let gate = GateShape::of(&epoch.topology, id, validator, &view);
             let addr = shared.api.coin.account_of(&validator.vote_key);
-            gates.insert(format!("{cluster}.{}", validator.name), LegacyGateShape { addr, this });
+            let name = format!("{}.{}", gate.cluster, validator.name);
+            gates.insert(name, LegacyGateShape { addr, gate: Some(gate), this });
         }
     }
     // A replica has no account, but the client fails without an entry for the node that answers.
     if !gates.values().any(|gate| gate.this) {
-        gates.insert("replica".to_owned(), LegacyGateShape { addr: String::new(), this: true });
+        gates.insert("replica".to_owned(), LegacyGateShape { addr: String::new(), gate: None, this: true });
     }
     Ok(Envelope::data(gates).link(call.link_to("/legacy/gates", &[])).ok())
 }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use axum::extract::State;
 use ledger_types::limits::VALIDATORS_PER_CLUSTER;
 use ledger_types::topology::{NetKey, Validator};
-use ledger_types::{ConfigHash, ValidatorId, VoteKey};
+use ledger_types::{ConfigHash, Topology, ValidatorId, VoteKey};
 use serde::Serialize;
 
 use crate::call::Call;
@@ -43,10 +43,7 @@ pub(crate) async fn gates(State(shared): State<Arc<ApiContext>>, call: Call) -> 
     let topology = &shared.api.description.epochs.current().topology;
     let view = CommitteeState::of(&shared);
     let delegates = topology.validators().filter(|(_, validator)| validator.delegate);
-    let gates = delegates.map(|(id, validator)| GateShape {
-        cluster: topology.clusters().get(usize::from(id.cluster)).map_or("", |cluster| &cluster.name),
-        gate: ValidatorShape::of(id, validator, &view),
-    });
+    let gates = delegates.map(|(id, validator)| GateShape::of(topology, id, validator, &view));
     Ok(Envelope::data(gates.collect::<Vec<_>>()).link(call.link(&[])).ok())
 }
 
@@ -63,14 +60,14 @@ pub(crate) async fn families(State(shared): State<Arc<ApiContext>>, call: Call) 
 }
 
 /// The current state of the committee, as seen by this node.
-struct CommitteeState {
+pub(super) struct CommitteeState {
     /// The validators with a link that is up, and this node unless it has a fault.
     active: BTreeSet<ValidatorId>,
     leader: ValidatorId,
 }
 
 impl CommitteeState {
-    fn of(shared: &ApiContext) -> Self {
+    pub(super) fn of(shared: &ApiContext) -> Self {
         let source = &shared.api.status;
 
         let status = source.status();
@@ -115,8 +112,8 @@ struct ValidatorShape<'a> {
 }
 
 #[derive(Serialize)]
-struct GateShape<'a> {
-    cluster: &'a str,
+pub(super) struct GateShape<'a> {
+    pub(super) cluster: &'a str,
     gate: ValidatorShape<'a>,
 }
 
@@ -127,6 +124,20 @@ struct FamilyShape {
     names: &'static [&'static str],
     namespaces: &'static [&'static str],
     version: &'static str,
+}
+
+impl<'a> GateShape<'a> {
+    pub(super) fn of(
+        topology: &'a Topology,
+        id: ValidatorId,
+        validator: &'a Validator,
+        view: &CommitteeState,
+    ) -> Self {
+        Self {
+            cluster: topology.clusters().get(usize::from(id.cluster)).map_or("", |cluster| &cluster.name),
+            gate: ValidatorShape::of(id, validator, view),
+        }
+    }
 }
 
 impl<'a> ValidatorShape<'a> {

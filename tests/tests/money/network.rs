@@ -5,7 +5,7 @@ use tests::binary::{self, Ran, run};
 use tests::money::{Payer, batches, commit_everywhere, pay};
 use tests::random::Random;
 use tests::testnet::Testnet;
-use txfamilies::dec::Decimal;
+use txfamilies::dec::{AccountId, Decimal};
 
 use crate::rest::check_schemas;
 use crate::vectors::{list, text};
@@ -53,10 +53,23 @@ $ dgt dec hold third alice.pub 1 --until 1d --key bob.priv; dgt dec account show
 $ dgt dec sell $(cat bicycle.id) 1 --key bob.priv; dgt dec sell $(cat bicycle.id) --withdraw --key bob.priv
 $ dgt dec buy $(cat bicycle.id) 1 --key alice.priv
 error: ...The target is not for sale
-$ dgt dec exchange accept offer.txt --price 20 --key bob.priv
+$ dgt dec exchange accept offer.txt GOLD 2.5 --price 20 --key bob.priv
 error: ...already been transferred
-$ dgt dec exchange settle offer.txt --key alice.priv
+$ dgt dec exchange settle offer.txt GOLD 2.5 --price 20 --key alice.priv
 error: ...not the output of `dgt dec exchange accept`
+$ dgt dec exchange offer GOLD 1 --to bob.pub --price 2 --key alice.priv > cheap.txt
+$ dgt dec exchange accept cheap.txt GOLD 5 --price 2 --key bob.priv
+error: ...the offer is for 1 of GOLD, not 5 of GOLD
+$ dgt dec exchange accept cheap.txt GOLD 1 --price 1 --key bob.priv
+error: ...the offer's price is 2, not 1
+$ dgt dec exchange accept cheap.txt GOLD 1.0 --price 2 --key bob.priv 2>&1 > paid.txt
+the payment is valid until 2..., with the transfer id ...
+$ dgt dec exchange settle paid.txt GOLD 1 --price 9 --key alice.priv
+error: ...the offer's price is 2, not 9
+$ dgt dec exchange settle paid.txt IRON 1 --price 2 --key alice.priv
+error: ...the offer is for 1 of GOLD, not 1 of IRON
+$ dgt dec send $(cat bicycle.id) 1 --key alice.priv
+error: ...is a target, not an account
 $ dgt dec token burn GOLD 1 --key bob.priv; dgt dec token show GOLD -F json; dgt dec token list -F csv
 GOLD,fungible,99,...
 $ dgt dec token transfer DEED --item plot-7 --to alice.pub --key bob.priv; dgt dec token list DEED
@@ -86,6 +99,8 @@ fn from_the_emission_to_a_sale_and_ten_thousand_payments() {
     let transcripts: Vec<_> = PAGE.split("```").filter_map(|block| block.strip_prefix("console")).collect();
     assert!(transcripts.len() > 5);
     transcripts.into_iter().chain([OTHER_COMMANDS]).for_each(|transcript| follow(&net, transcript));
+    let to_alias = format!("dgt dec send {} 1 --key alice.priv", AccountId::of_text("b@example.org"));
+    assert!(shell(&net, 0, &to_alias).failed(1).contains("is the id of an alias"));
     check_schemas(net.client(0), shell(&net, 0, "dgt dec account id bob.pub").ok().trim());
 
     let (issuer, payers) = (Payer::voter_of(&net), Vec::from_iter((0..150).map(Payer::numbered)));

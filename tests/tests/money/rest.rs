@@ -75,7 +75,8 @@ fn setup_and_everyday_work_over_rest() {
     let gates = legacy.get("/gates");
     let gate = gates["data"].as_object().unwrap().values().next().unwrap();
     assert_eq!((&gate["this"], text(&gate["addr"]).len()), (&json!(true), 46));
-    assert_eq!(client.get("/gates")["data"][0]["cluster"], "c1");
+    assert_eq!(gate["cluster"], "c1");
+    assert_eq!(client.get("/gates")["data"][0], json!({"cluster": "c1", "gate": gate["gate"]}));
     let openssl =
         proto::BatchList::decode(&vectors::bytes(&VECTORS["rejected_by_rest"]["batch_list_hex"])[..]);
     assert_eq!(legacy.try_submit(&openssl.unwrap().batches).unwrap().json()["error"]["code"], 30);
@@ -115,10 +116,16 @@ fn check_wallet_routes(client: &Client, before_emission: &str) {
     }
 }
 
-/// Checks the routes under `/dec` against their description.
+/// Checks the routes under `/dec` and `/legacy` against their description.
 pub(crate) fn check_schemas(client: &Client, account: &str) {
     let document = client.get("/openapi.json");
-    for path in ["/dec", "/dec/accounts", "/dec/accounts/{account}", "/dec/accounts/{account}/history"] {
+    for path in [
+        "/dec",
+        "/dec/accounts",
+        "/dec/accounts/{account}",
+        "/dec/accounts/{account}/history",
+        "/legacy/gates",
+    ] {
         let described =
             &document["paths"][path]["get"]["responses"]["200"]["content"]["application/json"]["schema"];
         assert!(described.is_object(), "{path}");

@@ -118,6 +118,8 @@ pub struct Approvals {
     pub pending: BTreeMap<Label, PendingCommand>,
     /// When each used transfer id becomes free. The keys are short hashes, because every payment rewrites them all.
     used: BTreeMap<[u8; 12], u64>,
+    /// The timestamp of each signer's latest `cancel`. It covers all transfer ids, so that cancelling needs no limit.
+    cancelled_ms: BTreeMap<AccountId, u64>,
 }
 
 impl Approvals {
@@ -135,6 +137,7 @@ impl Approvals {
             return Ok(Tally { approvals: 1, needed: 1 });
         };
         self.check_unused(tid, by)?;
+        require!(self.cancelled_ms.get(&by.signer).is_none_or(|ms| *ms < by.signed_ms), Cancelled);
         let pending = self.pending.entry(tid.clone()).or_insert_with(|| PendingCommand::new(digest, by));
         require!(pending.digest == digest, DifferentCommand { tid: tid.clone() });
         let is_new = pending.approved_by.insert(by.signer, term).is_none();
@@ -149,27 +152,31 @@ impl Approvals {
         Ok(tally)
     }
 
-    /// Withdraws an approval. A signer who can act alone uses up the transfer id, which voids what was signed with it.
+    /// Withdraws an approval, and voids the signer's earlier approvals that have not been counted: anyone could post a
+    /// rejected one again. A signer who can act alone uses up the transfer id instead.
     pub(super) fn cancel(&mut self, board: &Board, by: &Approver, tid: &Label) -> Result<(), Violation> {
         self.admit(board, by)?;
         self.check_unused(tid, by)?;
         if board.needed == 1 {
             return self.use_up(tid, by.now_ms);
         }
-        let had_approved =
-            self.pending.get_mut(tid).and_then(|it| it.approved_by.remove(&by.signer)).is_some();
-        require!(had_approved, NothingToCancel { tid: tid.clone() });
+        if let Some(pending) = self.pending.get_mut(tid) {
+            pending.approved_by.remove(&by.signer);
+        }
+        let cancelled_ms = self.cancelled_ms.entry(by.signer).or_default();
+        *cancelled_ms = by.signed_ms.max(*cancelled_ms);
         self.prune(board, by.now_ms);
         Ok(())
     }
 
-    /// Drops what no longer counts: lapsed approvals, those of replaced signers, and old transfer ids.
+    /// Drops what no longer counts: lapsed approvals, those of replaced signers, and old transfer ids and cancellations.
     pub fn prune(&mut self, board: &Board, now_ms: u64) {
         self.pending.retain(|_, pending| {
             pending.approved_by.retain(|signer, term| board.terms.get(signer) == Some(term));
             now_ms < pending.lapses_ms && !pending.approved_by.is_empty()
         });
         self.used.retain(|_, free_ms| now_ms < free_ms.saturating_add(MAX_VALID_MS));
+        self.cancelled_ms.retain(|_, ms| now_ms <= ms.saturating_add(MAX_VALID_MS));
     }
 
     pub fn is_used(&self, tid: &Label, time_ms: u64) -> bool {

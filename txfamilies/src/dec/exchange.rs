@@ -11,6 +11,7 @@ use super::command::{Command, Order, Quantity};
 use super::decimal::Decimal;
 use super::names::{AccountId, Label, TokenId};
 use super::payload::Payload;
+use super::rules::CLOCK_SKEW_MS;
 use crate::client::UnsignedTransaction;
 
 /// Far less than the week for which a transfer id stays used, so that an old offer cannot be paid a second time.
@@ -39,22 +40,37 @@ impl Offer {
         };
         check(seller != buyer, "seller and buyer are the same account")?;
         check(payload.network == Some(network), "it was not signed for this network")?;
-        check(payload.timestamp_ms.abs_diff(now_ms) <= OLDEST_MS, "it was not signed within the last hour")?;
+        check(
+            payload.timestamp_ms <= now_ms.saturating_add(CLOCK_SKEW_MS),
+            "its timestamp is more than 300 s in the future",
+        )?;
+        check(
+            now_ms.saturating_sub(payload.timestamp_ms) <= OLDEST_MS,
+            "it was not signed within the last hour",
+        )?;
         check(now_ms <= payload.expires_ms(), "it has expired")?;
         Ok(Self { transfer, seller, buyer, token, quantity, price, payload })
     }
 
     /// The buyer's part, to be signed with the transfer's signer as batcher. It expires with the offer.
     pub fn payment(&self) -> UnsignedTransaction {
-        let payload = Payload {
+        self.payment_payload().transaction(self.buyer).after(self.transfer.id.to_string())
+    }
+
+    /// Until when the seller can post the payment.
+    pub fn payment_expires_ms(&self) -> u64 {
+        self.payment_payload().expires_ms()
+    }
+
+    fn payment_payload(&self) -> Payload {
+        Payload {
             command: self.payment_command(),
             by: Some(self.buyer),
             tid: Some(self.tid()),
             valid: self.payload.valid.min(OLDEST_MS / 1_000),
             emitter: None,
             ..self.payload.clone()
-        };
-        payload.transaction(self.buyer).after(self.transfer.id.to_string())
+        }
     }
 
     /// Checks that it is safe for the seller to post the transfer with this payment.
@@ -70,7 +86,8 @@ impl Offer {
         Order::Pay { to: self.seller, amount: self.price, purchase: None }.into()
     }
 
-    fn tid(&self) -> Label {
+    /// The payment's transfer id.
+    pub fn tid(&self) -> Label {
         self.transfer.id.to_string()[..64].parse().expect("invariant: a transfer id may have 64 bytes")
     }
 }

@@ -10,7 +10,6 @@ use ledger_types::hash::sha256;
 use sha3::{Digest as _, Keccak256};
 
 use super::violation::{Violation, require};
-use crate::describe::word;
 
 /// The coin's name in payloads and state of the legacy client.
 pub(super) const COIN_CODE: &str = "DEC";
@@ -66,7 +65,7 @@ impl fmt::Debug for AccountId {
     }
 }
 
-/// A name or transfer id that a user chooses: 1 to 64 bytes. It is displayed in quotes unless it is one plain word.
+/// A name or transfer id that a user chooses: 1 to 64 bytes.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
 pub struct Label(String);
 
@@ -85,9 +84,12 @@ impl FromStr for Label {
     }
 }
 
+/// Quotes and escapes all but a plain ASCII word. Rejections contain labels and are hashed into blocks, so the text must
+/// not depend on Unicode tables, which change between versions of Rust.
 impl fmt::Display for Label {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&word(&self.0))
+        let is_plain = self.0.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte));
+        if is_plain { f.write_str(&self.0) } else { write!(f, "\"{}\"", self.0.escape_default()) }
     }
 }
 

@@ -162,8 +162,8 @@ rules! {
             "The signer has begun 100 commands that still wait for approvals"
         NotNow { approvals: usize, needed: usize } "A command with `now` is executed or rejected."
             "The command must be executed now, but has only {approvals} of {needed} approvals"
-        NothingToCancel { tid: Label } "Where several must approve, `cancel` withdraws the signer's own approval."
-            "The signer has no pending approval of {tid}"
+        Cancelled "Where several must approve, `cancel` also voids the signer's earlier, uncounted approvals."
+            "The approval was not signed after the signer's latest cancellation"
     }
     "Sales" {
         ForeignTargetId "A target's id is derived from its creator's key and its name."

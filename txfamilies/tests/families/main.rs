@@ -47,3 +47,11 @@ pub(crate) fn apply(
     let transaction = Transaction::from_proto(signed).expect("the builder makes valid transactions");
     context.apply(&registry(), &transaction).map_err(|error: ApplyError| error.to_string())
 }
+
+/// Lists of keys are read with `str::trim`, so a version of Rust with another table would execute blocks differently.
+#[test]
+fn the_unicode_table_of_white_space_is_unchanged() {
+    let trimmed = (char::MIN..=char::MAX).filter(|character| character.is_whitespace()).map(u32::from);
+    let expected = (0x9..=0xd).chain([0x20, 0x85, 0xa0, 0x1680]).chain(0x2000..=0x200a);
+    assert!(trimmed.eq(expected.chain([0x2028, 0x2029, 0x202f, 0x205f, 0x3000])));
+}

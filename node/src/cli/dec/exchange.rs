@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
-use clap::Subcommand;
+use clap::{Args, Subcommand};
 use ledger_types::Transaction;
 use ledger_types::proto::client as proto;
 use prost::Message as _;
@@ -17,7 +17,7 @@ use super::token::Lot;
 use super::wallet::{AsOwner, Wallet};
 use crate::cli::bgt::Signing;
 use crate::cli::client::Connection;
-use crate::clock::wall_ms;
+use crate::clock::{utc, wall_ms};
 use crate::text_file::read_text_file;
 
 #[derive(Debug, Subcommand)]
@@ -47,9 +47,8 @@ pub(in crate::cli) enum Exchange {
     Accept {
         /// What `offer` printed.
         file: PathBuf,
-        /// The agreed price. An offer with another price is refused.
-        #[arg(long, value_name = "AMOUNT")]
-        price: Decimal,
+        #[command(flatten)]
+        deal: Deal,
         /// The account that buys [default: the key's].
         #[arg(long, visible_alias = "from", value_name = "ACCOUNT")]
         by: Option<String>,
@@ -61,8 +60,34 @@ pub(in crate::cli) enum Exchange {
         /// What `accept` printed.
         file: PathBuf,
         #[command(flatten)]
+        deal: Deal,
+        #[command(flatten)]
         signing: Signing,
     },
+}
+
+/// What a party has agreed to. The file comes from the other party, who could pass any other valid offer.
+#[derive(Debug, Args)]
+pub(in crate::cli) struct Deal {
+    #[command(flatten)]
+    lot: Lot,
+    /// The agreed price of the whole lot. An offer with another lot or price is refused.
+    #[arg(long, value_name = "AMOUNT")]
+    price: Decimal,
+}
+
+impl Deal {
+    fn check(&self, offer: &Offer) -> Result<()> {
+        let (token, quantity) = (&self.lot.token, self.lot.quantity()?);
+        ensure!(
+            offer.token == *token && offer.quantity == quantity,
+            "the offer is for {} of {}, not {quantity} of {token}",
+            offer.quantity,
+            offer.token
+        );
+        ensure!(offer.price == self.price, "the offer's price is {}, not {}", offer.price, self.price);
+        Ok(())
+    }
 }
 
 impl Exchange {
@@ -71,7 +96,7 @@ impl Exchange {
             Self::Offer { lot, to, price, owner } => {
                 let wallet = Wallet { now: true, ..owner.wallet()? };
                 price.positive_units(wallet.node.coin()?.charter.decimals).context("--price")?;
-                let (to, quantity) = (wallet.node.account(&to)?, lot.quantity()?);
+                let (to, quantity) = (wallet.node.payee(&to)?, lot.quantity()?);
                 let transfer = wallet.sign(Order::TokenTransfer {
                     token: lot.token,
                     to,
@@ -85,27 +110,33 @@ impl Exchange {
                 let (node, [transfer]) = (Lookup(&connection), read(&file, "offer")?);
                 Ok(writeln!(out, "{}", terms(node, &checked(node, &transfer)?)?)?)
             }
-            Self::Accept { file, price, by, signing } => {
-                accept(out, &Wallet::new(&signing)?.acting_for(by.as_deref())?, &file, price)
+            Self::Accept { file, deal, by, signing } => {
+                accept(out, &Wallet::new(&signing)?.acting_for(by.as_deref())?, &file, &deal)
             }
-            Self::Settle { file, signing } => settle(out, &Wallet::new(&signing)?, &file),
+            Self::Settle { file, deal, signing } => settle(out, &Wallet::new(&signing)?, &file, &deal),
         }
     }
 }
 
-fn accept(out: &mut dyn Write, wallet: &Wallet<'_>, file: &Path, price: Decimal) -> Result<()> {
+fn accept(out: &mut dyn Write, wallet: &Wallet<'_>, file: &Path, deal: &Deal) -> Result<()> {
     let [transfer] = read(file, "offer")?;
     let offer = checked(wallet.node, &transfer)?;
     ensure!(offer.buyer == wallet.account(), "the offer is for another account, {}", offer.buyer);
-    ensure!(offer.price == price, "the offer's price is {}, not {price}", offer.price);
+    deal.check(&offer)?;
     eprintln!("{}", terms(wallet.node, &offer)?);
+    eprintln!(
+        "the payment is valid until {}, with the transfer id {}",
+        utc(offer.payment_expires_ms()),
+        offer.tid()
+    );
     print(out, &[transfer, offer.payment().sign(&wallet.key, &offer.transfer.signer)])
 }
 
-fn settle(out: &mut dyn Write, wallet: &Wallet<'_>, file: &Path) -> Result<()> {
+fn settle(out: &mut dyn Write, wallet: &Wallet<'_>, file: &Path, deal: &Deal) -> Result<()> {
     let [transfer, payment] = read(file, "accept")?;
     let offer = checked(wallet.node, &transfer)?;
     ensure!(offer.transfer.signer == wallet.key.public_key(), "the offer was signed with another key");
+    deal.check(&offer)?;
     let paid = offer.check_payment(&Transaction::from_proto(payment.clone())?);
     paid.map_err(|problem| anyhow!("the payment is refused: {problem}"))?;
     wallet.submit(out, vec![transfer, payment])

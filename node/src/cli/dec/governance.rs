@@ -106,7 +106,7 @@ impl Governance {
                 let wallet = signer.wallet()?;
                 let default =
                     (pool == CoinPool::Foundation).then_some(wallet.node.coin()?.charter.consortium);
-                let to = wallet.node.optional_account(to.as_deref())?.or(default);
+                let to = to.map(|to| wallet.node.payee(&to)).transpose()?.or(default);
                 let to = to.with_context(|| format!("a payout from the {pool} pool needs --to"))?;
                 wallet.send(out, Command::Payout { pool, to, amount })
             }

@@ -2,9 +2,11 @@
 
 use std::path::Path;
 
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, ensure};
 use ledger_types::{AddressPrefix, NetworkId, PublicKey};
-use txfamilies::dec::{AccountId, Alias, Coin, DecRecord, RecordKind, RecordName, Signers, Token, TokenId};
+use txfamilies::dec::{
+    AccountId, Alias, Coin, DecRecord, RecordKind, RecordName, Signers, Target, Token, TokenId,
+};
 
 use crate::cli::client::Connection;
 use crate::cli::item::{bytes_at, text_at};
@@ -56,6 +58,21 @@ impl Lookup<'_> {
         let account = alias.account.with_context(|| format!("the alias {name:?} is disabled"))?;
         eprintln!("{name:?} is {account}");
         Ok(account)
+    }
+
+    /// An account that is to receive coins or tokens. The ids of targets and aliases look like accounts, but have no key,
+    /// so whatever they receive is lost.
+    pub(super) fn payee(self, name: &str) -> Result<AccountId> {
+        let id = self.account(name)?;
+        ensure!(
+            self.record::<Target>(&RecordName::Target(id))?.is_none(),
+            "{id} is a target, not an account; use `dgt dec buy` to pay for it"
+        );
+        ensure!(
+            self.record::<Alias>(&RecordName::Alias(id))?.is_none(),
+            "{id} is the id of an alias, not an account; use the alias's name"
+        );
+        Ok(id)
     }
 
     pub(super) fn optional_account(self, name: Option<&str>) -> Result<Option<AccountId>> {

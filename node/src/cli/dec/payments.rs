@@ -80,11 +80,11 @@ impl Payments {
         match self {
             Self::Send { to, amount, owner } => {
                 let wallet = owner.wallet()?;
-                wallet.send(out, Order::Pay { to: wallet.node.account(&to)?, amount, purchase: None })
+                wallet.send(out, Order::Pay { to: wallet.node.payee(&to)?, amount, purchase: None })
             }
             Self::Hold { name, payee, amount, until, arbiter, owner } => {
                 let wallet = owner.wallet()?;
-                let payee = wallet.node.account(&payee)?;
+                let payee = wallet.node.payee(&payee)?;
                 let arbiter = wallet.node.optional_account(arbiter.as_deref())?;
                 wallet.send(out, Order::Hold { name, payee, amount, until_ms: until, arbiter })
             }
@@ -96,7 +96,7 @@ impl Payments {
             }
             Self::Faucet { to, amount, key } => {
                 let wallet = key.wallet()?;
-                wallet.send(out, Command::Faucet { to: wallet.node.account(&to)?, amount })
+                wallet.send(out, Command::Faucet { to: wallet.node.payee(&to)?, amount })
             }
         }
     }

@@ -119,12 +119,12 @@ impl Tokens {
             }
             Self::Mint { lot, to, owner } => {
                 let wallet = owner.wallet()?;
-                let to = wallet.account_or_own(to.as_deref())?;
+                let to = to.map_or_else(|| Ok(wallet.account()), |to| wallet.node.payee(&to))?;
                 wallet.send(out, Order::TokenMint { quantity: lot.quantity()?, token: lot.token, to })
             }
             Self::Transfer { lot, to, owner } => {
                 let wallet = owner.wallet()?;
-                let (to, quantity) = (wallet.node.account(&to)?, lot.quantity()?);
+                let (to, quantity) = (wallet.node.payee(&to)?, lot.quantity()?);
                 wallet.send(out, Order::TokenTransfer { token: lot.token, to, quantity, price: None })
             }
             Self::Burn { lot, owner } => {

@@ -31,7 +31,8 @@ impl Payload {
     fn outputs(&self, by: AccountId) -> Vec<RecordName> {
         let approvals = self.tid.iter().cloned().map(PayoutApprovals);
         match &self.command {
-            Command::Emission(_) | Command::Appoint(_) => vec![Coin, CoinVotes],
+            Command::Emission(_) => vec![Coin, CoinVotes],
+            Command::Appoint(new) => new.admin.into_iter().map(Account).chain([Coin, CoinVotes]).collect(),
             Command::Payout { to, .. } => approvals.chain([Coin, Account(*to)]).collect(),
             Command::CancelPayout => approvals.collect(),
             Command::Faucet { to, .. } => vec![Coin, Account(*to)],

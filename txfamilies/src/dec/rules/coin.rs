@@ -9,7 +9,7 @@ use crate::dec::book::{Applied, Book};
 use crate::dec::command::{Appointment, Charter, CoinPool};
 use crate::dec::decimal::Decimal;
 use crate::dec::names::AccountId;
-use crate::dec::records::{Coin, SpendLimits};
+use crate::dec::records::{Account, Coin, SpendLimits};
 use crate::dec::violation::{Violation, require};
 
 /// A percentage with this many decimals is a number of millionths.
@@ -87,6 +87,12 @@ pub(super) fn appoint(book: &mut Book<'_>, appointment: &Appointment) -> Applied
             current.clone_from(new);
             board.appoint(new);
         }
+    }
+    // The outgoing admin may have frozen its successor, whom nobody could unfreeze afterwards.
+    if let Some(admin) = appointment.admin
+        && let Some(account) = book.get::<Account>(&RecordName::Account(admin))?
+    {
+        book.put(Account { is_frozen: false, ..account })?;
     }
     book.put(coin)
 }

@@ -20,7 +20,7 @@ use super::payload::{Payload, VERBS};
 use super::violation::require;
 
 /// How far a client's clock may be ahead of the block's time.
-const CLOCK_SKEW_MS: u64 = 300_000;
+pub(super) const CLOCK_SKEW_MS: u64 = 300_000;
 
 #[derive(Clone, Copy, Debug)]
 pub struct Dec;

@@ -118,7 +118,7 @@ fn strangers_using_ones_transfer_id() {
     world.key(MALLORY, Command::Cancel).tid("t").commits();
     world.key(MALLORY, Command::Cancel).by(CONSORTIUM).tid("t").breaks(&Rule::NotASigner);
     world.key(MALLORY, Command::CancelPayout).tid("t").breaks(&Rule::NotASigner);
-    world.key(2, Command::Cancel).by(CONSORTIUM).tid("t").breaks(&Rule::NothingToCancel { tid: label("t") });
+    world.key(2, Command::Cancel).by(CONSORTIUM).tid("t").commits();
     world.key(1, pay(BOB, 10)).by(CONSORTIUM).tid("t").commits();
     assert_eq!(world.coins(BOB), 10);
 }
@@ -319,4 +319,61 @@ fn a_frozen_seller() {
     world.key(BOB, Command::Invoice { target, invoice }).commits();
     let buy = Order::Pay { to: id(BOB), amount: 1.into(), purchase: Some(Purchase { target, number: None }) };
     world.key(ALICE, buy).breaks(&Rule::Frozen { account: id(BOB) });
+}
+
+#[test]
+fn a_rejected_retry_posted_after_the_approval_is_cancelled() {
+    let payout = Command::Payout { pool: CoinPool::Sale, to: id(BOB), amount: 10.into() };
+    for (by, command, cancel) in
+        [(Some(id(CONSORTIUM)), pay(BOB, 10).into(), Command::Cancel), (None, payout, Command::CancelPayout)]
+    {
+        let mut world = World::funded();
+        let approval = Payload { by, valid: 86_400, ..world.key(0, command).tid("t").payload };
+        world.post(0, &approval).commits();
+        world.post(0, &approval).breaks(&Rule::ApprovedTwice);
+        world.post(0, &Payload { command: cancel, ..approval.clone() }).commits();
+        world.now_ms += DAY_MS;
+        world.post(0, &approval).breaks(&Rule::Cancelled);
+        world.post(1, &approval).commits();
+        assert_eq!(world.coins(BOB), 0);
+        world.post(0, &Payload { timestamp_ms: approval.timestamp_ms + 1, ..approval }).commits();
+        assert_eq!(world.coins(BOB), 10);
+    }
+}
+
+#[test]
+fn a_rejected_first_approval_posted_after_its_cancellation() {
+    let mut world = World::funded();
+    let approval = world.key(0, pay(BOB, 150)).by(CONSORTIUM).tid("t").payload;
+    world.post(0, &approval).breaks(&Rule::BalanceTooLow { has: 100.into(), needs: 150.into() });
+    // An older cancellation must not undo a newer one.
+    for timestamp_ms in [world.now_ms, world.now_ms - 1] {
+        world.post(0, &Payload { command: Command::Cancel, timestamp_ms, ..approval.clone() }).commits();
+    }
+    world.key(BOB, Command::Faucet { to: id(CONSORTIUM), amount: 50.into() }).commits();
+    world.post(0, &approval).breaks(&Rule::Cancelled);
+}
+
+#[test]
+fn the_next_admin_frozen_between_two_votes() {
+    let mut world = World::funded();
+    let appoint = Command::Appoint(Appointment { admin: Some(id(BOB)), ..Appointment::default() });
+    world.key(0, appoint.clone()).commits();
+    world.key(ADMIN, freeze(BOB)).commits();
+    world.key(0, appoint.clone()).commits();
+    world.key(BOB, pay(ALICE, 1)).breaks(&Rule::Frozen { account: id(BOB) });
+    world.key(1, appoint).commits();
+    world.key(BOB, freeze(ADMIN)).commits();
+}
+
+#[test]
+fn a_label_that_versions_of_unicode_classify_differently() {
+    for (tid, shown) in
+        [("a-1_.", "a-1_."), ("é\u{10940}", r#""\u{e9}\u{10940}""#), ("a \"\n", r#""a \"\n""#)]
+    {
+        let mut world = World::funded();
+        world.key(ALICE, Command::Cancel).tid(tid).commits();
+        let rejection = world.key(ALICE, pay(BOB, 1)).tid(tid).outcome();
+        assert_eq!(rejection, Err(format!("The transfer id {shown} has already been used")));
+    }
 }

@@ -63,3 +63,10 @@ fn the_seller_refuses_any_other_payment() {
         assert_eq!(offer.check_payment(&signed(BOB, &payment)), Err(problem));
     }
 }
+
+#[test]
+fn an_offer_may_be_dated_at_most_300_s_ahead() {
+    let ahead = |ms| read(&Payload { timestamp_ms: DAY_MS + ms, valid: 86_400, ..transfer() });
+    assert_eq!(ahead(300_000_u64).unwrap().payment_expires_ms(), DAY_MS + 3_900_000);
+    assert_eq!(ahead(300_001).err(), Some("its timestamp is more than 300 s in the future"));
+}

@@ -39,7 +39,14 @@ impl Generator {
             Command::Open { .. } => (Some(account), None),
             _ => (None, None),
         };
-        let signer = self.pick(entitled.unwrap_or_default()).unwrap_or(account);
+        let mut entitled = entitled.unwrap_or_default();
+        if let Some(proposal) = tid.clone().and_then(|tid| model.proposals.get(&(by, tid)))
+            && command == proposal.command
+            && !self.once_in(8)
+        {
+            entitled.retain(|signer| !proposal.signers.contains(signer));
+        }
+        let signer = self.pick(entitled).unwrap_or(account);
         let age_ms = if self.once_in(40) { 3_600_000 + self.below(2) } else { 0 };
         let payload = Payload { by, tid, now: self.once_in(20), ..Payload::new(command, *now_ms - age_ms) };
         (key_of(self.mostly(signer)), payload)
@@ -47,14 +54,14 @@ impl Generator {
 
     /// The acting account, the command and its transfer id; `None` if the state has nothing for the drawn kind.
     fn draw(&mut self, model: &Model, now_ms: u64) -> Option<(AccountId, Command, Option<Label>)> {
-        if self.once_in(4) {
+        if self.once_in(3) {
             let ((payer, tid), proposal) = self.pick(&model.proposals)?;
             let cancel = if payer.is_some() { Command::Cancel } else { Command::CancelPayout };
-            let command = if self.once_in(5) { cancel } else { proposal.command.clone() };
+            let command = if self.once_in(7) { cancel } else { proposal.command.clone() };
             return Some((payer.unwrap_or(id(0)), command, Some(tid.clone())));
         }
         let (account, command) = self.command(model, now_ms)?;
-        Some((account, command, (!self.once_in(6)).then(|| self.name(150))))
+        Some((account, command, (!self.once_in(10)).then(|| self.name(150))))
     }
 
     fn command(&mut self, model: &Model, now_ms: u64) -> Option<(AccountId, Command)> {
@@ -63,7 +70,7 @@ impl Generator {
         let kind = match model.assets.len() {
             0 if !self.once_in(5) => 0,
             1..8 if !self.once_in(5) => 1 + self.below(2),
-            _ => self.below(36),
+            _ => self.below(41),
         };
         Some(match kind {
             0 => {
@@ -75,7 +82,10 @@ impl Generator {
             4 => (anyone, self.pick(model.votes.values())?.0.clone()),
             5 => {
                 let (issuers, signers) = (self.maybe(Self::signers), self.maybe(Self::signers));
-                (anyone, Command::Appoint(Appointment { admin: Some(to), issuers, signers }))
+                (
+                    anyone,
+                    Command::Appoint(Appointment { admin: Some(self.often_shared(model)), issuers, signers }),
+                )
             }
             6 | 7 => (
                 anyone,
@@ -88,20 +98,21 @@ impl Generator {
             }
             11 => (anyone, Command::Cancel),
             12 => (id(CONSORTIUM), Order::Burn { amount }.into()),
-            13 => (
+            13..16 => (
                 admin,
                 Order::Govern { account: to, limit: self.options().limit, frozen: Some(self.once_in(6)) }
                     .into(),
             ),
-            14..22 => self.token_order(model).map(|(by, order)| (by, order.into()))?,
+            16..25 => self.token_order(model).map(|(by, order)| (by, order.into()))?,
             _ => self.coin_order(model, now_ms).map(|(by, order)| (by, order.into()))?,
         })
     }
 
     fn coin_order(&mut self, model: &Model, now_ms: u64) -> Option<(AccountId, Order)> {
-        let (by, to, amount, name) = (self.account(), self.account(), self.amount(2_000), self.name(3));
-        Some(match self.below(14) {
-            0 => (by, Order::Options(self.options())),
+        let (by, to, amount, name) =
+            (self.account(), self.often_shared(model), self.amount(2_000), self.name(3));
+        Some(match self.below(16) {
+            0 | 13 => (self.often_shared(model), Order::Options(self.options())),
             1 => {
                 let id = AccountId::of_target(&public(key_of(by)), &name);
                 let listing =
@@ -121,9 +132,12 @@ impl Generator {
                 let until_ms = now_ms
                     + self.pick([0, 5_000, 5_000, DAY_MS, DAY_MS, DAY_MS, 366 * DAY_MS])?
                     + self.below(2);
-                (by, Order::Hold { name, payee: to, amount, until_ms, arbiter: self.maybe(Self::account) })
+                (
+                    self.often_shared(model),
+                    Order::Hold { name, payee: to, amount, until_ms, arbiter: self.maybe(Self::account) },
+                )
             }
-            8..11 => {
+            8..13 => {
                 let ((payer, name), held) = self.pick(&model.holds)?;
                 let (how, payee) =
                     (self.pick([Settlement::Release, Settlement::Refund])?, self.mostly(held.payee));
@@ -135,7 +149,7 @@ impl Generator {
     }
 
     fn token_order(&mut self, model: &Model) -> Option<(AccountId, Order)> {
-        let (to, kind) = (self.account(), self.below(8));
+        let (to, kind) = (self.often_shared(model), self.below(8));
         if kind == 0 {
             let token: TokenId = format!("TK{}", self.below(5)).parse().unwrap();
             let kind = self.pick([TokenKind::Unique, TokenKind::Fungible { decimals: 3 }])?;
@@ -207,6 +221,13 @@ impl Generator {
 
     fn account(&mut self) -> AccountId {
         id(self.below(KEYS.into()) as u8)
+    }
+
+    /// Prefers accounts that need several approvals, so that every verb completes enough of them.
+    fn often_shared(&mut self, model: &Model) -> AccountId {
+        let is_shared = |account: &AccountId| model.signers(Some(*account)).is_some_and(|it| it.needed > 1);
+        let shared = self.pick((0..KEYS).map(id).filter(is_shared));
+        shared.filter(|_| self.once_in(2)).unwrap_or_else(|| self.account())
     }
 
     fn mostly(&mut self, right: AccountId) -> AccountId {

@@ -53,7 +53,7 @@ pub(super) struct Proposal {
     pub(super) command: Command,
     hold_number: Option<u64>,
     begun_ms: u64,
-    signers: BTreeSet<AccountId>,
+    pub(super) signers: BTreeSet<AccountId>,
 }
 
 #[derive(Clone, Copy)]
@@ -80,6 +80,8 @@ pub(super) struct Model {
     accounts: BTreeMap<AccountId, Terms>,
     aliases: BTreeMap<AccountId, bool>,
     used: BTreeMap<Transfer, u64>,
+    /// Each with its signer and timestamp.
+    cancellations: Vec<(Transfer, AccountId, u64)>,
     commands: u64,
     now_ms: u64,
 }
@@ -169,8 +171,18 @@ impl Model {
         need(self.used.get(&transfer).is_none_or(|ms| ms + WEEK_MS <= payload.timestamp_ms))?;
         let count = match command.verb() {
             "cancel" if needed == 1 => 1,
-            "cancel" => return self.proposals.get_mut(&transfer)?.signers.remove(&signer).then_some((1, 1)),
+            "cancel" => {
+                if let Some(proposal) = self.proposals.get_mut(&transfer) {
+                    proposal.signers.remove(&signer);
+                }
+                self.cancellations.push((transfer, signer, payload.timestamp_ms));
+                return Some((1, 1));
+            }
             _ => {
+                need(!self.cancellations.iter().any(|(cancelled, by, ms)| {
+                    let covers = cancelled.0 == payer && (payer.is_some() || cancelled.1 == *tid);
+                    covers && *by == signer && payload.timestamp_ms <= *ms
+                }))?;
                 let hold_number = match command {
                     Command::Order(Order::Settle { payer, name, .. }) => {
                         Some(self.holds.get(&(*payer, name.clone()))?.number)
@@ -209,6 +221,9 @@ impl Model {
                 charter.admin = new.admin.unwrap_or(charter.admin);
                 charter.issuers = valid(new.issuers.as_ref().unwrap_or(&charter.issuers))?;
                 charter.signers = valid(new.signers.as_ref().unwrap_or(&charter.signers))?;
+                if let Some(terms) = new.admin.and_then(|admin| self.accounts.get_mut(&admin)) {
+                    terms.is_frozen = false;
+                }
                 for transfer in self.proposals.clone().into_keys() {
                     let members = self.signers(transfer.0)?.members;
                     self.proposals.get_mut(&transfer)?.signers.retain(|signer| members.contains(signer));

@@ -55,7 +55,7 @@ fn the_family_agrees_with_the_model() {
     let one_key = ["account", "alias", "cancel", "faucet", "invoice", "pay", "target"];
     for verb in Dec.describe().commands {
         let Counts { rejected, executed, completed, .. } = counts[verb];
-        assert!(rejected >= 200 && executed >= 200 && (completed >= 50 || one_key.contains(verb)), "{verb}");
+        assert!(rejected >= 200 && executed >= 200 && (completed >= 200 || one_key.contains(verb)), "{verb}");
     }
     assert!(counts.values().map(|counts| counts.rejected).sum::<u64>() < NETWORKS * COMMANDS_PER_NETWORK / 2);
 }
