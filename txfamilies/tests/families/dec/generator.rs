@@ -111,7 +111,7 @@ impl Generator {
     fn coin_order(&mut self, model: &Model, now_ms: u64) -> Option<(AccountId, Order)> {
         let (by, to, amount, name) =
             (self.account(), self.often_shared(model), self.amount(2_000), self.name(3));
-        Some(match self.below(16) {
+        Some(match self.below(18) {
             0 | 13 => (self.often_shared(model), Order::Options(self.options())),
             1 => {
                 let id = AccountId::of_target(&public(key_of(by)), &name);
@@ -128,7 +128,7 @@ impl Generator {
                     Order::Pay { to: self.mostly(*owner), amount: invoice.price, purchase },
                 )
             }
-            5..8 => {
+            5..8 | 14 | 15 => {
                 let until_ms = now_ms
                     + self.pick([0, 5_000, 5_000, DAY_MS, DAY_MS, DAY_MS, 366 * DAY_MS])?
                     + self.below(2);
@@ -139,8 +139,8 @@ impl Generator {
             }
             8..13 => {
                 let ((payer, name), held) = self.pick(&model.holds)?;
-                let (how, payee) =
-                    (self.pick([Settlement::Release, Settlement::Refund])?, self.mostly(held.payee));
+                let how = if self.below(5) < 3 { Settlement::Release } else { Settlement::Refund };
+                let payee = self.mostly(held.payee);
                 let by = self.pick([*payer, payee].into_iter().chain(held.arbiter))?;
                 (by, Order::Settle { how, name: name.clone(), payer: *payer, payee, made_by: None })
             }
