@@ -63,6 +63,7 @@ function showPage() {
       el('a', { href: href(Object.keys(pages)[0]), 'aria-current': Object.hasOwn(pages, name) && 'page' }, label),
     ),
   );
+  searchForm.reset();
   const title = main.querySelector('h1');
   document.title = `${title?.textContent} · dgt`;
   title?.focus();
@@ -96,14 +97,16 @@ const searchField = {
   'aria-label': labels.search,
   required: true,
 };
-document.querySelector('header')?.append(
-  menu,
-  form('form.search', searchField, text => href('search', text)),
-  identity,
-);
+const searchForm = /** @type {HTMLFormElement} */ (form('form.search', searchField, text => href('search', text)));
+document.querySelector('header')?.append(menu, searchForm, identity);
 document.body.append(banner, main, el('footer', {}, version, link(urlOf('docs'), words.rest), shortcuts()));
 watch('status', ({ node }) => {
-  patch(identity, node.name, stateBadge(node));
+  patch(
+    identity,
+    el('b', {}, node.name),
+    node.network_state && el('small', {}, '· ', labels.network),
+    stateBadge(node),
+  );
   patch(version, fill(words.version, node.version, node.network_id.slice(0, 16)));
 });
 watch('outage', showOutage);

@@ -4,7 +4,7 @@ import { describeState } from '../families/all.js';
 import { accountAddress, isAccount } from '../families/dec.js';
 import { badge, href, id, idLink, link, text, time } from '../parts/inline.js';
 import { card, commands, curl, dgt, facts, heading, loading, note } from '../parts/layout.js';
-import { ROWS, list, pager } from '../parts/table.js';
+import { ROWS, list, pager, records } from '../parts/table.js';
 import { checks, labels, money as words } from '../words/en.js';
 import { amount, fill } from '../words/format.js';
 import { checkBar } from './check-bar.js';
@@ -61,7 +61,7 @@ async function content(visit) {
 async function payments(visit, path, head) {
   /** @type {Rest.BalanceChangeList} */
   const { data, paging } = await visit.get(`${path}/history`, { head, start: visit.query.start, limit: ROWS });
-  return list(
+  return records(
     data,
     [
       [labels.time, it => time(it.time_ms)],
@@ -77,7 +77,7 @@ async function payments(visit, path, head) {
 
 /** @type {(account: Rest.Account) => Content} */
 const holds = account =>
-  list(account.holds, [
+  records(account.holds, [
     [labels.name, it => text(it.name)],
     [words.amount, it => amount(it.amount), 'number'],
     [words.party, it => id(it.payee)],

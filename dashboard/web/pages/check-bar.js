@@ -76,7 +76,8 @@ export function checkBar(visit, question, ...checks) {
 
 /** @type {(verdict: Verdict) => Content} */
 export function showVerdict(verdict) {
-  if (verdict.result === 'invalid') return notice('bad', words.invalid, verdict.reason);
+  if (verdict.result === 'invalid')
+    return notice('bad', verdict.reason === reasons.epoch ? words.incomplete : words.invalid, verdict.reason);
   const { header, signers, transactionId, transaction, values } = verdict.claim;
   return [
     verdict.result === 'proven'

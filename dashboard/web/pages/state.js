@@ -9,7 +9,7 @@ import { el } from '../parts/dom.js';
 import { badge, blockLink, href, id, longText, signerLink, time } from '../parts/inline.js';
 import { valueList } from '../parts/items.js';
 import { card, commands, curl, dgt, facts, heading, loading, momentForm, note } from '../parts/layout.js';
-import { ROWS, list, pager } from '../parts/table.js';
+import { ROWS, pager, records } from '../parts/table.js';
 import { labels, ledger as words } from '../words/en.js';
 import { fill } from '../words/format.js';
 
@@ -85,8 +85,9 @@ async function rules(visit, head) {
       [words.proposals, !proposals.length && words.none],
     ),
     proposals.length > 0 &&
-      list(proposals, [
-        [words.proposals, it => longText(it.summary, 200), 'wide'],
+      records(proposals, [
+        [labels.action, it => longText(it.summary, 200), 'wide'],
+        [labels.status, it => fill(words.threshold, it.votes.filter(vote => vote.accepts).length, threshold || 1)],
         [
           labels.votes,
           it =>

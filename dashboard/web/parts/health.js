@@ -7,8 +7,9 @@ import { el } from './dom.js';
 import { badge, text, visible } from './inline.js';
 import { notice } from './layout.js';
 
-/** As in `dgt doctor`. */
-const CLOCK_TOLERANCE_MS = 500;
+// Both as in `dgt doctor`.
+export const CLOCK_TOLERANCE_MS = 500;
+export const LAG_TOLERANCE_BLOCKS = 100;
 /** @type {Record<string, Tone>} */
 const TONES = { STABLE: 'good', UNSTABLE: 'warn', WAIT: 'bad', INIT_WAIT: 'bad' };
 
@@ -20,6 +21,13 @@ export const stateBadge = node => badge(toneOf(node), node.network_state ?? word
 
 /** @type {(link: NodeStatus['links'][0]) => boolean} */
 export const hasWrongClock = link => Math.abs(link.clock_offset_ms ?? 0) > CLOCK_TOLERANCE_MS;
+
+/** @type {(node: NodeStatus, link: NodeStatus['links'][0]) => number} */
+export const blocksBehind = (node, link) =>
+  Math.max(0, Number(BigInt(node.final_height) - BigInt(link.final_height ?? node.final_height)));
+
+/** @type {(node: NodeStatus, link: NodeStatus['links'][0]) => boolean} */
+export const isLagging = (node, link) => link.is_up && blocksBehind(node, link) > LAG_TOLERANCE_BLOCKS;
 
 /** @type {(node: NodeStatus, validators: Validator[]) => Content} */
 export function health(node, validators) {
@@ -65,11 +73,15 @@ function arithmetic(node, validators) {
       return { name, up: all.filter(it => !down.has(it.validator)).length, needed: groupQuorum(all.length) };
     })
     .sort((a, b) => a.up - a.needed - (b.up - b.needed));
-  return `${total} ${fill(words.clusterQuorum, visible(weakest.name), weakest.up, weakest.needed)}`;
+  const cluster = [visible(weakest.name), weakest.up, weakest.needed];
+  return node.may_fail === null
+    ? fill(words.shortCluster, ...cluster, node.heard, node.validators)
+    : `${total} ${fill(words.clusterQuorum, ...cluster)}`;
 }
 
 /** @type {(node: NodeStatus) => Content} */
-function problems({ fault, catching_up, height, final_height, links, offenders, following, joining, leaving, change }) {
+function problems(node) {
+  const { fault, catching_up, height, final_height, links, offenders, following, joining, leaving, change } = node;
   /** @type {(tone: Tone, texts: string[], who: { name?: string, validator: string }[]) => Content} */
   const about = (tone, [title, fix], who) =>
     who.length > 0 && notice(tone, fill(title, who.map(it => visible(it.name ?? it.validator)).join(', ')), fix);
@@ -96,6 +108,11 @@ function problems({ fault, catching_up, height, final_height, links, offenders, 
       'warn',
       words.unlinked,
       links.filter(link => !link.is_up),
+    ),
+    about(
+      'warn',
+      words.lagging,
+      links.filter(link => isLagging(node, link)),
     ),
     about('warn', words.clocks, links.filter(hasWrongClock)),
     following?.sources.map(it => it.trouble && notice('warn', fill(words.source, it.source), text(it.trouble, 500))),

@@ -1,7 +1,8 @@
 // How transactions and state values appear on all pages.
 
 import { describePayload, describeState } from '../families/all.js';
-import { labels } from '../words/en.js';
+import { SETTINGS } from '../families/settings.js';
+import { labels, settingMeanings } from '../words/en.js';
 import { el } from './dom.js';
 import { href, id, idLink, link, signerLink, text } from './inline.js';
 import { list } from './table.js';
@@ -34,13 +35,17 @@ export const transactionList = (transactions, pager) =>
 /** @type {(value: string | null, show?: typeof text) => Content} */
 export const valueText = (value, show = text) => (value === null ? el('em', {}, labels.noValue) : show(value));
 
+/** @type {(address: string, name: string) => Content} */
+const meaningOf = (address, name) =>
+  address.startsWith(SETTINGS) && el('div', {}, el('small', {}, settingMeanings.get(name)));
+
 /** @type {(values: StateValue[], at?: string, pager?: Content) => Content} */
 export const valueList = (values, at, pager) =>
   list(
     values.map(it => ({ ...describeState(it), ...it })),
     [
       [labels.name, it => it.name && link(href('value', it.address, { at }), text(it.name, 48))],
-      [labels.value, it => valueText(it.value), 'wide'],
+      [labels.value, it => [valueText(it.value), meaningOf(it.address, it.name)], 'wide'],
       [labels.address, it => id(it.address, href('value', it.address, { at }))],
     ],
     pager,

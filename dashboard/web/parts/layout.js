@@ -2,7 +2,7 @@
 
 import { urlOf } from '../node/rest.js';
 import { frame as words } from '../words/en.js';
-import { fill } from '../words/format.js';
+import { TIME_ZONE, fill } from '../words/format.js';
 import { el, replace } from './dom.js';
 import { button, copyButton, link, text, visible } from './inline.js';
 
@@ -95,7 +95,7 @@ export const momentForm = (visit, label) =>
     'form.tools',
     { name: 'at', value: visit.query.at, placeholder: words.moment },
     at => visit.with({ at, start: null }),
-    label,
+    `${label} (${TIME_ZONE})`,
   );
 
 /** @type {(...parts: string[]) => HTMLElement} */

@@ -11,7 +11,9 @@ export const ROWS = 50;
 /** @type {<Row>(rows: Row[], columns: Column<Row>[]) => HTMLElement} */
 export function table(rows, columns) {
   const headings = columns.map(([name, , style = '']) => el(`th.${style}`, { scope: 'col' }, name));
-  const cells = rows.map(row => columns.map(([, cell, style = '']) => el(`td.${style}`, {}, cell(row))));
+  const cells = rows.map(row =>
+    columns.map(([name, cell, style = '']) => el(`td.${style}`, { 'data-label': name }, cell(row))),
+  );
   const [head, ...body] = [headings, ...cells].map(line => el('tr', {}, line));
   return el('div.scroll', {}, el('table', {}, el('thead', {}, head), el('tbody', {}, body)));
 }
@@ -41,6 +43,12 @@ export function list(rows, columns, pager = null) {
     footer(() => rows, turner, pager),
   );
 }
+
+/**
+ * A list that shows all of its columns on a phone, one below the other.
+ * @type {typeof list}
+ */
+export const records = (rows, columns, pager) => el('div.records', {}, list(rows, columns, pager));
 
 /** @type {(rows: () => unknown[], ...tools: Content[]) => HTMLElement} */
 export const footer = (rows, ...tools) =>

@@ -3,7 +3,7 @@
 import { labels, network as words } from '../words/en.js';
 import { duration, fill, number } from '../words/format.js';
 import { el } from './dom.js';
-import { hasWrongClock } from './health.js';
+import { CLOCK_TOLERANCE_MS, LAG_TOLERANCE_BLOCKS, blocksBehind, hasWrongClock, isLagging } from './health.js';
 import { badge, href, link, visible } from './inline.js';
 import { note } from './layout.js';
 import { table } from './table.js';
@@ -22,7 +22,7 @@ export function validatorTable(node, validators, views) {
       [labels.cluster, it => visible(it.cluster)],
       [labels.role, it => roleOf(node, it)],
       [labels.link, ({ peer, validator }) => (peer ? linkState(peer) : validator === node.name ? words.self : '–')],
-      [labels.behind, ({ peer }) => (peer?.final_height ? behind(node, peer.final_height) : '–'), 'number'],
+      [labels.behind, ({ peer }) => (peer?.final_height ? behind(node, peer) : '–'), 'number'],
       [
         labels.clock,
         ({ peer }) => {
@@ -37,7 +37,11 @@ export function validatorTable(node, validators, views) {
         'number',
       ],
     ]),
-    note(fill(words.columns, ended.length)),
+    note(
+      fill(words.columns, LAG_TOLERANCE_BLOCKS, duration(CLOCK_TOLERANCE_MS)),
+      ended.length > 0 && fill(words.missed, ended.length),
+    ),
+    !node.following && node.offenders.length === 0 && el('p', {}, words.noOffenders),
   ];
 }
 
@@ -53,5 +57,8 @@ const linkState = ({ is_up, trouble }) => [
   trouble && el('small.trouble', {}, visible(trouble)),
 ];
 
-/** @type {(node: NodeStatus, height: string) => string} */
-const behind = (node, height) => number(Math.max(0, Number(BigInt(node.final_height) - BigInt(height))));
+/** @type {(node: NodeStatus, link: NodeStatus['links'][0]) => Content} */
+function behind(node, link) {
+  const blocks = number(blocksBehind(node, link));
+  return isLagging(node, link) ? badge('warn', blocks) : blocks;
+}

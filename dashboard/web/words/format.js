@@ -32,6 +32,8 @@ export function duration(ms) {
   return unit.format(Number((ms / size).toFixed(Math.abs(ms / size) < 10 && size <= 1e3 ? 1 : 0)));
 }
 
+export const TIME_ZONE = LOCAL_TIME.resolvedOptions().timeZone;
+
 /** @type {(date: Date) => string} */
 export const localTime = date => LOCAL_TIME.format(date);
 

@@ -121,6 +121,14 @@ impl Browser {
         self
     }
 
+    /// Presses Tab until the focus is on a control that matches.
+    pub(crate) fn tab_to(&mut self, selector: &str) -> &mut Self {
+        let key = if selector.starts_with("header") { "Shift+Tab" } else { "Tab" };
+        let has_focus = format!("{selector}:focus-visible");
+        assert!((0..100).any(|_| self.press(key).count(&has_focus) == 1), "Tab does not reach {selector}");
+        self
+    }
+
     /// Types into the field that has the focus, and presses Enter.
     pub(crate) fn enter(&mut self, text: &str) -> &mut Self {
         self.chromium.call("Input.insertText", &json!({"text": text}));

@@ -139,12 +139,14 @@ fn with_64_validators_the_page_stays_small() {
     });
     let mut status = with(&network.status(), &troubles);
     status["links"][0]["clock_offset_ms"] = json!(-4_200);
+    status["links"][2]["final_height"] = json!("5");
     // If the screenshots took long, the page has given up on the silent stream and asks for the status.
     network.proxy.answer("/status", Reply::Json(json!({"data": {"node": status}})));
     network.proxy.send("status", &json!({"node": status}));
     browser.see("at block 9,000,000 of 10,012,000, 1,690 blocks a second. Time left: 10 min.");
     browser
         .until("/has a fault.*32 MiB.*Byzantine: c1-3.*clock differs on c1-2.*-4.2 sec/.test(probe.text())");
+    browser.see("Lagging: c1-4.");
     browser.screenshots("network-catching-up-with-faults");
 }
 

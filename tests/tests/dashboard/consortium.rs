@@ -33,7 +33,7 @@ fn a_network_is_browsed_verified_and_watched_through_failures() {
     println!("first paint after {} ms, first data after {} ms", times[0], times[1]);
     assert_eq!(browser.eval("isSecureContext"), false);
     watch_a_view(&mut browser);
-    browser.search("alice").click("Check").see("Consistent, but the keys are this node’s word.");
+    browser.search("alice").click("Check").see("Consistent, but this node supplied the keys.");
     browser.screenshots("value-consistent");
     browser.trust(&genesis(network.home(0), &network_file));
     ten_questions(&mut browser, &client, &sample);
@@ -95,6 +95,7 @@ fn ten_questions(browser: &mut Browser, client: &Client, sample: &Sample) {
     });
     ask("Who is down, behind, Byzantine, or has a wrong clock?", "check", &|it| {
         it.click("Network").until(r"probe.text().match(/(voter|leader) up 0 -?\d/g)?.length === 7");
+        it.see("No validator is known to be Byzantine.");
     });
     ask("Is my transaction final?", "", &|it| {
         it.search(&sample.payment[..9])
@@ -156,27 +157,21 @@ fn every_page(browser: &mut Browser, sample: &Sample) {
     browser.screenshots("block-rejections");
 }
 
-/// Presses Tab until the focus is on a control that matches.
-fn tab_to<'a>(browser: &'a mut Browser, selector: &str) -> &'a mut Browser {
-    let key = if selector.starts_with("header") { "Shift+Tab" } else { "Tab" };
-    let has_focus = format!("{selector}:focus-visible");
-    assert!((0..100).any(|_| browser.press(key).count(&has_focus) == 1), "Tab does not reach {selector}");
-    browser
-}
-
 fn by_keyboard(browser: &mut Browser, sample: &Sample) {
     browser.press("g b").see("Leader View Id");
     assert_eq!(browser.count("h1:focus"), 1);
     browser.press("j j k Enter").see("Who decided it");
-    tab_to(browser, "header [href='#/transactions']").press("Enter").see("open bob");
+    browser.tab_to("header [href='#/transactions']").press("Enter").see("open bob");
     browser.press("j Enter").see("What it changed");
-    tab_to(browser, ".primary").press("Enter").see("Consistent");
+    browser.tab_to(".primary").press("Enter").see("Consistent");
     browser.press("g s").see("Who votes on a change");
-    tab_to(browser, "[href='#/state/5b7349']").press("Enter").see("lunch --- / -X- / ---, P2-NEXT");
+    browser.tab_to("[href='#/state/5b7349']").press("Enter").see("lunch --- / -X- / ---, P2-NEXT");
     browser.press("j Enter").see("create game lunch");
     browser.search(&sample.large_batch).see("COMMITTED");
     browser.search("AB.ab1").see("c2-1, AB.ab1");
-    tab_to(browser, "header [href='#/check']").press("Enter").see("A proof from another node");
+    assert_eq!(browser.count("[type=search]:placeholder-shown"), 1);
+    browser.tab_to("header [href='#/money']").press("Enter").see("has not issued its coin");
+    browser.tab_to("header [href='#/check']").press("Enter").see("A proof from another node");
     browser.screenshots("check");
     browser.press("?").see("Next row");
     browser.screenshots("shortcuts");
@@ -199,9 +194,9 @@ fn lose_the_quorum(browser: &mut Browser, network: &mut Testnet) {
     browser.click("Resume");
     network.stop(6);
     browser.see(
-        " WAIT No quorum: writes are refused, reads still work. 6 of 8 validators are heard; 6 must vote.",
+        " WAIT No quorum: writes are refused, reads still work. Cluster c2 has 2 validators up and needs 3.",
     );
-    browser.see("c2 has 2 and needs 3");
+    browser.see("6 of 8 validators are heard");
     browser.screenshots("network-wait");
     let status = network.home(0).dgt(["status", "--url", network.client(0).url()]).ok();
     assert!(status.contains("\nstate      WAIT\n"), "{status}");
@@ -216,6 +211,7 @@ fn lose_the_node(browser: &mut Browser, network: &mut Testnet) {
     network.kill(0);
     browser.see("The node is unreachable. What you see is at least");
     assert_eq!(browser.count(".stale .health"), 1);
+    browser.until("!/healthy|STABLE/.test(probe.text())");
     browser.screenshots("network-unreachable");
     network.start_node(0);
     network.commit(1, &signed(&[set("back", 1)]));

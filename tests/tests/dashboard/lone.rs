@@ -187,7 +187,7 @@ fn proposals_and_replicas_are_shown() {
     lone.dgt("proposal create sawtooth.settings.vote.approval_threshold=2").ok();
     lone.dgt("proposal create example.fee=3").ok();
     browser.go("state").until(&format!(
-        "/2 of 2 votes.*propose example.fee = 3 {}.*accepts/.test(probe.text())",
+        "/2 of 2 votes.*propose example.fee = 3 1 of 2 votes {}.*accepts.*How many keys must accept/.test(probe.text())",
         &admin[..10]
     ));
     browser.screenshots("state-proposals");

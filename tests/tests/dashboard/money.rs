@@ -55,4 +55,9 @@ fn the_coin_accounts_and_payments_are_shown_with_exact_amounts() {
     browser.click("send").see("123,456,789.000000001 123,456,688.750000001");
     browser.go("state/c2939e").see(&format!("GOLD {alice} has 2.5"));
     browser.see("GOLD supply 2.5");
+
+    browser.tab_to("header [href='#/money']").press("Enter").see("Circulating");
+    browser.tab_to(&format!("[href='#/account/{bob}']")).press("Enter").see("Balance 100.25");
+    browser.tab_to(".primary").press("Enter").see("Consistent");
+    browser.press("j Enter").see("What it changed");
 }

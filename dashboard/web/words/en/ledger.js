@@ -95,3 +95,21 @@ export const families = {
     address: 'change the address to {2}',
   },
 };
+
+export const settingMeanings = new Map([
+  ['dgt.consensus.block_max_bytes', 'The largest size of a block'],
+  ['dgt.consensus.delta0_ms', 'The initial estimate of the network delay'],
+  ['dgt.consensus.delta_max_ms', 'The largest estimate of the network delay'],
+  ['dgt.dec.faucet', 'How many coins anyone can take from the sale pool at once'],
+  ['dgt.protocol', 'The version of the rules by which blocks are executed'],
+  ['dgt.state.keep_versions', 'How many states stay readable'],
+  ['dgt.topology', 'The committee: clusters, validators and their keys'],
+  ['sawtooth.consensus.algorithm.name', 'The consensus algorithm'],
+  ['sawtooth.consensus.algorithm.version', 'The version of the consensus algorithm'],
+  ['sawtooth.identity.allowed_keys', 'The keys that can change policies and roles'],
+  ['sawtooth.publisher.max_batches_per_block', 'The most batches in a block; 0 for no limit'],
+  ['sawtooth.settings.vote.approval_threshold', 'How many keys must accept a change'],
+  ['sawtooth.settings.vote.authorized_keys', 'The keys that can propose and vote'],
+  ['sawtooth.settings.vote.proposals', 'The open proposals'],
+  ['sawtooth.validator.transaction_families', 'The permitted transaction families'],
+]);

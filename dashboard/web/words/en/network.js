@@ -9,6 +9,7 @@ export const network = {
   cannotDecide: 'No quorum: writes are refused, reads still work.',
   heard: '{0} of {1} validators are heard; {2} must vote.',
   clusterQuorum: 'Clusters need their own quorum, too: {0} has {1} and needs {2}.',
+  shortCluster: 'Cluster {0} has {1} validators up and needs {2}. In all, {3} of {4} validators are heard.',
   replica: 'REPLICA',
   follows: 'This copy of the chain is at most {0} behind.',
   thisNode: 'This node, {0}, {1}.',
@@ -34,6 +35,7 @@ export const network = {
     'There is proof of conflicting signatures. Contact the member, or vote to remove the validator.',
   ],
   unlinked: ['No link to {0}.', 'Start the nodes that are down, or check their addresses and the firewall.'],
+  lagging: ['Lagging: {0}.', 'If the gap does not shrink, run “dgt doctor” there.'],
   clocks: ['The clock differs on {0}.', 'Check the time service (NTP) there and on this node.'],
   source: 'Cannot follow {0}:',
   pause: 'Pause',
@@ -56,7 +58,9 @@ export const network = {
   votes: 'voter',
   byzantine: 'Byzantine',
   columns:
-    'Behind: blocks, as reported once a second. Clock: ahead of this node’s. Missed: views without its vote, of the last {0}.',
+    'Behind: blocks, as reported once a second; up to {0} is normal. Clock: ahead of this node’s; up to {1} either way is normal.',
+  missed: ' Missed: views without its vote, of the last {0}.',
+  noOffenders: 'No validator is known to be Byzantine.',
 };
 
 export const rings = {
