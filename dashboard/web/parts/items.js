@@ -5,7 +5,7 @@ import { SETTINGS } from '../families/settings.js';
 import { labels, settingMeanings } from '../words/en.js';
 import { el } from './dom.js';
 import { href, id, idLink, link, signerLink, text } from './inline.js';
-import { list } from './table.js';
+import { list, records } from './table.js';
 
 /** @param {Rest.Transaction} transaction */
 export const summarize = ({ header, header_signature, payload }) => ({
@@ -41,7 +41,7 @@ const meaningOf = (address, name) =>
 
 /** @type {(values: StateValue[], at?: string, pager?: Content) => Content} */
 export const valueList = (values, at, pager) =>
-  list(
+  records(
     values.map(it => ({ ...describeState(it), ...it })),
     [
       [labels.name, it => it.name && link(href('value', it.address, { at }), text(it.name, 48))],

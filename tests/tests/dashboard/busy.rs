@@ -108,9 +108,13 @@ impl LargeNetwork {
             browser.until(&format!("document.querySelector('[href=\"#/block/{}\"]')", self.height));
             elements = elements.max(browser.count("*"));
         }
-        browser.chromium.call("HeapProfiler.collectGarbage", &json!({}));
-        let heap = browser.chromium.call("Runtime.getHeapUsage", &json!({}));
-        (heap["usedSize"].as_f64().unwrap() / 1e6, elements)
+        // The page may allocate between a collection and the reading, so the smallest reading counts.
+        let readings = (0..8).map(|_| {
+            browser.chromium.call("HeapProfiler.collectGarbage", &json!({}));
+            let heap = browser.chromium.call("Runtime.getHeapUsage", &json!({}));
+            heap["usedSize"].as_f64().unwrap() / 1e6
+        });
+        (readings.fold(f64::INFINITY, f64::min), elements)
     }
 }
 

@@ -20,6 +20,8 @@ fn the_network_file_proves_blocks_of_later_committees_and_after_a_rollback() {
     browser.go("").see("proposes block 3");
     browser.go("block/1").see("change the vote key to");
     browser.go("block/2").click("Check").see("Proven by");
+    let without_epochs = client.get(&format!("/blocks/{}/certificate?from_epoch=2", client.head().id));
+    browser.go("check").choose_file(without_epochs.to_string().as_bytes()).see("Incomplete");
 
     browser.leave();
     let block = client.get("/dag?start=0x2")["data"][0]["id"].take();

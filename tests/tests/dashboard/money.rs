@@ -59,5 +59,5 @@ fn the_coin_accounts_and_payments_are_shown_with_exact_amounts() {
     browser.tab_to("header [href='#/money']").press("Enter").see("Circulating");
     browser.tab_to(&format!("[href='#/account/{bob}']")).press("Enter").see("Balance 100.25");
     browser.tab_to(".primary").press("Enter").see("Consistent");
-    browser.press("j Enter").see("What it changed");
+    browser.tab_to("td [href^='#/transaction/']").press("Enter").see("What it changed");
 }
