@@ -88,7 +88,7 @@ fn ten_questions(browser: &mut Browser, client: &Client, sample: &Sample) {
         println!("{:>5} ms  {question}", began.elapsed().as_millis());
     };
     ask("Is my node healthy?", "check", &|it| {
-        it.click("Network").see("This node, c1-1, is healthy and votes.")
+        it.click("Network").see("This node, c1-1, is healthy and votes.");
     });
     ask("Can the network decide, and how many more nodes may fail?", "check", &|it| {
         it.click("Network").see("STABLE The network decides, and 1 more validator may fail. 8 of 8");
@@ -103,7 +103,7 @@ fn ten_questions(browser: &mut Browser, client: &Client, sample: &Sample) {
     });
     ask("  Why was my batch rejected?", "", &|it| it.search(&sample.rejected.0).see(&sample.rejected.1));
     ask("How fast is it now?", "check", &|it| {
-        it.click("Network").until(r"/\d tx.s Final after \d/.test(probe.text())")
+        it.click("Network").until(r"/\d tx.s Final after \d/.test(probe.text())");
     });
     ask("What was this value at that time, and who changed it?", &alice, &|it| {
         it.fill("[name=at]", date.as_str().unwrap()).see("alice Value 70 ");
@@ -115,7 +115,7 @@ fn ten_questions(browser: &mut Browser, client: &Client, sample: &Sample) {
         assert_eq!(it.eval("[...document.querySelectorAll('td .good')].map(it => it.textContent)"), names);
     });
     ask("Can I prove it without trusting this node?", &alice, &|it| {
-        it.click("Check").see("Proven by your network file.")
+        it.click("Check").see("Proven by your network file.");
     });
     ask("What are the rules, and who votes on a change?", "", &|it| {
         it.click("State").until(
