@@ -33,7 +33,8 @@ const NO_RULES: [&str; 4] = ["client.rs", "describe.rs", "memory.rs", "registry.
 const LATER_FAMILIES: [&str; 4] = ["dec", "identity", "topology", "xcert"];
 
 /// String literals that contain a space but appear in no rejection under protocol version 1.
-const NO_REJECTION: [&str; 7] = [
+const NO_REJECTION: [&str; 8] = [
+    "the bits of a double",
     "invariant: ",
     "the family panicked",
     "state could not be read: ",
