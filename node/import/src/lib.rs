@@ -1,0 +1,1 @@
+//! Reads rows of containers from CSV files.
