@@ -1,4 +1,4 @@
-//! Runs the recipe "Adding and removing nodes" of docs/containers.md under load.
+//! Runs the recipe "Adding and removing nodes" of docs/docker.md under load.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -11,7 +11,7 @@ use crate::{Over, is_skipped, new_batch};
 
 /// The Compose file and the commands of the recipe, with the test's ports and project name.
 fn recipe<const N: usize>(network: &Containers, fifth_port: u16) -> (String, [String; N]) {
-    let page = std::fs::read_to_string(workspace::root().join("docs/containers.md")).unwrap();
+    let page = std::fs::read_to_string(workspace::root().join("docs/docker.md")).unwrap();
     let section = page.split("\n## ").find(|section| section.starts_with("Adding and removing")).unwrap();
     let section = section
         .replace("http://c1-1:8108", &network.client(0).url().replace("127.0.0.1", "c1-1"))
