@@ -14,16 +14,36 @@ use modules::Modules;
 mod modules;
 
 /// The crates of the workspace that each crate may depend on, including its tests.
-const MAY_IMPORT: [(&str, &[&str]); 11] = [
+const MAY_IMPORT: [(&str, &[&str]); 14] = [
     ("ledger-types", &[]),
     ("ledger", &["ledger-types"]),
     ("txfamilies", &["ledger-types"]),
     ("consensus", &["ledger-types"]),
     ("genesis", &["ledger-types", "txfamilies"]),
+    ("query", &["ledger-types", "ledger", "txfamilies"]),
+    ("import", &["ledger-types", "txfamilies"]),
+    ("mirror", &["ledger-types", "txfamilies"]),
     ("dashboard", &[]),
     ("api", &["ledger-types", "ledger", "dashboard"]),
-    ("dgt", &["ledger-types", "ledger", "txfamilies", "consensus", "genesis", "api"]),
-    ("tests", &["ledger-types", "ledger", "txfamilies", "consensus", "genesis", "api", "dgt"]),
+    (
+        "dgt",
+        &["ledger-types", "ledger", "txfamilies", "consensus", "genesis", "api", "query", "import", "mirror"],
+    ),
+    (
+        "tests",
+        &[
+            "ledger-types",
+            "ledger",
+            "txfamilies",
+            "consensus",
+            "genesis",
+            "api",
+            "query",
+            "import",
+            "mirror",
+            "dgt",
+        ],
+    ),
     ("mutants", &["ledger-types", "mutated-consensus"]),
     ("mutated-consensus", &["ledger-types"]),
 ];
@@ -32,9 +52,12 @@ const MAY_IMPORT: [(&str, &[&str]); 11] = [
 const IS_GENERATED: &str = "tests/mutants/core";
 
 /// Libraries, and the only crates that may use them.
-const BELONG_TO: [(&[&str], &[&str]); 4] = [
+const BELONG_TO: [(&[&str], &[&str]); 7] = [
+    (&["rusqlite"], &["query"]),
+    (&["tokio-postgres"], &["mirror", "tests"]),
+    (&["tokio"], &["dgt", "api", "mirror", "tests"]),
     (&["heed", "rs_merkle", "jmt"], &["ledger"]),
-    (&["hyper", "hyper-util", "tokio", "tokio-tungstenite", "tokio-util"], &["dgt", "api", "tests"]),
+    (&["hyper", "hyper-util", "tokio-tungstenite", "tokio-util"], &["dgt", "api", "tests"]),
     (&["axum", "tower-http"], &["dgt", "api"]),
     // The tests' hostile process must speak the same link protocol.
     (&["libp2p"], &["dgt", "tests"]),
@@ -44,7 +67,7 @@ const BELONG_TO: [(&[&str], &[&str]); 4] = [
 const HAS_UNSAFE: &str = "ledger/src/store/env.rs";
 
 /// The source folders of the production crates.
-const PRODUCTION: [&str; 8] = [
+const PRODUCTION: [&str; 11] = [
     "ledger/types/src",
     "ledger/src",
     "txfamilies/src",
@@ -53,6 +76,9 @@ const PRODUCTION: [&str; 8] = [
     "dashboard/src",
     "api/src",
     "node/src",
+    "ledger/query/src",
+    "node/import/src",
+    "node/mirror/src",
 ];
 
 /// The folder whose type names need not be unique. Subcommands use the same names for their argument and output types,

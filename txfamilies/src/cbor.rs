@@ -27,6 +27,8 @@ pub(crate) enum Item<'a> {
     Negative(Int),
     /// A double, kept as raw bits to rule out floating-point arithmetic.
     Double(u64),
+    /// The bits of a 32-bit float. Only the encoder uses this variant.
+    Float(u32),
     Bool(bool),
     Null,
     Array(Vec<Item<'a>>),
@@ -72,16 +74,21 @@ pub(crate) fn read_payload(bytes: &[u8], protocol: Protocol) -> Result<Map<'_>, 
 /// Decodes a payload with all its nested values, and also accepts doubles. The result can be many times larger than the
 /// input, so the caller must limit the input's size.
 pub(crate) fn read_tree(bytes: &[u8]) -> Result<Map<'_>, InvalidCbor> {
-    CborReader { decoder: Decoder::new(bytes), lengths: Lengths::Any, is_tree: true }.whole()
+    CborReader::new(bytes).whole()
 }
 
-struct CborReader<'a> {
-    decoder: Decoder<'a>,
+pub(crate) struct CborReader<'a> {
+    pub(crate) decoder: Decoder<'a>,
     lengths: Lengths,
     is_tree: bool,
 }
 
 impl<'a> CborReader<'a> {
+    /// A reader for families that decode item by item. It accepts indefinite lengths.
+    pub(crate) fn new(bytes: &'a [u8]) -> Self {
+        Self { decoder: Decoder::new(bytes), lengths: Lengths::Any, is_tree: true }
+    }
+
     fn whole(mut self) -> Result<Map<'a>, InvalidCbor> {
         let map = self.map(DEPTH)?;
         if self.decoder.position() != self.decoder.input().len() {
@@ -107,7 +114,7 @@ impl<'a> CborReader<'a> {
 
     /// Whether an array or map has another element. Every element takes at least one byte, so even with a false, huge
     /// count, decoding stops at the end of the input.
-    fn has_next(&mut self, left: &mut Option<u64>) -> Result<bool, InvalidCbor> {
+    pub(crate) fn has_next(&mut self, left: &mut Option<u64>) -> Result<bool, InvalidCbor> {
         match left {
             Some(0) => Ok(false),
             Some(left) => {
@@ -148,7 +155,7 @@ impl<'a> CborReader<'a> {
         Ok(if self.is_tree { item } else { Item::Other })
     }
 
-    fn text(&mut self) -> Result<Cow<'a, str>, InvalidCbor> {
+    pub(crate) fn text(&mut self) -> Result<Cow<'a, str>, InvalidCbor> {
         match self.lengths {
             Lengths::Any if self.decoder.datatype()? == Type::StringIndef => {
                 Ok(Cow::Owned(self.decoder.str_iter()?.collect::<Result<String, _>>()?))
@@ -157,7 +164,7 @@ impl<'a> CborReader<'a> {
         }
     }
 
-    fn bytes(&mut self) -> Result<Cow<'a, [u8]>, InvalidCbor> {
+    pub(crate) fn bytes(&mut self) -> Result<Cow<'a, [u8]>, InvalidCbor> {
         match self.lengths {
             Lengths::Any if self.decoder.datatype()? == Type::BytesIndef => {
                 let mut whole = Vec::new();

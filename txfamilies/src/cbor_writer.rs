@@ -37,6 +37,7 @@ fn write(encoder: &mut Encoder<Vec<u8>>, item: &Item<'_>) -> Result<(), Error<In
         Item::Unsigned(number) => encoder.u64(*number)?.ok(),
         Item::Negative(number) => encoder.int(*number)?.ok(),
         Item::Double(bits) => encoder.f64(f64::from_bits(*bits))?.ok(),
+        Item::Float(bits) => encoder.f32(f32::from_bits(*bits))?.ok(),
         Item::Bool(value) => encoder.bool(*value)?.ok(),
         Item::Null => encoder.null()?.ok(),
         Item::Other => encoder.undefined()?.ok(),

@@ -11,7 +11,7 @@ use prost::Message as _;
 
 use crate::cbor::{Item, read_state};
 use crate::topology::{self, Declaration};
-use crate::{bgt, dec, identity, intkey, settings, xcert, xo};
+use crate::{bgt, container, dec, identity, intkey, settings, xcert, xo};
 
 /// How many entries of a policy are described.
 const POLICY_ENTRIES: usize = 5;
@@ -20,6 +20,7 @@ const POLICY_ENTRIES: usize = 5;
 pub fn transaction(family: &str, version: &str, payload: &[u8]) -> Option<String> {
     let text = match (family, version) {
         ("bgt", "1.0") => of_bgt(&bgt::Payload::decode(payload, Protocol::NEWEST).ok()?),
+        (container::FAMILY, "1.0") => container::Payload::decode(payload).ok()?.to_string(),
         ("dec", "1.0") => dec::Payload::decode(payload).ok()?.to_string(),
         ("intkey", "1.0") => of_intkey(&intkey::Payload::decode(payload, Protocol::NEWEST).ok()?),
         ("xo", "1.0") => of_xo(&xo::Payload::decode(payload).ok()?),
@@ -43,12 +44,13 @@ pub fn transaction(family: &str, version: &str, payload: &[u8]) -> Option<String
 
 /// Describes the value at an address, or returns `None` if the family is unknown or the value invalid.
 pub fn state(address: &Address, value: &[u8]) -> Option<String> {
-    let address = address.to_string();
-    let (family, parts): (_, Vec<String>) = match address.get(..6)? {
+    let hex = address.to_string();
+    let (family, parts): (_, Vec<String>) = match hex.get(..6)? {
         bgt::NAMESPACE => {
             let wallets = bgt::decode_wallets(value).ok()?;
             ("bgt", wallets.iter().map(|(name, wallet)| holds(name, wallet.decimals)).collect())
         }
+        container::NAMESPACE => (container::FAMILY, vec![container::describe_state(address, value)?]),
         dec::NAMESPACE => ("dec", vec![dec::DecRecord::decode(value).ok()?.to_string()]),
         intkey::NAMESPACE => {
             let number = |item| if let Item::Unsigned(number) = item { Some(number) } else { None };
@@ -59,7 +61,7 @@ pub fn state(address: &Address, value: &[u8]) -> Option<String> {
             let entries = Setting::decode(value).ok()?.entries;
             ("settings", entries.iter().map(|it| format!("{} = {:?}", word(&it.key), it.value)).collect())
         }
-        identity::NAMESPACE if address.starts_with(POLICY_PREFIX) => {
+        identity::NAMESPACE if hex.starts_with(POLICY_PREFIX) => {
             ("identity", PolicyList::decode(value).ok()?.policies.iter().map(of_policy).collect())
         }
         identity::NAMESPACE => {

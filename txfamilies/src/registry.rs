@@ -3,6 +3,7 @@
 use ledger_types::family::{FamilyDescription, FamilyRegistry, TransactionFamily};
 
 use crate::bgt::Bgt;
+use crate::container::ContainerFamily;
 use crate::dec::Dec;
 use crate::identity::IdentityFamily;
 use crate::intkey::Intkey;
@@ -18,8 +19,8 @@ pub fn registry() -> Registry {
     Registry
 }
 
-static FAMILIES: [&dyn TransactionFamily; 8] =
-    [&SettingsFamily, &Bgt, &Intkey, &Xo, &TopologyFamily, &IdentityFamily, &Xcert, &Dec];
+static FAMILIES: [&dyn TransactionFamily; 9] =
+    [&SettingsFamily, &Bgt, &Intkey, &Xo, &TopologyFamily, &IdentityFamily, &Xcert, &Dec, &ContainerFamily];
 
 impl FamilyRegistry for Registry {
     fn find(&self, name: &str, version: &str) -> Option<&dyn TransactionFamily> {
@@ -51,6 +52,6 @@ mod tests {
         }
         assert!(registry().find("", "1.0").is_none());
         assert!(registry().find("Intkey", "1.0").is_none());
-        assert_eq!(registry().describe_all().len(), 8);
+        assert_eq!(registry().describe_all().len(), 9);
     }
 }

@@ -20,7 +20,7 @@ use crate::shared::{ApiContext, Pin};
 /// may end early.
 const CHUNK: usize = 16;
 
-type Value = (Address, Bytes);
+type AddressedValue = (Address, Bytes);
 
 /// `GET /state`.
 pub(crate) async fn list(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
@@ -30,8 +30,10 @@ pub(crate) async fn list(State(shared): State<Arc<ApiContext>>, call: Call) -> A
             let pin = shared.pin(call.query.head()?, ErrorKind::BlockNotFound)?;
             let prefix = parse_prefix(call.query.get("address").unwrap_or_default())?;
             let page = page_under(shared, &call, prefix, pin, &request)?;
-            let shape =
-                |(address, value): &Value| StateShape { address: *address, data: Base64(value.clone()) };
+            let shape = |(address, value): &AddressedValue| StateShape {
+                address: *address,
+                data: Base64(value.clone()),
+            };
             let shapes = page.items().iter().map(shape).collect();
             Ok(page.respond(shapes, &call, &request, pin.id))
         })
@@ -45,7 +47,7 @@ pub(super) fn page_under(
     prefix: AddressPrefix,
     pin: Pin,
     request: &PageRequest,
-) -> ApiResult<Page<Value>> {
+) -> ApiResult<Page<AddressedValue>> {
     let reverse = call.query.order("default")? == SortOrder::Reversed;
     let all = StateQuery { prefix, height: pin.height, start: None, reverse, limit: CHUNK + 1 };
     page_of_values(shared, &all, request)
@@ -53,7 +55,11 @@ pub(super) fn page_under(
 
 /// # Errors
 /// `PagingInvalid` if the page starts at an address that is not in the list.
-fn page_of_values(shared: &ApiContext, all: &StateQuery, request: &PageRequest) -> ApiResult<Page<Value>> {
+fn page_of_values(
+    shared: &ApiContext,
+    all: &StateQuery,
+    request: &PageRequest,
+) -> ApiResult<Page<AddressedValue>> {
     let Some(text) = request.start() else {
         return Ok(Page::collect(Values::of(shared, all.clone()), request)?);
     };
@@ -85,7 +91,7 @@ pub(crate) async fn fetch(State(shared): State<Arc<ApiContext>>, call: Call) -> 
     Ok(Envelope::data(Base64(value)).head(pin.id).link(link).ok())
 }
 
-impl Listed for Value {
+impl Listed for AddressedValue {
     fn position(&self) -> String {
         self.0.to_string()
     }
@@ -101,7 +107,7 @@ struct Values<'a> {
     /// The query for the next chunk. Its limit is one more than a chunk: the extra value tells where the next chunk
     /// begins.
     next: Option<StateQuery>,
-    read: std::vec::IntoIter<Value>,
+    read: std::vec::IntoIter<AddressedValue>,
 }
 
 impl<'a> Values<'a> {
@@ -111,7 +117,7 @@ impl<'a> Values<'a> {
 }
 
 impl Iterator for Values<'_> {
-    type Item = Result<Value, ReadError>;
+    type Item = Result<AddressedValue, ReadError>;
 
     fn next(&mut self) -> Option<Self::Item> {
         if let Some(value) = self.read.next() {

@@ -13,6 +13,13 @@ impl Address {
     pub fn from_parts(namespace: &str, key: &str) -> Result<Self, ParseIdError> {
         format!("{namespace}{key}").parse()
     }
+
+    /// The first `len` bytes, or all if there are fewer.
+    pub fn prefix(mut self, len: usize) -> AddressPrefix {
+        let len = len.min(Self::LEN);
+        self.0[len..].fill(0);
+        AddressPrefix { bytes: self.0, len: len as u8 }
+    }
 }
 
 /// The first 0 to 35 bytes of addresses. The empty prefix covers every address. Prefixes are ordered by their

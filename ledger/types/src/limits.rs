@@ -13,6 +13,10 @@ pub const NONCE_BYTES: usize = 256;
 pub const FAMILY_NAME_BYTES: usize = 128;
 pub const FAMILY_VERSION_BYTES: usize = 32;
 pub const STATE_VALUE_BYTES: usize = 1024 * 1024;
+/// From protocol 2 on, a batch with more state changes is rejected, and a block with this many takes no further batch.
+pub const STATE_CHANGES: usize = 10_000;
+/// Like [`STATE_CHANGES`], for the total size of the written values. A small transaction can rewrite a large value.
+pub const STATE_CHANGE_BYTES: usize = 16 * 1024 * 1024;
 /// The maximum number of bytes a block's entries can have, so no batch can be larger.
 pub const BLOCK_BYTES: usize = 8 * 1024 * 1024;
 /// The maximum number of bytes of all batches in the pool together.

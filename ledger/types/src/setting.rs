@@ -28,6 +28,8 @@ pub const DELTA_MAX_MS: &str = "dgt.consensus.delta_max_ms";
 pub const RETAIN_HEIGHTS: &str = "dgt.consensus.retain_heights";
 /// The maximum number of coins that the dec faucet pays at once. If unset or 0, the faucet is disabled.
 pub const DEC_FAUCET: &str = "dgt.dec.faucet";
+/// The public keys that may alter and drop any container, comma-separated.
+pub const CONTAINER_ADMINS: &str = "dgt.container.admins";
 /// How many versions of the state are kept.
 pub const KEEP_VERSIONS: &str = "dgt.state.keep_versions";
 /// The rules by which the next block is executed ([`Protocol`](crate::Protocol)).

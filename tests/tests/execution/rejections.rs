@@ -30,10 +30,11 @@ const SOURCES: [&str; 5] = [
 const NO_RULES: [&str; 4] = ["client.rs", "describe.rs", "memory.rs", "registry.rs"];
 
 /// The folders of families that protocol version 1 does not have. Their own tests compare their messages.
-const LATER_FAMILIES: [&str; 4] = ["dec", "identity", "topology", "xcert"];
+const LATER_FAMILIES: [&str; 5] = ["container", "dec", "identity", "topology", "xcert"];
 
 /// String literals that contain a space but appear in no rejection under protocol version 1.
-const NO_REJECTION: [&str; 8] = [
+const NO_REJECTION: [&str; 9] = [
+    " public keys, separated by commas",
     "the bits of a double",
     "invariant: ",
     "the family panicked",

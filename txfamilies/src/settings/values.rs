@@ -45,6 +45,7 @@ pub fn check_value(key: &str, value: &str, protocol: Protocol) -> Result<(), Str
             setting::PROTOCOL => return check_raised(value, protocol),
             setting::TRANSACTION_FAMILIES => return parse_families(value).map(drop),
             setting::DEC_FAUCET => return check_integer(key, value, &(0..=u64::MAX)),
+            setting::CONTAINER_ADMINS => return check_admins(key, value),
             // 0 means no limit, as in Sawtooth.
             setting::MAX_BATCHES_PER_BLOCK => return check_integer(key, value, &(0..=BATCHES)),
             _ => {}
@@ -99,6 +100,14 @@ fn check_authorized_keys(value: &str) -> Result<(), String> {
         return Err("authorized_keys must not be empty.".to_owned());
     }
     Ok(())
+}
+
+fn check_admins(key: &str, value: &str) -> Result<(), String> {
+    let are_keys = authorized_keys(value).all(|admin| admin.parse::<PublicKey>().is_ok());
+    match are_keys && authorized_keys(value).count() <= AUTHORIZED_KEYS_MAX {
+        true => Ok(()),
+        false => Err(format!("{key} must list up to {AUTHORIZED_KEYS_MAX} public keys, separated by commas")),
+    }
 }
 
 fn check_threshold(value: &str) -> Result<(), String> {

@@ -1,0 +1,100 @@
+//! Addresses: namespace (3 bytes), hash of the name (8), part (1), order (8), hash of the key (15).
+//!
+//! Part 0, followed by zeros, holds the definition. Rows use the parts 1 to 255, the next one after each drop, so that a
+//! scan does not have to skip the rows of a dropped container. The order is taken from the key's first column.
+
+use ledger_types::hash::sha256;
+use ledger_types::{Address, AddressPrefix};
+
+use super::codec::encode_row;
+use super::definition::Definition;
+use super::identifier::Identifier;
+use super::value::Value;
+
+pub const NAMESPACE: &str = "55621a";
+
+const NAMESPACE_BYTES: [u8; NAME] = [0x55, 0x62, 0x1a];
+// The offsets of the fields.
+const NAME: usize = 3;
+const PART: usize = 11;
+const ORDER: usize = 12;
+const KEY: usize = 20;
+
+/// The bytes of a row's address after the container's prefix.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct RowSuffix(pub [u8; Address::LEN - PART]);
+
+impl From<Address> for RowSuffix {
+    fn from(address: Address) -> Self {
+        Self(std::array::from_fn(|index| address.0[PART + index]))
+    }
+}
+
+impl Identifier {
+    /// The address of the definition of the container with this name.
+    pub fn address(&self) -> Address {
+        let mut address = Address::ZERO;
+        address.0[..NAME].copy_from_slice(&NAMESPACE_BYTES);
+        address.0[NAME..PART].copy_from_slice(&sha256(&[self.to_lowercase().as_bytes()]).0[..PART - NAME]);
+        address
+    }
+
+    /// Covers the definition and all rows, including those of dropped containers with this name.
+    pub fn prefix(&self) -> AddressPrefix {
+        self.address().prefix(PART)
+    }
+
+    pub(super) fn row_address(&self, suffix: &RowSuffix) -> Address {
+        let mut address = self.address();
+        address.0[PART..].copy_from_slice(&suffix.0);
+        address
+    }
+}
+
+impl Definition {
+    pub fn rows_prefix(&self) -> AddressPrefix {
+        self.first_address(&Value::Null).prefix(ORDER)
+    }
+
+    pub fn row_address(&self, key: &[Value]) -> Address {
+        let mut address = self.first_address(key.first().unwrap_or(&Value::Null));
+        address.0[KEY..].copy_from_slice(&sha256(&[&encode_row(key)]).0[..Address::LEN - KEY]);
+        address
+    }
+
+    /// The lowest address of rows whose key begins with this value. Only the first 8 bytes of a string count.
+    pub fn first_address(&self, first_of_key: &Value) -> Address {
+        let order = match first_of_key {
+            Value::Integer(number) => (number ^ i64::MIN).to_be_bytes(),
+            Value::Text(text) => {
+                std::array::from_fn(|index| text.as_bytes().get(index).copied().unwrap_or(0))
+            }
+            _ => [0; KEY - ORDER],
+        };
+        let mut address = self.name.address();
+        address.0[PART] = (self.drops % 255) as u8 + 1;
+        address.0[ORDER..KEY].copy_from_slice(&order);
+        address
+    }
+
+    /// The highest address of rows whose key begins with this value.
+    pub fn last_address(&self, first_of_key: &Value) -> Address {
+        let mut address = self.first_address(first_of_key);
+        address.0[KEY..].fill(0xff);
+        address
+    }
+}
+
+pub fn is_definition_address(address: &Address) -> bool {
+    address.0.starts_with(&NAMESPACE_BYTES) && address.0[PART] == 0
+}
+
+/// The lowest address after all rows of the container to which `address` belongs. The first value from there on is the
+/// next definition, so containers can be listed without reading their rows.
+pub fn next_definition_address(address: &Address) -> Option<Address> {
+    let name = u64::from_be_bytes(std::array::from_fn(|index| address.0[NAME + index]));
+    let mut next = *address;
+    next.0[NAME..PART].copy_from_slice(&name.checked_add(1)?.to_be_bytes());
+    next.0[PART..].fill(0);
+    Some(next)
+}

@@ -1,0 +1,259 @@
+//! The rules of the verbs.
+//!
+//! Every row that a transaction names is written or deleted, even if that leaves the state as it is. So the limit on a
+//! block's state changes also limits the rows that it reads.
+
+use std::collections::BTreeSet;
+
+use ledger_types::family::{ApplyError, Context, FamilyDescription, TransactionFamily};
+use ledger_types::{Address, Protocol, Transaction, TransactionId, setting};
+
+use super::address::{NAMESPACE, RowSuffix, is_definition_address};
+use super::definition::{Definition, TableOptions};
+use super::identifier::Identifier;
+use super::payload::{Alteration, FAMILY, Payload, VERSION, Verb};
+use super::schema::{RowError, TableSchema, position_in};
+use super::stored::{DefinitionSlot, StoredRow};
+use super::timestamp;
+use super::value::Row;
+use crate::settings::authorized_keys;
+
+#[derive(Clone, Copy, Debug)]
+pub struct ContainerFamily;
+
+impl TransactionFamily for ContainerFamily {
+    fn describe(&self) -> FamilyDescription {
+        FamilyDescription {
+            names: &[FAMILY],
+            version: VERSION,
+            namespaces: &[NAMESPACE],
+            commands: &["create", "put", "delete", "alter", "drop", "sweep"],
+        }
+    }
+
+    fn since(&self) -> Protocol {
+        Protocol::V2
+    }
+
+    fn apply(&self, transaction: &Transaction, context: &mut dyn Context) -> Result<(), ApplyError> {
+        let Payload { name, verb, of, until_ms } = Payload::decode(&transaction.payload)
+            .map_err(|reason| ApplyError::Invalid(format!("invalid payload: {reason}")))?;
+        let now_ms = context.block_time_ms();
+        if let Some(until_ms) = until_ms.filter(|until_ms| *until_ms < now_ms) {
+            let until = timestamp::format(until_ms.cast_signed());
+            return reject(format!("the transaction was valid only until {until}"));
+        }
+        let mut access = ContainerAccess { context, transaction, name, of, now_ms, seen: BTreeSet::new() };
+        match verb {
+            Verb::Create(schema, options) => access.create(schema, options),
+            Verb::Put(rows) => access.put(rows),
+            Verb::Delete(keys) => access.delete(keys),
+            Verb::Alter(alteration) => access.alter(alteration),
+            Verb::Drop => access.drop_container(),
+            Verb::Sweep(rows) => access.sweep(&rows),
+        }
+    }
+}
+
+/// One transaction's access to the container that it names.
+struct ContainerAccess<'a> {
+    context: &'a mut dyn Context,
+    transaction: &'a Transaction,
+    name: Identifier,
+    of: Option<TransactionId>,
+    now_ms: u64,
+    /// The rows that the transaction has named so far.
+    seen: BTreeSet<Address>,
+}
+
+#[derive(PartialEq)]
+enum Privilege {
+    Owner,
+    /// Not bound by insert-only, so that no stranger can leave a table on the ledger forever.
+    Admin,
+}
+
+impl ContainerAccess<'_> {
+    fn create(&mut self, schema: TableSchema, options: TableOptions) -> Result<(), ApplyError> {
+        let name = self.name.clone();
+        let drops = match self.slot()? {
+            None => 0,
+            Some(DefinitionSlot::Dropped { drops, .. }) => drops,
+            Some(live) if *live.name() == name => return reject(format!("container {name} already exists")),
+            Some(live) => return reject(format!("container {} has the same address as {name}", live.name())),
+        };
+        let (id, owner, created_ms) = (self.transaction.id, self.transaction.signer, self.now_ms);
+        let definition =
+            Definition { name, id, created_ms, drops, owner, schema, options, expired_until: None };
+        self.set(self.name.address(), &definition.encode())
+    }
+
+    fn put(&mut self, rows: Vec<Row>) -> Result<(), ApplyError> {
+        let definition = self.writable()?;
+        for (number, row) in (1..).zip(rows) {
+            let invalid = |error: RowError| ApplyError::Invalid(error.at(format_args!("row {number}")));
+            let values = definition.schema.check_row(row).map_err(invalid)?;
+            definition.check_time(&values, self.now_ms).map_err(invalid)?;
+            let (address, old) = self.find(&definition, &definition.schema.key_of(&values), number)?;
+            self.check_distinct(address, number)?;
+            if definition.options.insert_only && old.is_some_and(|old| old != values) {
+                let name = &self.name;
+                return reject(format!(
+                    "row {number}: a different row with this key exists, and {name} is insert-only"
+                ));
+            }
+            self.set(address, &StoredRow { drops: definition.drops, values }.encode())?;
+        }
+        Ok(())
+    }
+
+    fn delete(&mut self, keys: Vec<Row>) -> Result<(), ApplyError> {
+        let definition = self.writable()?;
+        if definition.options.insert_only {
+            return reject(format!("{} is insert-only, so its rows cannot be deleted", self.name));
+        }
+        for (number, key) in (1..).zip(keys) {
+            let invalid = |error: RowError| ApplyError::Invalid(error.at(format_args!("row {number}")));
+            let key = definition.schema.check_key(key).map_err(invalid)?;
+            let (address, _) = self.find(&definition, &key, number)?;
+            self.check_distinct(address, number)?;
+            self.context.delete(address)?;
+        }
+        Ok(())
+    }
+
+    fn alter(&mut self, alteration: Alteration) -> Result<(), ApplyError> {
+        let (mut definition, privilege) = self.owned()?;
+        definition.schema = altered(&definition.schema, &alteration).map_err(ApplyError::Invalid)?;
+        if let Some(keep_ms) = alteration.keep_ms {
+            let shrinks = keep_ms.unwrap_or(u64::MAX) < definition.options.keep_ms.unwrap_or(u64::MAX);
+            if shrinks && definition.options.insert_only && privilege != Privilege::Admin {
+                return reject(format!("{} is insert-only, so Keep can only grow", self.name));
+            }
+            definition.expired_until = definition.expiry_limit(self.now_ms);
+            definition.options.keep_ms = keep_ms;
+            definition.options.check(&definition.schema).map_err(ApplyError::Invalid)?;
+        }
+        definition.options.writers = alteration.writers.unwrap_or(definition.options.writers);
+        definition.owner = alteration.owner.unwrap_or(definition.owner);
+        self.set(self.name.address(), &definition.encode())
+    }
+
+    fn drop_container(&mut self) -> Result<(), ApplyError> {
+        let (Definition { name, drops, options, .. }, privilege) = self.owned()?;
+        if options.insert_only && privilege != Privilege::Admin {
+            return reject(format!("{name} is insert-only, so it cannot be dropped"));
+        }
+        self.set(name.address(), &DefinitionSlot::Dropped { name, drops: drops + 1 }.encode())
+    }
+
+    /// The client names the rows. A search by the family would have to skip all rows that were ever deleted.
+    fn sweep(&mut self, rows: &[RowSuffix]) -> Result<(), ApplyError> {
+        let slot = self.slot()?.ok_or_else(|| self.unknown())?;
+        for (number, suffix) in (1..).zip(rows) {
+            let address = self.name.row_address(suffix);
+            self.check_distinct(address, number)?;
+            if is_definition_address(&address) {
+                return reject(format!("row {number}: not the address of a row"));
+            }
+            if self.get(&address, StoredRow::decode)?.is_some_and(|row| slot.holds(&row, self.now_ms)) {
+                return reject(format!("row {number} has not expired"));
+            }
+            self.context.delete(address)?;
+        }
+        Ok(())
+    }
+
+    /// The address of a key, and its row if it has one.
+    fn find(
+        &mut self,
+        definition: &Definition,
+        key: &Row,
+        number: usize,
+    ) -> Result<(Address, Option<Row>), ApplyError> {
+        let address = definition.row_address(key);
+        let row = self.get(&address, StoredRow::decode)?.filter(|row| row.drops == definition.drops);
+        if row.as_ref().is_some_and(|row| definition.schema.key_of(&row.values) != *key) {
+            return reject(format!("row {number}: another key has the same address"));
+        }
+        Ok((address, row.map(|row| row.values)))
+    }
+
+    fn check_distinct(&mut self, address: Address, number: usize) -> Result<(), ApplyError> {
+        match self.seen.insert(address) {
+            true => Ok(()),
+            false => reject(format!("row {number}: an earlier row has the same key")),
+        }
+    }
+
+    fn writable(&mut self) -> Result<Definition, ApplyError> {
+        let definition = self.definition()?;
+        match definition.may_write(&self.transaction.signer) {
+            true => Ok(definition),
+            false => reject(format!("{} is not a writer of {}", self.transaction.signer, self.name)),
+        }
+    }
+
+    fn owned(&mut self) -> Result<(Definition, Privilege), ApplyError> {
+        let definition = self.definition()?;
+        let signer = self.transaction.signer;
+        let admins = self.context.setting(setting::CONTAINER_ADMINS)?.unwrap_or_default();
+        if authorized_keys(&admins).any(|admin| admin.parse() == Ok(signer)) {
+            Ok((definition, Privilege::Admin))
+        } else if definition.owner == signer {
+            Ok((definition, Privilege::Owner))
+        } else {
+            reject(format!("{signer} is not the owner of {}", self.name))
+        }
+    }
+
+    fn definition(&mut self) -> Result<Definition, ApplyError> {
+        let definition = self.slot()?.and_then(|slot| slot.definition_of(&self.name));
+        let definition = definition.ok_or_else(|| self.unknown())?;
+        if self.of.is_some_and(|id| id != definition.id) {
+            return reject(format!("the transaction was signed for another container named {}", self.name));
+        }
+        Ok(definition)
+    }
+
+    fn slot(&mut self) -> Result<Option<DefinitionSlot>, ApplyError> {
+        self.get(&self.name.address(), DefinitionSlot::decode)
+    }
+
+    fn get<T>(
+        &mut self,
+        address: &Address,
+        decode: fn(&[u8]) -> Result<T, String>,
+    ) -> Result<Option<T>, ApplyError> {
+        let value = self.context.get(address)?.map(|value| decode(&value)).transpose();
+        value.map_err(|reason| ApplyError::Invalid(format!("invalid state at {address}: {reason}")))
+    }
+
+    fn set(&mut self, address: Address, value: &[u8]) -> Result<(), ApplyError> {
+        Ok(self.context.set(address, value.to_vec().into())?)
+    }
+
+    fn unknown(&self) -> ApplyError {
+        ApplyError::Invalid(format!("there is no container {}", self.name))
+    }
+}
+
+fn altered(schema: &TableSchema, alteration: &Alteration) -> Result<TableSchema, String> {
+    let mut columns = schema.columns().to_vec();
+    for (old, new) in &alteration.rename {
+        columns[position_in(schema.columns(), old)?].name = new.clone();
+    }
+    if let Some(column) = alteration.add.iter().find(|column| column.not_null) {
+        return Err(format!("the new column {} cannot be NOT NULL", column.name));
+    }
+    columns.extend_from_slice(&alteration.add);
+    if let Some(indexed) = &alteration.index {
+        indexed.iter().try_for_each(|name| position_in(&columns, name).map(drop))?;
+        columns.iter_mut().for_each(|column| column.indexed = indexed.contains(&column.name));
+    }
+    TableSchema::with_key_at(columns, schema.key().to_vec())
+}
+
+fn reject<T>(message: String) -> Result<T, ApplyError> {
+    Err(ApplyError::Invalid(message))
+}

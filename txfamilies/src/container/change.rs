@@ -1,0 +1,47 @@
+//! What a committed transaction did to a container, for copies in other databases.
+
+use ledger_types::Transaction;
+use ledger_types::receipt::Receipt;
+
+use super::definition::Definition;
+use super::identifier::Identifier;
+use super::payload::{FAMILY, Payload, VERSION, Verb};
+use super::stored::{DefinitionSlot, StoredRow};
+use super::value::Row;
+
+#[derive(Clone, Debug, PartialEq)]
+pub enum ContainerChange {
+    /// The whole definition after `create` or `alter`.
+    Defined(Box<Definition>),
+    /// Whole rows as they are stored, with distinct keys, in the order of their addresses.
+    Put(Identifier, Vec<Row>),
+    /// Keys, which may have no row.
+    Deleted(Identifier, Vec<Row>),
+    Dropped(Identifier),
+}
+
+impl ContainerChange {
+    /// Returns `None` for other families, and for a sweep, which changes nothing that readers see. Never fails for a
+    /// committed transaction and its receipt.
+    pub fn of(transaction: &Transaction, receipt: &Receipt) -> Result<Option<Self>, String> {
+        if transaction.header.family_name != FAMILY || transaction.header.family_version != VERSION {
+            return Ok(None);
+        }
+        let Payload { name, verb, .. } = Payload::decode(&transaction.payload)?;
+        let mut written = receipt.state_changes.iter().filter_map(|change| change.value.as_deref());
+        Ok(Some(match verb {
+            Verb::Create(..) | Verb::Alter(_) | Verb::Drop => {
+                match DefinitionSlot::decode(written.next().ok_or("the receipt has no definition")?)? {
+                    DefinitionSlot::Live(definition) => Self::Defined(definition),
+                    DefinitionSlot::Dropped { name, .. } => Self::Dropped(name),
+                }
+            }
+            Verb::Put(_) => {
+                let rows = written.map(|value| StoredRow::decode(value).map(|row| row.values));
+                Self::Put(name, rows.collect::<Result<_, _>>()?)
+            }
+            Verb::Delete(keys) => Self::Deleted(name, keys),
+            Verb::Sweep(_) => return Ok(None),
+        }))
+    }
+}

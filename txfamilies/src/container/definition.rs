@@ -1,0 +1,120 @@
+//! What the state records about a container.
+
+use std::collections::BTreeSet;
+
+use ledger_types::{PublicKey, TransactionId};
+
+use super::identifier::Identifier;
+use super::limits::{AHEAD_MS, KEEP_MS};
+use super::schema::{RowError, TableSchema};
+use super::timestamp;
+use super::value::{Value, quoted};
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Definition {
+    pub name: Identifier,
+    /// The transaction that created the container.
+    pub id: TransactionId,
+    /// The time of the block that created it.
+    pub created_ms: u64,
+    /// How many earlier containers of this name were dropped.
+    pub drops: u64,
+    pub owner: PublicKey,
+    pub schema: TableSchema,
+    pub options: TableOptions,
+    /// The expiry limit when Keep was last changed. It keeps expired rows from reappearing.
+    pub expired_until: Option<i64>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct TableOptions {
+    /// The age at which rows expire. Only a time series can have one.
+    pub keep_ms: Option<u64>,
+    pub insert_only: bool,
+    pub writers: Writers,
+}
+
+impl TableOptions {
+    pub fn check(&self, schema: &TableSchema) -> Result<(), String> {
+        match self.keep_ms {
+            Some(_) if !schema.is_time_series() => {
+                Err("Keep needs a key that begins with a TIMESTAMP".to_owned())
+            }
+            Some(ms) if !(1..=KEEP_MS).contains(&ms) => Err(format!("Keep must be from 1 to {KEEP_MS} ms")),
+            _ => Ok(()),
+        }
+    }
+}
+
+/// Who may write besides the owner.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Writers {
+    Anyone,
+    Keys(BTreeSet<PublicKey>),
+}
+
+impl Default for Writers {
+    fn default() -> Self {
+        Self::Keys(BTreeSet::new())
+    }
+}
+
+impl Writers {
+    /// Parses public keys, or `*` for anyone.
+    pub fn parse(texts: &[impl AsRef<str>]) -> Result<Self, String> {
+        let keys = texts.iter().map(AsRef::as_ref).filter(|text| *text != "*").map(public_key);
+        let keys = keys.collect::<Result<_, _>>()?;
+        Ok(if texts.iter().any(|text| text.as_ref() == "*") { Self::Anyone } else { Self::Keys(keys) })
+    }
+
+    pub fn to_texts(&self) -> Vec<String> {
+        match self {
+            Self::Anyone => vec!["*".to_owned()],
+            Self::Keys(keys) => keys.iter().map(PublicKey::to_string).collect(),
+        }
+    }
+}
+
+pub(super) fn public_key(text: &str) -> Result<PublicKey, String> {
+    text.parse().map_err(|_| format!("{} is not a public key", quoted(text)))
+}
+
+impl Definition {
+    pub fn may_write(&self, signer: &PublicKey) -> bool {
+        match &self.options.writers {
+            Writers::Anyone => true,
+            Writers::Keys(keys) => self.owner == *signer || keys.contains(signer),
+        }
+    }
+
+    /// Rows with this time or an earlier one have expired. `None` if no row can have expired.
+    pub fn expiry_limit(&self, block_time_ms: u64) -> Option<i64> {
+        let now = i64::try_from(block_time_ms).unwrap_or(i64::MAX);
+        let limit = self.options.keep_ms.map(|keep| now.saturating_sub_unsigned(keep));
+        limit.filter(|limit| limit >= timestamp::RANGE.start()).max(self.expired_until)
+    }
+
+    pub fn has_expired(&self, row: &[Value], block_time_ms: u64) -> bool {
+        self.schema
+            .time_of(row)
+            .zip(self.expiry_limit(block_time_ms))
+            .is_some_and(|(time, limit)| time <= limit)
+    }
+
+    /// Checks that a new row has neither expired nor lies too far in the future.
+    pub fn check_time(&self, row: &[Value], block_time_ms: u64) -> Result<(), RowError> {
+        let Some(time) = self.schema.time_of(row) else { return Ok(()) };
+        let is_ahead = u64::try_from(time).is_ok_and(|time| time > block_time_ms.saturating_add(AHEAD_MS));
+        let problem = if self.has_expired(row, block_time_ms) {
+            "has expired"
+        } else if is_ahead && self.options.keep_ms.is_some() {
+            "is more than a day ahead of the block time"
+        } else {
+            return Ok(());
+        };
+        Err(RowError {
+            column: self.schema.key_columns().next().map(|column| column.name.clone()),
+            reason: format!("{} {problem}", timestamp::format(time)),
+        })
+    }
+}

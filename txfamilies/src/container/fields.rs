@@ -1,0 +1,95 @@
+//! The keys that describe a table, which the payload of `create` and the stored definition have in common.
+
+use ledger_types::TransactionId;
+
+use super::codec::TypedReader;
+use super::definition::{TableOptions, Writers};
+use super::identifier::Identifier;
+use super::limits::{COLUMNS, KEY_COLUMNS, WRITERS};
+use super::schema::{Column, TableSchema};
+use super::value::Value;
+use crate::cbor::Item;
+use crate::cbor_writer::map;
+
+#[derive(Default)]
+pub(super) struct TableFields {
+    columns: Option<Vec<Column>>,
+    key: Option<Vec<Identifier>>,
+    insert_only: bool,
+    /// `Some(None)` if the value is null.
+    pub(super) keep_ms: Option<Option<u64>>,
+    pub(super) writers: Option<Writers>,
+}
+
+impl TableFields {
+    pub(super) fn read(&mut self, reader: &mut TypedReader<'_>, key: &str) -> Result<(), String> {
+        match key {
+            "Columns" => self.columns = Some(reader.list(COLUMNS, column)?),
+            "Key" => self.key = Some(reader.list(KEY_COLUMNS, identifier)?),
+            "InsertOnly" => self.insert_only = reader.bool()?,
+            "Keep" => self.keep_ms = Some(reader.nullable(TypedReader::unsigned)?),
+            "Writers" => self.writers = Some(Writers::parse(&reader.list(WRITERS, TypedReader::text)?)?),
+            _ => return Err("unknown key".to_owned()),
+        }
+        Ok(())
+    }
+
+    pub(super) fn finish(self) -> Result<(TableSchema, TableOptions), String> {
+        let schema = TableSchema::new(required("Columns", self.columns)?, &required("Key", self.key)?)?;
+        let writers = self.writers.unwrap_or_default();
+        let options =
+            TableOptions { keep_ms: self.keep_ms.flatten(), insert_only: self.insert_only, writers };
+        options.check(&schema)?;
+        Ok((schema, options))
+    }
+}
+
+pub(super) fn table_item<'a>(schema: &'a TableSchema, options: &TableOptions) -> Item<'a> {
+    map! {
+        "Columns" => Item::from_iter(schema.columns()),
+        "Key" => Item::from_iter(schema.key_columns().map(|column| &column.name)),
+        "InsertOnly" => options.insert_only,
+        "Keep" => options.keep_ms,
+        "Writers" => &options.writers,
+    }
+}
+
+pub(super) fn required<T>(key: &str, value: Option<T>) -> Result<T, String> {
+    value.ok_or_else(|| format!("\"{key}\" is missing"))
+}
+
+pub(super) fn identifier(reader: &mut TypedReader<'_>) -> Result<Identifier, String> {
+    reader.text()?.parse()
+}
+
+pub(super) fn transaction_id(reader: &mut TypedReader<'_>) -> Result<TransactionId, String> {
+    reader.text()?.parse().map_err(|_| "expected a transaction id".to_owned())
+}
+
+pub(super) fn column(reader: &mut TypedReader<'_>) -> Result<Column, String> {
+    let mut parts = reader.list(4, TypedReader::value)?;
+    parts.resize(4, Value::Bool(false));
+    let [Value::Text(name), Value::Text(kind), Value::Bool(not_null), Value::Bool(indexed)] = &parts[..]
+    else {
+        return Err("expected [name, type, not null, indexed]".to_owned());
+    };
+    Ok(Column { name: name.parse()?, kind: kind.parse()?, not_null: *not_null, indexed: *indexed })
+}
+
+impl<'a> From<&'a Identifier> for Item<'a> {
+    fn from(name: &'a Identifier) -> Self {
+        name.as_str().into()
+    }
+}
+
+impl<'a> From<&'a Column> for Item<'a> {
+    fn from(Column { name, kind, not_null, indexed }: &'a Column) -> Self {
+        Self::Array(vec![name.into(), kind.name().into(), Self::Bool(*not_null), Self::Bool(*indexed)])
+    }
+}
+
+impl From<&Writers> for Item<'_> {
+    fn from(writers: &Writers) -> Self {
+        Self::from_iter(writers.to_texts())
+    }
+}

@@ -1,0 +1,19 @@
+//! The limits of containers. They decide which transactions are rejected, so changing one needs a new protocol.
+
+/// The longest name that PostgreSQL accepts.
+pub const NAME_CHARACTERS: usize = 63;
+pub const COLUMNS: usize = 1_000;
+pub const KEY_COLUMNS: usize = 16;
+pub const INDEXED_COLUMNS: usize = 8;
+pub const WRITERS: usize = 100;
+/// How many columns one transaction can rename.
+pub const RENAMES: usize = 100;
+/// The maximum size of a row as a CBOR array.
+pub const ROW_BYTES: usize = 64 * 1024;
+/// The maximum size of a key's values together, and of each indexed value.
+pub const KEY_BYTES: usize = 1024;
+pub const ROWS_PER_TRANSACTION: usize = 1_000;
+/// How far an expiring row may be ahead of the block time. Otherwise a wrong clock could make rows that never expire.
+pub const AHEAD_MS: u64 = 24 * 3_600_000;
+/// 10,000 years, more than the whole range of timestamps.
+pub const KEEP_MS: u64 = 3_652_425 * 24 * 3_600_000;

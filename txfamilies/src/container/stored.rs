@@ -1,0 +1,130 @@
+//! The values in the state: a definition is a CBOR map, and a row is an array. Both record the number of drops, so the
+//! rows of a dropped container count as absent even before they are swept.
+
+use super::codec::{TypedReader, encode_row, signed};
+use super::definition::{Definition, public_key};
+use super::fields::{TableFields, identifier, required, table_item, transaction_id};
+use super::identifier::Identifier;
+use super::limits::COLUMNS;
+use super::value::{Row, Value};
+use crate::cbor::Item;
+use crate::cbor_writer::{encode, map, merged};
+
+/// The value at the address of a definition.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum DefinitionSlot {
+    Live(Box<Definition>),
+    /// The name remains so that sweepers can address the rows. `drops` includes this drop.
+    Dropped {
+        name: Identifier,
+        drops: u64,
+    },
+}
+
+impl DefinitionSlot {
+    pub fn name(&self) -> &Identifier {
+        match self {
+            Self::Live(definition) => &definition.name,
+            Self::Dropped { name, .. } => name,
+        }
+    }
+
+    /// The definition, unless it was dropped or belongs to another name with the same address.
+    pub fn definition_of(self, name: &Identifier) -> Option<Definition> {
+        match self {
+            Self::Live(definition) if definition.name == *name => Some(*definition),
+            _ => None,
+        }
+    }
+
+    /// Whether a row under this slot's prefix exists for readers. Any other row can be swept.
+    pub fn holds(&self, row: &StoredRow, block_time_ms: u64) -> bool {
+        matches!(self, Self::Live(definition) if definition.holds(row, block_time_ms))
+    }
+
+    pub fn encode(&self) -> Vec<u8> {
+        match self {
+            Self::Live(definition) => definition.encode(),
+            Self::Dropped { name, drops } => encode(&map! { "Name" => name, "Drops" => *drops }),
+        }
+    }
+
+    pub fn decode(bytes: &[u8]) -> Result<Self, String> {
+        let (mut name, mut drops, mut id, mut created_ms, mut owner, mut expired_until) = Default::default();
+        let mut table = TableFields::default();
+        let read = |reader: &mut TypedReader<'_>, key: &str| {
+            match key {
+                "Name" => name = Some(identifier(reader)?),
+                "Drops" => drops = Some(reader.unsigned()?),
+                "Id" => id = Some(transaction_id(reader)?),
+                "Created" => created_ms = Some(reader.unsigned()?),
+                "Owner" => owner = Some(public_key(&reader.text()?)?),
+                "ExpiredUntil" => expired_until = Some(reader.integer()?),
+                _ => table.read(reader, key)?,
+            }
+            Ok(())
+        };
+        TypedReader::whole(bytes, |reader| reader.map(read))?;
+        let (name, drops) = (required("Name", name)?, required("Drops", drops)?);
+        let Some(id) = id else { return Ok(Self::Dropped { name, drops }) };
+        let (created_ms, owner) = (required("Created", created_ms)?, required("Owner", owner)?);
+        let (schema, options) = table.finish()?;
+        Ok(Self::Live(Box::new(Definition {
+            name,
+            id,
+            created_ms,
+            drops,
+            owner,
+            schema,
+            options,
+            expired_until,
+        })))
+    }
+}
+
+impl Definition {
+    /// Whether the row belongs to this container and has not expired.
+    pub fn holds(&self, row: &StoredRow, block_time_ms: u64) -> bool {
+        row.drops == self.drops && !self.has_expired(&row.values, block_time_ms)
+    }
+
+    /// The encoding of a [`DefinitionSlot`] with this definition.
+    pub fn encode(&self) -> Vec<u8> {
+        let own = map! {
+            "Name" => &self.name,
+            "Drops" => self.drops,
+            "Id" => self.id.to_string(),
+            "Created" => self.created_ms,
+            "Owner" => self.owner.to_string(),
+            "ExpiredUntil" => self.expired_until.map(signed),
+        };
+        encode(&merged(own, table_item(&self.schema, &self.options)))
+    }
+}
+
+/// The value at the address of a row.
+#[derive(Clone, Debug, PartialEq)]
+pub struct StoredRow {
+    pub drops: u64,
+    pub values: Row,
+}
+
+impl StoredRow {
+    pub fn encode(&self) -> Vec<u8> {
+        encode(&[Item::from(self.drops)].into_iter().chain(self.values.iter().map(Item::from)).collect())
+    }
+
+    pub fn decode(bytes: &[u8]) -> Result<Self, String> {
+        let mut values = TypedReader::whole(bytes, |reader| reader.list(1 + COLUMNS, TypedReader::value))?;
+        let Some(&Value::Integer(drops @ 0..)) = values.first() else {
+            return Err("expected the number of drops".to_owned());
+        };
+        values.remove(0);
+        Ok(Self { drops: drops.unsigned_abs(), values })
+    }
+}
+
+/// The bytes that a row or key takes in a payload.
+pub fn encoded_len(row: &[Value]) -> usize {
+    encode_row(row).len()
+}

@@ -1,0 +1,211 @@
+//! Values and the types of columns.
+#![allow(
+    clippy::disallowed_types,
+    reason = "floats are only stored, compared and converted, which is deterministic"
+)]
+
+use std::fmt;
+use std::str::FromStr;
+
+use data_encoding::{HEXLOWER, HEXLOWER_PERMISSIVE};
+
+use super::timestamp;
+
+/// Values in the order of the columns, or of the key. Values that are missing at the end are NULL.
+pub type Row = Vec<Value>;
+
+#[derive(Clone, Debug, PartialEq)]
+pub enum Value {
+    Null,
+    Bool(bool),
+    /// A value of any integer type, or a [`timestamp`].
+    Integer(i64),
+    Float(f32),
+    Double(f64),
+    Text(String),
+    Blob(Vec<u8>),
+}
+
+impl Value {
+    /// The bytes that count towards [`KEY_BYTES`](super::limits::KEY_BYTES).
+    pub(super) fn size(&self) -> usize {
+        match self {
+            Self::Text(text) => text.len(),
+            Self::Blob(bytes) => bytes.len(),
+            _ => 8,
+        }
+    }
+
+    /// Describes the value in a rejection. Floats are not printed, because their text depends on the library.
+    pub(super) fn describe(&self) -> String {
+        match self {
+            Self::Null => "NULL".to_owned(),
+            Self::Bool(value) => value.to_string(),
+            Self::Integer(number) => number.to_string(),
+            Self::Float(_) | Self::Double(_) => "this floating-point number".to_owned(),
+            Self::Text(text) => quoted(text),
+            Self::Blob(_) => "a byte string".to_owned(),
+        }
+    }
+
+    /// The same number as a finite double, with -0 turned into 0.
+    fn exact_double(&self) -> Option<f64> {
+        let double = match *self {
+            Self::Integer(number) => {
+                Some(number as f64).filter(|double| *double as i128 == i128::from(number))?
+            }
+            Self::Float(number) => number.into(),
+            Self::Double(number) => number,
+            _ => return None,
+        };
+        double.is_finite().then_some(if double == 0.0 { 0.0 } else { double })
+    }
+}
+
+/// Quotes the start of a text in ASCII. Unlike `{:?}`, it uses no Unicode tables, so it is safe in rejections.
+pub(super) fn quoted(text: &str) -> String {
+    let mut characters = text.chars();
+    let start: String = characters.by_ref().take(64).flat_map(char::escape_default).collect();
+    format!("\"{start}{}\"", if characters.next().is_some() { "..." } else { "" })
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ColumnType {
+    Bool,
+    Byte,
+    Short,
+    Integer,
+    Long,
+    Float,
+    Double,
+    String,
+    Blob,
+    Timestamp,
+}
+
+impl ColumnType {
+    pub const ALL: [Self; 10] = [
+        Self::Bool,
+        Self::Byte,
+        Self::Short,
+        Self::Integer,
+        Self::Long,
+        Self::Float,
+        Self::Double,
+        Self::String,
+        Self::Blob,
+        Self::Timestamp,
+    ];
+
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Bool => "BOOL",
+            Self::Byte => "BYTE",
+            Self::Short => "SHORT",
+            Self::Integer => "INTEGER",
+            Self::Long => "LONG",
+            Self::Float => "FLOAT",
+            Self::Double => "DOUBLE",
+            Self::String => "STRING",
+            Self::Blob => "BLOB",
+            Self::Timestamp => "TIMESTAMP",
+        }
+    }
+
+    pub fn can_be_key(self) -> bool {
+        !matches!(self, Self::Bool | Self::Float | Self::Double | Self::Blob)
+    }
+
+    /// Converts a value to the form in which this type stores it. Nothing is rounded. Every type accepts NULL.
+    pub fn accept(self, value: Value) -> Result<Value, String> {
+        let fits = match (self, &value) {
+            (_, Value::Null)
+            | (Self::Bool, Value::Bool(_))
+            | (Self::Long, Value::Integer(_))
+            | (Self::Blob, Value::Blob(_)) => true,
+            (Self::Byte, Value::Integer(number)) => i8::try_from(*number).is_ok(),
+            (Self::Short, Value::Integer(number)) => i16::try_from(*number).is_ok(),
+            (Self::Integer, Value::Integer(number)) => i32::try_from(*number).is_ok(),
+            (Self::Timestamp, Value::Integer(ms)) => timestamp::RANGE.contains(ms),
+            (Self::String, Value::Text(text)) if text.contains('\0') => {
+                return Err("a STRING cannot contain NUL".to_owned());
+            }
+            (Self::String, Value::Text(_)) => true,
+            (Self::Float | Self::Double, Value::Integer(_) | Value::Float(_) | Value::Double(_)) => {
+                return self.accept_number(&value);
+            }
+            _ => false,
+        };
+        if fits { Ok(value) } else { Err(self.mismatch(&value.describe())) }
+    }
+
+    fn accept_number(self, value: &Value) -> Result<Value, String> {
+        match value.exact_double() {
+            Some(double) if self == Self::Double => Ok(Value::Double(double)),
+            Some(double) if f64::from(double as f32) == double => Ok(Value::Float(double as f32)),
+            _ => Err(format!("{} has no exact, finite value as a {self}", value.describe())),
+        }
+    }
+
+    fn mismatch(self, value: &str) -> String {
+        format!("{value} is not {} {self}", if self == Self::Integer { "an" } else { "a" })
+    }
+
+    /// Parses the form that [`Self::to_text`] writes, and any form of a [`timestamp`].
+    pub fn parse(self, text: &str) -> Result<Value, String> {
+        let value = match self {
+            Self::Bool => text.to_ascii_lowercase().parse().ok().map(Value::Bool),
+            Self::Byte | Self::Short | Self::Integer | Self::Long => text.parse().ok().map(Value::Integer),
+            Self::Float => text.parse().ok().map(Value::Float),
+            Self::Double => text.parse().ok().map(Value::Double),
+            Self::String => return self.accept(Value::Text(text.to_owned())),
+            Self::Blob => HEXLOWER_PERMISSIVE.decode(text.as_bytes()).ok().map(Value::Blob),
+            Self::Timestamp => timestamp::parse(text).map(Value::Integer),
+        };
+        value.and_then(|value| self.accept(value).ok()).ok_or_else(|| self.mismatch(&quoted(text)))
+    }
+
+    /// A value of this type as text, or `None` for NULL. Blobs are written in hex.
+    pub fn to_text(self, value: &Value) -> Option<String> {
+        Some(match value {
+            Value::Null => return None,
+            Value::Bool(value) => value.to_string(),
+            Value::Integer(ms) if self == Self::Timestamp => timestamp::format(*ms),
+            Value::Integer(number) => number.to_string(),
+            Value::Float(number) => format!("{number:?}"),
+            Value::Double(number) => format!("{number:?}"),
+            Value::Text(text) => text.clone(),
+            Value::Blob(bytes) => HEXLOWER.encode(bytes),
+        })
+    }
+
+    /// A value of this type as JSON. Integers beyond 2^53 become text, because JavaScript would round them.
+    pub fn to_json(self, value: &Value) -> serde_json::Value {
+        match *value {
+            Value::Bool(value) => value.into(),
+            Value::Integer(number) if self != Self::Timestamp && number.unsigned_abs() <= 1 << 53 => {
+                number.into()
+            }
+            // Widening through the text keeps 0.1 from becoming 0.10000000149.
+            Value::Float(number) => number.to_string().parse::<f64>().ok().into(),
+            Value::Double(number) => number.into(),
+            _ => self.to_text(value).into(),
+        }
+    }
+}
+
+impl FromStr for ColumnType {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        Self::ALL.into_iter().find(|known| known.name().eq_ignore_ascii_case(text)).ok_or_else(|| {
+            format!("unknown type {}: use one of {}", quoted(text), Self::ALL.map(Self::name).join(", "))
+        })
+    }
+}
+
+impl fmt::Display for ColumnType {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(self.name())
+    }
+}
