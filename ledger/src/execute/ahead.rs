@@ -17,6 +17,7 @@ use super::effects::{BatchResult, Effects};
 use super::plan::Group;
 use super::scope::{Before, BlockScope};
 use super::view::{Branches, ParentView, Past};
+use super::work::Work;
 use crate::store::StoreError;
 
 /// Decides how batches are executed in parallel.
@@ -81,6 +82,8 @@ pub(super) struct Ground<'a> {
     pub(super) parent: &'a ParentView,
     /// The effects of the block's earlier batches.
     pub(super) done: &'a Effects,
+    /// The block's work so far, on all threads.
+    pub(super) work: Mutex<Work>,
 }
 
 /// A thread pool with `threads - 1` threads, since the caller's thread works too. `None` if one thread is enough, or if
@@ -92,8 +95,8 @@ pub(super) fn helpers(threads: usize) -> Option<Arc<ThreadPool>> {
 }
 
 impl Ahead {
-    /// The outcomes of the batches in order, as if they were executed one after the other. Empty if the caller should
-    /// execute them sequentially instead. An error is a storage fault of this node.
+    /// The outcomes of the first batches, as if they were executed one after the other. The caller executes any
+    /// remaining batches sequentially. An error is a storage fault of this node.
     pub(super) fn execute(
         &self,
         ground: &Ground<'_>,
@@ -116,7 +119,8 @@ impl Ahead {
         groups.sort_by_cached_key(|group| Reverse(weight(group)));
         let mut outcomes = ground.execute(past, batches, &groups, helpers)?;
         outcomes.sort_unstable_by_key(|(place, _)| *place);
-        Ok(outcomes.into_iter().map(|(_, outcome)| outcome).collect())
+        let consecutive = outcomes.into_iter().zip(0..).take_while(|((place, _), next)| place == next);
+        Ok(consecutive.map(|((_, outcome), _)| outcome).collect())
     }
 }
 
@@ -165,7 +169,7 @@ impl Ground<'_> {
         Ok((outcomes, past.into_branches()))
     }
 
-    /// Executes groups that no other thread has taken, until none are left.
+    /// Executes groups that no other thread has taken, until none are left or the work exceeds that of any block.
     fn take_turns(
         &self,
         past: &Past<'_>,
@@ -173,13 +177,19 @@ impl Ground<'_> {
         groups: &[Group],
         next: &AtomicUsize,
     ) -> Result<Placed, StoreError> {
+        // A nearly full block can still take a batch of the maximum size.
+        let limit = Work::limit(self.scope.rules.protocol).doubled();
         let mut outcomes = Vec::new();
         while let Some(group) = groups.get(next.fetch_add(1, Ordering::Relaxed)) {
             let mut of_group = Effects::default();
             for (index, place) in group.iter().enumerate() {
+                if !self.work.lock().is_below(limit) {
+                    return Ok(outcomes);
+                }
                 let before = Before { past, block: &[&of_group, self.done] };
                 let outcome = self.scope.execute(&before, batches[*place])?;
-                if let Ok(effects) = &outcome
+                *self.work.lock() += outcome.work;
+                if let Ok(effects) = &outcome.verdict
                     && index + 1 < group.len()
                 {
                     of_group.add(batches[*place], effects.changes.clone());

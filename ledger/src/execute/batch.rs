@@ -11,6 +11,7 @@ use ledger_types::{Batch, Hash, Rejection, Transaction, TransactionId, limits};
 use super::context::{BadPrefix, TransactionContext};
 use super::effects::{BatchEffects, BatchResult, StateChanges};
 use super::scope::{Before, BlockScope};
+use super::work::Work;
 use crate::store::StoreError;
 
 struct Execution<'a> {
@@ -18,6 +19,7 @@ struct Execution<'a> {
     before: &'a Before<'a>,
     effects: BatchEffects,
     contents: HashSet<Hash>,
+    work: Work,
 }
 
 /// Why a transaction, and with it the batch, is invalid.
@@ -50,35 +52,40 @@ impl From<StoreError> for Stop {
 }
 
 impl BlockScope<'_> {
-    /// Executes a batch. An invalid batch gives the inner error; the outer one is a storage fault of this node.
+    /// Executes a batch. An error is a storage fault of this node.
     pub(super) fn execute(&self, before: &Before<'_>, batch: &Batch) -> Result<BatchResult, StoreError> {
-        if batch.encoded_len() + 1 > self.rules.max_bytes {
-            let message = format!("The batch exceeds the {} bytes of a block", self.rules.max_bytes);
+        let (effects, contents, work) = Default::default();
+        let mut run = Execution { scope: self, before, effects, contents, work };
+        let verdict = run.apply_all(batch)?.map(|()| run.effects);
+        Ok(BatchResult { verdict, work: run.work })
+    }
+}
+
+impl Execution<'_> {
+    fn apply_all(&mut self, batch: &Batch) -> Result<Result<(), Box<Rejection>>, StoreError> {
+        if batch.encoded_len() + 1 > self.scope.rules.max_bytes {
+            let message = format!("The batch exceeds the {} bytes of a block", self.scope.rules.max_bytes);
             // An empty batch is never this large, so the zero id is never used.
             let first = batch.transactions.first().map_or(TransactionId::ZERO, |first| first.id);
             return Ok(Err(reject(batch, first, Invalid::new(RejectionReason::Limit, message))));
         }
-        if let Some(denial) = self.rules.denial(before.past, batch)? {
+        if let Some(denial) = self.scope.rules.denial(self.before.past, batch)? {
             let invalid = Invalid::new(RejectionReason::SignerNotPermitted, denial.message);
             return Ok(Err(reject(batch, denial.transaction, invalid)));
         }
-        let effects = BatchEffects::default();
-        let mut run = Execution { scope: self, before, effects, contents: HashSet::new() };
         for (index, transaction) in batch.transactions.iter().enumerate() {
-            match run.apply(&batch.transactions[..index], transaction) {
+            match self.apply(&batch.transactions[..index], transaction) {
                 Ok((changes, receipt)) => {
-                    run.effects.changes.extend(changes);
-                    run.effects.receipts.push(&receipt);
+                    self.effects.changes.extend(changes);
+                    self.effects.receipts.push(&receipt);
                 }
                 Err(Stop::Invalid(invalid)) => return Ok(Err(reject(batch, transaction.id, invalid))),
                 Err(Stop::Fault(error)) => return Err(error),
             }
         }
-        Ok(Ok(run.effects))
+        Ok(Ok(()))
     }
-}
 
-impl Execution<'_> {
     fn apply(
         &mut self,
         earlier: &[Transaction],
@@ -108,6 +115,10 @@ impl Execution<'_> {
         let applied = catch_unwind(AssertUnwindSafe(|| family.apply(transaction, &mut context)));
         if let Some(fault) = context.take_fault() {
             return Err(Stop::Fault(fault));
+        }
+        self.work += context.work();
+        if let Some(message) = self.work.excess(Work::limit(self.scope.rules.protocol)) {
+            return Err(Invalid::new(RejectionReason::Limit, message).into());
         }
         match applied {
             Ok(Ok(())) => Ok(context.finish(transaction)),

@@ -8,14 +8,16 @@ use std::sync::Arc;
 use ledger_types::{
     Batch, BatchId, Block, BlockHeader, BlockId, Entry, Epoch, Protocol, Rejection, Topology,
 };
+use parking_lot::Mutex;
 
 use super::Executed;
 use super::ahead::Ground;
-use super::effects::{BatchResult, Effects, ReceiptList};
+use super::effects::{BatchResult, BatchVerdict, Effects, ReceiptList};
 use super::executor::{BlockTemplate, CheckError, Executor};
 use super::rules::Rules;
 use super::scope::{Before, BlockScope};
 use super::view::Past;
+use super::work::Work;
 use crate::roots::{self, EntryList};
 use crate::store::StoreError;
 use crate::store::epochs::{COMMITTEE_ADDRESS, committee_in};
@@ -42,6 +44,7 @@ struct BlockSize {
     /// The total size of the encoded entries.
     bytes: usize,
     transactions: usize,
+    work: Work,
 }
 
 /// The largest allowed [`BlockSize`].
@@ -51,16 +54,20 @@ struct Limits {
     bytes: usize,
     /// The batch that reaches this limit is still included whole.
     transactions: usize,
+    /// Here too, the batch that reaches the limit is included.
+    work: Work,
 }
 
 impl Limits {
-    const NONE: Self = Self { entries: usize::MAX, bytes: usize::MAX, transactions: usize::MAX };
+    const NONE: Self =
+        Self { entries: usize::MAX, bytes: usize::MAX, transactions: usize::MAX, work: Work::UNLIMITED };
 
     /// Whether a block of this size has room for the batch. An empty block also takes an oversized batch, in order
     /// to reject it.
     fn have_room(&self, size: BlockSize, batch: &Batch) -> bool {
         size.entries < self.entries
             && size.transactions < self.transactions
+            && size.work.is_below(self.work)
             && (size.bytes + 1 + batch.encoded_len() <= self.bytes || size.entries == 0)
     }
 }
@@ -80,7 +87,8 @@ impl<'a> BlockBuilder<'a> {
         template: BlockTemplate,
     ) -> Result<Self, StoreError> {
         let rules = Rules::at(past)?;
-        let limits = Limits { entries: rules.max_entries, bytes: rules.max_bytes, ..Limits::NONE };
+        let work = Work::limit(rules.protocol);
+        let limits = Limits { entries: rules.max_entries, bytes: rules.max_bytes, work, ..Limits::NONE };
         Ok(Self {
             executor,
             past,
@@ -155,18 +163,26 @@ impl<'a> BlockBuilder<'a> {
         &self,
         batches: impl Iterator<Item = &'b Batch>,
     ) -> Result<VecDeque<BatchResult>, StoreError> {
-        let ground = Ground { scope: self.scope(), parent: self.past.parent(), done: &self.effects };
+        let ground = Ground {
+            scope: self.scope(),
+            parent: self.past.parent(),
+            done: &self.effects,
+            work: Mutex::new(self.size.work),
+        };
         self.executor.ahead.execute(&ground, self.past, &batches.collect::<Vec<_>>())
     }
 
-    /// The next batch's outcome: taken from the parallel execution if there was one, otherwise computed now.
+    /// The next batch's outcome: taken from the parallel execution if there was one, otherwise computed now. Its work
+    /// counts towards the block's limit even if the batch is left out.
     pub(super) fn outcome(
-        &self,
+        &mut self,
         ahead: &mut VecDeque<BatchResult>,
         batch: &Batch,
-    ) -> Result<BatchResult, StoreError> {
+    ) -> Result<BatchVerdict, StoreError> {
         let before = Before { past: self.past, block: &[&self.effects] };
-        ahead.pop_front().map_or_else(|| self.scope().execute(&before, batch), Ok)
+        let result = ahead.pop_front().map_or_else(|| self.scope().execute(&before, batch), Ok)?;
+        self.size.work += result.work;
+        Ok(result.verdict)
     }
 
     fn scope(&self) -> BlockScope<'_> {
@@ -178,7 +194,7 @@ impl<'a> BlockBuilder<'a> {
         }
     }
 
-    pub(super) fn push(&mut self, batch: Arc<Batch>, outcome: BatchResult) {
+    pub(super) fn push(&mut self, batch: Arc<Batch>, outcome: BatchVerdict) {
         match outcome {
             Err(rejection) => self.push_rejection(*rejection),
             Ok(effects) => {

@@ -9,6 +9,7 @@ use ledger_types::{Address, AddressPrefix, NetworkId, Protocol, Transaction, lim
 
 use super::effects::StateChanges;
 use super::scope::{Before, BlockScope};
+use super::work::Work;
 use crate::store::StoreError;
 
 pub(super) struct TransactionContext<'a> {
@@ -59,6 +60,10 @@ impl<'a> TransactionContext<'a> {
     /// The storage fault hit by a read, if any. It must abort the block, regardless of how the family handled it.
     pub(super) fn take_fault(&mut self) -> Option<StoreError> {
         self.fault.take()
+    }
+
+    pub(super) fn work(&self) -> Work {
+        Work::of(self.changes.values())
     }
 
     /// The transaction's changes and its receipt. The receipt lists all sets, then all deletes, each in address

@@ -6,12 +6,19 @@ use bytes::Bytes;
 use ledger_types::receipt::Receipt;
 use ledger_types::{Address, Batch, Hash, Rejection, Transaction, TransactionId};
 
+use super::work::Work;
 use crate::roots;
 
 /// State changes: the new value, or `None` for a delete.
 pub(crate) type StateChanges = BTreeMap<Address, Option<Bytes>>;
 
-pub(super) type BatchResult = Result<BatchEffects, Box<Rejection>>;
+pub(super) type BatchVerdict = Result<BatchEffects, Box<Rejection>>;
+
+pub(super) struct BatchResult {
+    pub(super) verdict: BatchVerdict,
+    /// Includes the changes that a rejection discards, because every node has to compute them, too.
+    pub(super) work: Work,
+}
 
 #[derive(Default)]
 pub(super) struct BatchEffects {

@@ -15,6 +15,7 @@ mod scope;
 #[cfg(test)]
 mod tests;
 mod view;
+mod work;
 
 pub(crate) use block::{Built, check_rules, list_of};
 pub use executed::Executed;
