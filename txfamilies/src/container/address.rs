@@ -85,6 +85,11 @@ impl Definition {
     }
 }
 
+/// The prefix of all addresses of this family.
+pub fn namespace() -> AddressPrefix {
+    NAMESPACE.parse().expect("invariant: the namespace is hex")
+}
+
 pub fn is_definition_address(address: &Address) -> bool {
     address.0.starts_with(&NAMESPACE_BYTES) && address.0[PART] == 0
 }

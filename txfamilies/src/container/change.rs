@@ -21,6 +21,13 @@ pub enum ContainerChange {
 }
 
 impl ContainerChange {
+    pub fn name(&self) -> &Identifier {
+        match self {
+            Self::Defined(definition) => &definition.name,
+            Self::Put(name, _) | Self::Deleted(name, _) | Self::Dropped(name) => name,
+        }
+    }
+
     /// Returns `None` for other families, and for a sweep, which changes nothing that readers see. Never fails for a
     /// committed transaction and its receipt.
     pub fn of(transaction: &Transaction, receipt: &Receipt) -> Result<Option<Self>, String> {

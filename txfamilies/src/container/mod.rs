@@ -21,7 +21,7 @@ pub mod timestamp;
 mod value;
 mod words;
 
-pub use address::{NAMESPACE, RowSuffix, is_definition_address, next_definition_address};
+pub use address::{NAMESPACE, RowSuffix, is_definition_address, namespace, next_definition_address};
 pub use apply::ContainerFamily;
 pub use change::ContainerChange;
 pub use definition::{Definition, TableOptions, Writers};

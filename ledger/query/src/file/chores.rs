@@ -1,0 +1,166 @@
+//! Work that can take long, done in portions between blocks so that queries stay current.
+//!
+//! Definitions and rows are copied from the state at the file's own height. Blocks are applied to incomplete tables,
+//! too, so whatever has been copied stays correct, and no old state has to be kept for a long copy.
+
+use ledger::reader::{ReadError, StateQuery};
+use ledger_types::{Address, AddressPrefix};
+use rusqlite::OptionalExtension as _;
+use txfamilies::container::{
+    Definition, DefinitionSlot, StoredRow, Value, namespace, next_definition_address,
+};
+
+use super::error::FileError;
+use super::table::{RowTable, delete_some};
+use super::update::FileUpdate;
+use crate::catalog::CatalogEntry;
+
+/// How many rows are read from the state at once. The largest rows then take 16 MiB.
+const ROWS_IN_MEMORY: usize = 256;
+/// How often expired rows are deleted, in block time. Queries do not see them meanwhile.
+const EXPIRY_INTERVAL_MS: u64 = 60_000;
+
+impl FileUpdate<'_> {
+    /// Does a portion of each chore. Returns whether any of them had work.
+    pub(super) fn do_chores(&mut self) -> Result<bool, FileError> {
+        let copied = match self.position.scan_from {
+            Some(from) => self.copy_definition(from).map(|()| true),
+            None => self.admit().and_then(|admitted| Ok(self.copy_rows()? || admitted)),
+        };
+        let copied = match copied {
+            // The file has to catch up with the ledger first.
+            Err(FileError::Ledger(ReadError::NoState { .. })) => true,
+            other => other?,
+        };
+        Ok([copied, self.update_indexes()?, self.delete_expired()?, self.delete_discarded()?].contains(&true))
+    }
+
+    fn copy_definition(&mut self, from: Address) -> Result<(), FileError> {
+        let found = self.reader.state_range(&self.range(namespace(), from, 1))?.pop();
+        if let Some((_, value)) = &found
+            && let DefinitionSlot::Live(definition) =
+                DefinitionSlot::decode(value).map_err(FileError::InvalidData)?
+        {
+            self.record(&definition)?;
+        }
+        self.position.scan_from = found.and_then(|(address, _)| next_definition_address(&address));
+        Ok(())
+    }
+
+    /// Creates a table for the oldest container without one.
+    fn admit(&self) -> Result<bool, FileError> {
+        let Some(CatalogEntry { definition, .. }) = self.oldest_waiting()? else { return Ok(false) };
+        if !self.has_room(1, definition.schema.columns().len())? {
+            return Ok(false);
+        }
+        let table = RowTable::create(self.db, &definition)?;
+        self.set_progress(&table, Some(self.start_of_rows(&definition)), 0)?;
+        Ok(true)
+    }
+
+    /// The newest table goes first, so that a new container does not wait for the copy of a large one.
+    fn copy_rows(&self) -> Result<bool, FileError> {
+        let entry = CatalogEntry::first(self.db, "copy_from NOT NULL ORDER BY _tables.number DESC", [])?;
+        let Some(table) = entry.as_ref().and_then(|entry| RowTable::of(self.db, entry)) else {
+            return Ok(false);
+        };
+        let mut next = entry.as_ref().and_then(|entry| entry.copy_from);
+        let count = self.limits.portion.min(ROWS_IN_MEMORY);
+        let prefix = table.definition.rows_prefix();
+        let percent = next.map_or(Ok(0), |next| self.percent_before(table.definition, next))?;
+        for _ in 0..self.limits.portion / count {
+            let Some(from) = next else { break };
+            let found = self.reader.state_range(&self.range(prefix, from, count + 1))?;
+            let mut rows = Vec::new();
+            for (_, value) in found.iter().take(count) {
+                let row = StoredRow::decode(value).map_err(FileError::InvalidData)?;
+                rows.extend(table.definition.holds(&row, self.position.time_ms).then_some(row.values));
+            }
+            table.put(&rows)?;
+            next = found.get(count).map(|(address, _)| *address);
+            self.set_progress(&table, next, percent)?;
+        }
+        Ok(true)
+    }
+
+    fn start_of_rows(&self, definition: &Definition) -> Address {
+        definition.first_address(
+            &definition.expiry_limit(self.position.time_ms).map_or(Value::Null, Value::Integer),
+        )
+    }
+
+    /// The state does not count rows, so this assumes that their addresses are evenly spread.
+    fn percent_before(&self, definition: &Definition, next: Address) -> Result<u8, FileError> {
+        let first = self.range(definition.rows_prefix(), self.start_of_rows(definition), 1);
+        let last = StateQuery { start: None, reverse: true, ..first };
+        let skipped = first.prefix.as_bytes().len();
+        let rank =
+            |address: Address| u128::from_be_bytes(std::array::from_fn(|index| address.0[skipped + index]));
+        let rank_of =
+            |query| self.reader.state_range(query).map(|found| rank(found.first().map_or(next, |row| row.0)));
+        let (first, last) = (rank_of(&first)?, rank_of(&last)?);
+        Ok((rank(next).saturating_sub(first) / (last.saturating_sub(first) / 100 + 1)).min(99) as u8)
+    }
+
+    fn set_progress(&self, table: &RowTable<'_>, next: Option<Address>, percent: u8) -> rusqlite::Result<()> {
+        let sql = "UPDATE _tables SET copy_from = ?, percent = ? WHERE number = ?";
+        self.db.prepare_cached(sql)?.execute((next.map(|address| address.0), percent, table.number)).map(drop)
+    }
+
+    fn range(&self, prefix: AddressPrefix, from: Address, limit: usize) -> StateQuery {
+        StateQuery { prefix, height: self.position.height, start: Some(from), reverse: false, limit }
+    }
+
+    fn update_indexes(&self) -> rusqlite::Result<bool> {
+        let entry = CatalogEntry::first(self.db, "altered", [])?;
+        let Some(table) = entry.as_ref().and_then(|entry| RowTable::of(self.db, entry)) else {
+            return Ok(false);
+        };
+        if let Some(position) = table.prune_indexes()?.pop() {
+            if !table.has_more_rows_than(self.limits.index_rows)? {
+                return table.create_index(position).map(|()| true);
+            }
+            let container = table.definition.name.as_str();
+            tracing::warn!(
+                container,
+                "a large container has a new index; run `dgt query reindex` to build it"
+            );
+        }
+        self.db.execute("UPDATE _tables SET altered = 0 WHERE number = ?", [table.number])?;
+        Ok(true)
+    }
+
+    fn delete_expired(&self) -> rusqlite::Result<bool> {
+        let now_ms = self.position.time_ms;
+        let entry =
+            CatalogEntry::first(self.db, "expire_at <= ? ORDER BY expire_at", [now_ms.cast_signed()])?;
+        let Some(table) = entry.as_ref().and_then(|entry| RowTable::of(self.db, entry)) else {
+            return Ok(false);
+        };
+        let portion = self.limits.portion;
+        let deleted = table
+            .definition
+            .expiry_limit(now_ms)
+            .map_or(Ok(0), |limit| table.delete_expired(limit, portion))?;
+        let next_ms = match deleted == portion {
+            true => Some(now_ms),
+            false => table.definition.options.keep_ms.map(|_| now_ms + EXPIRY_INTERVAL_MS),
+        };
+        let sql = "UPDATE _tables SET expire_at = ? WHERE number = ?";
+        self.db.execute(sql, (next_ms.map(u64::cast_signed), table.number))?;
+        Ok(true)
+    }
+
+    fn delete_discarded(&self) -> rusqlite::Result<bool> {
+        let sql = "SELECT number, key FROM _tables WHERE discarded LIMIT 1";
+        let found =
+            self.db.prepare_cached(sql)?.query_row([], |row| <(i64, String)>::try_from(row)).optional()?;
+        let Some((number, key)) = found else { return Ok(false) };
+        if delete_some(self.db, number, &key, "true", self.limits.portion)? < self.limits.portion {
+            self.db.execute_batch(&format!(
+                "DROP TABLE _{number}; DELETE FROM _tables WHERE number = {number}"
+            ))?;
+        }
+        Ok(true)
+    }
+}

@@ -1,0 +1,34 @@
+use ledger::reader::ReadError;
+use rusqlite::ErrorCode;
+use thiserror::Error;
+
+/// Why the file cannot follow the ledger. Nothing is half-written.
+#[derive(Debug, Error)]
+pub enum FileError {
+    #[error(transparent)]
+    Sqlite(#[from] rusqlite::Error),
+    #[error(transparent)]
+    Ledger(#[from] ReadError),
+    #[error(transparent)]
+    Io(#[from] std::io::Error),
+    #[error("invalid data in the ledger: {0}")]
+    InvalidData(String),
+    #[error("less than {} MiB are free on the disk, and they are reserved for the ledger", .0 >> 20)]
+    NoRoom(u64),
+    #[error("the file was deleted")]
+    Deleted,
+}
+
+impl FileError {
+    /// Whether the cause lies in the file's contents, so that only a new file helps.
+    pub fn needs_rebuild(&self) -> bool {
+        use ErrorCode::{
+            CannotOpen, DatabaseBusy, DiskFull, OperationInterrupted, OutOfMemory, SystemIoFailure,
+        };
+        let Self::Sqlite(error) = self else { return matches!(self, Self::Deleted) };
+        !matches!(
+            error.sqlite_error_code(),
+            Some(CannotOpen | DatabaseBusy | DiskFull | OperationInterrupted | OutOfMemory | SystemIoFailure)
+        )
+    }
+}

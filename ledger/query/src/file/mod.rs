@@ -1,0 +1,194 @@
+//! The writer of the file. Each of its transactions holds whole blocks together with the position that they lead to, so
+//! readers and restarts always find the file at one height.
+
+mod chores;
+mod error;
+mod table;
+mod update;
+
+use std::io;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use ledger::Reader;
+use ledger::reader::StateQuery;
+use ledger::store::{RESERVE_BYTES, free_bytes};
+use ledger_types::Address;
+use rusqlite::{Connection, OpenFlags};
+use txfamilies::container::namespace;
+
+use crate::catalog::{CatalogEntry, FilePosition, SCHEMA};
+use crate::sqlite::connect;
+pub use error::FileError;
+use table::RowTable;
+use update::FileUpdate;
+pub use update::TableLimits;
+
+pub const FILE_NAME: &str = "query.sqlite";
+
+/// "dgt" and a version. Raise the version when the tables or the collation change; the file is then rebuilt.
+const LAYOUT: i32 = i32::from_be_bytes(*b"dgt\x01");
+/// The ledger gets the last free space on the disk.
+const FREE_BYTES: u64 = 8 * RESERVE_BYTES;
+/// Overlapping queries keep SQLite from reusing its write-ahead log. At this size, writing waits for them to end.
+const LOG_BYTES: u64 = 512 << 20;
+/// A large cache and rare checkpoints save a third of the cost of an index.
+const PRAGMAS: &str = "PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;
+                       PRAGMA cache_size = -65536; PRAGMA wal_autocheckpoint = 16384";
+
+pub struct QueryFile {
+    db: Connection,
+    folder: PathBuf,
+    reader: Reader,
+    limits: TableLimits,
+    position: FilePosition,
+}
+
+impl QueryFile {
+    /// Whether the ledger has, or had, any container.
+    pub fn is_needed(reader: &Reader) -> Result<bool, FileError> {
+        let height = reader.head().height;
+        let first = StateQuery { prefix: namespace(), height, start: None, reverse: false, limit: 1 };
+        Ok(!reader.state_range(&first)?.is_empty())
+    }
+
+    /// Opens the file in a folder. If it is missing, damaged, or not on the ledger's chain, a new one is begun.
+    pub fn open(folder: &Path, reader: Reader, limits: TableLimits) -> Result<Self, FileError> {
+        let existing = match open_existing(folder, &reader) {
+            Err(error) if error.needs_rebuild() => None,
+            other => other?,
+        };
+        let (db, position) = existing.map_or_else(|| create(folder, &reader), Ok)?;
+        Ok(Self { db, folder: folder.to_owned(), reader, limits, position })
+    }
+
+    /// Deletes the file, which must not be open for writing.
+    pub fn remove(folder: &Path) -> io::Result<()> {
+        ["", "-wal", "-shm", "-journal"].into_iter().try_for_each(|suffix| {
+            match std::fs::remove_file(folder.join(format!("{FILE_NAME}{suffix}"))) {
+                Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+                other => other,
+            }
+        })
+    }
+
+    /// Makes long statements fail as soon as `should_stop` returns true.
+    pub fn interrupt_when(
+        &mut self,
+        should_stop: impl FnMut() -> bool + Send + 'static,
+    ) -> Result<(), FileError> {
+        Ok(self.db.progress_handler(100_000, Some(should_stop))?)
+    }
+
+    pub fn height(&self) -> u64 {
+        self.position.height
+    }
+
+    /// Applies some blocks and does a portion of each chore. Returns whether there may be more to do.
+    pub fn step(&mut self) -> Result<bool, FileError> {
+        check_room(&self.folder)?;
+        if self.log_bytes()? > LOG_BYTES {
+            self.db.query_row("PRAGMA wal_checkpoint(TRUNCATE)", [], |_| Ok(()))?;
+            return Ok(true);
+        }
+        let head = self.reader.head().height;
+        let transaction = self.db.transaction()?;
+        let mut update = FileUpdate {
+            db: &transaction,
+            reader: &self.reader,
+            limits: self.limits,
+            position: self.position,
+        };
+        update.apply_blocks()?;
+        let had_chores = update.do_chores()?;
+        let position = update.position;
+        if position != self.position {
+            position.write(&transaction)?;
+        }
+        transaction.commit()?;
+        self.position = position;
+        Ok(had_chores || position.height < head)
+    }
+
+    /// Builds all missing indexes, however long that takes. Returns them as `container (column)`.
+    pub fn reindex(&mut self) -> Result<Vec<String>, FileError> {
+        let mut built = Vec::new();
+        let mut done = 0;
+        while let Some(entry) = CatalogEntry::first(&self.db, "number > ? ORDER BY number", [done])?
+            && let Some(table) = RowTable::of(&self.db, &entry)
+        {
+            for position in table.prune_indexes()? {
+                check_room(&self.folder)?;
+                table.create_index(position)?;
+                built.push(format!(
+                    "{} ({})",
+                    entry.definition.name,
+                    entry.definition.schema.columns()[position].name
+                ));
+            }
+            done = table.number;
+        }
+        Ok(built)
+    }
+
+    /// Fails if the file or its log was deleted while it was open.
+    fn log_bytes(&self) -> Result<u64, FileError> {
+        let size = |suffix| match std::fs::metadata(self.folder.join(format!("{FILE_NAME}{suffix}"))) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Err(FileError::Deleted),
+            other => Ok(other?.len()),
+        };
+        size("").and(size("-shm")).and(size("-wal"))
+    }
+}
+
+fn open_existing(folder: &Path, reader: &Reader) -> Result<Option<(Connection, FilePosition)>, FileError> {
+    if !folder.join(FILE_NAME).try_exists()? {
+        return Ok(None);
+    }
+    let db = connect_writer(folder)?;
+    if db.pragma_query_value(None, "user_version", |row| row.get::<_, i32>(0))? != LAYOUT {
+        return Ok(None);
+    }
+    let position = FilePosition::read(&db)?;
+    Ok((reader.block_id(position.height)? == Some(position.head)).then_some((db, position)))
+}
+
+fn create(folder: &Path, reader: &Reader) -> Result<(Connection, FilePosition), FileError> {
+    QueryFile::remove(folder)?;
+    check_room(folder)?;
+    let head = reader.head();
+    tracing::info!(height = head.height, "building {FILE_NAME} from the state");
+    let header = reader
+        .header(head.height)?
+        .ok_or_else(|| FileError::InvalidData("the head is missing".to_owned()))?;
+    let position = FilePosition {
+        height: head.height,
+        head: head.id,
+        time_ms: header.time_ms,
+        scan_from: Some(Address::ZERO),
+    };
+    let mut db = connect_writer(folder)?;
+    let transaction = db.transaction()?;
+    transaction.execute_batch(SCHEMA)?;
+    transaction.pragma_update(None, "user_version", LAYOUT)?;
+    position.write(&transaction)?;
+    transaction.commit()?;
+    Ok((db, position))
+}
+
+fn connect_writer(folder: &Path) -> rusqlite::Result<Connection> {
+    let db =
+        connect(&folder.join(FILE_NAME), OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_CREATE)?;
+    db.busy_timeout(Duration::from_secs(1))?;
+    db.set_prepared_statement_cache_capacity(64);
+    db.execute_batch(PRAGMAS)?;
+    // Building an index needs temporary files, and this may be the only folder that the node can write to.
+    if let Some(folder) = folder.to_str() {
+        db.pragma_update(None, "temp_store_directory", folder)?;
+    }
+    Ok(db)
+}
+
+fn check_room(folder: &Path) -> Result<(), FileError> {
+    if free_bytes(folder)? >= FREE_BYTES { Ok(()) } else { Err(FileError::NoRoom(FREE_BYTES)) }
+}

@@ -1,0 +1,126 @@
+//! The statements on the table of one container. They are built from numbers only, never from a user's names.
+
+use rusqlite::{Connection, Result};
+use txfamilies::container::{Definition, Row, timestamp};
+
+use crate::catalog::CatalogEntry;
+use crate::sqlite::{bind_row, declared_type};
+
+pub(super) struct RowTable<'a> {
+    pub(super) db: &'a Connection,
+    pub(super) number: i64,
+    pub(super) definition: &'a Definition,
+}
+
+impl<'a> RowTable<'a> {
+    pub(super) fn of(db: &'a Connection, entry: &'a CatalogEntry) -> Option<Self> {
+        Some(Self { db, number: entry.number?, definition: &entry.definition })
+    }
+
+    pub(super) fn create(db: &'a Connection, definition: &'a Definition) -> Result<Self> {
+        let (width, key) = (definition.schema.columns().len(), key_of(definition));
+        db.execute("INSERT INTO _tables (width, key, expire_at) VALUES (?, ?, 0)", (width as i64, &key))?;
+        let number = db.last_insert_rowid();
+        db.execute("UPDATE _containers SET number = ? WHERE name = ?", (number, definition.name.as_str()))?;
+        let table = Self { db, number, definition };
+        let columns = list((0..width).map(|position| table.column(position)));
+        db.execute_batch(&format!("CREATE TABLE _{number} ({columns}, PRIMARY KEY ({key})) WITHOUT ROWID"))?;
+        table.wanted_indexes().try_for_each(|position| table.create_index(position))?;
+        Ok(table)
+    }
+
+    /// Adds the columns that the table lacks, and schedules the update of its indexes and expiry.
+    pub(super) fn alter(&self, old_width: usize) -> Result<()> {
+        let width = self.definition.schema.columns().len();
+        for position in old_width..width {
+            self.db.execute_batch(&format!("ALTER TABLE _{} ADD {}", self.number, self.column(position)))?;
+        }
+        let sql = "UPDATE _tables SET width = ?, altered = 1, expire_at = 0 WHERE number = ?";
+        self.db.execute(sql, (width as i64, self.number)).map(drop)
+    }
+
+    pub(super) fn put(&self, rows: &[Row]) -> Result<()> {
+        let columns = self.definition.schema.columns();
+        let sql = format!("REPLACE INTO _{} VALUES ({})", self.number, vec!["?"; columns.len()].join(", "));
+        let mut statement = self.db.prepare_cached(&sql)?;
+        for row in rows {
+            bind_row(&mut statement, columns.iter(), row)?;
+            statement.raw_execute()?;
+        }
+        Ok(())
+    }
+
+    pub(super) fn delete(&self, keys: &[Row]) -> Result<()> {
+        let schema = &self.definition.schema;
+        let parameters = vec!["?"; schema.key().len()].join(", ");
+        let sql =
+            format!("DELETE FROM _{} WHERE ({}) = ({parameters})", self.number, key_of(self.definition));
+        let mut statement = self.db.prepare_cached(&sql)?;
+        for key in keys {
+            bind_row(&mut statement, schema.key_columns(), key)?;
+            statement.raw_execute()?;
+        }
+        Ok(())
+    }
+
+    /// Deletes up to `most` rows with a time up to `limit`, and returns their number.
+    pub(super) fn delete_expired(&self, limit: i64, most: usize) -> Result<usize> {
+        let condition = format!("c{} <= '{}'", self.definition.schema.key()[0], timestamp::format(limit));
+        delete_some(self.db, self.number, &key_of(self.definition), &condition, most)
+    }
+
+    pub(super) fn has_more_rows_than(&self, rows: usize) -> Result<bool> {
+        self.db.prepare(&format!("SELECT 1 FROM _{} LIMIT 1 OFFSET {rows}", self.number))?.exists([])
+    }
+
+    /// Drops the indexes that the definition no longer has. Returns the columns that still lack theirs.
+    pub(super) fn prune_indexes(&self) -> Result<Vec<usize>> {
+        let mut missing: Vec<usize> = self.wanted_indexes().collect();
+        let mut names = self.db.prepare("SELECT name FROM pragma_index_list('_' || ?) WHERE origin = 'c'")?;
+        for name in names.query_map([self.number], |row| row.get(0))?.collect::<Result<Vec<String>>>()? {
+            match missing.iter().position(|position| self.index_name(*position) == name) {
+                Some(found) => _ = missing.remove(found),
+                None => self.db.execute_batch(&format!("DROP INDEX {name}"))?,
+            }
+        }
+        Ok(missing)
+    }
+
+    pub(super) fn create_index(&self, position: usize) -> Result<()> {
+        let name = self.index_name(position);
+        self.db.execute_batch(&format!("CREATE INDEX {name} ON _{} (c{position})", self.number))
+    }
+
+    /// The key's first column needs no index, because the table is sorted by it.
+    fn wanted_indexes(&self) -> impl Iterator<Item = usize> {
+        let (columns, key) = (self.definition.schema.columns(), self.definition.schema.key());
+        (0..columns.len()).filter(|position| columns[*position].indexed && *position != key[0])
+    }
+
+    fn index_name(&self, position: usize) -> String {
+        format!("_{}_c{position}", self.number)
+    }
+
+    fn column(&self, position: usize) -> String {
+        format!("c{position} {}", declared_type(self.definition.schema.columns()[position].kind))
+    }
+}
+
+pub(super) fn delete_some(
+    db: &Connection,
+    number: i64,
+    key: &str,
+    condition: &str,
+    most: usize,
+) -> Result<usize> {
+    let rows = format!("SELECT {key} FROM _{number} WHERE {condition} LIMIT {most}");
+    db.execute(&format!("DELETE FROM _{number} WHERE ({key}) IN ({rows})"), [])
+}
+
+fn key_of(definition: &Definition) -> String {
+    list(definition.schema.key().iter().map(|position| format!("c{position}")))
+}
+
+fn list(items: impl Iterator<Item = String>) -> String {
+    items.collect::<Vec<_>>().join(", ")
+}

@@ -1,0 +1,148 @@
+//! Applies committed blocks to the file.
+
+use ledger::Reader;
+use ledger_types::receipt::Receipt;
+use ledger_types::{AddressPrefix, BlockHeader};
+use rusqlite::Connection;
+use txfamilies::container::{ContainerChange, Definition, namespace};
+
+use super::error::FileError;
+use super::table::RowTable;
+use crate::catalog::{CatalogEntry, FilePosition};
+
+/// SQLite parses its whole schema for each added column. If more are added at once, the table is copied anew.
+const ADDED_COLUMNS: usize = 8;
+
+/// Bounds the time that one container can take from the queries of all others.
+#[derive(Clone, Copy, Debug)]
+pub struct TableLimits {
+    /// Containers get their tables in the order of their creation, as long as there is room.
+    pub tables: usize,
+    /// The limit on the columns of all tables together.
+    pub columns: usize,
+    /// How many rows are copied or deleted at a time.
+    pub portion: usize,
+    /// A new index on more rows waits for the operator.
+    pub index_rows: usize,
+}
+
+impl Default for TableLimits {
+    fn default() -> Self {
+        Self { tables: 10_000, columns: 500_000, portion: 10_000, index_rows: 100_000 }
+    }
+}
+
+/// One write transaction on the file.
+pub(super) struct FileUpdate<'a> {
+    pub(super) db: &'a Connection,
+    pub(super) reader: &'a Reader,
+    pub(super) limits: TableLimits,
+    pub(super) position: FilePosition,
+}
+
+impl FileUpdate<'_> {
+    /// Applies whole blocks, until the ledger's head or until they amount to a portion.
+    pub(super) fn apply_blocks(&mut self) -> Result<(), FileError> {
+        let mut work = 0;
+        while work < self.limits.portion
+            && let Some(header) = self.reader.header(self.position.height + 1)?
+        {
+            work += 1 + header.receipt_count as usize + self.apply_block(&header)?;
+            let BlockHeader { height, time_ms, .. } = header;
+            self.position = FilePosition { height, head: header.id(), time_ms, ..self.position };
+        }
+        Ok(())
+    }
+
+    /// Returns the number of changes to containers.
+    fn apply_block(&self, header: &BlockHeader) -> Result<usize, FileError> {
+        let receipts = self.receipts_in(&namespace(), header.height)?;
+        if receipts.is_empty() {
+            return Ok(0);
+        }
+        let missing =
+            || FileError::InvalidData(format!("block {} does not match its receipts", header.height));
+        let block = self.reader.block(header.height)?.ok_or_else(missing)?;
+        let mut transactions = block.batches().flat_map(|batch| &batch.transactions);
+        for receipt in &receipts {
+            let transaction = transactions.find(|next| next.id == receipt.transaction).ok_or_else(missing)?;
+            if let Some(change) = ContainerChange::of(transaction, receipt).map_err(FileError::InvalidData)? {
+                self.apply(&change)?;
+            }
+        }
+        Ok(receipts.iter().map(|receipt| receipt.state_changes.len()).sum())
+    }
+
+    /// Receipts are much cheaper to decode than blocks, most of which have no containers.
+    fn receipts_in(&self, namespace: &AddressPrefix, height: u64) -> Result<Vec<Receipt>, FileError> {
+        let mut receipts = Vec::new();
+        self.reader.for_each_receipt(height, |bytes| {
+            let receipt = Receipt::decode(bytes.to_vec().into());
+            let receipt = receipt.map_err(|error| FileError::InvalidData(error.to_string()))?;
+            if receipt.state_changes.iter().any(|change| namespace.covers(&change.address)) {
+                receipts.push(receipt);
+            }
+            Ok::<_, FileError>(())
+        })?;
+        Ok(receipts)
+    }
+
+    fn apply(&self, change: &ContainerChange) -> rusqlite::Result<()> {
+        let entry = CatalogEntry::named(self.db, change.name().as_str())?;
+        let table = entry.as_ref().and_then(|entry| RowTable::of(self.db, entry));
+        match (change, table) {
+            (ContainerChange::Defined(definition), Some(table)) => self.alter(&table, definition),
+            (ContainerChange::Defined(definition), None) => {
+                let is_new = entry.is_none() && self.position.scan_from.is_none();
+                let is_next = is_new && self.oldest_waiting()?.is_none();
+                self.record(definition)?;
+                if is_next && self.has_room(1, definition.schema.columns().len())? {
+                    RowTable::create(self.db, definition)?;
+                }
+                Ok(())
+            }
+            (ContainerChange::Put(_, rows), Some(table)) => table.put(rows),
+            (ContainerChange::Deleted(_, keys), Some(table)) => table.delete(keys),
+            // The rows are copied from the state when the container gets a table.
+            (ContainerChange::Put(..) | ContainerChange::Deleted(..), None) => Ok(()),
+            (ContainerChange::Dropped(name), table) => {
+                table.map_or(Ok(()), |table| self.discard(&table))?;
+                self.db.execute("DELETE FROM _containers WHERE name = ?", [name.as_str()]).map(drop)
+            }
+        }
+    }
+
+    fn alter(&self, table: &RowTable<'_>, definition: &Definition) -> rusqlite::Result<()> {
+        self.record(definition)?;
+        let old_width = table.definition.schema.columns().len();
+        let added = definition.schema.columns().len().saturating_sub(old_width);
+        match added == 0 || (added <= ADDED_COLUMNS && self.has_room(0, added)?) {
+            true => RowTable { definition, ..*table }.alter(old_width),
+            false => self.discard(table),
+        }
+    }
+
+    /// Detaches a table from its container. Its rows are deleted later, in portions.
+    fn discard(&self, table: &RowTable<'_>) -> rusqlite::Result<()> {
+        self.db.execute("UPDATE _containers SET number = NULL WHERE number = ?", [table.number])?;
+        self.db.execute("UPDATE _tables SET discarded = 1 WHERE number = ?", [table.number]).map(drop)
+    }
+
+    pub(super) fn record(&self, definition: &Definition) -> rusqlite::Result<()> {
+        let sql = "INSERT INTO _containers (name, created_ms, definition) VALUES (?, ?, ?)
+                   ON CONFLICT DO UPDATE SET definition = excluded.definition";
+        let values = (definition.name.as_str(), definition.created_ms.cast_signed(), definition.encode());
+        self.db.prepare_cached(sql)?.execute(values).map(drop)
+    }
+
+    pub(super) fn oldest_waiting(&self) -> rusqlite::Result<Option<CatalogEntry>> {
+        CatalogEntry::first(self.db, "number IS NULL ORDER BY created_ms, name", [])
+    }
+
+    pub(super) fn has_room(&self, tables: usize, columns: usize) -> rusqlite::Result<bool> {
+        let mut used = self.db.prepare_cached("SELECT count(*), ifnull(sum(width), 0) FROM _tables")?;
+        let (used_tables, used_columns): (u32, u32) = used.query_row([], |row| row.try_into())?;
+        Ok(used_tables as usize + tables <= self.limits.tables
+            && used_columns as usize + columns <= self.limits.columns)
+    }
+}

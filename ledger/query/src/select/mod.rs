@@ -1,0 +1,105 @@
+//! Answers a query. The file is opened read-only, and an authorizer permits nothing but reading.
+
+mod error;
+mod functions;
+mod result;
+mod rewrite;
+mod views;
+
+use std::path::Path;
+
+use rusqlite::config::DbConfig;
+use rusqlite::hooks::{AuthAction, AuthContext, Authorization};
+use rusqlite::limits::Limit;
+use rusqlite::{Connection, OpenFlags, Statement};
+use serde_json::Value as Json;
+
+use crate::catalog::FilePosition;
+use crate::lexer::split;
+use crate::sqlite::connect;
+use error::ONLY_SELECT;
+pub use error::SelectError;
+pub use result::{AnswerLimits, ResultSet};
+pub use rewrite::rewrite;
+
+/// Prefixes of the functions that load code, expose pointers or write to SQLite's log.
+const DENIED_FUNCTIONS: [&str; 4] = ["load_extension", "fts", "rtree", "sqlite_log"];
+
+/// Limits the heap of all SQLite connections in this process.
+pub fn limit_memory(bytes: u64) -> Result<(), SelectError> {
+    Ok(Connection::open_in_memory()?.pragma_update(None, "hard_heap_limit", bytes.cast_signed())?)
+}
+
+/// Runs a query on one snapshot of the file. There is no time limit, because SQLite cannot interrupt a slow call of a
+/// function. Run untrusted queries in a process that can be killed.
+pub fn select(
+    file: &Path,
+    sql: &str,
+    parameters: &[Json],
+    limits: AnswerLimits,
+) -> Result<ResultSet, SelectError> {
+    let sql = rewrite(sql).map_err(SelectError::Invalid)?;
+    let lexemes = split(&sql).map_err(SelectError::Invalid)?;
+    match lexemes.first() {
+        None => return Err(SelectError::Invalid("the query is empty".to_owned())),
+        Some(first) if first.is_any(&["SELECT", "WITH", "VALUES", "EXPLAIN"]) => {}
+        Some(_) => return Err(SelectError::Invalid(ONLY_SELECT.to_owned())),
+    }
+    let mut db = connect(file, OpenFlags::SQLITE_OPEN_READ_ONLY)?;
+    // Sorting in memory keeps queries from filling the disk.
+    db.execute_batch("PRAGMA temp_store = MEMORY; PRAGMA cache_size = -16384; BEGIN")?;
+    let position = FilePosition::read(&db)?;
+    if position.scan_from.is_some() {
+        return Err(SelectError::Unavailable("the SQL file is being built: 0 % done".to_owned()));
+    }
+    let mut unavailable = views::create(&db, &lexemes, position.time_ms)?;
+    functions::register(&db, position.time_ms)?;
+    restrict(&mut db, limits)?;
+    let mut statement = db.prepare(&sql).map_err(SelectError::of_statement).map_err(|error| {
+        let missing = error.to_string().strip_prefix("no such table: ").and_then(|name| name.parse().ok());
+        missing.and_then(|name| unavailable.remove(&name)).map_or(error, SelectError::Unavailable)
+    })?;
+    bind(&mut statement, parameters)?;
+    ResultSet::read(&mut statement, &position, limits)
+}
+
+fn restrict(db: &mut Connection, limits: AnswerLimits) -> rusqlite::Result<()> {
+    // By default, SQLite takes a misspelled "column" for a string.
+    db.set_db_config(DbConfig::SQLITE_DBCONFIG_DQS_DML, false)?;
+    db.set_db_config(DbConfig::SQLITE_DBCONFIG_DEFENSIVE, true)?;
+    db.set_limit(Limit::SQLITE_LIMIT_LENGTH, limits.bytes.try_into().unwrap_or(i32::MAX))?;
+    db.set_limit(Limit::SQLITE_LIMIT_ATTACHED, 0)?;
+    db.authorizer(Some(authorize))
+}
+
+fn authorize(context: AuthContext<'_>) -> Authorization {
+    let is_allowed = match context.action {
+        AuthAction::Select | AuthAction::Read { .. } | AuthAction::Recursive => true,
+        AuthAction::Function { function_name } => {
+            !DENIED_FUNCTIONS.iter().any(|denied| function_name.starts_with(denied))
+        }
+        _ => false,
+    };
+    if is_allowed { Authorization::Allow } else { Authorization::Deny }
+}
+
+fn bind(statement: &mut Statement<'_>, parameters: &[Json]) -> Result<(), SelectError> {
+    let (expected, given) = (statement.parameter_count(), parameters.len());
+    if expected != given {
+        return Err(SelectError::Invalid(format!(
+            "wrong number of parameters: expected {expected}, got {given}"
+        )));
+    }
+    for (number, parameter) in (1..).zip(parameters) {
+        let bound = match parameter {
+            Json::Null => Ok(()),
+            Json::Bool(value) => statement.raw_bind_parameter(number, value),
+            Json::Number(value) if value.is_i64() => statement.raw_bind_parameter(number, value.as_i64()),
+            Json::Number(value) => statement.raw_bind_parameter(number, value.as_f64()),
+            Json::String(text) => statement.raw_bind_parameter(number, text),
+            Json::Array(_) | Json::Object(_) => statement.raw_bind_parameter(number, parameter.to_string()),
+        };
+        bound.map_err(SelectError::of_statement)?;
+    }
+    Ok(())
+}

@@ -1,0 +1,88 @@
+//! The result of a query.
+
+use ledger_types::BlockId;
+use rusqlite::Statement;
+use rusqlite::types::ValueRef;
+use serde::{Deserialize, Serialize};
+use serde_json::Value as Json;
+use txfamilies::container::{ColumnType, Value};
+
+use super::error::SelectError;
+use crate::catalog::FilePosition;
+use crate::sqlite::BOOL;
+
+/// A larger result is an error, so that nobody mistakes a part for the whole.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub struct AnswerLimits {
+    pub rows: usize,
+    /// The limit on all values as JSON.
+    pub bytes: usize,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct ResultSet {
+    pub columns: Vec<String>,
+    pub rows: Vec<Vec<Json>>,
+    /// The last block whose changes the result includes.
+    pub height: u64,
+    pub head: BlockId,
+}
+
+impl ResultSet {
+    pub(super) fn read(
+        statement: &mut Statement<'_>,
+        position: &FilePosition,
+        limits: AnswerLimits,
+    ) -> Result<Self, SelectError> {
+        let (columns, are_bool): (Vec<_>, Vec<_>) = statement
+            .columns()
+            .map(|column| (column.name().to_owned(), column.decl_type() == Some(BOOL)))
+            .unzip();
+        let too_large = |limit: String| {
+            SelectError::Aborted(format!("the result has more than {limit}; add a LIMIT or a condition"))
+        };
+        let mut cursor = statement.raw_query();
+        let mut rows = Vec::new();
+        let mut bytes = 0;
+        while let Some(row) = cursor.next().map_err(SelectError::of_statement)? {
+            if rows.len() == limits.rows {
+                return Err(too_large(format!("{} rows (query.rows)", limits.rows)));
+            }
+            let mut values = Vec::with_capacity(columns.len());
+            for (index, is_bool) in are_bool.iter().enumerate() {
+                let value = to_json(row.get_ref(index).map_err(SelectError::of_statement)?, *is_bool);
+                bytes += value.to_string().len() + 1;
+                if bytes > limits.bytes {
+                    return Err(too_large(format!("{} bytes (query.answer_mib)", limits.bytes)));
+                }
+                values.push(value);
+            }
+            rows.push(values);
+        }
+        Ok(Self { columns, rows, height: position.height, head: position.head })
+    }
+
+    /// A header line, then the rows. Text is always quoted, which tells the empty string from NULL.
+    pub fn to_csv(&self) -> String {
+        let field = |value: &Json| match value {
+            Json::Null => String::new(),
+            Json::String(text) => format!("\"{}\"", text.replace('"', "\"\"")),
+            other => other.to_string(),
+        };
+        let header: Vec<Json> = self.columns.iter().map(|name| name.as_str().into()).collect();
+        let lines = [&header].into_iter().chain(&self.rows);
+        lines.map(|line| line.iter().map(field).collect::<Vec<_>>().join(",") + "\n").collect()
+    }
+}
+
+fn to_json(value: ValueRef<'_>, is_bool: bool) -> Json {
+    match value {
+        ValueRef::Null => Json::Null,
+        ValueRef::Integer(number @ 0..=1) if is_bool => (number == 1).into(),
+        ValueRef::Integer(number) => ColumnType::Long.to_json(&Value::Integer(number)),
+        ValueRef::Real(number) if number.is_finite() => number.into(),
+        ValueRef::Real(infinity) => infinity.to_string().into(),
+        ValueRef::Text(text) => String::from_utf8_lossy(text).into(),
+        ValueRef::Blob(bytes) => ColumnType::Blob.to_json(&Value::Blob(bytes.to_vec())),
+    }
+}

@@ -1,0 +1,57 @@
+//! The temporary views through which a query sees containers. They supply the names and hide expired rows, so neither
+//! renaming nor expiry has to wait for a change of the file.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use rusqlite::Connection;
+use txfamilies::container::{Definition, Identifier, timestamp};
+
+use super::error::SelectError;
+use crate::catalog::CatalogEntry;
+use crate::lexer::Lexeme;
+
+/// Creates a view for each name in the query that is a container. Returns the containers that cannot be read yet, with
+/// the reason. They are not an error so far, because the query may use the same name for a column.
+pub(super) fn create(
+    db: &Connection,
+    query: &[Lexeme<'_>],
+    block_time_ms: u64,
+) -> Result<BTreeMap<Identifier, String>, SelectError> {
+    // Skipping calls keeps a container named json_each from hiding that function.
+    let is_call = |index: usize| query.get(index + 1).is_some_and(|next| next.is("("));
+    let names = query.iter().enumerate().filter(|(index, _)| !is_call(*index));
+    let names: BTreeSet<Identifier> = names.filter_map(|(_, lexeme)| lexeme.name()?.parse().ok()).collect();
+    let mut unavailable = BTreeMap::new();
+    for name in names {
+        let reason = match CatalogEntry::named(db, name.as_str())? {
+            None => continue,
+            Some(CatalogEntry { definition, number: Some(number), copy_from: None, .. }) => {
+                db.execute_batch(&view(&definition, number, block_time_ms))?;
+                continue;
+            }
+            Some(CatalogEntry { number: Some(_), percent, .. }) => {
+                format!("{name} is being copied to the SQL file: {percent} % done")
+            }
+            Some(_) => format!("{name} is waiting for a table in the SQL file; older containers come first"),
+        };
+        unavailable.insert(name, reason);
+    }
+    Ok(unavailable)
+}
+
+fn view(definition: &Definition, number: i64, block_time_ms: u64) -> String {
+    let columns = definition.schema.columns().iter().enumerate();
+    let columns: Vec<String> =
+        columns.map(|(position, column)| format!("c{position} AS \"{}\"", column.name)).collect();
+    let mut sql =
+        format!("CREATE TEMP VIEW \"{}\" AS SELECT {} FROM _{number}", definition.name, columns.join(", "));
+    if let Some(limit) = definition.expiry_limit(block_time_ms) {
+        // With another collation than the key's, the planner cannot prefer this bound to a tighter one of the query.
+        sql += &format!(
+            " WHERE c{} > '{}' COLLATE BINARY",
+            definition.schema.key()[0],
+            timestamp::format(limit)
+        );
+    }
+    sql
+}

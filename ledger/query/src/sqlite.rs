@@ -1,0 +1,70 @@
+//! How values are represented in SQLite, and what all connections to the file have in common.
+
+use std::cmp::Ordering;
+use std::path::Path;
+
+use rusqlite::{Connection, ErrorCode, OpenFlags, Result, Statement};
+use txfamilies::container::{Column, ColumnType, Value, timestamp};
+
+/// The declared type that tells booleans from integers in a result.
+pub(crate) const BOOL: &str = "BOOL INTEGER";
+
+pub(crate) fn connect(path: &Path, flags: OpenFlags) -> Result<Connection> {
+    let connection = Connection::open_with_flags(path, flags | OpenFlags::SQLITE_OPEN_NO_MUTEX)?;
+    connection.create_collation("instant", compare_instants)?;
+    Ok(connection)
+}
+
+/// Orders times by the instant that they denote, in any notation. Other text sorts last.
+fn compare_instants(left: &str, right: &str) -> Ordering {
+    match (timestamp::parse(left), timestamp::parse(right)) {
+        (None, None) => left.cmp(right),
+        (left, right) => left.unwrap_or(i64::MAX).cmp(&right.unwrap_or(i64::MAX)),
+    }
+}
+
+pub(crate) fn declared_type(kind: ColumnType) -> &'static str {
+    match kind {
+        ColumnType::Bool => BOOL,
+        ColumnType::Byte | ColumnType::Short | ColumnType::Integer | ColumnType::Long => "INTEGER",
+        ColumnType::Float | ColumnType::Double => "REAL",
+        ColumnType::String => "TEXT",
+        ColumnType::Blob => "BLOB",
+        ColumnType::Timestamp => "TEXT COLLATE instant",
+    }
+}
+
+/// Binds values to the first parameters. All others become NULL.
+pub(crate) fn bind_row<'a>(
+    statement: &mut Statement<'_>,
+    columns: impl Iterator<Item = &'a Column>,
+    row: &[Value],
+) -> Result<()> {
+    statement.clear_bindings();
+    (1..).zip(columns.zip(row)).try_for_each(|(index, (Column { kind, .. }, value))| match value {
+        Value::Null => Ok(()),
+        Value::Bool(value) => statement.raw_bind_parameter(index, value),
+        Value::Integer(ms) if *kind == ColumnType::Timestamp => {
+            statement.raw_bind_parameter(index, timestamp::format(*ms))
+        }
+        Value::Integer(number) => statement.raw_bind_parameter(index, number),
+        // Widened as in JSON, so that `value = 0.1` finds the FLOAT 0.1.
+        Value::Float(_) | Value::Double(_) => {
+            statement.raw_bind_parameter(index, kind.to_json(value).as_f64())
+        }
+        Value::Text(text) => statement.raw_bind_parameter(index, text),
+        Value::Blob(bytes) => statement.raw_bind_parameter(index, bytes),
+    })
+}
+
+pub(crate) fn is_damage(error: &rusqlite::Error) -> bool {
+    matches!(error.sqlite_error_code(), Some(ErrorCode::DatabaseCorrupt | ErrorCode::NotADatabase))
+}
+
+/// SQLite's message without the statement, which may differ from what the user wrote.
+pub(crate) fn message(error: rusqlite::Error) -> String {
+    match error {
+        rusqlite::Error::SqlInputError { msg, .. } => msg,
+        other => other.to_string(),
+    }
+}
