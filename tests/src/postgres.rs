@@ -1,0 +1,210 @@
+//! A PostgreSQL server that belongs to one test: Debian's programs, with their own folder, socket and loopback port.
+
+mod certificates;
+mod postmaster;
+
+use std::io::{Seek as _, Write as _};
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use tempfile::TempDir;
+
+use crate::binary::{Ran, run};
+use crate::testnet::{free_ports, wait};
+use crate::{packages, workspace};
+
+pub use certificates::{Certificate, openssl};
+use postmaster::{Postmaster, server_command};
+
+/// The superuser, who needs no password. Also the name of the database that always exists.
+pub const SUPERUSER: &str = "postgres";
+/// The folder of Debian's PostgreSQL programs.
+pub const PROGRAMS: &str = "/usr/lib/postgresql/15/bin";
+
+/// A server. It ends when it is dropped, and when the test's process dies.
+pub struct Postgres {
+    // Declared first, so that the server stops before its folder is removed.
+    postmaster: Option<Postmaster>,
+    folder: TempDir,
+    port: u16,
+}
+
+impl Postgres {
+    /// Starts a server that never syncs. Its commits still survive [`Self::kill`].
+    pub fn start() -> Self {
+        Self::start_with("fsync = off")
+    }
+
+    /// Starts a server that syncs every commit, as in production.
+    pub fn start_durable() -> Self {
+        Self::start_with("fsync = on")
+    }
+
+    /// Starts a server with additional lines of postgresql.conf.
+    pub fn start_with(settings: &str) -> Self {
+        let folder = TempDir::with_prefix("dgt-pg-").expect("a temporary folder");
+        let mut initdb = server_command(&program("initdb"));
+        postmaster::give_to_server(folder.path());
+        initdb.args(["--no-sync", "--auth=trust", "--encoding=UTF8", "--locale=C.UTF-8", "-U", SUPERUSER]);
+        run(initdb.arg(folder.path().join("data"))).ok();
+        let mut server = Self { postmaster: None, folder, port: free_ports(1) };
+        // With `mmap`, a killed server leaves nothing in /dev/shm.
+        server.configure(&format!(
+            "listen_addresses = '127.0.0.1'\nport = {}\nunix_socket_directories = '{}'\n\
+             dynamic_shared_memory_type = mmap\n{settings}",
+            server.port,
+            server.socket_folder().display()
+        ));
+        server.restart();
+        server
+    }
+
+    pub fn port(&self) -> u16 {
+        self.port
+    }
+
+    pub fn socket_folder(&self) -> &Path {
+        self.folder.path()
+    }
+
+    /// The URI with which the superuser connects to a database.
+    pub fn url(&self, database: &str) -> String {
+        format!("postgresql://{SUPERUSER}@127.0.0.1:{}/{database}", self.port)
+    }
+
+    /// Creates a database and returns its URI.
+    pub fn create_database(&self, name: &str) -> String {
+        run(self.client("createdb").arg(name)).ok();
+        self.url(name)
+    }
+
+    /// Makes this server and its superuser the defaults of a command, in place of any inherited `PG*` variables.
+    pub fn set_environment<'a>(&self, command: &'a mut Command) -> &'a mut Command {
+        for (name, _) in std::env::vars_os().filter(|(name, _)| name.as_encoded_bytes().starts_with(b"PG")) {
+            command.env_remove(name);
+        }
+        command.env("PGHOST", self.socket_folder()).env("PGPORT", self.port.to_string());
+        command.env("PGUSER", SUPERUSER)
+    }
+
+    /// A client program, such as `pg_dump`, that connects to this server.
+    pub fn client(&self, name: &str) -> Command {
+        let mut command = Command::new(program(name));
+        self.set_environment(&mut command).env("HOME", self.folder.path());
+        command
+    }
+
+    /// Runs a script that must succeed. Returns a line per row, with `|` between values and no final line break.
+    pub fn psql(&self, database: &str, script: &str) -> String {
+        self.try_psql(database, script).ok().trim_end_matches('\n').to_owned()
+    }
+
+    /// Runs a script up to its first error, which gives exit code 3.
+    pub fn try_psql(&self, database: &str, script: &str) -> Ran {
+        let mut input = tempfile::tempfile().expect("a temporary file");
+        input.write_all(script.as_bytes()).and_then(|()| input.rewind()).expect("writing the script");
+        run(self.client("psql").args(["-XqAtw", "-v", "ON_ERROR_STOP=1", "-d", database]).stdin(input))
+    }
+
+    /// Repeats a query until it returns `expected`.
+    pub fn await_answer(&self, database: &str, query: &str, expected: &str) {
+        wait(&format!("{query} returns {expected:?}"), || {
+            let ran = self.try_psql(database, query);
+            let is_expected = ran.code == Some(0) && ran.stdout.trim_end_matches('\n') == expected;
+            is_expected.then_some(()).ok_or_else(|| format!("{ran:?}"))
+        });
+    }
+
+    /// The SQL that `pg_dump` prints for a database.
+    pub fn dump(&self, database: &str) -> String {
+        run(self.client("pg_dump").arg(database)).ok()
+    }
+
+    /// Replaces a database with a dump. Its clients are disconnected, and never see a half-restored database.
+    pub fn restore(&self, database: &str, dump: &str) {
+        let staging = format!("{database}_restoring");
+        self.create_database(&staging);
+        self.psql(&staging, dump);
+        run(self.client("dropdb").args(["--force", "--if-exists", database])).ok();
+        self.psql(SUPERUSER, &format!(r#"ALTER DATABASE "{staging}" RENAME TO "{database}""#));
+    }
+
+    /// Kills all processes of the server with `kill -9`.
+    pub fn kill(&mut self) {
+        self.postmaster.take().expect("a running server").kill();
+    }
+
+    /// Stops the server if it is running, starts it on the same port, and waits until it accepts connections.
+    pub fn restart(&mut self) {
+        self.postmaster = None;
+        wait("PostgreSQL accepts connections", || {
+            // A start fails while killed processes are still attached to the shared memory.
+            if !self.postmaster.as_ref().is_some_and(Postmaster::is_running) {
+                let (data, log) = (self.path("data"), self.path("log"));
+                self.postmaster = Some(Postmaster::spawn(&program("postgres"), &data, &log));
+            }
+            (run(&mut self.client("pg_isready")).code == Some(0)).then_some(()).ok_or_else(|| self.log())
+        });
+    }
+
+    /// Everything that the server has logged.
+    pub fn log(&self) -> String {
+        String::from_utf8_lossy(&read(&self.path("log"))).into_owned()
+    }
+
+    /// Adds lines to postgresql.conf. They take effect at the next restart.
+    pub fn configure(&self, settings: &str) {
+        let before = read(&self.path("data/postgresql.conf"));
+        self.write("postgresql.conf", &[&before, settings.as_bytes(), b"\n"].concat());
+    }
+
+    /// Replaces pg_hba.conf and restarts. The superuser keeps its access through the socket.
+    pub fn set_access_rules(&mut self, rules: &str) {
+        self.write("pg_hba.conf", format!("local all {SUPERUSER} trust\n{rules}\n").as_bytes());
+        self.restart();
+    }
+
+    /// Restarts with TLS. Client certificates must be issued by `client_authority`.
+    pub fn enable_tls(&mut self, own: &Certificate, client_authority: &Certificate) {
+        self.write("server.crt", &read(&own.file));
+        self.write("server.key", &read(&own.key));
+        self.write("clients.crt", &read(&client_authority.file));
+        self.configure("ssl = on\nssl_ca_file = 'clients.crt'");
+        self.restart();
+    }
+
+    /// Creates an empty folder that the server owns, as a tablespace needs.
+    pub fn create_folder(&self, name: &str) -> PathBuf {
+        let path = self.path(name);
+        run(server_command("mkdir".as_ref()).arg(&path)).ok();
+        path
+    }
+
+    fn path(&self, name: &str) -> PathBuf {
+        self.folder.path().join(name)
+    }
+
+    /// Writes a file in the data folder that only the server can read.
+    fn write(&self, name: &str, content: &[u8]) {
+        let mut file = tempfile::NamedTempFile::new_in(&self.folder).expect("a temporary file");
+        file.write_all(content).expect("writing the file");
+        postmaster::give_to_server(file.path());
+        file.persist(self.path("data").join(name)).expect("renaming the file");
+    }
+}
+
+/// The path of one of PostgreSQL's programs. Installs the package if it is missing.
+pub fn program(name: &str) -> PathBuf {
+    static INSTALLED: std::sync::Once = std::sync::Once::new();
+    INSTALLED.call_once(|| {
+        let _lock = workspace::lock("packages");
+        if !Path::new(PROGRAMS).join("postgres").exists() {
+            packages::install(&["postgresql-15"]);
+        }
+    });
+    Path::new(PROGRAMS).join(name)
+}
+
+fn read(path: &Path) -> Vec<u8> {
+    std::fs::read(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
+}
