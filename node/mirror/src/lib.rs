@@ -1,1 +1,3 @@
 //! The ledger in PostgreSQL.
+
+pub mod connect;

@@ -1,0 +1,67 @@
+//! Why there is no connection.
+
+use std::error::Error;
+use std::fmt::Display;
+use std::io::{self, ErrorKind};
+
+pub(super) type Result<T> = std::result::Result<T, ConnectError>;
+
+#[derive(Debug, thiserror::Error)]
+#[error("{message}")]
+pub struct ConnectError {
+    message: String,
+    is_temporary: bool,
+}
+
+impl ConnectError {
+    /// Whether the server was unreachable or not ready, so that the same settings may work later.
+    pub fn is_temporary(&self) -> bool {
+        self.is_temporary
+    }
+
+    pub(super) fn permanent(message: impl Display) -> Self {
+        Self { message: message.to_string(), is_temporary: false }
+    }
+
+    pub(super) fn temporary(message: impl Display) -> Self {
+        Self { message: message.to_string(), is_temporary: true }
+    }
+
+    pub(super) fn context(self, context: impl Display) -> Self {
+        Self { message: format!("{context}: {}", self.message), ..self }
+    }
+
+    /// Combines the errors of several attempts. The last one decides whether the result is temporary.
+    pub(super) fn of_attempts(errors: Vec<Self>) -> Self {
+        let is_temporary = errors.last().is_none_or(Self::is_temporary);
+        let mut messages: Vec<String> = errors.into_iter().map(|error| error.message).collect();
+        messages.dedup();
+        Self { message: messages.join("; "), is_temporary }
+    }
+}
+
+impl From<tokio_postgres::Error> for ConnectError {
+    fn from(error: tokio_postgres::Error) -> Self {
+        // Connection exception, insufficient resources, operator intervention.
+        const TEMPORARY_CLASSES: [&str; 3] = ["08", "53", "57"];
+        let is_temporary =
+            match (error.code(), error.source().and_then(|cause| cause.downcast_ref::<io::Error>())) {
+                (Some(state), _) => TEMPORARY_CLASSES.iter().any(|class| state.code().starts_with(class)),
+                // Failures of TLS arrive as I/O errors of these kinds.
+                (None, Some(cause)) => {
+                    !matches!(cause.kind(), ErrorKind::InvalidData | ErrorKind::InvalidInput)
+                }
+                (None, None) => error.is_closed(),
+            };
+        Self { message: explain(&error), is_temporary }
+    }
+}
+
+/// The server's message, or else the error with its cause. The error alone displays only its kind.
+pub fn explain(error: &tokio_postgres::Error) -> String {
+    match (error.as_db_error(), error.source()) {
+        (Some(from_server), _) => from_server.message().to_owned(),
+        (None, Some(cause)) => format!("{error}: {cause}"),
+        (None, None) => error.to_string(),
+    }
+}

@@ -1,0 +1,74 @@
+//! The names of libpq's connection parameters, each with its environment variable.
+
+use std::collections::BTreeMap;
+
+use super::error::{ConnectError, Result};
+
+pub(super) type KeywordValues = BTreeMap<&'static str, String>;
+type Keywords = &'static [(&'static str, Option<&'static str>)];
+
+const SUPPORTED: Keywords = &[
+    ("application_name", Some("PGAPPNAME")),
+    ("channel_binding", Some("PGCHANNELBINDING")),
+    ("connect_timeout", Some("PGCONNECT_TIMEOUT")),
+    ("dbname", Some("PGDATABASE")),
+    ("fallback_application_name", None),
+    ("gssencmode", Some("PGGSSENCMODE")),
+    ("host", Some("PGHOST")),
+    ("hostaddr", Some("PGHOSTADDR")),
+    ("keepalives", None),
+    ("keepalives_count", None),
+    ("keepalives_idle", None),
+    ("keepalives_interval", None),
+    ("options", Some("PGOPTIONS")),
+    ("passfile", Some("PGPASSFILE")),
+    ("password", Some("PGPASSWORD")),
+    ("port", Some("PGPORT")),
+    ("service", Some("PGSERVICE")),
+    ("ssl_max_protocol_version", Some("PGSSLMAXPROTOCOLVERSION")),
+    ("ssl_min_protocol_version", Some("PGSSLMINPROTOCOLVERSION")),
+    ("sslcert", Some("PGSSLCERT")),
+    ("sslcrl", Some("PGSSLCRL")),
+    ("sslkey", Some("PGSSLKEY")),
+    ("sslmode", Some("PGSSLMODE")),
+    ("sslrootcert", Some("PGSSLROOTCERT")),
+    ("sslsni", Some("PGSSLSNI")),
+    ("target_session_attrs", Some("PGTARGETSESSIONATTRS")),
+    ("tcp_user_timeout", None),
+    ("user", Some("PGUSER")),
+];
+
+/// Accepted without effect, so that the feed can share a service with other programs.
+const IGNORED: Keywords = &[
+    ("client_encoding", None),
+    ("gsslib", None),
+    ("krbsrvname", None),
+    ("load_balance_hosts", None),
+    ("sslcompression", None),
+    ("sslpassword", None),
+];
+
+/// Refused, because ignoring them would skip a check that the user relies on.
+pub(super) const UNSUPPORTED: Keywords = &[
+    ("require_auth", Some("PGREQUIREAUTH")),
+    ("requirepeer", Some("PGREQUIREPEER")),
+    ("sslcertmode", Some("PGSSLCERTMODE")),
+    ("sslcrldir", Some("PGSSLCRLDIR")),
+];
+
+pub(super) fn all() -> impl Iterator<Item = (&'static str, Option<&'static str>)> {
+    [SUPPORTED, IGNORED, UNSUPPORTED].into_iter().flatten().copied()
+}
+
+/// Checks a parameter's name, and translates the spellings of JDBC and old versions of libpq.
+pub(super) fn parameter(name: &str, value: &str) -> Result<(&'static str, String)> {
+    let (name, value) = match (name, value) {
+        ("ssl", "true") | ("requiressl", "1") => ("sslmode", "require"),
+        ("requiressl", "0") => ("sslmode", "prefer"),
+        other => other,
+    };
+    match all().find(|(keyword, _)| *keyword == name) {
+        Some((keyword, _)) => Ok((keyword, value.to_owned())),
+        None => Err(ConnectError::permanent(format!("unknown connection parameter {name:?}"))),
+    }
+}

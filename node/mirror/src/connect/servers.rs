@@ -1,0 +1,105 @@
+//! The servers that the lists `host`, `hostaddr` and `port` name.
+
+use std::fmt;
+use std::net::IpAddr;
+use std::num::NonZeroU16;
+
+use tokio_postgres::Config;
+
+use super::error::{ConnectError, Result};
+use super::parameters::{ConnectionParameters, invalid_value};
+
+/// The socket folder of Debian's and Red Hat's packages.
+const DEFAULT_HOST: &str = "/var/run/postgresql";
+const DEFAULT_PORT: u16 = 5432;
+
+#[derive(Clone)]
+pub(super) struct DatabaseServer {
+    /// A name, an address, or the folder of a Unix socket.
+    host: String,
+    /// Replaces the lookup of `host`.
+    address: Option<IpAddr>,
+    pub(super) port: u16,
+}
+
+impl DatabaseServer {
+    /// Returns at least one server.
+    pub(super) fn list(parameters: &ConnectionParameters) -> Result<Vec<Self>> {
+        let [hosts, addresses, mut ports] =
+            ["host", "hostaddr", "port"].map(|keyword| parameters.list(keyword));
+        let count = if hosts.is_empty() { addresses.len().max(1) } else { hosts.len() };
+        if ports.len() == 1 {
+            ports = ports.repeat(count);
+        }
+        for (keyword, length) in [("hostaddr", addresses.len()), ("port", ports.len())] {
+            if length != 0 && length != count {
+                return Err(ConnectError::permanent(format!(
+                    "{keyword} needs one value per host: {count}, not {length}"
+                )));
+            }
+        }
+        let server = |index: usize| {
+            let [host, address, port] = [&hosts, &addresses, &ports]
+                .map(|list| list.get(index).copied().filter(|text| !text.is_empty()));
+            Self::new(host, address, port)
+        };
+        (0..count).map(server).collect()
+    }
+
+    fn new(host: Option<&str>, address: Option<&str>, port: Option<&str>) -> Result<Self> {
+        let parse_address =
+            |text: &str| text.parse().map_err(|_| invalid_value("hostaddr", text, "an IP address"));
+        let parse_port =
+            |text: &str| text.trim().parse().map_err(|_| invalid_value("port", text, "1 to 65535"));
+        Ok(Self {
+            host: host.or(address).unwrap_or(DEFAULT_HOST).to_owned(),
+            address: address.map(parse_address).transpose()?,
+            port: port.map(parse_port).transpose()?.map_or(DEFAULT_PORT, NonZeroU16::get),
+        })
+    }
+
+    pub(super) fn is_socket(&self) -> bool {
+        self.address.is_none() && self.host_is_folder()
+    }
+
+    fn host_is_folder(&self) -> bool {
+        self.host.starts_with(['/', '@'])
+    }
+
+    pub(super) fn host_in_password_file(&self) -> &str {
+        if self.host == DEFAULT_HOST { "localhost" } else { &self.host }
+    }
+
+    /// One server for each address of this one.
+    pub(super) async fn look_up(&self) -> Result<Vec<Self>> {
+        if self.address.is_some() || self.is_socket() {
+            return Ok(vec![self.clone()]);
+        }
+        let found = tokio::net::lookup_host((self.host.as_str(), self.port))
+            .await
+            .map_err(ConnectError::temporary)?;
+        Ok(found.map(|socket| Self { address: Some(socket.ip()), ..self.clone() }).collect())
+    }
+
+    pub(super) fn add_to(&self, config: &mut Config) {
+        config.port(self.port);
+        match (self.address, self.host.strip_prefix('@')) {
+            // TLS needs a name or an address.
+            (Some(address), _) if self.host_is_folder() => config.hostaddr(address).host(address.to_string()),
+            (Some(address), _) => config.hostaddr(address).host(&self.host),
+            (None, Some(abstract_name)) => config.host_path(format!("\0{abstract_name}")),
+            (None, None) => config.host(&self.host),
+        };
+    }
+}
+
+impl fmt::Display for DatabaseServer {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let address = self.address.filter(|_| self.host_is_folder());
+        let host = address.map_or_else(|| self.host.clone(), |address| address.to_string());
+        match host.contains(':') {
+            true => write!(f, "[{host}]:{}", self.port),
+            false => write!(f, "{host}:{}", self.port),
+        }
+    }
+}

@@ -1,0 +1,46 @@
+//! Service files, in which each section `[NAME]` is a set of connection parameters.
+
+use std::path::{Path, PathBuf};
+
+use super::error::{ConnectError, Result};
+use super::files;
+use super::keywords::{KeywordValues, parameter};
+
+/// The parameters of a service, from the first file that defines it.
+pub(super) fn find(service: &str, paths: &[PathBuf]) -> Result<KeywordValues> {
+    for path in paths.iter().filter(|path| path.exists()) {
+        if let Some(values) = read_section(service, path)? {
+            return Ok(values);
+        }
+    }
+    let paths: Vec<_> = paths.iter().map(|path| path.to_string_lossy()).collect();
+    Err(ConnectError::permanent(format!("there is no service {service:?} in {}", paths.join(" or "))))
+}
+
+fn read_section(service: &str, path: &Path) -> Result<Option<KeywordValues>> {
+    let bytes = files::read(path)?;
+    let text = String::from_utf8_lossy(&bytes);
+    let lines = text.lines().map(str::trim_ascii).zip(1..);
+    let mut lines = lines.filter(|(line, _)| !line.is_empty() && !line.starts_with('#'));
+    let heading = format!("[{service}]");
+    if !lines.any(|(line, _)| line.starts_with(&heading)) {
+        return Ok(None);
+    }
+    let mut values = KeywordValues::new();
+    for (line, number) in lines.take_while(|(line, _)| !line.starts_with('[')) {
+        let place = format!("{}, line {number}", path.display());
+        let (keyword, value) = parse_line(line).map_err(|error| error.context(place))?;
+        // Unlike in a connection string, the first value counts.
+        values.entry(keyword).or_insert(value);
+    }
+    Ok(Some(values))
+}
+
+fn parse_line(line: &str) -> Result<(&'static str, String)> {
+    match line.split_once('=') {
+        _ if line.starts_with("ldap") => Err(ConnectError::permanent("LDAP lookups are not supported")),
+        Some(("service", _)) => Err(ConnectError::permanent("a service cannot refer to another service")),
+        Some((name, value)) if !name.contains(char::is_whitespace) => parameter(name, value),
+        _ => Err(ConnectError::permanent("expected keyword=value, without spaces around \"=\"")),
+    }
+}

@@ -1,0 +1,162 @@
+//! Turns `sslmode` and the certificate files into a TLS client.
+
+use std::os::unix::fs::MetadataExt as _;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use rustls::crypto::ring;
+use rustls::pki_types::PrivateKeyDer;
+use rustls::pki_types::pem::PemObject;
+use rustls::sign::{CertifiedKey, SingleCertAndKey};
+use rustls::{ClientConfig, SupportedProtocolVersion, version};
+use tokio_postgres_rustls::MakeRustlsConnect;
+
+use super::error::{ConnectError, Result};
+use super::files;
+use super::parameters::ConnectionParameters;
+use super::trust::{Authorities, ServerTrust};
+
+/// The value of `sslrootcert` that stands for the operating system's authorities.
+const SYSTEM_ROOTS: &str = "system";
+
+#[derive(Clone, Copy)]
+pub(super) enum Encryption {
+    Off,
+    On,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum TlsMode {
+    Disable,
+    Allow,
+    Prefer,
+    Require,
+    VerifyCa,
+    VerifyFull,
+}
+
+const MODES: [(&str, TlsMode); 6] = [
+    ("disable", TlsMode::Disable),
+    ("allow", TlsMode::Allow),
+    ("prefer", TlsMode::Prefer),
+    ("require", TlsMode::Require),
+    ("verify-ca", TlsMode::VerifyCa),
+    ("verify-full", TlsMode::VerifyFull),
+];
+
+#[derive(Clone)]
+pub(super) struct TlsPolicy {
+    mode: TlsMode,
+    versions: Vec<&'static SupportedProtocolVersion>,
+    sends_name: bool,
+    roots: PathBuf,
+    revocations: PathBuf,
+    certificate: PathBuf,
+    key: PathBuf,
+}
+
+impl TlsPolicy {
+    pub(super) fn new(parameters: &ConnectionParameters) -> Result<Self> {
+        let mode = match (parameters.text("sslrootcert"), parameters.choice("sslmode", &MODES)?) {
+            (Some(SYSTEM_ROOTS), None | Some(TlsMode::VerifyFull)) => TlsMode::VerifyFull,
+            // Anyone can get a certificate for some name from a public authority.
+            (Some(SYSTEM_ROOTS), Some(_)) => {
+                return Err(ConnectError::permanent("sslrootcert=system needs sslmode=verify-full"));
+            }
+            (_, mode) => mode.unwrap_or(TlsMode::Prefer),
+        };
+        Ok(Self {
+            mode,
+            versions: versions(parameters)?,
+            sends_name: parameters.positive("sslsni", 1)?.is_some(),
+            roots: parameters.path("sslrootcert", ".postgresql/root.crt"),
+            revocations: parameters.path("sslcrl", ".postgresql/root.crl"),
+            certificate: parameters.path("sslcert", ".postgresql/postgresql.crt"),
+            key: parameters.path("sslkey", ".postgresql/postgresql.key"),
+        })
+    }
+
+    pub(super) fn attempts(&self) -> &'static [Encryption] {
+        match self.mode {
+            TlsMode::Disable => &[Encryption::Off],
+            TlsMode::Allow => &[Encryption::Off, Encryption::On],
+            TlsMode::Prefer => &[Encryption::On, Encryption::Off],
+            TlsMode::Require | TlsMode::VerifyCa | TlsMode::VerifyFull => &[Encryption::On],
+        }
+    }
+
+    /// Reads the files. Returns the client and a description of what it verifies.
+    pub(super) fn connector(&self) -> Result<(MakeRustlsConnect, &'static str)> {
+        let trust = self.trust()?;
+        let description = trust.description();
+        let builder = ClientConfig::builder_with_provider(ring::default_provider().into())
+            .with_protocol_versions(&self.versions)
+            .map_err(ConnectError::permanent)?
+            .dangerous()
+            .with_custom_certificate_verifier(Arc::new(trust));
+        let mut config = match self.certificate.exists() {
+            true => builder.with_client_cert_resolver(Arc::new(self.identity()?)),
+            false => builder.with_no_client_auth(),
+        };
+        config.enable_sni = self.sends_name;
+        Ok((MakeRustlsConnect::new(config), description))
+    }
+
+    fn trust(&self) -> Result<ServerTrust> {
+        match self.mode {
+            TlsMode::VerifyFull => self.authorities().map(ServerTrust::IssuerAndName),
+            // libpq checks the issuer in every mode if the file exists.
+            mode if mode == TlsMode::VerifyCa || self.roots.exists() => {
+                self.authorities().map(ServerTrust::Issuer)
+            }
+            _ => Ok(ServerTrust::Anyone),
+        }
+    }
+
+    fn authorities(&self) -> Result<Authorities> {
+        let roots = match self.roots.as_os_str() == SYSTEM_ROOTS {
+            true => rustls_native_certs::load_native_certs().certs,
+            false => read_pem("sslrootcert", &self.roots)?,
+        };
+        let revocations = self.revocations.exists().then(|| read_pem("sslcrl", &self.revocations));
+        Authorities::new(&roots, revocations.transpose()?.unwrap_or_default())
+    }
+
+    fn identity(&self) -> Result<SingleCertAndKey> {
+        let key = read_key(&self.key).map_err(|error| error.context("sslkey"))?;
+        let key = ring::sign::any_supported_type(&key).map_err(|error| files::unusable(&self.key, error))?;
+        // Unlike `with_client_auth_cert`, this accepts X.509 version 1.
+        Ok(CertifiedKey::new(read_pem("sslcert", &self.certificate)?, key).into())
+    }
+}
+
+fn versions(parameters: &ConnectionParameters) -> Result<Vec<&'static SupportedProtocolVersion>> {
+    const MINOR: [(&str, u8); 4] = [("TLSv1", 0), ("TLSv1.1", 1), ("TLSv1.2", 2), ("TLSv1.3", 3)];
+    let lowest = parameters.choice("ssl_min_protocol_version", &MINOR)?.unwrap_or(2);
+    let highest = parameters.choice("ssl_max_protocol_version", &MINOR)?.unwrap_or(3);
+    match (lowest, highest) {
+        (..=2, 2) => Ok(vec![&version::TLS12]),
+        (..=2, 3) => Ok(vec![&version::TLS13, &version::TLS12]),
+        (3, 3) => Ok(vec![&version::TLS13]),
+        _ => Err(ConnectError::permanent("the range of TLS versions must include TLSv1.2 or TLSv1.3")),
+    }
+}
+
+fn read_pem<T: PemObject>(keyword: &str, path: &Path) -> Result<Vec<T>> {
+    let bytes = files::read(path).map_err(|error| error.context(keyword))?;
+    let items: Option<Vec<T>> = T::pem_slice_iter(&bytes).map(std::result::Result::ok).collect();
+    let items = items.filter(|items| !items.is_empty());
+    items.ok_or_else(|| files::unusable(path, "it is not a PEM file of the right kind").context(keyword))
+}
+
+fn read_key(path: &Path) -> Result<PrivateKeyDer<'static>> {
+    let file = path.metadata().map_err(|error| files::unusable(path, error))?;
+    // Root may let a group read its key.
+    let forbidden = if file.uid() == 0 { 0o037 } else { 0o077 };
+    if file.mode() & forbidden != 0 {
+        return Err(files::not_private(path));
+    }
+    let bytes = files::read(path)?;
+    let key = PrivateKeyDer::from_pem_slice(&bytes).or_else(|_| PrivateKeyDer::try_from(bytes));
+    key.map_err(|_| files::unusable(path, "it has no unencrypted private key; openssl pkey decrypts one"))
+}
