@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::body::Body;
+use axum::extract::ConnectInfo;
 use axum::http::{Request, StatusCode};
 use axum::serve::Listener;
 use axum::{Extension, Router};
@@ -56,13 +57,13 @@ pub async fn serve(
     loop {
         tokio::select! {
             () = &mut shutdown => break,
-            (socket, turns) = gate.accept() => {
+            (socket, client, turns) = gate.accept() => {
                 let router = router.clone();
                 let closing = closing.clone();
                 let patience = limits.header_timeout;
                 match tls.clone() {
-                    None => tokio::spawn(converse(socket, router, turns, closing)),
-                    Some(tls) => tokio::spawn(converse_over(tls, socket, patience, router, turns, closing)),
+                    None => tokio::spawn(converse(socket, client, router, turns, closing)),
+                    Some(tls) => tokio::spawn(converse_over(tls, socket, client, patience, router, turns, closing)),
                 };
             }
         }
@@ -81,25 +82,32 @@ pub async fn serve(
 async fn converse_over(
     tls: Tls,
     socket: ClientSocket,
+    client: SocketAddr,
     patience: Duration,
     router: Router,
     turns: RequestCounter,
     closing: Closing,
 ) {
     match timeout(patience, tls.0.accept(socket)).await {
-        Ok(Ok(stream)) => converse(stream, router, turns, closing).await,
+        Ok(Ok(stream)) => converse(stream, client, router, turns, closing).await,
         Ok(Err(error)) => tracing::debug!(%error, "TLS handshake failed"),
         Err(_elapsed) => tracing::debug!("TLS handshake timed out"),
     }
 }
 
 /// Serves the requests of one connection, one after the other.
-async fn converse<S>(stream: S, router: Router, turns: RequestCounter, mut closing: Closing)
-where
+async fn converse<S>(
+    stream: S,
+    client: SocketAddr,
+    router: Router,
+    turns: RequestCounter,
+    mut closing: Closing,
+) where
     S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
 {
     let router = TowerToHyperService::new(router);
-    let answer = service_fn(move |request: Request<Incoming>| {
+    let answer = service_fn(move |mut request: Request<Incoming>| {
+        request.extensions_mut().insert(ConnectInfo(client));
         let turn = turns.begin();
         let answering = router.call(request);
         async move {
@@ -140,14 +148,14 @@ struct ConnectionLimiter {
 
 impl ConnectionLimiter {
     /// Accepts the next connection. The returned [`RequestCounter`] counts the requests on it.
-    async fn accept(&mut self) -> (ClientSocket, RequestCounter) {
+    async fn accept(&mut self) -> (ClientSocket, SocketAddr, RequestCounter) {
         let slot =
             Arc::clone(&self.slots).acquire_owned().await.expect("invariant: the semaphore is never closed");
-        let (stream, _): (TcpStream, SocketAddr) = Listener::accept(&mut self.listener).await;
+        let (stream, client): (TcpStream, SocketAddr) = Listener::accept(&mut self.listener).await;
         if let Err(error) = stream.set_nodelay(true) {
             tracing::debug!(%error, "cannot set TCP_NODELAY: responses may be delayed");
         }
         let turns = RequestCounter::default();
-        (ClientSocket::new(stream, turns.clone(), &self.limits, self.closing.clone(), slot), turns)
+        (ClientSocket::new(stream, turns.clone(), &self.limits, self.closing.clone(), slot), client, turns)
     }
 }

@@ -24,6 +24,11 @@
 //! | 118 | 404 | the coin has not been issued |
 //! | 119 | 400 | an account is malformed, or has a wrong checksum |
 //! | 120 | 404 | the account does not exist |
+//! | 128 | 401 | the operator's token is missing or unknown (admin port) |
+//! | 129 | 403 | the sender lacks the role, or may not use the route from where it is (admin port) |
+//! | 130 | 400 | the body or a name is malformed (admin port) |
+//! | 131 | 409 | a name is taken or unknown, or a backup is running (admin port) |
+//! | 132 | 500 | the operation failed (admin port) |
 
 use std::any::Any;
 
@@ -150,6 +155,16 @@ error_table! {
         "An account is 0x and 44 lower-case hex characters that end with its checksum."
     AccountNotFound 120 NOT_FOUND "Account Not Found"
         "The account has not been opened, and has received nothing."
+    TokenRequired 128 UNAUTHORIZED "Token Required"
+        "The request needs a valid operator token in the header 'Authorization: Bearer TOKEN'."
+    AccessDenied 129 FORBIDDEN "Access Denied"
+        "The request is not allowed: "
+    AdminRequestInvalid 130 BAD_REQUEST "Invalid Admin Request"
+        "The request is invalid: "
+    AdminConflict 131 CONFLICT "Conflict"
+        "The request was refused: "
+    AdminFailed 132 INTERNAL_SERVER_ERROR "Operation Failed"
+        "The operation failed: "
 }
 
 /// An error response.
@@ -186,6 +201,11 @@ impl ApiError {
     /// Error 108, with the reason.
     pub(crate) fn not_ready(reason: &str) -> Self {
         Self { kind: ErrorKind::NodeNotReady, detail: reason.to_owned() }
+    }
+
+    /// An error whose message ends with the reason.
+    pub(crate) fn with_reason(kind: ErrorKind, reason: impl std::fmt::Display) -> Self {
+        Self { kind, detail: reason.to_string() }
     }
 
     /// Error 112, with the reason.
@@ -342,6 +362,11 @@ The message of code 15 is only the reason. An unknown route returns 404 with the
             (118, 404),
             (119, 400),
             (120, 404),
+            (128, 401),
+            (129, 403),
+            (130, 400),
+            (131, 409),
+            (132, 500),
         ];
         let rows: Vec<_> = ErrorKind::ALL.iter().map(|kind| kind.row()).collect();
         assert!(rows.iter().map(|row| (row.0, row.1.as_u16())).eq(expected));

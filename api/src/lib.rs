@@ -11,6 +11,7 @@
 mod admin;
 mod after;
 mod answers;
+mod audit;
 mod body;
 mod call;
 mod closing;
@@ -44,7 +45,11 @@ mod socket;
 mod tls;
 mod wire;
 
-pub use admin::{LogLevels, admin_router};
+pub use admin::{
+    AdminError, AdminServices, Authentication, BackupProgress, BackupRequest, BackupStore, BackupSummary,
+    CreatedBackup, LogLevels, OperatorAccount, OperatorRole, OperatorStore, SafeName, admin_router,
+};
+pub use audit::{AuditCategory, AuditEvent, AuditSink, AuditedPort, audited};
 pub use coin::{AccountChange, CoinError, CoinSource, StateAtHeight};
 pub use connection::serve;
 pub use intake::{BatchIntake, IntakeError, Submission};

@@ -137,6 +137,10 @@ impl Home {
         self.root.join("logs")
     }
 
+    pub(crate) fn operators_file(&self) -> PathBuf {
+        self.root.join("etc").join("operators.toml")
+    }
+
     pub(crate) fn settings_file(&self) -> PathBuf {
         self.root.join("etc").join("dgt.toml")
     }

@@ -6,7 +6,7 @@ use std::sync::{Arc, LazyLock};
 use ureq::Agent;
 use ureq::config::ConfigBuilder;
 use ureq::http::Uri;
-use ureq::tls::{Certificate, RootCerts, TlsConfig};
+use ureq::tls::{Certificate, RootCerts, TlsConfig, TlsConfigBuilder};
 use ureq::typestate::AgentScope;
 
 /// The system's root certificates, or those in `SSL_CERT_FILE` and `SSL_CERT_DIR`.
@@ -21,14 +21,31 @@ pub(crate) fn config(url: &str) -> ConfigBuilder<AgentScope> {
     // Load the root certificates only for HTTPS, because loading them takes longer than a typical command.
     let is_https = url.parse::<Uri>().is_ok_and(|url| url.scheme_str() == Some("https"));
     let roots = if is_https { ROOTS.clone() } else { RootCerts::new_with_certs(&[]) };
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
-    let tls = TlsConfig::builder().unversioned_rustls_crypto_provider(provider).root_certs(roots).build();
+    let tls = tls().root_certs(roots).build();
     let config = Agent::config_builder().http_status_as_error(false).tls_config(tls);
     if is_own_machine(url) { config.proxy(None) } else { config }
 }
 
+pub(crate) fn tls() -> TlsConfigBuilder {
+    TlsConfig::builder()
+        .unversioned_rustls_crypto_provider(Arc::new(rustls::crypto::ring::default_provider()))
+}
+
+/// A URL for messages, without user and password. It is not parsed, because a malformed URL may have a password, too.
+pub(crate) fn without_password(url: &str) -> String {
+    let Some((scheme, rest)) = url.split_once("://") else { return url.to_owned() };
+    // Without a colon before it, or after a complete host and port, an @ belongs to the path.
+    let host = rest.split('/').next().unwrap_or(rest);
+    let is_bare =
+        !host.contains('@') && host.rsplit_once(':').is_none_or(|(_, port)| port.parse::<u16>().is_ok());
+    match rest.rsplit_once('@') {
+        Some((_, rest)) if !is_bare => format!("{scheme}://{rest}"),
+        _ => url.to_owned(),
+    }
+}
+
 /// Whether a URL refers to this machine. A proxy would resolve such a URL to its own machine.
-fn is_own_machine(url: &str) -> bool {
+pub(crate) fn is_own_machine(url: &str) -> bool {
     let url: Option<Uri> = url.parse().ok();
     let Some(host) = url.as_ref().and_then(Uri::host) else { return false };
     let is_own = |address: IpAddr| address.is_loopback() || address.is_unspecified();

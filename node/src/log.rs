@@ -3,6 +3,7 @@
 //! Nothing here waits for the reader of standard error or standard output: a terminal may be paused, and a
 //! log collector may hang.
 
+mod audit;
 mod lines;
 
 use std::backtrace::{Backtrace, BacktraceStatus};
@@ -22,6 +23,7 @@ use tracing_subscriber::{EnvFilter, Layer as _, Registry, fmt, reload};
 
 use crate::config::{LogFormat, LogSettings};
 use crate::thread;
+pub(crate) use audit::{AuditLog, audit_to};
 use lines::LogQueue;
 
 /// The longest accepted filter, in bytes.
@@ -31,6 +33,8 @@ const GREETING: Duration = Duration::from_secs(1);
 
 /// The queue of log lines, set when logging starts.
 static LINES: OnceLock<LogQueue> = OnceLock::new();
+/// The queue of the audit log, if it has its own files.
+static AUDIT_LINES: OnceLock<LogQueue> = OnceLock::new();
 
 /// Parses a level, or levels by target: `warn`, `info,consensus=debug`.
 pub(crate) fn parse_filter(text: &str) -> Result<EnvFilter, String> {
@@ -105,7 +109,7 @@ pub(crate) fn last_words(text: &str) {
 
 /// Flushes the log, with a short timeout in case the reader is stalled.
 pub(crate) fn flush() {
-    LINES.get().into_iter().for_each(LogQueue::flush);
+    AUDIT_LINES.get().into_iter().chain(LINES.get()).for_each(LogQueue::flush);
 }
 
 /// Prints the startup banner to standard output, and waits briefly for it to be read.

@@ -5,6 +5,7 @@
     allow(clippy::disallowed_methods, reason = "a panic in a test's own thread fails the test")
 )]
 
+mod admin;
 mod batches;
 mod cli;
 mod clock;

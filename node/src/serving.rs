@@ -2,9 +2,10 @@
 
 use std::net::SocketAddr;
 use std::path::Path;
+use std::sync::Arc;
 
 use anyhow::{Context as _, Result, bail};
-use api::{ApiLimits, Tls};
+use api::{ApiLimits, AuditSink, AuditedPort, Tls};
 use tokio::net::TcpListener;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio_util::sync::CancellationToken;
@@ -25,10 +26,24 @@ pub(crate) fn listen(address: SocketAddr) -> Result<std::net::TcpListener> {
     Ok(listener)
 }
 
-/// `None` if the settings name neither a certificate nor a key.
-pub(crate) fn tls_of(settings: &Settings) -> Result<Option<Tls>> {
+/// The TLS configuration of each port; `None` for plain HTTP.
+pub(crate) struct PortsTls {
+    pub(crate) api: Option<Tls>,
+    admin: Option<Tls>,
+}
+
+pub(crate) fn tls_of(settings: &Settings) -> Result<PortsTls> {
+    let Settings { tls_certificate, tls_key, admin_tls_certificate, admin_tls_key, .. } = settings;
+    Ok(PortsTls {
+        api: load_tls("api", tls_certificate.as_deref(), tls_key.as_deref())?,
+        admin: load_tls("admin", admin_tls_certificate.as_deref(), admin_tls_key.as_deref())?,
+    })
+}
+
+/// `table` is the table of the settings file that names the two files.
+fn load_tls(table: &str, chain: Option<&Path>, key: Option<&Path>) -> Result<Option<Tls>> {
     let read = |path: &Path| std::fs::read(path).with_context(|| format!("reading {}", path.display()));
-    match (&settings.tls_certificate, &settings.tls_key) {
+    match (chain, key) {
         (None, None) => Ok(None),
         (Some(chain), Some(key)) => {
             let tls = Tls::from_pem(&read(chain)?, &read(key)?);
@@ -36,14 +51,17 @@ pub(crate) fn tls_of(settings: &Settings) -> Result<Option<Tls>> {
                 format!("loading the TLS certificate {} and its key {}", chain.display(), key.display())
             })
         }
-        _ => bail!("api.tls_certificate and api.tls_key must be set together: one of them is missing"),
+        _ => {
+            bail!("{table}.tls_certificate and {table}.tls_key must be set together: one of them is missing")
+        }
     }
 }
 
 /// The listeners and their servers.
 pub(crate) struct Servers {
     pub(crate) api: (TcpListener, axum::Router),
-    pub(crate) tls: Option<Tls>,
+    pub(crate) tls: PortsTls,
+    pub(crate) audit: Arc<dyn AuditSink>,
     pub(crate) admin: (TcpListener, axum::Router),
 }
 
@@ -70,12 +88,14 @@ impl Servers {
     ) -> Result<()> {
         let StopSignals { mut terminate, mut interrupt } = signals;
         let stop = CancellationToken::new();
-        let Self { api: (listener, router), tls, admin: (admin, admin_router) } = self;
+        let Self { api: (listener, router), tls, audit, admin: (admin, admin_router) } = self;
+        let router = api::audited(router, AuditedPort::Rest, audit.clone());
+        let admin_router = api::audited(admin_router, AuditedPort::Admin, audit);
         let admin_limits = ApiLimits { connections: ADMIN_CONNECTIONS, ..ApiLimits::default() };
         let serving = async {
             tokio::try_join!(
-                api::serve(listener, router, limits, tls, stop.clone().cancelled_owned()),
-                api::serve(admin, admin_router, &admin_limits, None, stop.clone().cancelled_owned()),
+                api::serve(listener, router, limits, tls.api, stop.clone().cancelled_owned()),
+                api::serve(admin, admin_router, &admin_limits, tls.admin, stop.clone().cancelled_owned()),
             )
             .map(drop)
         };

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Result;
-use api::{ApiState, Metrics, NodeDescription, SeatStatus, Tls};
+use api::{AdminServices, ApiState, Metrics, NodeDescription, SeatStatus};
 use consensus::store::Operator;
 use genesis::Genesis;
 use ledger::store::FileLock;
@@ -18,6 +18,7 @@ use tokio::net::TcpListener;
 use tokio::runtime::Runtime;
 use tokio::sync::watch;
 
+use crate::admin::{self, OperatorFile};
 use crate::coin::DecRecords;
 use crate::config::Settings;
 use crate::fault::Fault;
@@ -26,13 +27,13 @@ use crate::file_system::FileSystemKind;
 use crate::follower::Follower;
 use crate::home::Home;
 use crate::identity::{Beginning, Identity, Seat};
-use crate::log::{self, LogLevel};
+use crate::log::{self, AuditLog, LogLevel};
 pub(crate) use crate::network_file::{read_network, write_whole};
 use crate::peers::endpoint;
 use crate::role::{RoleContext, RoleServices, RunningRole};
 use crate::runs::{ChainSource, RunServer};
 pub(crate) use crate::serving::tls_of;
-use crate::serving::{Servers, StopSignals, listen};
+use crate::serving::{PortsTls, Servers, StopSignals, listen};
 use crate::status::Certificates;
 use crate::thread;
 use crate::validator::RunningValidator;
@@ -62,7 +63,7 @@ pub(crate) struct Node {
     settings: Settings,
     ledger: Ledger,
     listener: std::net::TcpListener,
-    tls: Option<Tls>,
+    tls: PortsTls,
     admin: std::net::TcpListener,
     beginning: Beginning,
     operator: Operator,
@@ -104,6 +105,12 @@ impl Node {
             tracing::warn!("{trouble}");
         }
         let tls = tls_of(&settings.own)?;
+        if let Some(warning) = admin::exposure(&home, &settings.own)? {
+            tracing::warn!("{warning}");
+        }
+        if let Some(folder) = &settings.own.log.audit {
+            log::audit_to(&home.path().join(folder))?;
+        }
         // Bind before opening the ledger, which can be slow, so that a port conflict is reported immediately.
         let listener = listen(settings.own.api)?;
         let admin = listen(settings.own.admin)?;
@@ -220,7 +227,7 @@ struct Service {
     beginning: Beginning,
     settings: Settings,
     listener: TcpListener,
-    tls: Option<Tls>,
+    tls: PortsTls,
     admin: TcpListener,
     state: ApiState,
 }
@@ -261,7 +268,7 @@ impl RunningNode {
             seat: &status.seat,
             sources: &service.settings.follow,
             api: service.listener.local_addr()?,
-            scheme: if service.tls.is_some() { "https" } else { "http" },
+            scheme: if service.tls.api.is_some() { "https" } else { "http" },
             has_dashboard: service.settings.limits.dashboard,
             height: self.ledger.head().height,
             beginning: service.beginning,
@@ -270,8 +277,15 @@ impl RunningNode {
             refusal: service.state.status.fault(),
         });
         let limits = &service.settings.limits;
+        let services = AdminServices {
+            levels: Arc::new(log_level),
+            operators: Arc::new(OperatorFile::of(&service.home)),
+        };
+        let place = status.seat.place.map(|place| place.to_string());
+        let node = place.unwrap_or_else(|| service.state.description.endpoint.clone());
         let servers = Servers {
-            admin: (service.admin, api::admin_router(service.state.clone(), Arc::new(log_level))),
+            audit: Arc::new(AuditLog { node }),
+            admin: (service.admin, api::admin_router(service.state.clone(), services)),
             api: (service.listener, api::router(service.state, limits.clone())),
             tls: service.tls,
         };

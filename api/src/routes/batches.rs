@@ -8,6 +8,7 @@ use ledger_types::proto::client as proto;
 use ledger_types::{Batch, BatchError, BatchId, TransactionId, limits::TRANSACTIONS_PER_BATCH};
 use prost::Message as _;
 
+use crate::audit::AuditNote;
 use crate::body::{self, has_content_type};
 use crate::call::Call;
 use crate::envelope::{self, Envelope};
@@ -33,10 +34,11 @@ pub(crate) async fn submit(State(shared): State<Arc<ApiContext>>, request: Reque
     }
     let body = body::read(&shared, &parts.headers, body).await?;
     let list = body.bytes.clone();
+    let note = AuditNote::of(&parts.extensions);
     let batches = if list.len() <= INLINE_BODY_BYTES {
-        decode_permitted(&shared, list)?
+        decode_permitted(&shared, list, &note)?
     } else {
-        Arc::clone(&shared).heavy(move |shared| decode_permitted(shared, list)).await?
+        Arc::clone(&shared).heavy(move |shared| decode_permitted(shared, list, &note)).await?
     };
     let ids: Vec<BatchId> = batches.iter().map(|batch| batch.id).collect();
     shared.api.intake.submit(batches).await.map_err(|error| refusal(error, &ids))?;
@@ -47,8 +49,9 @@ pub(crate) async fn submit(State(shared): State<Arc<ApiContext>>, request: Reque
 
 /// Decodes a BatchList and checks its signers against the roles. This check comes before signature verification, which
 /// costs far more.
-fn decode_permitted(shared: &ApiContext, list: Bytes) -> ApiResult<Vec<Batch>> {
+fn decode_permitted(shared: &ApiContext, list: Bytes, note: &AuditNote) -> ApiResult<Vec<Batch>> {
     let batches = decode(list, shared.limits.batches_per_list)?;
+    note.signers(&batches);
     for (at, batch) in batches.iter().enumerate() {
         let Some(denial) = shared.permissions.denial(batch)? else { continue };
         // A client that retries must not be told that its committed batch is invalid.

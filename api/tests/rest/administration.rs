@@ -1,14 +1,12 @@
-//! Metrics, caching, compression, CORS and the log filter.
+//! Metrics, caching, compression and CORS.
 
-use std::sync::Arc;
 use std::time::Duration;
 
-use api::{ApiLimits, CommitContents, Cors, LogLevels, Offender, Stage, ViewEnd};
+use api::{ApiLimits, CommitContents, Cors, Offender, Stage, ViewEnd};
 use ledger_types::ValidatorId;
-use parking_lot::Mutex;
 use serde_json::json;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::TcpStream;
 
 use crate::client;
 use crate::node::Node;
@@ -200,48 +198,4 @@ async fn a_request_with_an_incomplete_header_times_out() {
     let answer = tokio::time::timeout(Duration::from_secs(20), node.get("/status"));
     assert_eq!(answer.await.expect("the only slot is free again").status, 200);
     tokio::time::timeout(Duration::from_secs(20), dripping).await.expect("the connection is closed").unwrap();
-}
-
-/// Accepts every filter except an empty one.
-struct Levels(Mutex<String>);
-
-impl LogLevels for Levels {
-    fn filter(&self) -> String {
-        self.0.lock().clone()
-    }
-
-    fn set_filter(&self, filter: &str) -> Result<(), String> {
-        if filter.is_empty() {
-            return Err("the filter is empty".into());
-        }
-        filter.clone_into(&mut self.0.lock());
-        Ok(())
-    }
-}
-
-#[tokio::test]
-async fn the_admin_port_serves_metrics_and_changes_the_log_filter() {
-    let node = Node::start().await;
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let address = listener.local_addr().unwrap();
-    let router = api::admin_router(node.api_state.clone(), Arc::new(Levels(Mutex::new("info".into()))));
-    tokio::spawn(async move {
-        api::serve(listener, router, &ApiLimits::default(), None, std::future::pending()).await
-    });
-    let send =
-        async |method: &str, path: &str, body: &[u8]| client::send(address, method, path, "", body).await;
-
-    node.get("/blocks").await;
-    let metrics = send("GET", "/metrics", b"").await.body;
-    assert!(metrics.contains("dgt_http_requests_total{route=\"/blocks\",code=\"200\"} 1"), "{metrics}");
-    assert_eq!(send("GET", "/readyz", b"").await.status, 200);
-    assert_eq!(send("GET", "/log", b"").await.json(), json!({"data": {"filter": "info"}}));
-    let changed = send("PUT", "/log", b"info,ledger=debug\n").await;
-    assert_eq!((changed.status, changed.json()), (200, json!({"data": {"filter": "info,ledger=debug"}})));
-    assert_eq!(send("PUT", "/log", b" ").await.error(), (400, 112));
-    assert_eq!(send("PUT", "/log", b"\xff").await.error(), (400, 112));
-    assert_eq!(send("PUT", "/log", &[b'x'; 4097]).await.error(), (413, 100));
-    assert_eq!(send("GET", "/log", b"").await.json()["data"]["filter"], "info,ledger=debug");
-    assert_eq!(send("GET", "/blocks", b"").await.status, 404);
-    assert_eq!(node.get("/log").await.status, 404, "only the admin port has this route");
 }

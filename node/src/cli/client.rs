@@ -14,11 +14,10 @@ use super::item::bytes_at;
 use super::output::shell_word;
 use crate::config::Settings;
 use crate::http;
-use crate::runs::ChainSource;
 
 const DEFAULT_URL: &str = "http://127.0.0.1:8108";
 /// Timeout of a request, in addition to the time that the node is asked to wait.
-const PATIENCE: Duration = Duration::from_secs(30);
+pub(super) const PATIENCE: Duration = Duration::from_secs(30);
 /// Size limit of an answer.
 const ANSWER_BYTES: u64 = 64 << 20;
 /// Error code for an address without a value.
@@ -42,24 +41,39 @@ pub(super) fn rest_url(settings: &Settings) -> String {
     format!("{scheme}://{}", reached(settings.api))
 }
 
+/// Users may omit the scheme of `base` or add a slash at its end.
+pub(super) fn join_url(base: &str, path: &str) -> String {
+    let scheme = if base.contains("://") { "" } else { "http://" };
+    format!("{scheme}{}{path}", base.trim_end_matches('/'))
+}
+
 /// Arguments of all commands that talk to a node.
 #[derive(Clone, Debug, Args)]
 pub(super) struct Connection {
     /// URL of the node's REST interface.
-    #[arg(long, env = "DGT_API_URL", default_value = DEFAULT_URL, global = true)]
+    #[arg(long, env = "DGT_API_URL", hide_env_values = true, default_value = DEFAULT_URL, global = true)]
     url: String,
+    #[arg(skip)]
+    accepts_any_certificate: bool,
 }
 
 impl Connection {
     pub(super) fn new(url: String) -> Self {
-        Self { url }
+        Self { url, accepts_any_certificate: false }
+    }
+
+    /// For probing the admin port of a node on this machine. Its certificate is not verified: it rarely names the local
+    /// address, and a probe carries no secret.
+    pub(super) fn local_admin(settings: &Settings) -> Self {
+        let scheme = if settings.admin_tls_certificate.is_some() { "https" } else { "http" };
+        Self { url: format!("{scheme}://{}", reached(settings.admin)), accepts_any_certificate: true }
     }
 
     /// ` --url URL` for a suggested command, without any password. Empty for the default URL.
     pub(super) fn flag(&self) -> String {
         match self.url("") {
             url if url == DEFAULT_URL => String::new(),
-            url => format!(" --url {}", shell_word(&ChainSource::Node(url).to_string())),
+            url => format!(" --url {}", shell_word(&http::without_password(&url))),
         }
     }
 
@@ -86,7 +100,11 @@ impl Connection {
     /// Gets a document as a health check, with `patience` as the timeout and never through a proxy.
     pub(super) fn probe(&self, path: &str, patience: Duration) -> Result<Value> {
         let url = self.url(path);
-        let agent: Agent = http::config(&url).timeout_global(Some(patience)).proxy(None).build().into();
+        let mut config = http::config(&url).timeout_global(Some(patience)).proxy(None);
+        if self.accepts_any_certificate {
+            config = config.tls_config(http::tls().disable_verification(true).build());
+        }
+        let agent: Agent = config.build().into();
         Answer::read(agent.get(&url).call(), url)?.document(self)
     }
 
@@ -97,7 +115,9 @@ impl Connection {
         let answer = Answer::read(request.send(&serde_json::to_string(ids)?), url.clone())?;
         match &answer.document(self)?["data"] {
             Value::Array(statuses) if statuses.len() == ids.len() => Ok(statuses.clone()),
-            _ => bail!("{url}: the answer does not have one status for each batch"),
+            _ => {
+                bail!("{}: the answer does not have one status for each batch", http::without_password(&url))
+            }
         }
     }
 
@@ -117,21 +137,19 @@ impl Connection {
         http::config(&self.url("")).timeout_global(Some(patience)).build().into()
     }
 
-    /// Users may omit the scheme or add a slash at the end.
     fn url(&self, path: &str) -> String {
-        let scheme = if self.url.contains("://") { "" } else { "http://" };
-        format!("{scheme}{}{path}", self.url.trim_end_matches('/'))
+        join_url(&self.url, path)
     }
 
     /// The error for a 404 without an error document, which means that the URL is not a node's REST interface.
     fn misled(&self, url: &str) -> anyhow::Error {
-        let base = self.url("");
+        let base = http::without_password(&self.url(""));
         if base.parse::<Uri>().is_ok_and(|base| !["", "/"].contains(&base.path())) {
             return anyhow!("{url}: not found; --url must end with the port, as in http://127.0.0.1:8108");
         }
         // Only the admin port has this route.
         match self.agent(PATIENCE).get(self.url("/log")).call() {
-            Ok(log) if log.status().is_success() => {
+            Ok(log) if log.status().is_success() || log.status() == StatusCode::UNAUTHORIZED => {
                 anyhow!("{base} is a node's admin port; --url needs its REST interface (setting api.address)")
             }
             _ => anyhow!("{url}: not found; is this a node's REST interface?"),
@@ -140,15 +158,17 @@ impl Connection {
 }
 
 /// An HTTP answer, successful or not.
-struct Answer {
-    url: String,
-    status: StatusCode,
+pub(super) struct Answer {
+    /// For messages, so without a password.
+    pub(super) url: String,
+    pub(super) status: StatusCode,
     text: String,
-    json: Option<Value>,
+    pub(super) json: Option<Value>,
 }
 
 impl Answer {
-    fn read(response: Result<Response<Body>, ureq::Error>, url: String) -> Result<Self> {
+    pub(super) fn read(response: Result<Response<Body>, ureq::Error>, url: impl AsRef<str>) -> Result<Self> {
+        let url = http::without_password(url.as_ref());
         let mut response = response.with_context(|| match url.starts_with("https:") {
             true => format!("no answer from {url} (is the node running, and its certificate trusted?)"),
             false => format!("no answer from {url} (is the node running?)"),

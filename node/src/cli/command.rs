@@ -10,8 +10,8 @@ use super::output::Stdout;
 use super::proof::{VerifyCertificate, VerifyProof};
 use super::{
     archive, backup, batch, bgt, block, completions, config, dec, digest, doctor, dumps, export, genesis,
-    identity, init, join, keygen, mdb, peer, proposal, receipt, rollback, rotate, settings, start, state,
-    status, testnet, topology, transaction, verify,
+    identity, init, join, keygen, log_filter, mdb, operator, peer, proposal, receipt, rollback, rotate,
+    settings, start, state, status, testnet, topology, transaction, verify,
 };
 use crate::log;
 use crate::reason::reason;
@@ -66,6 +66,11 @@ enum Command {
     Rotate(rotate::Rotate),
     /// Show a node's status.
     Status(status::Status),
+    /// Show or change the log level of a running node.
+    Log(log_filter::LogFilter),
+    /// Control who may use a node's admin port, with tokens and roles.
+    #[command(subcommand)]
+    Operator(operator::Operators),
     /// Open, change and list wallets of demo tokens.
     #[command(subcommand)]
     Bgt(bgt::Bgt),
@@ -153,6 +158,8 @@ fn execute(command: Command, out: &mut dyn Write) -> Result<()> {
         Command::Topology(topology) => topology.run(out),
         Command::Rotate(rotate) => rotate.run(out),
         Command::Status(status) => status.run(out),
+        Command::Log(log) => log.run(out),
+        Command::Operator(operator) => operator.run(out),
         Command::Bgt(bgt) => bgt.run(out),
         Command::Dec(dec) => dec.run(out),
         Command::Digest(digest) => digest.run(out),

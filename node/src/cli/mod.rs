@@ -4,6 +4,7 @@
 //! the reader of stdout closes it early, as `head` does, a command ends without an error.
 #![allow(clippy::print_stderr, reason = "commands print warnings and hints to stderr")]
 
+mod admin_client;
 mod admin_key;
 mod archive;
 mod backup;
@@ -26,9 +27,11 @@ mod init;
 mod item;
 mod join;
 mod keygen;
+mod log_filter;
 mod mdb;
 mod membership;
 mod node_flags;
+mod operator;
 mod output;
 mod pages;
 mod peer;

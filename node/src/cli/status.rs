@@ -8,7 +8,7 @@ use anyhow::{Result, ensure};
 use clap::Args;
 use serde_json::Value;
 
-use super::client::{Connection, reached};
+use super::client::Connection;
 use super::item::{count_of, text_at};
 use super::node_flags::settings_of;
 use super::output::{DocumentFormat, DocumentStyle, print_document, printable};
@@ -149,25 +149,26 @@ impl Healthcheck {
             (url, _) => url,
         };
         let home = || self.home.or(variable("DGT_HOME").map(PathBuf::from));
-        let url = url.map_or_else(|| admin_url(home()), Ok)?;
-        Connection::new(url).probe("/readyz", Duration::from_secs(self.timeout))?;
+        let connection = url.map(Connection::new).map_or_else(|| local_admin(home()), Ok)?;
+        connection.probe("/readyz", Duration::from_secs(self.timeout))?;
         writeln!(out, "ready")?;
         Ok(())
     }
 }
 
-/// The URL of a local node's admin port, which uses plain HTTP even if the REST interface uses TLS.
-fn admin_url(home: Option<PathBuf>) -> Result<String> {
+/// The admin port of the node that runs in a folder.
+fn local_admin(home: Option<PathBuf>) -> Result<Connection> {
     let is_named = home.is_some();
     let home = Home::new(&home.unwrap_or_else(|| PathBuf::from("dgt_clust/c1/dgt1")))?;
-    let admin = settings_of(&home)?.admin;
+    let settings = settings_of(&home)?;
+    let admin = settings.admin;
     // Otherwise another node on the same port could answer instead of this one.
     let is_stopped = (is_named || home.path().exists()) && is_free(&home.vote_lock());
     ensure!(!is_stopped, "no node is running in {}", home.path().display());
     ensure!(admin.port() > 0, "admin.address has port 0, so the system chose the port: pass it with --url");
     let is_foreign = holder(&home.vote_lock()).is_some_and(|pid| is_of_another_process(admin.port(), pid));
     ensure!(!is_foreign, "{admin} belongs to another process; pass the address of this node with --url");
-    Ok(format!("http://{}", reached(admin)))
+    Ok(Connection::local_admin(&settings))
 }
 
 #[cfg(test)]

@@ -209,6 +209,14 @@ pub(crate) const KEYS: &[SettingKey] = &[
         |it| Field::Address(&mut it.admin),
     ),
     SettingKey::text(
+        "admin.tls_certificate",
+        "The PEM file with the admin port's certificate chain; empty for http. Requires admin.tls_key.",
+        |it| Field::Path(&mut it.admin_tls_certificate),
+    ),
+    SettingKey::text("admin.tls_key", "The PEM file with the admin port's private key.", |it| {
+        Field::Path(&mut it.admin_tls_key)
+    }),
+    SettingKey::text(
         "network.address",
         "The address on which this node listens for the other validators; empty in a network of one.",
         |it| Field::OptionalAddress(&mut it.network),
@@ -246,6 +254,11 @@ pub(crate) const KEYS: &[SettingKey] = &[
         "log.level",
         "The log level: error, warn, info, debug, trace or off, or a list by target such as info,api=debug.",
         |it| Field::Level(&mut it.log.level),
+    ),
+    SettingKey::text(
+        "log.audit",
+        "The folder of the audit log, absolute or relative to the node's folder; empty for standard error.",
+        |it| Field::Path(&mut it.log.audit),
     ),
     SettingKey::number(
         "store.map_gib",

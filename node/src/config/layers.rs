@@ -10,7 +10,7 @@ use super::settings::{Settings, admin_beside};
 use super::source::SettingSource;
 
 /// Environment variables that belong to commands, not to a node's settings.
-const OTHER_VARIABLES: [&str; 3] = ["DGT_API_URL", "DGT_CONFIG", "DGT_HOME"];
+const OTHER_VARIABLES: [&str; 5] = ["DGT_ADMIN_URL", "DGT_API_URL", "DGT_CONFIG", "DGT_HOME", "DGT_TOKEN"];
 
 /// A value from the command line.
 pub(crate) struct Flag {

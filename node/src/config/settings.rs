@@ -25,6 +25,8 @@ pub(crate) struct Settings {
     pub(crate) limits: ApiLimits,
     /// The address of the admin port.
     pub(crate) admin: SocketAddr,
+    pub(crate) admin_tls_certificate: Option<PathBuf>,
+    pub(crate) admin_tls_key: Option<PathBuf>,
     /// The address on which this node listens for other validators. `None` in a network of one.
     pub(crate) network: Option<SocketAddr>,
     pub(crate) transport: Transport,
@@ -48,6 +50,8 @@ pub(crate) struct LogSettings {
     pub(crate) format: LogFormat,
     /// A level, or levels by target: `info`, `info,consensus=debug`.
     pub(crate) level: String,
+    /// The folder of the audit log, relative to the node's folder.
+    pub(crate) audit: Option<PathBuf>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
@@ -67,6 +71,8 @@ impl Default for Settings {
             tls_key: None,
             limits: ApiLimits::default(),
             admin: admin_beside(api),
+            admin_tls_certificate: None,
+            admin_tls_key: None,
             network: None,
             transport: Transport::Tcp,
             peers: Vec::new(),
@@ -75,7 +81,7 @@ impl Default for Settings {
             join: Vec::new(),
             map_gib: 0,
             check_mib: 256,
-            log: LogSettings { format: LogFormat::Text, level: "info".to_owned() },
+            log: LogSettings { format: LogFormat::Text, level: "info".to_owned(), audit: None },
         }
     }
 }

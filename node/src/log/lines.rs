@@ -1,6 +1,5 @@
 //! A non-blocking queue of lines for a terminal, pipe or file that may stall.
 
-use std::fs::File;
 use std::io::{self, Write};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
@@ -43,7 +42,7 @@ struct Piece {
 
 impl LogQueue {
     /// Starts the thread that writes to a file.
-    pub(super) fn to(mut file: File) -> io::Result<Self> {
+    pub(super) fn to(mut file: impl Write + Send + 'static) -> io::Result<Self> {
         let lines = Self::default();
         let shared = lines.0.clone();
         // Restarted after a panic, because panics are reported in the log.
@@ -79,7 +78,7 @@ impl Write for LogQueue {
 
 impl SharedQueue {
     /// Writes lines as they come, for as long as the process runs.
-    fn write_to(&self, file: &mut File) {
+    fn write_to(&self, file: &mut impl Write) {
         let mut lost = 0;
         let mut is_taken = true;
         loop {

@@ -7,17 +7,19 @@ use std::path::Path;
 use ledger::store::{FileKind, RESERVE_BYTES, free_bytes};
 
 use super::report::Finding;
+use crate::admin;
 use crate::clock::{utc, wall_ms};
 use crate::config::Settings;
 use crate::file_system::FileSystemKind;
 use crate::home::Home;
 use crate::network::Transport;
+use crate::reason::reason;
 
 /// The clock skew between nodes above which a warning is reported, in milliseconds.
 pub(super) const CLOCK_MS: u64 = 500;
 
 /// Checks that the node can listen on its addresses. Only for a stopped node.
-pub(super) fn ports(settings: &Settings) -> Vec<Finding> {
+pub(super) fn ports(home: &Home, settings: &Settings) -> Vec<Finding> {
     let mut findings = Vec::new();
     let mut places = vec![("api.address", settings.api), ("admin.address", settings.admin)];
     if settings.transport == Transport::Tcp {
@@ -44,10 +46,13 @@ pub(super) fn ports(settings: &Settings) -> Vec<Finding> {
             }
         }
     }
-    if !settings.admin.ip().is_loopback() {
-        let what =
-            format!("admin.address is {}: other machines can change this node's log level", settings.admin);
-        findings.push(Finding::warning(what, "set it to a loopback address, such as 127.0.0.1:8115"));
+    match admin::exposure(home, settings) {
+        Ok(None) => {}
+        Ok(Some(what)) => findings.push(Finding::warning(
+            what,
+            "set it to a loopback address, such as 127.0.0.1:8115, or set up both operators and TLS",
+        )),
+        Err(error) => findings.push(Finding::error(reason(&error), "correct the file")),
     }
     findings
 }

@@ -110,7 +110,7 @@ impl Doctor {
         }
         report.add("limits", "files, memory and threads", limits);
         if process.is_none() {
-            report.add("ports", format!("{} and others", settings.api), machine::ports(&settings));
+            report.add("ports", format!("{} and others", settings.api), machine::ports(&home, &settings));
         }
 
         // The following checks run even if this node is not in the network file.
@@ -202,7 +202,7 @@ fn of_settings(settings: &Settings) -> Vec<Finding> {
         )
     });
     let tls = tls_of(settings).err().map(|error| {
-        Finding::error(reason(&error), "set api.tls_certificate and api.tls_key to a PEM chain and its key")
+        Finding::error(reason(&error), "set tls_certificate and tls_key to a PEM chain and its key")
     });
     unknown.chain(tls).collect()
 }

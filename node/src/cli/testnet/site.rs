@@ -8,7 +8,7 @@ use clap::Args;
 use ledger_types::ValidatorId;
 
 use super::process;
-use crate::cli::client::{Connection, reached};
+use crate::cli::client::Connection;
 use crate::config::{parse_validator, resolve};
 use crate::home::Home;
 use crate::network::Transport;
@@ -56,8 +56,7 @@ pub(super) struct Member {
     pub(super) home: Home,
     /// URL of the REST interface.
     pub(super) url: String,
-    /// The admin port, which uses plain HTTP even if the REST interface uses TLS.
-    admin: SocketAddr,
+    admin: Connection,
     /// All TCP addresses on which the node listens.
     pub(super) listens: Vec<SocketAddr>,
 }
@@ -93,7 +92,13 @@ impl Member {
         let scheme = if own.tls_certificate.is_some() { "https" } else { "http" };
         let network = own.network.filter(|_| own.transport == Transport::Tcp);
         let listens = [own.api, own.admin].into_iter().chain(network).collect();
-        Ok(Self { validator, home, url: format!("{scheme}://{}", own.api), admin: own.admin, listens })
+        Ok(Self {
+            validator,
+            home,
+            url: format!("{scheme}://{}", own.api),
+            admin: Connection::local_admin(&own),
+            listens,
+        })
     }
 
     /// The node's process, if it is running.
@@ -106,8 +111,8 @@ impl Member {
     }
 
     /// A connection to the admin port, which reports whether the node is ready.
-    pub(super) fn admin(&self) -> Connection {
-        Connection::new(format!("http://{}", reached(self.admin)))
+    pub(super) fn admin(&self) -> &Connection {
+        &self.admin
     }
 
     /// The output and log of a node that `dgt testnet up` started.

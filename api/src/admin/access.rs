@@ -1,0 +1,128 @@
+//! Decides who may use the operators' routes.
+
+use std::net::{IpAddr, SocketAddr};
+
+use axum::extract::{ConnectInfo, Request, State};
+use axum::http::header::{AUTHORIZATION, HOST, ORIGIN, WWW_AUTHENTICATE};
+use axum::http::uri::Authority;
+use axum::middleware::Next;
+use axum::response::IntoResponse as _;
+
+use super::context::AdminContext;
+use super::role::OperatorRole;
+use super::services::{AdminError, AdminServices, Authentication, OperatorAccount};
+use crate::audit::AuditNote;
+use crate::error::{ApiError, ApiResult, ErrorKind};
+use crate::tls::OverTls;
+
+/// Passes a request on only if its sender has the required role.
+pub(super) async fn require(
+    State((admin, required)): State<(AdminContext, OperatorRole)>,
+    request: Request,
+    next: Next,
+) -> ApiResult {
+    let token = bearer_token(&request);
+    let decision = match admin.call(move |services| authenticate(&services, token.as_deref())).await? {
+        Authentication::NotRequired => check_anonymous(&request),
+        Authentication::Accepted(account) => {
+            AuditNote::of(request.extensions()).operator(account.name.as_str());
+            check_operator(&request, &account, required)
+        }
+        Authentication::Rejected => {
+            return Ok(
+                ([(WWW_AUTHENTICATE, "Bearer")], ApiError::from(ErrorKind::TokenRequired)).into_response()
+            );
+        }
+    };
+    decision.map_err(|reason| ApiError::with_reason(ErrorKind::AccessDenied, reason))?;
+    Ok(next.run(request).await)
+}
+
+fn bearer_token(request: &Request) -> Option<String> {
+    let (scheme, token) = request.headers().get(AUTHORIZATION)?.to_str().ok()?.split_once(' ')?;
+    scheme.eq_ignore_ascii_case("Bearer").then(|| token.trim().to_owned())
+}
+
+/// The cause of a failure goes only to the log, because the client is not authenticated yet.
+fn authenticate(services: &AdminServices, token: Option<&str>) -> Result<Authentication, AdminError> {
+    services.operators.authenticate(token).map_err(|error| {
+        tracing::error!(%error, "cannot read the operators");
+        AdminError::Failed("the node cannot read its operators; its log has the cause".to_owned())
+    })
+}
+
+fn check_operator(
+    request: &Request,
+    account: &OperatorAccount,
+    required: OperatorRole,
+) -> Result<(), String> {
+    let OperatorAccount { name, role } = account;
+    if !is_from_loopback(request) && request.extensions().get::<OverTls>().is_none() {
+        return Err("other machines must use TLS; set admin.tls_certificate and admin.tls_key".to_owned());
+    }
+    match *role >= required {
+        true => Ok(()),
+        false => Err(format!("it requires the role {required}, but {name} has the role {role}")),
+    }
+}
+
+/// A node without operators trusts the programs on its own machine, but not the web pages that a browser shows there.
+fn check_anonymous(request: &Request) -> Result<(), String> {
+    let reason = match request.uri().path() {
+        // Browsers send this header with every method except GET and HEAD, and pages cannot remove it.
+        _ if request.headers().contains_key(ORIGIN) => "web pages may not use the admin port",
+        // For compatibility with version 0.1.0, which serves this route wherever admin.address says.
+        "/log" => return Ok(()),
+        // Otherwise any user of the machine could lock out the node's owner.
+        "/operators" if !request.method().is_safe() => {
+            "add the first operator with `dgt operator add --home`"
+        }
+        _ if is_from_loopback(request) && has_literal_host(request) => return Ok(()),
+        _ => "a node without operators accepts it only at localhost; see `dgt operator add`",
+    };
+    Err(reason.to_owned())
+}
+
+fn is_from_loopback(request: &Request) -> bool {
+    let client = request.extensions().get::<ConnectInfo<SocketAddr>>();
+    client.is_some_and(|client| client.ip().to_canonical().is_loopback())
+}
+
+/// Whether `Host` is an IP address or `localhost`. Any other name could belong to a website that has pointed it at this
+/// machine in order to read the responses (DNS rebinding).
+fn has_literal_host(request: &Request) -> bool {
+    let authority = request.headers().get(HOST).and_then(|host| Authority::try_from(host.as_bytes()).ok());
+    authority.as_ref().map(Authority::host).is_some_and(|host| {
+        host.eq_ignore_ascii_case("localhost") || host.trim_matches(['[', ']']).parse::<IpAddr>().is_ok()
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use axum::body::Body;
+
+    use super::*;
+
+    fn request(client: &str, path: &str) -> Request {
+        let client = ConnectInfo(SocketAddr::new(client.parse().unwrap(), 1));
+        Request::get(path).header(HOST, "[::1]:8115").extension(client).body(Body::empty()).unwrap()
+    }
+
+    #[test]
+    fn without_operators_other_machines_reach_only_the_log_filter() {
+        for local in ["127.0.0.1", "::1", "::ffff:127.0.0.1"] {
+            assert_eq!(check_anonymous(&request(local, "/backups")), Ok(()));
+        }
+        assert!(check_anonymous(&request("192.0.2.1", "/backups")).unwrap_err().contains("localhost"));
+        assert_eq!(check_anonymous(&request("192.0.2.1", "/log")), Ok(()));
+    }
+
+    #[test]
+    fn operators_on_other_machines_need_tls() {
+        let account = OperatorAccount { name: "root".parse().unwrap(), role: OperatorRole::Admin };
+        let mut request = request("192.0.2.1", "/log");
+        assert!(check_operator(&request, &account, OperatorRole::View).unwrap_err().contains("TLS"));
+        request.extensions_mut().insert(OverTls);
+        assert_eq!(check_operator(&request, &account, OperatorRole::View), Ok(()));
+    }
+}

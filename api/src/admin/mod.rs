@@ -1,0 +1,60 @@
+//! The admin port: probes that are open to everyone, and the operators' routes, each of which requires a role.
+
+mod access;
+mod context;
+mod log;
+mod name;
+mod operators;
+mod role;
+mod services;
+
+pub use name::SafeName;
+pub use role::OperatorRole;
+pub use services::{
+    AdminError, AdminServices, Authentication, BackupProgress, BackupRequest, BackupStore, BackupSummary,
+    CreatedBackup, LogLevels, OperatorAccount, OperatorStore,
+};
+
+use std::sync::Arc;
+
+use axum::Router;
+use axum::middleware::from_fn_with_state;
+use axum::routing::{delete, get, post, put};
+use tower_http::catch_panic::CatchPanicLayer;
+
+use crate::error;
+use crate::limits::ApiLimits;
+use crate::routes::{health, metrics};
+use crate::shared::{ApiContext, ApiState};
+use context::AdminContext;
+
+/// The size limit of a request body.
+const BODY_BYTES: usize = 4096;
+
+/// The routes of the admin port.
+pub fn admin_router(state: ApiState, services: AdminServices) -> Router {
+    use OperatorRole::{Admin, View};
+    let routes = [
+        (View, "/log", get(log::show)),
+        (View, "/operators", get(operators::list)),
+        (Admin, "/log", put(log::replace)),
+        (Admin, "/operators", post(operators::add)),
+        (Admin, "/operators/{name}", delete(operators::remove)),
+    ];
+    let limits = ApiLimits { body_bytes: BODY_BYTES, bodies_bytes: 64 * BODY_BYTES, ..ApiLimits::default() };
+    let admin = AdminContext { shared: Arc::new(ApiContext::new(state, limits)), services };
+    let mut router = Router::new()
+        .route("/metrics", get(metrics::scrape))
+        .route("/healthz", get(health::alive))
+        .route("/readyz", get(health::ready))
+        .with_state(Arc::clone(&admin.shared));
+    for (role, path, handler) in routes {
+        let guard = from_fn_with_state((admin.clone(), role), access::require);
+        router = router.route(path, handler.route_layer(guard));
+    }
+    router
+        .with_state(admin)
+        .fallback(error::not_found)
+        .method_not_allowed_fallback(error::not_allowed)
+        .layer(CatchPanicLayer::custom(error::of_panic))
+}

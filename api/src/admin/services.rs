@@ -1,0 +1,124 @@
+//! What the admin port needs from the node, and the documents that it exchanges with clients.
+
+use std::num::NonZeroUsize;
+use std::sync::Arc;
+
+use ledger_types::NetworkId;
+use serde::{Deserialize, Serialize};
+use thiserror::Error;
+
+use super::name::SafeName;
+use super::role::OperatorRole;
+
+/// The node's side of the admin port. Cheap to clone.
+#[derive(Clone)]
+pub struct AdminServices {
+    pub levels: Arc<dyn LogLevels>,
+    pub operators: Arc<dyn OperatorStore>,
+}
+
+#[derive(Debug, Error)]
+pub enum AdminError {
+    /// The request conflicts with the node's state: a name is taken or unknown, or a backup is running.
+    #[error("{0}")]
+    Conflict(String),
+    #[error("{0}")]
+    Failed(String),
+}
+
+/// Changes the log filter while the node runs.
+pub trait LogLevels: Send + Sync + 'static {
+    /// The current filter, for example `info,ledger=debug`.
+    fn filter(&self) -> String;
+
+    /// Replaces the filter. If the text is invalid, returns the reason and keeps the old filter.
+    fn set_filter(&self, filter: &str) -> Result<(), String>;
+}
+
+/// The operators of a node. All methods may block.
+pub trait OperatorStore: Send + Sync + 'static {
+    fn authenticate(&self, token: Option<&str>) -> Result<Authentication, AdminError>;
+
+    fn list(&self) -> Result<Vec<OperatorAccount>, AdminError>;
+
+    /// Returns the new operator's token.
+    fn add(&self, account: OperatorAccount) -> Result<String, AdminError>;
+
+    fn remove(&self, name: &SafeName) -> Result<(), AdminError>;
+}
+
+#[derive(Clone, Debug, Deserialize, Serialize)]
+pub struct OperatorAccount {
+    pub name: SafeName,
+    pub role: OperatorRole,
+}
+
+#[derive(Clone, Debug)]
+pub enum Authentication {
+    /// No operators have been set up.
+    NotRequired,
+    /// The token is missing or unknown.
+    Rejected,
+    Accepted(OperatorAccount),
+}
+
+/// The backup sets in a node's folder. All methods except `progress` may block.
+pub trait BackupStore: Send + Sync + 'static {
+    /// Oldest first.
+    fn list(&self) -> Result<Vec<BackupSummary>, AdminError>;
+
+    /// Gives up and leaves no set behind once `is_cancelled` returns true.
+    fn create(
+        &self,
+        request: &BackupRequest,
+        is_cancelled: &(dyn Fn() -> bool + Sync),
+    ) -> Result<CreatedBackup, AdminError>;
+
+    /// `None` unless a set is being created.
+    fn progress(&self) -> Option<BackupProgress>;
+
+    fn delete(&self, name: &SafeName) -> Result<(), AdminError>;
+}
+
+#[derive(Clone, Debug, Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct BackupRequest {
+    pub name: SafeName,
+    #[serde(default)]
+    pub compress: bool,
+    /// Write only the blocks above this set.
+    pub since: Option<SafeName>,
+    /// Afterwards, delete all but this many sets.
+    pub keep: Option<NonZeroUsize>,
+}
+
+#[derive(Clone, Debug, Deserialize, Serialize)]
+pub struct BackupSummary {
+    /// The size of all files, including those shared with other sets.
+    pub bytes: u64,
+    pub height: u64,
+    pub name: String,
+    pub network_id: NetworkId,
+    pub time: String,
+}
+
+#[derive(Clone, Debug, Deserialize, Serialize)]
+pub struct CreatedBackup {
+    /// The folders of the older sets that were deleted.
+    pub deleted: Vec<String>,
+    pub folder: String,
+    /// The size of the files shared with an earlier set.
+    pub linked_bytes: u64,
+    /// The contents of `manifest.json`.
+    pub manifest: serde_json::Value,
+    pub written_bytes: u64,
+}
+
+#[derive(Clone, Debug, Deserialize, Serialize)]
+pub struct BackupProgress {
+    pub done: u64,
+    /// For example `writing merkle-01.lmdb`.
+    pub task: String,
+    pub total: u64,
+    pub unit: String,
+}

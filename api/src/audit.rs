@@ -1,0 +1,208 @@
+//! Describes requests for the audit log. Headers and query strings are never recorded: they may contain tokens and
+//! personal data.
+
+use std::collections::BTreeSet;
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+use axum::Router;
+use axum::extract::{ConnectInfo, Request, State};
+use axum::http::{Extensions, Method, StatusCode};
+use axum::middleware::{Next, from_fn_with_state};
+use axum::response::Response;
+use ledger_types::Batch;
+use parking_lot::Mutex;
+use serde::Serialize;
+use tokio::time::Instant;
+
+/// Longer text from a client is truncated.
+const TEXT_BYTES: usize = 1024;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "UPPERCASE")]
+pub enum AuditCategory {
+    /// A subscription, or a request whose token was rejected.
+    Connect,
+    /// A submission of batches.
+    Write,
+    /// SQL, or any other read.
+    Query,
+    /// A request to the admin port.
+    Admin,
+}
+
+/// The port that a router serves.
+#[derive(Clone, Copy, Debug)]
+pub enum AuditedPort {
+    Rest,
+    Admin,
+}
+
+/// The audit log. The node implements this trait; its methods must not block.
+pub trait AuditSink: Send + Sync + 'static {
+    /// Called before a request is handled, so a request that turns logging off is still recorded.
+    fn is_enabled(&self, category: AuditCategory) -> bool;
+
+    fn record(&self, event: &AuditEvent);
+}
+
+/// One request and its outcome.
+#[derive(Debug, Serialize)]
+pub struct AuditEvent {
+    category: AuditCategory,
+    address: Option<SocketAddr>,
+    method: String,
+    path: String,
+    /// `None` if the connection ended before there was a response.
+    status: Option<u16>,
+    ms: u128,
+    #[serde(flatten)]
+    fields: HandlerFields,
+}
+
+/// The parts of an event that only the request's handler knows.
+#[derive(Debug, Default, Serialize)]
+struct HandlerFields {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    operator: Option<String>,
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    keys: BTreeSet<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    sql: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    detail: Option<String>,
+}
+
+/// Lets a handler add to the event of its request. Does nothing if the request is not audited.
+#[derive(Clone, Default)]
+pub(crate) struct AuditNote(Option<Arc<Mutex<HandlerFields>>>);
+
+impl AuditNote {
+    pub(crate) fn of(request: &Extensions) -> Self {
+        request.get().cloned().unwrap_or_default()
+    }
+
+    pub(crate) fn operator(&self, name: &str) {
+        self.update(|fields| fields.operator = Some(name.to_owned()));
+    }
+
+    pub(crate) fn signers(&self, batches: &[Batch]) {
+        self.update(|fields| fields.keys = batches.iter().map(|batch| batch.signer.to_string()).collect());
+    }
+
+    pub(crate) fn sql(&self, sql: &str) {
+        self.update(|fields| fields.sql = Some(truncated(sql)));
+    }
+
+    /// Says what a request to the admin port changes, if its path does not.
+    pub(crate) fn detail(&self, detail: &str) {
+        self.update(|fields| fields.detail = Some(truncated(detail)));
+    }
+
+    fn update(&self, change: impl FnOnce(&mut HandlerFields)) {
+        if let Some(fields) = &self.0 {
+            change(&mut fields.lock());
+        }
+    }
+}
+
+/// Reports a router's requests to the audit log.
+pub fn audited(router: Router, port: AuditedPort, sink: Arc<dyn AuditSink>) -> Router {
+    router.layer(from_fn_with_state((port, sink), observe))
+}
+
+async fn observe(
+    State((port, sink)): State<(AuditedPort, Arc<dyn AuditSink>)>,
+    mut request: Request,
+    next: Next,
+) -> Response {
+    let Some(category) = category_of(port, &request).filter(|category| sink.is_enabled(*category)) else {
+        return next.run(request).await;
+    };
+    let mut pending = PendingEvent::begin(sink, category, &request);
+    request.extensions_mut().insert(pending.note.clone());
+    let response = next.run(request).await;
+    pending.event.status = Some(response.status().as_u16());
+    if response.status() == StatusCode::UNAUTHORIZED {
+        pending.event.category = AuditCategory::Connect;
+    }
+    response
+}
+
+/// `None` for the probes of monitoring programs.
+fn category_of(port: AuditedPort, request: &Request) -> Option<AuditCategory> {
+    let path = request.uri().path();
+    match (port, path.strip_prefix("/legacy").unwrap_or(path)) {
+        (_, "/healthz" | "/readyz" | "/metrics") => None,
+        (AuditedPort::Admin, _) => Some(AuditCategory::Admin),
+        (_, "/batches") if request.method() == Method::POST => Some(AuditCategory::Write),
+        (_, "/subscriptions" | "/events" | "/live") => Some(AuditCategory::Connect),
+        _ => Some(AuditCategory::Query),
+    }
+}
+
+/// Records its event on drop, so that a client cannot avoid the log by disconnecting early.
+struct PendingEvent {
+    sink: Arc<dyn AuditSink>,
+    event: AuditEvent,
+    note: AuditNote,
+    began: Instant,
+}
+
+impl PendingEvent {
+    fn begin(sink: Arc<dyn AuditSink>, category: AuditCategory, request: &Request) -> Self {
+        let event = AuditEvent {
+            category,
+            address: request.extensions().get().map(|ConnectInfo(address)| *address),
+            method: truncated(request.method().as_str()),
+            path: truncated(request.uri().path()),
+            status: None,
+            ms: 0,
+            fields: HandlerFields::default(),
+        };
+        Self { sink, event, note: AuditNote(Some(Arc::default())), began: Instant::now() }
+    }
+}
+
+impl Drop for PendingEvent {
+    fn drop(&mut self) {
+        let Self { sink, event, note, began } = self;
+        event.ms = began.elapsed().as_millis();
+        note.update(|fields| event.fields = std::mem::take(fields));
+        // A progress bar polls this route several times a second.
+        if (event.path.as_str(), event.status) != ("/backup_progress", Some(200)) {
+            sink.record(event);
+        }
+    }
+}
+
+fn truncated(text: &str) -> String {
+    text[..text.floor_char_boundary(TEXT_BYTES)].to_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::*;
+
+    impl AuditSink for Mutex<Value> {
+        fn is_enabled(&self, _: AuditCategory) -> bool {
+            true
+        }
+
+        fn record(&self, event: &AuditEvent) {
+            *self.lock() = json!(event);
+        }
+    }
+
+    #[test]
+    fn an_abandoned_query_is_recorded_with_the_first_kilobyte_of_its_text() {
+        let sink = Arc::new(Mutex::new(Value::Null));
+        let pending = PendingEvent::begin(sink.clone(), AuditCategory::Query, &Request::default());
+        pending.note.sql(&"€".repeat(400));
+        drop(pending);
+        let event = sink.lock();
+        assert_eq!((&event["sql"], &event["status"]), (&json!("€".repeat(341)), &Value::Null));
+    }
+}
