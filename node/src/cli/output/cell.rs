@@ -20,6 +20,8 @@ pub(in crate::cli) enum Cell {
     /// An id, address or key in hexadecimal. Terminals show only the first characters.
     Id(String),
     Number(u64),
+    /// A value of any type. Tables and CSV show null as an empty cell.
+    Json(Value),
     /// Bytes, in Python's notation in tables and CSV, and in base64 in JSON and YAML.
     Bytes {
         bytes: Vec<u8>,
@@ -54,6 +56,8 @@ impl Cell {
         match self {
             Self::Text(text) | Self::Id(text) => text.clone(),
             Self::Number(number) => number.to_string(),
+            Self::Json(Value::Null) => String::new(),
+            Self::Json(value) => value.as_str().map_or_else(|| value.to_string(), str::to_owned),
             Self::Bytes { bytes, .. } => python_bytes(bytes),
         }
     }
@@ -63,6 +67,7 @@ impl Cell {
         match self {
             Self::Text(text) | Self::Id(text) => text.as_str().into(),
             Self::Number(number) => (*number).into(),
+            Self::Json(value) => value.clone(),
             Self::Bytes { bytes, .. } => BASE64_STANDARD.encode(bytes).into(),
         }
     }

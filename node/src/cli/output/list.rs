@@ -15,7 +15,9 @@ use super::yaml;
 pub(in crate::cli) struct List<'a> {
     out: &'a mut dyn Write,
     format: Format,
-    columns: &'static [Column],
+    /// The columns' names in JSON and YAML.
+    keys: Vec<String>,
+    headings: Vec<String>,
     /// Whether JSON and YAML have the list in `data`, next to the `head`.
     has_head: bool,
     /// The width of the terminal; `None` for other outputs, where values are never truncated.
@@ -26,7 +28,14 @@ pub(in crate::cli) struct List<'a> {
 
 impl<'a> List<'a> {
     pub(in crate::cli) fn new(out: &'a mut dyn Write, format: Format, columns: &'static [Column]) -> Self {
-        Self { out, format, columns, has_head: false, terminal: terminal_width(), table: None, count: 0 }
+        let (keys, headings) = columns.iter().map(|it| (it.key.to_owned(), it.heading.to_owned())).unzip();
+        Self { keys, ..Self::named(out, format, headings) }
+    }
+
+    /// A list whose columns have the same names in all formats.
+    pub(in crate::cli) fn named(out: &'a mut dyn Write, format: Format, headings: Vec<String>) -> Self {
+        let (keys, terminal) = (headings.clone(), terminal_width());
+        Self { out, format, keys, headings, has_head: false, terminal, table: None, count: 0 }
     }
 
     /// Also prints the block at which the list was read.
@@ -88,16 +97,12 @@ impl<'a> List<'a> {
         Ok(())
     }
 
-    fn headings(&self) -> Vec<String> {
-        self.columns.iter().map(|column| column.heading.to_owned()).collect()
-    }
-
     fn print_table(&mut self, rows: &[Row]) -> Result<()> {
         let text = if self.terminal.is_some() { Cell::short_text } else { Cell::text };
         let rows: Vec<Vec<String>> =
             rows.iter().map(|row| row.iter().map(|cell| printable(&text(cell))).collect()).collect();
         if self.table.is_none() {
-            let headings = self.headings();
+            let headings: Vec<String> = self.headings.iter().map(|heading| printable(heading)).collect();
             let table = Table::fitting(&headings, &rows, self.terminal);
             table.print(self.out, &headings)?;
             self.table = Some(table);
@@ -108,11 +113,12 @@ impl<'a> List<'a> {
 
     fn print_csv(&mut self, rows: &[Row]) -> Result<()> {
         if self.count == 0 {
-            writeln!(self.out, "{}", self.headings().join(","))?;
+            let headings: Vec<String> = self.headings.iter().map(|heading| csv_field(heading)).collect();
+            writeln!(self.out, "{}", headings.join(","))?;
             self.count = 1;
         }
         for row in rows {
-            let cells: Vec<String> = row.iter().map(|cell| csv_field(&cell.text())).collect();
+            let cells: Vec<String> = row.iter().map(csv_cell).collect();
             writeln!(self.out, "{}", cells.join(","))?;
         }
         Ok(())
@@ -142,9 +148,15 @@ impl<'a> List<'a> {
     }
 
     fn object(&self, row: &Row) -> Value {
-        let members =
-            self.columns.iter().zip(row).map(|(column, cell)| (column.key.to_owned(), cell.value()));
-        Value::Object(members.collect())
+        Value::Object(self.keys.iter().cloned().zip(row.iter().map(Cell::value)).collect())
+    }
+}
+
+fn csv_cell(cell: &Cell) -> String {
+    match cell {
+        // The quotes distinguish an empty string from null.
+        Cell::Json(value) if value == "" => "\"\"".to_owned(),
+        _ => csv_field(&cell.text()),
     }
 }
 
