@@ -33,7 +33,17 @@ pub(crate) fn has_content_type(headers: &HeaderMap, wanted: &str) -> bool {
 /// `BodyTooLarge` if the body is too large, `BodyIncomplete` if it does not arrive in time, `Busy` if no memory becomes
 /// free in that time.
 pub(crate) async fn read(shared: &ApiContext, headers: &HeaderMap, body: Body) -> ApiResult<HeldBody> {
-    let limit = shared.limits.body_bytes;
+    read_up_to(shared, headers, body, usize::MAX).await
+}
+
+/// As [`read`], for a route with a lower limit.
+pub(crate) async fn read_up_to(
+    shared: &ApiContext,
+    headers: &HeaderMap,
+    body: Body,
+    limit: usize,
+) -> ApiResult<HeldBody> {
+    let limit = limit.min(shared.limits.body_bytes);
     let declared = headers.get(CONTENT_LENGTH).and_then(|value| value.to_str().ok()?.parse::<usize>().ok());
     if declared.is_some_and(|bytes| bytes > limit) {
         return Err(ApiError::limit(ErrorKind::BodyTooLarge, limit));

@@ -24,6 +24,10 @@
 //! | 118 | 404 | the coin has not been issued |
 //! | 119 | 400 | an account is malformed, or has a wrong checksum |
 //! | 120 | 404 | the account does not exist |
+//! | 124 | 400 | the SQL is invalid, or not a SELECT |
+//! | 125 | 422 | the query exceeds a limit on time, memory or size |
+//! | 126 | 503 | the SQL file is not ready, or too many queries are running |
+//! | 127 | 404 | SQL is turned off |
 //! | 128 | 401 | the operator's token is missing or unknown (admin port) |
 //! | 129 | 403 | the sender lacks the role, or may not use the route from where it is (admin port) |
 //! | 130 | 400 | the body or a name is malformed (admin port) |
@@ -155,6 +159,14 @@ error_table! {
         "An account is 0x and 44 lower-case hex characters that end with its checksum."
     AccountNotFound 120 NOT_FOUND "Account Not Found"
         "The account has not been opened, and has received nothing."
+    SqlInvalid 124 BAD_REQUEST "Invalid Query"
+        "The query is invalid: "
+    SqlAborted 125 UNPROCESSABLE_ENTITY "Query Aborted"
+        "The query was aborted: "
+    SqlUnavailable 126 SERVICE_UNAVAILABLE "SQL Unavailable"
+        "SQL is unavailable for now: "
+    SqlDisabled 127 NOT_FOUND "SQL Disabled"
+        "SQL is turned off on this node (setting query.enabled)."
     TokenRequired 128 UNAUTHORIZED "Token Required"
         "The request needs a valid operator token in the header 'Authorization: Bearer TOKEN'."
     AccessDenied 129 FORBIDDEN "Access Denied"
@@ -362,6 +374,10 @@ The message of code 15 is only the reason. An unknown route returns 404 with the
             (118, 404),
             (119, 400),
             (120, 404),
+            (124, 400),
+            (125, 422),
+            (126, 503),
+            (127, 404),
             (128, 401),
             (129, 403),
             (130, 400),

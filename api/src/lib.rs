@@ -42,6 +42,7 @@ mod runs;
 mod shapes;
 mod shared;
 mod socket;
+mod sql;
 mod tls;
 mod wire;
 
@@ -62,4 +63,5 @@ pub use node::{
 pub use router::router;
 pub use runs::{PreparedRun, RunError, RunSource, run_headers};
 pub use shared::ApiState;
+pub use sql::{SqlAnswer, SqlError, SqlFormat, SqlFuture, SqlRequest, SqlSource};
 pub use tls::{Tls, TlsError};

@@ -9,6 +9,8 @@ use ledger_types::limits::{BATCHES_PER_LIST, BLOCK_BYTES, REST_BODY_BYTES};
 pub struct ApiLimits {
     /// The size limit for one request body.
     pub body_bytes: usize,
+    /// The size limit for a SQL query with its parameters.
+    pub sql_bytes: usize,
     /// The memory budget for all request bodies. At least `body_bytes`.
     pub bodies_bytes: usize,
     /// The memory budget for large responses that clients have not read yet. Beyond this, requests with large
@@ -67,6 +69,7 @@ impl Default for ApiLimits {
     fn default() -> Self {
         Self {
             body_bytes: REST_BODY_BYTES,
+            sql_bytes: 64 * 1024,
             bodies_bytes: 128 * 1024 * 1024,
             answers_bytes: 128 * 1024 * 1024,
             body_timeout: Duration::from_secs(30),

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use axum::middleware::from_fn_with_state;
-use axum::routing::get;
+use axum::routing::{get, post};
 use axum::{Extension, Router};
 use tower_http::CompressionLevel;
 use tower_http::catch_panic::CatchPanicLayer;
@@ -12,8 +12,8 @@ use tower_http::compression::CompressionLayer;
 use crate::limits::ApiLimits;
 use crate::routes::{
     batches, blocks, certificates, dag, dec, docs, events, find, health, history, legacy, live, metrics,
-    network, pages, proofs, receipts, rejections, revisions, runs, state, status, statuses, subscriptions,
-    transactions, views,
+    network, pages, proofs, receipts, rejections, revisions, runs, sql, state, status, statuses,
+    subscriptions, transactions, views,
 };
 use crate::shared::{ApiContext, ApiState};
 use crate::{after, answers, error};
@@ -79,6 +79,7 @@ fn own_routes() -> Router<Arc<ApiContext>> {
         .route("/runs/{height}", get(runs::fetch))
         .route("/blocks/{id}/rejections", get(rejections::of_block))
         .route("/state/{address}/history", get(revisions::list))
+        .route("/query", post(sql::select))
         .route("/find", get(find::by_prefix))
         .route("/views", get(views::list))
         .route("/live", get(live::stream).layer(Extension(live::LiveChannel::default())))

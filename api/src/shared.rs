@@ -16,6 +16,7 @@ use crate::limits::ApiLimits;
 use crate::metrics::Metrics;
 use crate::node::{FinalitySource, NodeDescription, StatusSource};
 use crate::runs::RunSource;
+use crate::sql::SqlSource;
 
 /// The number of bytes per permit of a memory semaphore.
 const PERMIT_BYTES: usize = 1024;
@@ -32,6 +33,8 @@ pub struct ApiState {
     pub runs: Arc<dyn RunSource>,
     pub coin: Arc<dyn CoinSource>,
     pub status: Arc<dyn StatusSource>,
+    /// `None` if SQL is turned off.
+    pub sql: Option<Arc<dyn SqlSource>>,
     /// Shared by all routers of the node.
     pub metrics: Arc<Metrics>,
     pub description: Arc<NodeDescription>,

@@ -35,6 +35,7 @@ mod refusal;
 mod role;
 mod runs;
 mod serving;
+mod sql;
 mod status;
 #[cfg(test)]
 mod testing;

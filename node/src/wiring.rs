@@ -34,6 +34,7 @@ use crate::role::{RoleContext, RoleServices, RunningRole};
 use crate::runs::{ChainSource, RunServer};
 pub(crate) use crate::serving::tls_of;
 use crate::serving::{PortsTls, Servers, StopSignals, listen};
+use crate::sql::SqlService;
 use crate::status::Certificates;
 use crate::thread;
 use crate::validator::RunningValidator;
@@ -181,6 +182,9 @@ impl Node {
             let fault = fault.clone();
             move |reason| fault.set_fatal(reason)
         };
+        let start_sql =
+            || SqlService::start(self.settings.query, &self.home.data(), ledger.reader(), head.clone());
+        let sql = self.settings.query.enabled.then(start_sql).transpose()?;
         let state = ApiState {
             reader: ledger.reader(),
             intake,
@@ -190,6 +194,7 @@ impl Node {
             runs: Arc::new(RunServer::start(ledger.clone(), self.genesis.lineage.origin(), on_panic)?),
             status,
             metrics,
+            sql: sql.map(|sql| Arc::new(sql) as _),
             description: Arc::new(NodeDescription {
                 endpoint: endpoint(&self.settings, listener.local_addr()?),
                 lineage: self.genesis.lineage.clone(),

@@ -49,7 +49,8 @@ fn every_answer_matches_the_description() {
     let program = schemathesis();
     let home = Home::new();
     // Requests for unknown batches need not wait for them.
-    let node = Start::new(&home).arg("--set").arg("api.limits.wait_max_ms=100").serve();
+    let start = Start::new(&home).arg("--set").arg("api.limits.wait_max_ms=100");
+    let node = start.arg("--set").arg("query.wait_ms=20000").serve();
     for number in 0..3 {
         let name = format!("described {number}");
         node.client().commit(&sign_batch(&key(Curve::Ed25519, "alice"), &[set(&name, 1)]));

@@ -7,6 +7,7 @@ mod name;
 mod operators;
 mod role;
 mod services;
+mod sql;
 
 pub use name::SafeName;
 pub use role::OperatorRole;
@@ -40,6 +41,7 @@ pub fn admin_router(state: ApiState, services: AdminServices) -> Router {
         (Admin, "/log", put(log::replace)),
         (Admin, "/operators", post(operators::add)),
         (Admin, "/operators/{name}", delete(operators::remove)),
+        (Admin, "/query/reindex", post(sql::reindex)),
     ];
     let limits = ApiLimits { body_bytes: BODY_BYTES, bodies_bytes: 64 * BODY_BYTES, ..ApiLimits::default() };
     let admin = AdminContext { shared: Arc::new(ApiContext::new(state, limits)), services };

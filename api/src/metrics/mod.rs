@@ -78,9 +78,15 @@ impl Metrics {
     }
 
     /// Returns the metrics in the OpenMetrics text format. `head` is the height of the newest readable block.
-    pub(crate) fn encode(&self, head: u64, node: &NodeDescription, source: &dyn StatusSource) -> String {
+    pub(crate) fn encode(
+        &self,
+        head: u64,
+        query_height: Option<u64>,
+        node: &NodeDescription,
+        source: &dyn StatusSource,
+    ) -> String {
         let mut output = String::new();
-        let parts = [&self.registry, &standing::read(head, node, source)];
+        let parts = [&self.registry, &standing::read(head, query_height, node, source)];
         let written = parts.into_iter().try_for_each(|part| text::encode_registry(&mut output, part));
         written
             .and_then(|()| text::encode_eof(&mut output))

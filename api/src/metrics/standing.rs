@@ -17,6 +17,7 @@ struct NodeState {
     status: NodeStatus,
     traffic: LinkTraffic,
     height: u64,
+    query_height: Option<u64>,
     is_ready: bool,
     has_fault: bool,
     validators: usize,
@@ -32,6 +33,7 @@ const GAUGES: &[Read<u64>] = &[
         it.status.final_height.max(it.height)
     }),
     ("lag_blocks", "Final blocks that are not readable here yet", |it| it.status.lag(it.height)),
+    ("query_height", "Height of the SQL file, or 0 without a usable file", |it| it.query_height.unwrap_or(0)),
     ("view", "Current view of consensus", |it| it.status.view),
     ("ready", "Whether the node accepts batches", |it| it.is_ready.into()),
     ("fault", "Whether a fault keeps the node from taking part", |it| it.has_fault.into()),
@@ -86,11 +88,17 @@ struct NodeLabels {
 
 /// The current metrics. They are rebuilt for each scrape, so a value that has become unknown is omitted rather than
 /// stale. `head` is the height of the newest readable block.
-pub(super) fn read(head: u64, description: &NodeDescription, source: &dyn StatusSource) -> Registry {
+pub(super) fn read(
+    head: u64,
+    query_height: Option<u64>,
+    description: &NodeDescription,
+    source: &dyn StatusSource,
+) -> Registry {
     let node = NodeState {
         status: source.status(),
         traffic: source.traffic(),
         height: head,
+        query_height,
         is_ready: source.not_ready().is_none(),
         has_fault: source.fault().is_some(),
         validators: description.epochs.current().topology.validators().count(),

@@ -312,6 +312,12 @@ pub(super) const OPERATIONS: &[Operation] = &[
         json("HistoryAnswer", "What a light client or a new node begins with."), &[EpochInvalid, CertificateNotFound]),
     get("/openapi.json", "getOpenApi", "This description", &[], json("Any", "An OpenAPI document."), &[]),
     get("/peers", "getPeers", "The endpoints of the connected peers", &[], json("Peers", "The endpoints."), &[]),
+    Operation {
+        method: "post", path: "/query", id: "postQuery", summary: "Runs a SELECT on containers", parameters: &[After],
+        body: Some(Body { media: "application/json", schema: "Sql", description: "The query. Plain SQL is accepted, too." }),
+        answer: json("ResultSet", "The result. With `Accept: text/csv` it is CSV."),
+        errors: &[SqlInvalid, SqlAborted, SqlUnavailable, SqlDisabled, InvalidResourceId, BatchNotFound, BODY[0], BODY[1], BODY[2]],
+    },
     get("/readyz", "getReadiness", "Whether the node accepts batches", &[], json("Health", "The node accepts batches."),
         &[NodeNotReady]),
     get("/receipts", "getReceipts", "The receipts of transactions", &[IdsRequired, After],

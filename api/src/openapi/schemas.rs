@@ -13,6 +13,7 @@ pub(super) fn all() -> Map<String, Value> {
 pub(super) fn body(name: &str) -> Value {
     match name {
         "Ids" => json!({"type": "array", "items": id(), "minItems": 1, "maxItems": 1000}),
+        "Sql" => with_optional(json!({"parameters": array(json!({})), "sql": text()}), &["parameters"]),
         _ => json!({"type": "string", "format": "binary"}),
     }
 }
@@ -46,6 +47,10 @@ fn envelopes() -> Vec<(&'static str, Value)> {
         )),
         ("Peers", answer(array(text()))),
         ("Receipts", with_optional(json!({"data": array(reference("Receipt")), "link": text()}), &["link"])),
+        ("ResultSet", object(json!({
+            "columns": array(text()), "head": id(), "height": {"type": "integer"},
+            "rows": array(array(json!({"type": ["boolean", "null", "number", "string"]}))),
+        }))),
         ("StateList", list("Value")),
         ("Status", answer(reference("Node"))),
         ("TopologyAnswer", answer(reference("Network"))),

@@ -20,6 +20,7 @@ pub(crate) mod receipts;
 pub(crate) mod rejections;
 pub(crate) mod revisions;
 pub(crate) mod runs;
+pub(crate) mod sql;
 pub(crate) mod state;
 pub(crate) mod status;
 pub(crate) mod statuses;

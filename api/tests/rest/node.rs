@@ -252,6 +252,7 @@ impl Node {
             runs: engine.clone(),
             coin: Arc::new(crate::coin::NotIssued),
             status: engine.clone(),
+            sql: None,
             description: Arc::new(NodeDescription {
                 endpoint: "tcp://127.0.0.1:8101".into(),
                 lineage: NetworkId([9; 32]).into(),

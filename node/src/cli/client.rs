@@ -15,7 +15,7 @@ use super::output::shell_word;
 use crate::config::Settings;
 use crate::http;
 
-const DEFAULT_URL: &str = "http://127.0.0.1:8108";
+pub(super) const DEFAULT_URL: &str = "http://127.0.0.1:8108";
 /// Timeout of a request, in addition to the time that the node is asked to wait.
 pub(super) const PATIENCE: Duration = Duration::from_secs(30);
 /// Size limit of an answer.
@@ -119,6 +119,14 @@ impl Connection {
                 bail!("{}: the answer does not have one status for each batch", http::without_password(&url))
             }
         }
+    }
+
+    /// Posts a SQL query. The node limits how long it runs.
+    pub(super) fn query(&self, request: &Value) -> Result<Value> {
+        let url = self.url("/query");
+        let agent: Agent = http::config(&url).timeout_connect(Some(PATIENCE)).build().into();
+        let post = agent.post(&url).header("Content-Type", "application/json");
+        Answer::read(post.send(request.to_string()), url)?.document(self)
     }
 
     /// Posts an encoded `BatchList`.

@@ -1,6 +1,7 @@
 //! Defines the subcommands, dispatches them, and maps their results to exit codes.
 
 use std::io::Write;
+use std::path::PathBuf;
 use std::process::ExitCode;
 
 use anyhow::Result;
@@ -10,11 +11,12 @@ use super::output::Stdout;
 use super::proof::{VerifyCertificate, VerifyProof};
 use super::{
     archive, backup, batch, bgt, block, completions, config, dec, digest, doctor, dumps, export, genesis,
-    identity, init, join, keygen, log_filter, mdb, operator, peer, proposal, receipt, rollback, rotate,
-    settings, start, state, status, testnet, topology, transaction, verify,
+    identity, init, join, keygen, log_filter, mdb, operator, peer, proposal, query, receipt, rollback,
+    rotate, settings, start, state, status, testnet, topology, transaction, verify,
 };
 use crate::log;
 use crate::reason::reason;
+use crate::sql::worker;
 
 /// A permissioned blockchain ledger node.
 #[derive(Debug, Parser)]
@@ -50,6 +52,14 @@ enum Command {
     Transaction(transaction::Transaction),
     /// List and show values in the state.
     State(state::State),
+    /// Run a SQL query on containers.
+    Query(query::Query),
+    /// Answer queries for the node that started this process.
+    #[command(name = worker::COMMAND, hide = true)]
+    QueryWorker {
+        /// The SQL file.
+        file: PathBuf,
+    },
     /// Show the receipts of transactions.
     Receipt(receipt::Receipt),
     /// List a node's links to its peers.
@@ -150,6 +160,8 @@ fn execute(command: Command, out: &mut dyn Write) -> Result<()> {
         Command::Block(block) => block.run(out),
         Command::Transaction(transaction) => transaction.run(out),
         Command::State(state) => state.run(out),
+        Command::Query(query) => query.run(out),
+        Command::QueryWorker { file } => worker::serve(&file, out),
         Command::Receipt(receipt) => receipt.run(out),
         Command::Peer(peer) => peer.run(out),
         Command::Settings(settings) => settings.run(out),

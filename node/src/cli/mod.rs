@@ -39,6 +39,7 @@ mod place;
 mod progress;
 mod proof;
 mod proposal;
+mod query;
 mod quorum;
 mod readable;
 mod receipt;

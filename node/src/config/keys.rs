@@ -260,6 +260,45 @@ pub(crate) const KEYS: &[SettingKey] = &[
         "The folder of the audit log, absolute or relative to the node's folder; empty for standard error.",
         |it| Field::Path(&mut it.log.audit),
     ),
+    SettingKey::text("query.enabled", "Whether the node keeps a SQL file and answers queries.", |it| {
+        Field::Switch(&mut it.query.enabled)
+    }),
+    SettingKey::number(
+        "query.concurrent",
+        "How many queries run at a time, each in its own process.",
+        1..=256,
+        |it| Field::Number(&mut it.query.concurrent),
+    ),
+    SettingKey::number(
+        "query.wait_ms",
+        "How long a query waits for its turn and for the SQL file to reach the head.",
+        0..=HOUR_MS,
+        |it| Field::Millis(&mut it.query.wait),
+    ),
+    SettingKey::number("query.timeout_ms", "How long a query may run.", 1..=HOUR_MS, |it| {
+        Field::Millis(&mut it.query.timeout)
+    }),
+    SettingKey::number(
+        "query.request_bytes",
+        "The size limit of a query with its parameters.",
+        1024..=MIB,
+        |it| Field::Number(&mut it.limits.sql_bytes),
+    ),
+    SettingKey::number("query.rows", "The maximum number of rows in a result.", 1..=10_000_000, |it| {
+        Field::Number(&mut it.query.rows)
+    }),
+    SettingKey::number(
+        "query.answer_mib",
+        "The size limit of a result and of each value that a query computes, MiB.",
+        1..=32,
+        |it| Field::Number(&mut it.query.answer_mib),
+    ),
+    SettingKey::number(
+        "query.memory_mib",
+        "The memory that SQLite may use for one query, MiB.",
+        32..=1 << 20,
+        |it| Field::Number(&mut it.query.memory_mib),
+    ),
     SettingKey::number(
         "store.map_gib",
         "The largest size of each LMDB file, GiB; 0 for no limit but the size of the disk.",

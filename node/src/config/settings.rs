@@ -9,6 +9,7 @@ use api::ApiLimits;
 
 use crate::network::Transport;
 use crate::runs::ChainSource;
+use crate::sql::SqlSettings;
 
 /// The API's port on the first node of the first cluster.
 const API_PORT: u16 = 8108;
@@ -23,6 +24,7 @@ pub(crate) struct Settings {
     pub(crate) tls_certificate: Option<PathBuf>,
     pub(crate) tls_key: Option<PathBuf>,
     pub(crate) limits: ApiLimits,
+    pub(crate) query: SqlSettings,
     /// The address of the admin port.
     pub(crate) admin: SocketAddr,
     pub(crate) admin_tls_certificate: Option<PathBuf>,
@@ -70,6 +72,7 @@ impl Default for Settings {
             tls_certificate: None,
             tls_key: None,
             limits: ApiLimits::default(),
+            query: SqlSettings::default(),
             admin: admin_beside(api),
             admin_tls_certificate: None,
             admin_tls_key: None,

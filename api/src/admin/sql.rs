@@ -1,0 +1,12 @@
+//! `POST /query/reindex`.
+
+use axum::extract::State;
+
+use super::context::AdminContext;
+use crate::envelope::Envelope;
+use crate::error::{ApiResult, ErrorKind};
+
+pub(super) async fn reindex(State(admin): State<AdminContext>) -> ApiResult {
+    let source = admin.shared.api.sql.as_ref().ok_or(ErrorKind::SqlDisabled)?;
+    Ok(Envelope::data(source.reindex().await?).ok())
+}

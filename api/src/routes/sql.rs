@@ -1,0 +1,43 @@
+//! `/query`: SQL on containers.
+
+use std::sync::Arc;
+
+use axum::extract::{Request, State};
+use axum::http::header::ACCEPT;
+use axum::response::IntoResponse as _;
+
+use crate::audit::AuditNote;
+use crate::body;
+use crate::error::{ApiError, ApiResult, ErrorKind};
+use crate::runs::run_headers;
+use crate::shared::ApiContext;
+use crate::sql::{SqlFormat, SqlRequest};
+
+/// `POST /query`.
+pub(crate) async fn select(State(shared): State<Arc<ApiContext>>, request: Request) -> ApiResult {
+    let source = shared.api.sql.as_ref().ok_or(ErrorKind::SqlDisabled)?;
+    let (parts, body) = request.into_parts();
+    let body = body::read_up_to(&shared, &parts.headers, body, shared.limits.sql_bytes).await?;
+    let request =
+        parse(&body.bytes).map_err(|reason| ApiError::with_reason(ErrorKind::SqlInvalid, reason))?;
+    AuditNote::of(&parts.extensions).sql(&request.sql);
+    let accept = parts.headers.get(ACCEPT).and_then(|accept| accept.to_str().ok()).unwrap_or_default();
+    let (format, media) = match accept.to_ascii_lowercase().starts_with("text/csv") {
+        true => (SqlFormat::Csv, "text/csv; charset=utf-8"),
+        false => (SqlFormat::Json, "application/json"),
+    };
+    let answer = source.select(request, format, shared.api.reader.head().height).await?;
+    let content = [("content-type", media), ("x-content-type-options", "nosniff")];
+    let block =
+        [(run_headers::HEIGHT, answer.height.to_string()), (run_headers::HEAD, answer.head.to_string())];
+    Ok((content, block, answer.body).into_response())
+}
+
+/// SQL never begins with a brace, so the content type is not needed, and a plain `curl -d` works for both forms.
+fn parse(body: &[u8]) -> Result<SqlRequest, String> {
+    let text = str::from_utf8(body).map_err(|_| "the body is not UTF-8")?.trim_start_matches('\u{feff}');
+    match text.trim_start().starts_with('{') {
+        true => serde_json::from_str(text).map_err(|error| error.to_string()),
+        false => Ok(SqlRequest { sql: text.to_owned(), parameters: Vec::new() }),
+    }
+}

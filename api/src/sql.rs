@@ -1,0 +1,63 @@
+//! The interface through which the API runs SQL on containers.
+
+use std::future::Future;
+use std::pin::Pin;
+
+use ledger_types::BlockId;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::error::{ApiError, ErrorKind};
+
+pub type SqlFuture<'a, T> = Pin<Box<dyn Future<Output = Result<T, SqlError>> + Send + 'a>>;
+
+pub trait SqlSource: Send + Sync + 'static {
+    /// Runs a query on data that includes the block at `height`. Dropping the future aborts the query.
+    fn select(&self, request: SqlRequest, format: SqlFormat, height: u64) -> SqlFuture<'_, SqlAnswer>;
+
+    /// Builds the indexes that wait for the operator, and returns their names.
+    fn reindex(&self) -> SqlFuture<'_, Vec<String>>;
+
+    /// The height of the SQL file, if there is one.
+    fn height(&self) -> Option<u64>;
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct SqlRequest {
+    pub sql: String,
+    #[serde(default)]
+    pub parameters: Vec<Value>,
+}
+
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub enum SqlFormat {
+    Json,
+    Csv,
+}
+
+#[derive(Debug)]
+pub struct SqlAnswer {
+    pub height: u64,
+    pub head: BlockId,
+    pub body: Vec<u8>,
+}
+
+#[derive(Debug)]
+pub enum SqlError {
+    Invalid(String),
+    /// The query exceeds a limit.
+    Aborted(String),
+    /// The same query may succeed later.
+    Unavailable(String),
+}
+
+impl From<SqlError> for ApiError {
+    fn from(error: SqlError) -> Self {
+        match error {
+            SqlError::Invalid(reason) => Self::with_reason(ErrorKind::SqlInvalid, reason),
+            SqlError::Aborted(reason) => Self::with_reason(ErrorKind::SqlAborted, reason),
+            SqlError::Unavailable(reason) => Self::with_reason(ErrorKind::SqlUnavailable, reason),
+        }
+    }
+}

@@ -1,0 +1,120 @@
+//! SQL on a running node. A thread keeps the SQL file up to date, and worker processes answer queries from it.
+//!
+//! Anyone who reaches the REST port can send SQL. In a process of its own, a query can be killed at its deadline, and it
+//! shares neither memory nor locks with consensus.
+
+mod process;
+mod settings;
+pub(crate) mod worker;
+mod writer;
+
+use std::path::{Path, PathBuf};
+
+use api::{SqlAnswer, SqlError, SqlFormat, SqlFuture, SqlRequest, SqlSource};
+use ledger::Reader;
+use parking_lot::Mutex;
+use query::{AnswerLimits, SelectError};
+use tokio::sync::{Semaphore, watch};
+use tokio::time::{Instant, timeout, timeout_at};
+
+use process::WorkerProcess;
+pub(crate) use settings::SqlSettings;
+use worker::SqlJob;
+use writer::SqlWriter;
+
+pub(crate) struct SqlService {
+    settings: SqlSettings,
+    file: PathBuf,
+    turns: Semaphore,
+    idle_workers: Mutex<Vec<WorkerProcess>>,
+    writer: SqlWriter,
+}
+
+impl SqlService {
+    pub(crate) fn start(
+        settings: SqlSettings,
+        folder: &Path,
+        reader: Reader,
+        head: watch::Receiver<u64>,
+    ) -> std::io::Result<Self> {
+        Ok(Self {
+            settings,
+            file: folder.join(query::FILE_NAME),
+            turns: Semaphore::new(settings.concurrent),
+            idle_workers: Mutex::default(),
+            writer: SqlWriter::start(folder.to_owned(), reader, head)?,
+        })
+    }
+
+    /// Tries the query whenever the file has changed, until it is answered or `query.wait_ms` is over.
+    async fn select_at(&self, job: SqlJob, height: u64) -> Result<SqlAnswer, SqlError> {
+        let deadline = Instant::now() + self.settings.wait;
+        let mut progress = self.writer.progress();
+        loop {
+            let reached = progress.borrow_and_update().clone();
+            let reason = match reached {
+                Ok(reached) if reached >= height => match self.run(&job, deadline).await {
+                    Ok(answer) => return Ok(answer),
+                    Err(SelectError::Invalid(reason)) => return Err(SqlError::Invalid(reason)),
+                    Err(SelectError::Aborted(reason)) => return Err(SqlError::Aborted(reason)),
+                    Err(SelectError::Unavailable(reason)) => reason,
+                    Err(damaged @ SelectError::Damaged) => {
+                        self.writer.rebuild();
+                        return Err(SqlError::Unavailable(format!("{damaged} and is being rebuilt")));
+                    }
+                },
+                Ok(reached) => format!("the SQL file is at height {reached}, the ledger at {height}"),
+                Err(reason) => reason,
+            };
+            self.writer.hurry();
+            let has_changed = matches!(timeout_at(deadline, progress.changed()).await, Ok(Ok(())));
+            if !has_changed || Instant::now() >= deadline {
+                return Err(SqlError::Unavailable(reason));
+            }
+        }
+    }
+
+    async fn run(&self, job: &SqlJob, start_by: Instant) -> Result<SqlAnswer, SelectError> {
+        let busy = |_| SelectError::Unavailable("too many queries are running (query.concurrent)".to_owned());
+        let _turn = timeout_at(start_by, self.turns.acquire()).await.map_err(busy)?;
+        let failed = |error: std::io::Error| {
+            tracing::warn!(%error, "a query worker failed");
+            SelectError::Aborted("its worker process failed".to_owned())
+        };
+        let mut worker = self.take_worker().map_err(failed)?;
+        let Ok(answered) = timeout(self.settings.timeout, worker.run(job)).await else {
+            let ms = self.settings.timeout.as_millis();
+            return Err(SelectError::Aborted(format!("it ran for more than {ms} ms (query.timeout_ms)")));
+        };
+        let answer = answered.map_err(failed)?;
+        self.idle_workers.lock().push(worker);
+        answer
+    }
+
+    fn take_worker(&self) -> std::io::Result<WorkerProcess> {
+        let mut idle = self.idle_workers.lock();
+        idle.retain_mut(WorkerProcess::is_alive);
+        idle.pop().map_or_else(|| WorkerProcess::start(&self.file), Ok)
+    }
+}
+
+impl SqlSource for SqlService {
+    fn select(&self, request: SqlRequest, format: SqlFormat, height: u64) -> SqlFuture<'_, SqlAnswer> {
+        let SqlSettings { rows, answer_mib, memory_mib, .. } = self.settings;
+        let limits = AnswerLimits { rows, bytes: answer_mib << 20 };
+        Box::pin(
+            self.select_at(
+                SqlJob { request, format, limits, memory_bytes: (memory_mib as u64) << 20 },
+                height,
+            ),
+        )
+    }
+
+    fn reindex(&self) -> SqlFuture<'_, Vec<String>> {
+        Box::pin(async { self.writer.reindex().await.map_err(SqlError::Unavailable) })
+    }
+
+    fn height(&self) -> Option<u64> {
+        self.writer.progress().borrow().as_ref().ok().copied()
+    }
+}

@@ -1,0 +1,63 @@
+//! The worker process. It reads one [`SqlJob`] per line of standard input, and answers each with a [`JobOutcome`] on one
+//! line, followed by the body.
+
+use std::io::{BufRead as _, Write, stdin};
+use std::path::Path;
+use std::sync::mpsc;
+
+use anyhow::Result;
+use api::{SqlFormat, SqlRequest};
+use ledger_types::BlockId;
+use query::{AnswerLimits, SelectError};
+use serde::{Deserialize, Serialize};
+
+use crate::thread;
+
+/// The hidden subcommand that runs a worker.
+pub(crate) const COMMAND: &str = "query-worker";
+
+#[derive(Serialize, Deserialize)]
+pub(super) struct SqlJob {
+    pub(super) request: SqlRequest,
+    pub(super) format: SqlFormat,
+    pub(super) limits: AnswerLimits,
+    pub(super) memory_bytes: u64,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(super) enum JobOutcome {
+    Answered { height: u64, head: BlockId, body_bytes: usize },
+    Failed(SelectError),
+}
+
+pub(crate) fn serve(file: &Path, out: &mut dyn Write) -> Result<()> {
+    let (lines, jobs) = mpsc::channel();
+    // The input ends when the node does, even after kill -9. An endless query must not outlive it.
+    thread::detach("input", move || {
+        let _ = stdin().lock().lines().map_while(Result::ok).try_for_each(|line| lines.send(line));
+        std::process::exit(0);
+    })?;
+    // The node comes first when CPU or memory is short. Queries also work if these calls fail.
+    let _ = rustix::process::nice(19);
+    let _ = std::fs::write("/proc/self/oom_score_adj", "1000");
+    for line in jobs {
+        let (outcome, body) = answer(file, &serde_json::from_str(&line)?)?;
+        writeln!(out, "{}", serde_json::to_string(&outcome)?)?;
+        out.write_all(body.as_bytes())?;
+        out.flush()?;
+    }
+    Ok(())
+}
+
+fn answer(file: &Path, job: &SqlJob) -> Result<(JobOutcome, String)> {
+    query::limit_memory(job.memory_bytes)?;
+    let result = match query::select(file, &job.request.sql, &job.request.parameters, job.limits) {
+        Ok(result) => result,
+        Err(error) => return Ok((JobOutcome::Failed(error), String::new())),
+    };
+    let body = match job.format {
+        SqlFormat::Json => serde_json::to_string(&result)?,
+        SqlFormat::Csv => result.to_csv(),
+    };
+    Ok((JobOutcome::Answered { height: result.height, head: result.head, body_bytes: body.len() }, body))
+}

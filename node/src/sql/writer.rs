@@ -1,0 +1,155 @@
+//! The thread that keeps the SQL file up to date. Its failures never stop the node: it reports them and tries again.
+
+use std::io;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use ledger::Reader;
+use query::{FileError, QueryFile, TableLimits};
+use tokio::sync::{Notify, mpsc, oneshot, watch};
+use tokio::time::sleep;
+use tokio_util::sync::{CancellationToken, DropGuard};
+
+use crate::thread::Joined;
+
+/// While no query waits, blocks are collected for this long and applied together.
+const COLLECT: Duration = Duration::from_millis(200);
+const RETRY: Duration = Duration::from_secs(1);
+
+/// The height of the file, or why it cannot be used.
+pub(super) type SqlProgress = Result<u64, String>;
+
+enum WriterTask {
+    Rebuild,
+    Reindex(oneshot::Sender<Vec<String>>),
+}
+
+pub(super) struct SqlWriter {
+    tasks: mpsc::Sender<WriterTask>,
+    hurry: Arc<Notify>,
+    progress: watch::Receiver<SqlProgress>,
+    // Dropped before the thread is joined.
+    _stop: DropGuard,
+    _thread: Joined,
+}
+
+impl SqlWriter {
+    pub(super) fn start(folder: PathBuf, reader: Reader, head: watch::Receiver<u64>) -> io::Result<Self> {
+        let (tasks, queue) = mpsc::channel(1);
+        let (report, progress) = watch::channel(Err("the SQL file is being opened".to_owned()));
+        let (hurry, stop) = (Arc::new(Notify::new()), CancellationToken::new());
+        let mut state =
+            WriterState { folder, reader, file: None, is_wanted: false, report, stop: stop.clone() };
+        let hurried = hurry.clone();
+        let run = move || match tokio::runtime::Builder::new_current_thread().enable_time().build() {
+            Ok(runtime) => runtime.block_on(state.run(head, queue, &hurried)),
+            Err(error) => state.fail(&error.into()),
+        };
+        let on_panic = |reason| tracing::error!("SQL is unavailable until the next start: {reason}");
+        let thread = Joined::spawn("query", on_panic, run)?;
+        Ok(Self { tasks, hurry, progress, _stop: stop.drop_guard(), _thread: thread })
+    }
+
+    pub(super) fn progress(&self) -> watch::Receiver<SqlProgress> {
+        self.progress.clone()
+    }
+
+    /// Tells the thread that a query is waiting for it.
+    pub(super) fn hurry(&self) {
+        self.hurry.notify_one();
+    }
+
+    pub(super) fn rebuild(&self) {
+        // If the queue is full, the next query that meets the damage asks again.
+        let _ = self.tasks.try_send(WriterTask::Rebuild);
+    }
+
+    pub(super) async fn reindex(&self) -> Result<Vec<String>, String> {
+        let (answer, answered) = oneshot::channel();
+        let _ = self.tasks.send(WriterTask::Reindex(answer)).await;
+        answered.await.map_err(|_| "the indexes could not be built; see the node's log".to_owned())
+    }
+}
+
+struct WriterState {
+    folder: PathBuf,
+    reader: Reader,
+    file: Option<QueryFile>,
+    /// Whether there has been a query. Without queries and containers, there is no file.
+    is_wanted: bool,
+    report: watch::Sender<SqlProgress>,
+    stop: CancellationToken,
+}
+
+impl WriterState {
+    async fn run(
+        &mut self,
+        mut head: watch::Receiver<u64>,
+        mut tasks: mpsc::Receiver<WriterTask>,
+        hurry: &Notify,
+    ) {
+        let mut task = None;
+        while !self.stop.is_cancelled() {
+            head.mark_unchanged();
+            match self.step(task.take()) {
+                Ok(true) => task = tasks.try_recv().ok(),
+                Ok(false) => tokio::select! {
+                    Some(()) = collect_blocks(&mut head) => {}
+                    () = hurry.notified() => self.is_wanted = true,
+                    Some(next) = tasks.recv() => task = Some(next),
+                    () = self.stop.cancelled() => {}
+                },
+                Err(_) if self.stop.is_cancelled() => {}
+                Err(error) => {
+                    self.fail(&error);
+                    self.stop.run_until_cancelled(sleep(RETRY)).await;
+                    task =
+                        if error.needs_rebuild() { Some(WriterTask::Rebuild) } else { tasks.try_recv().ok() };
+                }
+            }
+        }
+    }
+
+    /// Returns whether there may be more to do.
+    fn step(&mut self, task: Option<WriterTask>) -> Result<bool, FileError> {
+        if let Some(WriterTask::Rebuild) = task {
+            self.file = None;
+            QueryFile::remove(&self.folder)?;
+        }
+        let file = match &mut self.file {
+            Some(file) => file,
+            None if self.is_wanted || task.is_some() || QueryFile::is_needed(&self.reader)? => {
+                let mut file = QueryFile::open(&self.folder, self.reader.clone(), TableLimits::default())?;
+                let stop = self.stop.clone();
+                file.interrupt_when(move || stop.is_cancelled())?;
+                self.file.insert(file)
+            }
+            None => return Ok(false),
+        };
+        let has_more = file.step()?;
+        if let Some(WriterTask::Reindex(answer)) = task {
+            // The operator may have disconnected.
+            let _ = answer.send(file.reindex()?);
+        }
+        let reached = Ok(file.height());
+        if has_more || *self.report.borrow() != reached {
+            let _ = self.report.send(reached);
+        }
+        Ok(has_more)
+    }
+
+    fn fail(&self, error: &FileError) {
+        let failure = Err(format!("the SQL file cannot be updated: {error}"));
+        if self.report.send_replace(failure.clone()) != failure {
+            tracing::warn!(%error, "cannot update the SQL file");
+        }
+    }
+}
+
+/// Returns `None` if no more blocks will come.
+async fn collect_blocks(head: &mut watch::Receiver<u64>) -> Option<()> {
+    head.changed().await.ok()?;
+    sleep(COLLECT).await;
+    Some(())
+}
