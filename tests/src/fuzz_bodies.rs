@@ -31,7 +31,7 @@ pub use permissions::{identity_payload, identity_state, xcert_payload, xcert_sta
 pub use signed::{batch_list, transaction_header};
 pub use state::{presence_record, state_node, state_node_key, state_proof};
 pub use stored::{batch, batch_frame, block, block_header, entry, pages, receipt, rejection};
-pub use texts::{ids, network_file};
+pub use texts::{ids, network_file, sql_text};
 pub use topology::{topology_change, topology_payload};
 
 /// A fuzz body with valid inputs, which the drivers mutate.
@@ -55,7 +55,7 @@ macro_rules! bodies {
 bodies! {
     batch, batch_frame, batch_list, bgt_payload, bgt_wallets, block, block_header, certificate, consensus_message,
     consensus_record, dec_payload, entry, presence_record, identity_payload, identity_state, ids, intkey_payload, network_file,
-    pages, receipt, rejection, setting_value, settings_payload, settings_proposals, state_node, state_node_key,
+    pages, receipt, rejection, setting_value, settings_payload, settings_proposals, sql_text, state_node, state_node_key,
     state_proof, statement, topology_change, topology_payload,
     transaction_header, xcert_payload, xcert_state, xo_payload,
 }

@@ -313,6 +313,16 @@ pub(super) fn ids() -> Vec<Vec<u8>> {
     texts.into_iter().chain(keys).map(String::into_bytes).collect()
 }
 
+pub(super) fn sql_text() -> Vec<Vec<u8>> {
+    let texts = [
+        "SELECT ts, max(v) FROM a.b WHERE v > ?1 GROUP BY RANGE(b.ts) EVERY (20, SECOND, -5) LIMIT 3;",
+        "SELECT 'it''s', [a b] FROM (SELECT * FROM t GROUP BY RANGE(ts) EVERY (1,DAY)) JOIN x-y z -- end",
+        "SELECT TIMESTAMP_ADD(DAY, NOW(), 1) /* é */ FROM a.b, `c` UNION SELECT 1 IS DISTINCT FROM t.c",
+        "ts TIMESTAMP, \"a-b\" STRING NOT NULL, PRIMARY KEY (ts)",
+    ];
+    texts.map(Vec::from).into()
+}
+
 /// The example networks, and a network with all settings.
 pub(super) fn network_file() -> Vec<Vec<u8>> {
     let small = include_str!("../../../genesis/networks/example-1x1.toml");

@@ -9,6 +9,14 @@ use ledger_types::{
     Address, AddressPrefix, BatchId, BlockId, Hash, NetworkId, PublicKey, Signature, TransactionId, VoteKey,
 };
 
+/// A query for the SQL rewriter, or a list of columns. Inside a string literal, the same text must stay as it is.
+pub fn sql_text(input: &[u8]) -> bool {
+    let Ok(text) = std::str::from_utf8(input) else { return false };
+    let literal = format!("SELECT '{}'", text.replace('\'', "''").replace('\0', ""));
+    assert_eq!(query::rewrite(&literal).as_ref(), Ok(&literal));
+    [query::rewrite(text).is_ok(), query::parse_columns(text).is_ok()].contains(&true)
+}
+
 /// The text forms of addresses, prefixes, ids, keys and signatures. All types parse the same text.
 pub fn ids(input: &[u8]) -> bool {
     let Ok(text) = std::str::from_utf8(input) else { return false };

@@ -6,15 +6,15 @@ use std::sync::Arc;
 use bytes::Bytes;
 use genesis::{NetworkFile, NetworkSettings};
 use ledger::backup::{FileDigest, digest};
-use ledger::execute::{BlockTemplate, PendingBatch};
+use ledger::execute::{BlockTemplate, Executed, PendingBatch, ProposedEntry};
 use ledger::{GenesisBlock, Head, Ledger, LedgerError, OpenOptions, Reader};
 use ledger_types::family::{ApplyError, Context, FamilyDescription, FamilyRegistry, TransactionFamily};
 use ledger_types::proto::client as proto;
 use ledger_types::signature::Curve;
 use ledger_types::topology::NetKey;
 use ledger_types::{
-    Address, Batch, BatchId, Block, BlockHeader, Rejection, Transaction, ValidatorId, Verified, VoteKey,
-    limits,
+    Address, Batch, BatchId, Block, BlockHeader, Entry, Rejection, Transaction, ValidatorId, Verified,
+    VoteKey, limits,
 };
 use tempfile::TempDir;
 use tests::load::key;
@@ -153,6 +153,23 @@ impl Chain {
     }
 
     fn build_and_commit(&mut self, batches: &[proto::Batch], waited_enough: bool) -> Vec<BatchId> {
+        let (executed, deferred) = self.build(batches, waited_enough);
+        self.ledger().commit(&[executed]).unwrap();
+        self.ledger().sync().unwrap();
+        deferred
+    }
+
+    /// Checks, as a voter does, the proposal of a leader that includes all these batches.
+    pub(crate) fn check_proposal(&self, batches: &[proto::Batch]) -> Result<(), LedgerError> {
+        let proposed = |batch| ProposedEntry { batch: Arc::new(verified(batch)), rejection: None };
+        let proposed: Vec<_> = batches.iter().map(proposed).collect();
+        let entries: Vec<_> = proposed.iter().map(|entry| Entry::Batch(entry.batch.share())).collect();
+        let mut header = self.build(batches, true).0.header().clone();
+        header.entries_root = ledger::roots::of_entries(&entries);
+        self.ledger().check(&header, &proposed).map(drop)
+    }
+
+    fn build(&self, batches: &[proto::Batch], waited_enough: bool) -> (Arc<Executed>, Vec<BatchId>) {
         let head = self.head();
         let parent = self.header();
         let slot = BlockTemplate {
@@ -169,11 +186,7 @@ impl Chain {
             since_height: self.ledger().head().height,
         };
         let candidates: Vec<PendingBatch> = batches.iter().map(candidate).collect();
-        let ledger = self.ledger();
-        let (executed, deferred) = ledger.build(&head.id, &slot, &candidates, usize::MAX).unwrap();
-        ledger.commit(&[executed]).unwrap();
-        ledger.sync().unwrap();
-        deferred
+        self.ledger().build(&head.id, &slot, &candidates, usize::MAX).unwrap()
     }
 
     pub(crate) fn replay(&mut self, block: &Block) {

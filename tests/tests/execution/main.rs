@@ -3,6 +3,7 @@
 
 mod boundaries;
 mod chain;
+mod containers;
 mod permissions;
 mod rejections;
 
