@@ -1,4 +1,4 @@
-//! The ledger: pool, execution, authenticated state, and the four LMDB files.
+//! The ledger: pool, execution, authenticated state, and the four LMDB stores.
 //!
 //! A batch takes one path: [`Pool`] -> [`execute`] -> [`Ledger::commit`] -> [`Reader`]. The ledger knows nothing of
 //! consensus or of its callers. It has no clock and no sockets. It starts threads only to execute independent
@@ -22,7 +22,7 @@ pub mod store;
 #[cfg(test)]
 mod testing;
 
-pub use chain::{GenesisBlock, Ledger, LedgerError, OpenOptions};
+pub use chain::{GenesisBlock, Ledger, LedgerError, Moment, MomentFile, OpenOptions};
 pub use place::Head;
 pub use pool::{AdmitError, BatchSource, Pool};
 pub use reader::{Epochs, Reader};

@@ -15,7 +15,7 @@ pub fn limit_bytes() -> Option<u64> {
     limit_in(Path::new("/"))
 }
 
-/// The memory that a node with a block store of this size needs to be CPU-bound rather than I/O-bound.
+/// The memory that a node whose newest block file has this size needs to be CPU-bound rather than I/O-bound.
 pub fn wanted_bytes(block_file_bytes: u64) -> u64 {
     PROCESS_BYTES + block_file_bytes / BLOCKS_PER_INDEX
 }

@@ -18,9 +18,9 @@ use ledger_types::{
 };
 use parking_lot::RwLock;
 
-use crate::index::{ChainPosition, IdLookup, Recent, stored_place};
+use crate::index::{ChainPosition as _, Id, Places, Recent};
 use crate::state::Top;
-use crate::store::{File, FileLock, Snapshot, StoreError, schema};
+use crate::store::{File, FileLock, NumberedStore, StoreError, header_of, schema};
 
 pub use crate::index::IdPrefix;
 pub use crate::place::{BatchPlace, Head, TransactionPlace};
@@ -34,10 +34,10 @@ pub use search::ItemId;
 /// A storage fault of this node, never an error of the client.
 pub type ReadError = StoreError;
 
-/// The three files that are identical on all nodes, and the height up to which they are readable.
+/// The three stores that are identical on all nodes, and the height up to which they are readable.
 pub(crate) struct CommittedStores {
-    pub(crate) block: File,
-    pub(crate) receipts: File,
+    pub(crate) block: NumberedStore,
+    pub(crate) receipts: NumberedStore,
     pub(crate) merkle: File,
     pub(crate) head: RwLock<Option<Head>>,
     /// The epoch after the newest readable boundary.
@@ -74,41 +74,27 @@ impl Reader {
 
     /// Returns `None` above the head.
     pub fn block_id(&self, height: u64) -> Result<Option<BlockId>, ReadError> {
-        self.look_at_block(&self.0.block.read()?, height, |id, _| Ok(id))
+        self.look_at_block(height, |id, _| Ok(id))
     }
 
     /// The height of a committed block.
     pub fn height_of(&self, id: &BlockId) -> Result<Option<u64>, ReadError> {
-        let view = self.0.block.read()?;
-        let Some(value) = view.get(&schema::height_by_block(id))? else { return Ok(None) };
-        let height = value.try_into().map(u64::from_be_bytes);
-        let height = height.map_err(|_| self.damaged(id.to_string(), "not a valid height"))?;
+        let Some((file, value)) = self.0.block.find(&schema::height_by_block(id))? else { return Ok(None) };
+        let height = value[..].try_into().map(u64::from_be_bytes);
+        let height =
+            height.map_err(|_| StoreError::damaged(file.name(), id.to_string(), "not a valid height"))?;
         Ok(Some(height).filter(|height| self.is_committed(*height)))
     }
 
     /// Returns `None` above the head.
     pub fn header(&self, height: u64) -> Result<Option<BlockHeader>, ReadError> {
-        self.header_in(&self.0.block.read()?, height)
-    }
-
-    /// As [`Reader::header`], from an open snapshot of the block store.
-    pub(crate) fn header_in(
-        &self,
-        view: &Snapshot<'_>,
-        height: u64,
-    ) -> Result<Option<BlockHeader>, ReadError> {
-        self.look_at_block(view, height, |_, body| {
-            let header = header_of(body).map(Bytes::copy_from_slice).map(BlockHeader::decode);
-            let damaged = |reason: &dyn std::fmt::Display| self.damaged(format!("block {height}"), reason);
-            let header = header.ok_or_else(|| damaged(&"shorter than its header"))?;
-            header.map_err(|error| damaged(&error))
-        })
+        self.look_at_block(height, |_, body| header_of(body).map_err(|reason| self.damaged(height, reason)))
     }
 
     /// Returns `None` above the head.
     pub fn block(&self, height: u64) -> Result<Option<Block>, ReadError> {
         let Some((_, body)) = self.block_record(height)? else { return Ok(None) };
-        Block::decode(body).map(Some).map_err(|error| self.damaged(format!("block {height}"), error))
+        Block::decode(body).map(Some).map_err(|error| self.damaged(height, error))
     }
 
     /// The id and the encoded block, as they are stored; `None` above the head.
@@ -122,53 +108,45 @@ impl Reader {
     /// Reads a part of a block without copying the rest; `None` above the head.
     fn look_at_block<T>(
         &self,
-        view: &Snapshot<'_>,
         height: u64,
         read: impl FnOnce(BlockId, &[u8]) -> Result<T, ReadError>,
     ) -> Result<Option<T>, ReadError> {
         if !self.is_committed(height) {
             return Ok(None);
         }
+        let view = self.0.block.at(height).read()?;
         let Some(record) = view.get(&schema::block_by_height(height))? else { return Ok(None) };
         let Some((id, body)) = record.split_first_chunk::<64>() else {
-            return Err(self.damaged(format!("block {height}"), "shorter than an id"));
+            return Err(self.damaged(height, "shorter than an id"));
         };
         read(BlockId(*id), body).map(Some)
     }
 
     /// As [`Reader::block_record`], but also above the head, for recovery.
     pub(crate) fn stored_block(&self, height: u64) -> Result<Option<(BlockId, Bytes)>, ReadError> {
-        let Some(record) = self.0.block.read()?.get_copy(&schema::block_by_height(height))? else {
+        let Some(record) = self.0.block.at(height).read()?.get_copy(&schema::block_by_height(height))? else {
             return Ok(None);
         };
         let Some((id, _)) = record.split_first_chunk::<64>() else {
-            return Err(self.damaged(format!("block {height}"), "shorter than an id"));
+            return Err(self.damaged(height, "shorter than an id"));
         };
         Ok(Some((BlockId(*id), record.slice(64..))))
     }
 
     pub fn batch_place(&self, id: &BatchId) -> Result<Option<BatchPlace>, ReadError> {
-        let known = self.0.recent.read().batch(id);
-        self.committed_place(known, &schema::batch_place(id), id)
+        self.committed_place(id, Places::batch)
     }
 
     pub fn transaction_place(&self, id: &TransactionId) -> Result<Option<TransactionPlace>, ReadError> {
-        let known = self.0.recent.read().transaction(id);
-        self.committed_place(known, &schema::transaction_place(id), id)
+        self.committed_place(id, Places::transaction)
     }
 
-    /// The position of a committed id. Falls back to the block store if the in-memory index cannot tell.
-    fn committed_place<P: ChainPosition>(
+    fn committed_place<I: Id>(
         &self,
-        known: IdLookup<P>,
-        key: &[u8],
-        id: &impl ToString,
-    ) -> Result<Option<P>, ReadError> {
-        let place = match known {
-            IdLookup::At(place) => Some(place),
-            IdLookup::Nowhere => None,
-            IdLookup::Unknown => stored_place(&self.0.block.read()?, key, id)?,
-        };
+        id: &I,
+        in_memory: impl Fn(&Places, &I) -> Option<I::Place>,
+    ) -> Result<Option<I::Place>, ReadError> {
+        let place = self.0.recent.place_of(&self.0.block, id, in_memory)?;
         Ok(place.filter(|place| self.is_committed(place.height())))
     }
 
@@ -181,13 +159,13 @@ impl Reader {
         let mut batch = self.batch_at(place.batch)?;
         let index = place.index as usize;
         if index >= batch.transactions.len() {
-            return Err(self.damaged(id.to_string(), "the index points beyond its batch"));
+            return Err(self.damaged(place.height(), format!("the index of {id} points beyond its batch")));
         }
         Ok(Some(batch.transactions.swap_remove(index)))
     }
 
     fn batch_at(&self, place: BatchPlace) -> Result<Batch, ReadError> {
-        let damaged = |reason: &str| self.damaged(format!("block {}", place.height), reason);
+        let damaged = |reason: &str| self.damaged(place.height, reason);
         let (_, body) = self.stored_block(place.height)?.ok_or_else(|| damaged("missing"))?;
         match entry_of(body, place.entry) {
             Ok(Entry::Batch(batch)) => Ok(Arc::unwrap_or_clone(batch)),
@@ -199,7 +177,11 @@ impl Reader {
     pub fn receipt(&self, id: &TransactionId) -> Result<Option<Receipt>, ReadError> {
         let Some(place) = self.transaction_place(id)? else { return Ok(None) };
         let damaged = |reason: &dyn std::fmt::Display| {
-            StoreError::damaged(self.0.receipts.name(), format!("receipt of transaction {id}"), reason)
+            StoreError::damaged(
+                self.0.receipts.at(place.height()).name(),
+                format!("receipt of transaction {id}"),
+                reason,
+            )
         };
         let receipt = self.encoded_receipt(place)?.ok_or_else(|| damaged(&"missing"))?;
         let receipt = Receipt::decode(receipt).map_err(|error| damaged(&error))?;
@@ -218,21 +200,21 @@ impl Reader {
         if !self.is_committed(height) {
             return Ok(());
         }
-        self.0.receipts.read()?.for_each(&schema::receipts_of(height), |_, receipt| visit(receipt))
+        self.0.receipts.at(height).read()?.for_each(&schema::receipts_of(height), |_, receipt| visit(receipt))
     }
 
     fn encoded_receipt(&self, place: TransactionPlace) -> Result<Option<Bytes>, ReadError> {
-        self.0.receipts.read()?.get_copy(&schema::receipt(place))
+        self.0.receipts.at(place.height()).read()?.get_copy(&schema::receipt(place))
     }
 
     /// The newest rejection of a batch. A rejected batch may be submitted again, and rejected again.
     pub fn rejection(&self, id: &BatchId) -> Result<Option<Rejection>, ReadError> {
-        let Some((_, value)) = self.newest_rejection(id)? else { return Ok(None) };
+        let Some((height, value)) = self.newest_rejection(id)? else { return Ok(None) };
         let mut reader = codec::Decoder::new(value);
         let rejection = Rejection::decode(&mut reader).and_then(|found| reader.finish().map(|()| found));
         rejection
             .map(Some)
-            .map_err(|error| StoreError::damaged(self.0.receipts.name(), id.to_string(), error))
+            .map_err(|error| StoreError::damaged(self.0.receipts.at(height).name(), id.to_string(), error))
     }
 
     pub fn rejection_height(&self, id: &BatchId) -> Result<Option<u64>, ReadError> {
@@ -241,29 +223,24 @@ impl Reader {
 
     /// The height and the encoded form of the newest rejection; `None` above the head.
     fn newest_rejection(&self, id: &BatchId) -> Result<Option<(u64, Bytes)>, ReadError> {
-        let view = self.0.receipts.read()?;
-        let Some(value) = view.get_copy(&schema::rejection(id))? else { return Ok(None) };
+        let Some((file, value)) = self.0.receipts.find(&schema::rejection(id))? else { return Ok(None) };
         let Some((height, _)) = value.split_first_chunk::<8>() else {
             let record = format!("rejection of batch {id}");
-            return Err(StoreError::damaged(self.0.receipts.name(), record, "shorter than a height"));
+            return Err(StoreError::damaged(file.name(), record, "shorter than a height"));
         };
         let height = u64::from_be_bytes(*height);
         Ok(self.is_committed(height).then(|| (height, value.slice(8..))))
     }
 
-    pub fn files(&self) -> [FileUse; 3] {
-        [&self.0.block, &self.0.receipts, &self.0.merkle].map(FileUse::of)
+    pub fn files(&self) -> Vec<FileUse> {
+        let numbered = self.0.block.iter().chain(self.0.receipts.iter());
+        numbered.map(|numbered| &numbered.file).chain([&self.0.merkle]).map(FileUse::of).collect()
     }
 
-    fn damaged(&self, record: String, reason: impl std::fmt::Display) -> StoreError {
-        StoreError::damaged(self.0.block.name(), record, reason)
+    /// The error for a damaged block.
+    fn damaged(&self, height: u64, reason: impl std::fmt::Display) -> StoreError {
+        StoreError::damaged(self.0.block.at(height).name(), format!("block {height}"), reason)
     }
-}
-
-/// The encoded header of an encoded block.
-fn header_of(body: &[u8]) -> Option<&[u8]> {
-    let (len, rest) = body.split_first_chunk()?;
-    rest.get(..u32::from_be_bytes(*len) as usize)
 }
 
 /// Reads one entry of an encoded block without decoding the others.

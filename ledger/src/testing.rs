@@ -15,7 +15,9 @@ use ledger_types::{
 };
 use prost::Message as _;
 
+use crate::backup::{FileDigest, digest_store};
 use crate::execute::{BlockTemplate, Executed, PendingBatch};
+use crate::store::FileKind;
 use crate::{GenesisBlock, Ledger, OpenOptions};
 
 pub(crate) const NETWORK: NetworkId = NetworkId([7; 32]);
@@ -120,6 +122,7 @@ pub(crate) fn options(directory: &Path) -> OpenOptions {
         directory: directory.to_owned(),
         map_bytes: 1 << 26,
         rebuild: false,
+        file_bytes: 0,
         check_bytes: u64::MAX,
         genesis: GenesisBlock {
             lineage: NETWORK.into(),
@@ -192,4 +195,26 @@ pub(crate) fn history() -> Vec<Vec<Verified<Batch>>> {
         vec![several(&[(2, b""), (17, b"e"), (1, b"a2")]), put(200, b"")],
         vec![put(2, b"again"), refused()],
     ]
+}
+
+/// The digests of the stores that are equal on all nodes.
+pub(crate) fn digests(directory: &Path) -> [FileDigest; 3] {
+    [FileKind::Block, FileKind::Merkle, FileKind::Receipts].map(|kind| digest_store(directory, kind).unwrap())
+}
+
+/// The batches of a block in a chain of any length. Rejections repeat, and some blocks are empty.
+pub(crate) fn batches_at(height: u32) -> Vec<Verified<Batch>> {
+    match height % 7 {
+        0 => Vec::new(),
+        _ => vec![several(&[(height, b"a"), (height + 1, b"b")]), put(height % 5, b"refuse")],
+    }
+}
+
+/// A stopped ledger with the blocks of [`batches_at`].
+pub(crate) fn chain_of(height: u32, file_bytes: u64) -> tempfile::TempDir {
+    let folder = tempfile::tempdir().unwrap();
+    let ledger = Ledger::open(&OpenOptions { file_bytes, ..options(folder.path()) }).unwrap();
+    (1..=height).for_each(|height| drop(commit(&ledger, &batches_at(height))));
+    ledger.store_filters(&|| true).unwrap();
+    folder
 }

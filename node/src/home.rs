@@ -5,7 +5,7 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result};
-use ledger::store::FileKind;
+use ledger::store::{FileKind, FileName};
 use rustix::fs::{Access, access};
 
 use crate::refusal::{Refusal, Subject};
@@ -49,7 +49,8 @@ impl Home {
     /// # Errors
     /// Names the first path that fails the check.
     pub(crate) fn check_access(&self) -> Result<(), Refusal> {
-        let files = FileKind::ALL.map(|kind| self.data().join(kind.file_name()));
+        let data = self.data();
+        let files = FileKind::ALL.map(|kind| FileName::newest_in(&data, kind).path_in(&data));
         let locks = [self.vote_lock(), self.data().join("node.lock")];
         let folders = self.written().into_iter().map(|path| (path, true));
         let others = files.into_iter().chain(locks).map(|path| (path, false));

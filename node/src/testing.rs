@@ -15,7 +15,7 @@ use ledger_types::{Batch, BlockHeader, PrivateKey, PublicKey, ValidatorId, Verif
 use prost::Message as _;
 use txfamilies::bgt::{Payload, Verb};
 
-use crate::wiring::open_ledger;
+use crate::wiring::ledger_options;
 
 /// The largest size of each LMDB file.
 const MAP_BYTES: usize = 1 << 28;
@@ -54,7 +54,10 @@ pub(crate) fn network(validators: u8) -> Genesis {
 }
 
 pub(crate) fn ledger(directory: &Path, network: &Genesis) -> Arc<Ledger> {
-    Arc::new(open_ledger(directory, network, MAP_BYTES, false, u64::MAX).unwrap())
+    Arc::new(
+        Ledger::open(&ledger::OpenOptions { map_bytes: MAP_BYTES, ..ledger_options(directory, network) })
+            .unwrap(),
+    )
 }
 
 pub(crate) fn committee(ledger: &Ledger, network: &Genesis) -> Arc<Committee> {

@@ -5,7 +5,7 @@ use std::path::Path;
 use anyhow::{Context as _, Result};
 use consensus::Record;
 use consensus::record::ARCHIVE_TAG;
-use ledger::store::{ConsensusFile, File, FileKind, FileLock, FileOptions, StoreError, pages};
+use ledger::store::{ConsensusFile, File, FileKind, FileLock, FileName, FileOptions, StoreError, pages};
 use ledger_types::NetworkId;
 
 /// What a data folder holds.
@@ -18,9 +18,9 @@ pub(crate) enum Stored {
     Used(NetworkId),
 }
 
-/// Whether any of the four LMDB files exists.
+/// Whether any of the LMDB files exists.
 pub(crate) fn has_ledger(data: &Path) -> bool {
-    FileKind::ALL.into_iter().any(|kind| data.join(kind.file_name()).exists())
+    FileName::any_in(data).is_some()
 }
 
 /// Examines the ledger in a data folder.

@@ -118,9 +118,13 @@ impl Node {
         identity.settle(&home)?;
         let beginning = identity.beginning();
         let Identity { genesis, seat, .. } = identity;
-        let map_bytes = settings.own.map_gib << 30;
-        let check_bytes = settings.own.check_bytes();
-        let ledger = open_ledger(&home.data(), &genesis, map_bytes, settings.rebuild, check_bytes)?;
+        let ledger = Ledger::open(&OpenOptions {
+            map_bytes: settings.own.map_gib << 30,
+            file_bytes: (settings.own.file_mib as u64) << 20,
+            check_bytes: settings.own.check_bytes(),
+            rebuild: settings.rebuild,
+            ..ledger_options(&home.data(), &genesis)
+        })?;
         Ok(Self {
             home,
             genesis,
@@ -342,19 +346,14 @@ fn end_soon() {
     }
 }
 
-/// Opens the ledger in a data folder with the transaction families of this program.
-pub(crate) fn open_ledger(
-    directory: &Path,
-    genesis: &Genesis,
-    map_bytes: usize,
-    rebuild: bool,
-    check_bytes: u64,
-) -> Result<Ledger> {
-    let ledger = Ledger::open(&OpenOptions {
+/// The options for a ledger without size limits, with the transaction families of this program.
+pub(crate) fn ledger_options(directory: &Path, genesis: &Genesis) -> OpenOptions {
+    OpenOptions {
         directory: directory.to_owned(),
-        map_bytes,
-        rebuild,
-        check_bytes,
+        map_bytes: 0,
+        file_bytes: 0,
+        rebuild: false,
+        check_bytes: u64::MAX,
         genesis: GenesisBlock {
             lineage: genesis.lineage.clone(),
             cfg_hash: genesis.cfg_hash,
@@ -362,6 +361,5 @@ pub(crate) fn open_ledger(
             batches: genesis.batches.clone(),
         },
         registry: Arc::new(txfamilies::registry()),
-    })?;
-    Ok(ledger)
+    }
 }

@@ -90,6 +90,7 @@ impl Bench {
             directory: folder.path().to_owned(),
             map_bytes: 16 << 30,
             rebuild: false,
+            file_bytes: 0,
             check_bytes: 0,
             genesis,
             registry: Arc::new(registry()),

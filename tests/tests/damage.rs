@@ -92,6 +92,7 @@ impl Site {
             directory: self.directory.clone(),
             map_bytes: 64 << 20,
             rebuild: false,
+            file_bytes: 0,
             check_bytes: u64::MAX,
             genesis: self.genesis.clone(),
             registry: Arc::new(txfamilies::registry()),

@@ -401,6 +401,7 @@ fn open(directory: &tempfile::TempDir, topology: &Topology) -> Ledger {
         directory: directory.path().to_owned(),
         map_bytes: 64 << 20,
         rebuild: false,
+        file_bytes: 0,
         check_bytes: u64::MAX,
         genesis,
         registry: Arc::new(Families),

@@ -1,4 +1,5 @@
-//! The record digest of a file: what `mdb_dump -n FILE | sed '1,/HEADER=END/d' | sha256sum` prints.
+//! The record digest of a file: what `mdb_dump -n FILE | sed '1,/HEADER=END/d' | sha256sum` prints. The digest of
+//! a store with several files is that of a single file with the same chain.
 
 use std::path::Path;
 
@@ -6,7 +7,7 @@ use ledger_types::Hash;
 use sha2::{Digest as _, Sha256};
 
 use super::dump::{DATA_END, push_hex_line};
-use crate::store::{File, FileOptions, StoreError, pages};
+use crate::store::{File, FileKind, FileName, KeyValue, NumberedStore, StoreError, pages};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FileDigest {
@@ -19,23 +20,48 @@ pub struct FileDigest {
 pub fn digest(path: &Path) -> Result<FileDigest, StoreError> {
     // A damaged page could crash LMDB.
     pages::check_structure(path)?;
-    sum(&File::open(path, FileOptions::EXISTING)?)
-}
-
-fn sum(file: &File) -> Result<FileDigest, StoreError> {
-    let mut hasher = Sha256::new();
-    let mut records = 0;
-    let mut line = Vec::new();
-    file.read()?.for_each_stored(&[], |key, value| {
-        for part in [key, value] {
-            line.clear();
-            push_hex_line(&mut line, part);
-            hasher.update(&line);
-        }
-        records += 1;
+    let mut hasher = RecordHasher::default();
+    File::open_existing(path)?.read()?.for_each_stored(&[], |key, stored| {
+        hasher.add((key, stored));
         Ok::<_, StoreError>(())
     })?;
-    hasher.update(DATA_END.as_bytes());
-    hasher.update(b"\n");
-    Ok(FileDigest { sha256: Hash(hasher.finalize().into()), records })
+    Ok(hasher.finish())
+}
+
+/// Computes the digest of a store, across all its files. The caller holds the directory's lock.
+pub fn digest_store(directory: &Path, kind: FileKind) -> Result<FileDigest, StoreError> {
+    if !(kind.is_numbered() && FileName::has_later_pairs(directory)) {
+        return digest(&FileName::first(kind).path_in(directory));
+    }
+    pages::check_stores(directory, &[FileKind::Block])?;
+    let mut store = NumberedStore::open_blocks(directory, &File::open_existing)?;
+    if kind == FileKind::Receipts {
+        pages::check_stores(directory, &[kind])?;
+        store = NumberedStore::open_receipts(&store, &File::open_existing)?;
+    }
+    let mut hasher = RecordHasher::default();
+    store.for_each_merged(&[], |record| hasher.add(record), |_, _| Ok(()))?;
+    Ok(hasher.finish())
+}
+
+#[derive(Default)]
+struct RecordHasher {
+    sha256: Sha256,
+    records: u64,
+    lines: Vec<u8>,
+}
+
+impl RecordHasher {
+    fn add(&mut self, (key, stored): KeyValue<'_>) {
+        self.lines.clear();
+        push_hex_line(&mut self.lines, key);
+        push_hex_line(&mut self.lines, stored);
+        self.sha256.update(&self.lines);
+        self.records += 1;
+    }
+
+    fn finish(self) -> FileDigest {
+        let sha256 = self.sha256.chain_update(DATA_END).chain_update(b"\n").finalize();
+        FileDigest { sha256: Hash(sha256.into()), records: self.records }
+    }
 }

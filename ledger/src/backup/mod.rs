@@ -6,10 +6,10 @@ mod rollback;
 mod set;
 mod verify;
 
-pub use digest::{FileDigest, digest};
+pub use digest::{FileDigest, digest, digest_store};
 pub use dump::{
     DumpError, DumpReader, Encoding, Existing, LoadReport, MAX_VALUE_BYTES, Replace, dump, load, merge,
-    open_dump,
+    open_dump, write_held_dump,
 };
 pub use rollback::{Rollbacks, Undone, Votes};
 pub use set::{Manifest, NewSet, Restoring, SetError, SetFile, Staged, check_set, create_set};

@@ -15,15 +15,15 @@ pub enum LedgerError {
     Store(#[from] StoreError),
     #[error("{}: {source}", path.display())]
     Directory { path: PathBuf, source: std::io::Error },
-    /// Some of the four files exist, but not all.
+    /// Some of the four stores exist, but not all.
     #[error("{missing} is missing, but {present} exists: {advice}")]
-    Missing { missing: &'static str, present: &'static str, advice: &'static str },
+    Missing { missing: &'static str, present: String, advice: &'static str },
     /// A file has blocks that the block store does not have.
     #[error(
-        "{file} is at height {height}, ahead of the block file at {blocks}: was an older block-01.lmdb restored? \
+        "{file} is at height {height}, ahead of the block file at {blocks}: was an older block file restored? \
          `dgt start --rebuild` rebuilds state and receipts from the blocks that are here"
     )]
-    Ahead { file: &'static str, height: u64, blocks: u64 },
+    Ahead { file: String, height: u64, blocks: u64 },
     /// The network was rolled back, but these files were not, or only in part.
     #[error(
         "the network file contains a rollback that this node has not finished: run \
@@ -55,14 +55,15 @@ pub enum LedgerError {
     #[error(
         "{file} has not reached the block file's height {blocks}: start the node once to let it catch up"
     )]
-    Behind { file: &'static str, blocks: u64 },
+    Behind { file: String, blocks: u64 },
     /// The state needed to recompute the missing receipts has been pruned.
     #[error(
-        "txn-receipts-01.lmdb lacks height {height}, and the state needed to execute that block again is pruned \
+        "{file} lacks height {height}, and the state needed to execute that block again is pruned \
          (the oldest height kept is {oldest}): was an older file restored? `dgt start --rebuild` rebuilds state \
          and receipts from the blocks"
     )]
     TooFarBehind {
+        file: String,
         /// The first height without receipts.
         height: u64,
         /// The oldest height whose state is kept.

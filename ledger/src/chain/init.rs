@@ -6,7 +6,7 @@ use std::path::Path;
 
 use super::LedgerError;
 use crate::durable::{TempFolder, rename, sync_folder};
-use crate::store::FileKind;
+use crate::store::{FileKind, FileName};
 
 /// The staging folder. Anything left in it is discarded at startup.
 const MAKING: &str = "making";
@@ -22,7 +22,7 @@ pub(super) fn complete(
     let made = directory.join(MADE);
     let failed = |source| LedgerError::Directory { path: directory.to_owned(), source };
     if !made.exists() {
-        if FileKind::ALL.iter().any(|kind| directory.join(kind.file_name()).exists()) {
+        if !FileName::all_in(directory).map_err(failed)?.is_empty() {
             return Ok(());
         }
         let making = TempFolder::create(&directory.join(MAKING)).map_err(failed)?;

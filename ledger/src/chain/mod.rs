@@ -3,16 +3,21 @@
 
 mod error;
 mod init;
+mod moment;
 mod open;
+mod options;
 mod pages;
+mod pairs;
 mod records;
 mod stopped;
+mod stores;
 mod write;
 
 pub use error::LedgerError;
-pub(crate) use open::check_lineage;
-pub use open::{GenesisBlock, OpenOptions};
+pub use moment::{Moment, MomentFile};
+pub use options::{GenesisBlock, OpenOptions};
 pub(crate) use records::for_each_receipt_record;
+pub(crate) use stores::check_lineage;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -28,7 +33,7 @@ use crate::place::Head;
 use crate::reader::{CommittedStores, Reader};
 use crate::store::{ConsensusFile, StoreError};
 
-/// The four open files of one data directory. They are closed, and their lock files removed, when this and the last
+/// The open files of one data directory. They are closed, and their lock files removed, when this and the last
 /// [`Reader`] are dropped.
 pub struct Ledger {
     // Dropped before `committed`, which holds the directory's lock.
@@ -38,6 +43,8 @@ pub struct Ledger {
     /// Executed blocks that are not committed yet. New blocks may be built on them.
     executed: Mutex<BTreeMap<BlockId, Arc<Executed>>>,
     writing: Mutex<()>,
+    /// See [`OpenOptions::file_bytes`].
+    file_bytes: u64,
 }
 
 impl Ledger {
@@ -49,11 +56,19 @@ impl Ledger {
         &self.consensus
     }
 
-    /// Loads all ids of the chain into memory, so that looking up a new id rarely needs the file. It reads the
-    /// whole index; check its pages first. Blocks may be committed meanwhile. `go_on` is called for every id; if it
-    /// returns `false`, loading stops without any effect.
+    /// Loads the filters of ids into memory, so that looking up a new id rarely needs a file. It reads the index of
+    /// the newest pair; check its pages first. Blocks may be committed meanwhile. `go_on` is called for every id; if it
+    /// returns `false`, loading ends with an interrupted read.
     pub fn load_ids(&self, go_on: &dyn Fn() -> bool) -> Result<(), StoreError> {
-        self.committed.recent.load_ids(&self.committed.block, go_on)
+        self.committed.block.load_ids(go_on)?;
+        self.committed.receipts.load_ids(go_on)
+    }
+
+    /// Checks each closed file that has no intact filter, and stores one. Costs nothing if there is no such file.
+    /// Commits and `go_on` are as for [`Ledger::load_ids`].
+    pub fn store_filters(&self, go_on: &dyn Fn() -> bool) -> Result<(), StoreError> {
+        self.committed.block.store_filters(go_on)?;
+        self.committed.receipts.store_filters(go_on)
     }
 
     /// Builds a block on a parent from the candidates, in order, until it is full or has `max_transactions`. Keeps
@@ -115,9 +130,9 @@ impl Ledger {
         executed
     }
 
-    /// Runs `execute` on the state of a parent. Concurrent commits can prune the state being read, or write index
-    /// records that the snapshot lacks. In both cases execution restarts from a newer committed base. If there is none,
-    /// the parent itself is too old and counts as unknown: a competing child was committed long ago.
+    /// Runs `execute` on the state of a parent. Concurrent commits can prune the state being read. Execution then
+    /// restarts from a newer committed base. If there is none, the parent itself is too old and counts as unknown: a
+    /// competing child was committed long ago.
     pub(crate) fn on_parent<T>(
         &self,
         parent: &BlockId,

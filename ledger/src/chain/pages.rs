@@ -1,23 +1,30 @@
-//! Checks of the files' pages. Small files are checked before LMDB opens them, large ones while the node runs, so
+//! Checks of the files' pages. Small stores are checked before LMDB opens them, large ones while the node runs, so
 //! that a start need not read the whole disk.
 
 use std::path::Path;
 
 use super::Ledger;
-use crate::store::{FileKind, StoreError, pages};
+use crate::reader::CommittedStores;
+use crate::store::{File, FileKind, FileName, StoreError, existing_files, pages};
 
-/// Checks files of at most `check_bytes`, and always the vote store, which decides whether this node may vote. The vote
-/// store's seals are not checked here: a damaged vote makes the node an observer, but does not keep it from starting.
-pub(super) fn check_before_opening(directory: &Path, check_bytes: u64) -> Result<(), StoreError> {
-    let path = |kind: FileKind| directory.join(kind.file_name());
-    let size = |kind| std::fs::metadata(path(kind)).map_or(0, |found| found.len());
-    for kind in FileKind::ALL {
-        match size(kind) {
-            // The file does not exist, or a first start was interrupted. If the block store has data, an empty file
-            // counts as damaged.
-            0 if !path(kind).exists() || size(FileKind::Block) == 0 => {}
-            _ if kind == FileKind::Consensus => _ = pages::check_structure(&path(kind))?,
-            bytes if bytes <= check_bytes => _ = pages::check(&path(kind), &mut |_| {})?,
+/// Checks the files of a store if together they have at most `check_bytes`. The vote store is
+/// always checked, since it decides whether this node may vote. Its seals are not checked here: a damaged vote makes
+/// the node an observer, but does not keep it from starting.
+pub(super) fn check_before_opening(
+    directory: &Path,
+    kind: FileKind,
+    check_bytes: u64,
+) -> Result<(), StoreError> {
+    let size = |name: FileName| std::fs::metadata(name.path_in(directory)).map_or(0, |found| found.len());
+    let names = existing_files(directory, kind)?;
+    let is_small = names.iter().copied().map(size).sum::<u64>() <= check_bytes;
+    for name in names {
+        let path = name.path_in(directory);
+        match size(name) {
+            // A first start was interrupted. If the block store has data, an empty file counts as damaged.
+            0 if size(FileName::first(FileKind::Block)) == 0 && !FileName::has_later_pairs(directory) => {}
+            _ if kind == FileKind::Consensus => _ = pages::check_structure(&path)?,
+            bytes if is_small || bytes == 0 => _ = pages::check(&path, &mut |_| {})?,
             _ => {}
         }
     }
@@ -25,19 +32,28 @@ pub(super) fn check_before_opening(directory: &Path, check_bytes: u64) -> Result
 }
 
 impl Ledger {
-    /// Checks a snapshot of each file that was too large to check before opening. Blocks may be committed meanwhile,
-    /// but no freed page is reused until this ends. `go_on` is called for every record; if it returns `false`, the
-    /// check ends with an interrupted read.
+    /// Checks the newest file of each store that was too large to check before opening. Blocks may be committed
+    /// meanwhile, but no freed page is reused until this ends. `go_on` is called for every record; if it returns
+    /// `false`, the check ends with an interrupted read.
     pub fn check_large_files(&self, check_bytes: u64, go_on: &dyn Fn() -> bool) -> Result<(), StoreError> {
-        let files = [&self.committed.block, &self.committed.receipts, &self.committed.merkle];
-        for file in files {
-            let bytes = std::fs::metadata(file.path()).map_or(0, |found| found.len());
-            if bytes <= check_bytes {
-                continue;
-            }
+        for file in self.large_stores(check_bytes).filter_map(|mut files| files.pop()) {
             let found = file.check_pages(go_on)?;
             tracing::info!(file = file.name(), pages = found.all, "checked");
         }
         Ok(())
+    }
+
+    /// The closed files of the stores that were too large to check before opening.
+    pub fn unchecked_closed_files(&self, check_bytes: u64) -> Vec<&File> {
+        self.large_stores(check_bytes).flat_map(|files| files.into_iter().rev().skip(1)).collect()
+    }
+
+    /// The files of each large store, oldest first.
+    fn large_stores(&self, check_bytes: u64) -> impl Iterator<Item = Vec<&File>> {
+        let CommittedStores { block, receipts, merkle, .. } = &*self.committed;
+        let [block, receipts] =
+            [block, receipts].map(|store| store.iter().map(|numbered| &numbered.file).collect());
+        let stores = [block, receipts, vec![merkle]].into_iter();
+        stores.filter(move |files| files.iter().map(|file| file.bytes()).sum::<u64>() > check_bytes)
     }
 }

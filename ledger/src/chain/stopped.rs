@@ -11,43 +11,44 @@ use crate::index::Recent;
 use crate::place::Head;
 use crate::reader::{CommittedStores, Reader};
 use crate::state::Top;
-use crate::store::{File, FileKind, FileLock, FileOptions, StoreError, pages, schema};
+use crate::store::{File, FileKind, FileLock, NumberedStore, StoreError, pages, schema};
 
 impl Reader {
     /// Opens the data directory of a stopped node. Writes nothing and does not complete what a crash interrupted,
     /// so it refuses files whose receipts or state have not reached the height of the blocks.
     pub fn of_stopped(directory: &Path, network_id: NetworkId) -> Result<Self, LedgerError> {
         let lock = FileLock::take_to_read(&directory.join("node.lock"))?;
-        let open = |kind: FileKind| -> Result<File, LedgerError> {
-            let path = directory.join(kind.file_name());
-            // A damaged page could make LMDB follow invalid pointers.
-            pages::check_structure(&path)?;
-            let file = File::open(&path, FileOptions::EXISTING)?;
+        // A damaged page could make LMDB follow invalid pointers.
+        pages::check_stores(directory, &[FileKind::Block, FileKind::Receipts, FileKind::Merkle])?;
+        let block = NumberedStore::open_blocks(directory, &File::open_existing)?;
+        let receipts = NumberedStore::open_receipts(&block, &File::open_existing)?;
+        let merkle = File::open_existing(&directory.join(FileKind::Merkle.file_name()))?;
+        for (file, kind) in [
+            (block.newest(), FileKind::Block),
+            (receipts.newest(), FileKind::Receipts),
+            (&merkle, FileKind::Merkle),
+        ] {
             if file.read()?.is_empty()? {
                 // `check_meta` would mistake it for a new file and write to it.
                 return Err(StoreError::damaged(file.name(), "meta", "the file has no records at all").into());
             }
-            schema::check_meta(&file, kind, network_id)?;
-            Ok(file)
-        };
-        let block = open(FileKind::Block)?;
-        let receipts = open(FileKind::Receipts)?;
-        let merkle = open(FileKind::Merkle)?;
-        let head = Head::of(&block)?.ok_or_else(|| StoreError::damaged(block.name(), "head", "missing"))?;
-        for (file, kind) in [(&receipts, FileKind::Receipts), (&merkle, FileKind::Merkle)] {
+            schema::check_meta(file, kind, network_id)?;
+        }
+        let head = block.last().head()?;
+        for file in [receipts.newest(), &merkle] {
             match Head::of(file)? {
                 Some(found) if found == head => {}
                 Some(found) if found.height > head.height => {
                     let height = found.height;
                     let blocks = head.height;
-                    return Err(LedgerError::Ahead { file: kind.file_name(), height, blocks });
+                    return Err(LedgerError::Ahead { file: file.name().to_owned(), height, blocks });
                 }
                 Some(found) if found.height == head.height => {
                     return Err(
                         StoreError::damaged(file.name(), "head", "differs from the block file").into()
                     );
                 }
-                _ => return Err(LedgerError::Behind { file: kind.file_name(), blocks: head.height }),
+                _ => return Err(LedgerError::Behind { file: file.name().to_owned(), blocks: head.height }),
             }
         }
         let recent = Recent::default();

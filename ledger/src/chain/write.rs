@@ -36,6 +36,7 @@ impl Ledger {
         while !rest.is_empty() {
             let (group, behind) = rest.split_at(blocks_of_next_write(rest));
             rest = behind;
+            self.close_full_pair()?;
             self.write(group)?;
             *self.committed.head.write() = group.last().map(|last| head_of(last));
             if let Some(epoch) = group.iter().rev().find_map(|executed| executed.next_epoch()) {
@@ -47,12 +48,12 @@ impl Ledger {
         Ok(())
     }
 
-    /// Makes everything committed durable in all three files and returns the height reached. After an error the
+    /// Makes everything committed durable in all three stores and returns the height reached. After an error the
     /// contents of the disk are unknown, and the file that failed refuses all writes.
     pub fn sync(&self) -> Result<u64, StoreError> {
         let height = self.head().height;
-        self.committed.block.sync()?;
-        self.committed.receipts.sync()?;
+        self.committed.block.newest().sync()?;
+        self.committed.receipts.newest().sync()?;
         self.committed.merkle.sync()?;
         Ok(height)
     }
@@ -66,9 +67,9 @@ impl Ledger {
             records::for_each_block_record(blocks, |key, value| writer.put(key, value))?;
             recent.for_each_record(heights.clone(), |key, value| writer.put(key, value))?;
             for epoch in blocks.iter().filter_map(|executed| executed.next_epoch()) {
-                epochs::put(writer, epoch)?;
+                epochs::put(writer.file, epoch)?;
             }
-            put_head(writer, blocks)
+            put_head(writer.file, blocks)
         })?;
         recent.forget(heights);
         self.write_derived(blocks)
@@ -76,14 +77,14 @@ impl Ledger {
 
     /// Writes receipts and state, which can be recomputed from the blocks.
     pub(super) fn write_derived(&self, blocks: &[Arc<Executed>]) -> Result<(), LedgerError> {
-        let missing = above_head(&self.committed.receipts, blocks)?;
+        let missing = above_head(self.committed.receipts.newest(), blocks)?;
         if !missing.is_empty() {
             self.committed.receipts.change(|writer| {
                 records::for_each_receipt_record(missing, |key, value| match key[0] {
-                    schema::RECEIPT => writer.append(key, value),
+                    schema::RECEIPT => writer.file.append(key, value),
                     _ => writer.put(key, value),
                 })?;
-                put_head(writer, missing)
+                put_head(writer.file, missing)
             })?;
         }
         match above_head(&self.committed.merkle, blocks)? {

@@ -9,7 +9,7 @@ use bytes::Bytes;
 use ledger_types::{Address, BatchId, BlockHeader, Hash, TransactionId, setting};
 
 use super::Executed;
-use crate::index::{ChainPosition as _, Id, IdLookup, Places, stored_place};
+use crate::index::{ChainPosition as _, Id, Places};
 use crate::reader::Reader;
 use crate::state::{Branch, LayeredSource, LoadedBranch, NodeKey, NodeSource, StateError, TreeUpdate, tree};
 use crate::state_file::{StateView, require_kept};
@@ -36,24 +36,17 @@ impl ParentView {
         self.base_height
     }
 
-    /// Opens snapshots for reading. The many small reads of a thread share one snapshot of each file.
+    /// Opens a snapshot of the state, which the many small reads of a thread share.
     pub(crate) fn open(&self) -> Result<Past<'_>, StoreError> {
-        let committed = self.reader.committed();
-        // Read before the snapshots are opened, so that they contain at least this block.
-        let head = self.reader.try_head().map(|head| head.height);
-        let block = committed.block.read()?;
-        let merkle = committed.merkle.read()?;
-        Ok(Past { parent: self, head, block, merkle, branches: RefCell::default() })
+        let merkle = self.reader.committed().merkle.read()?;
+        Ok(Past { parent: self, merkle, branches: RefCell::default() })
     }
 }
 
-/// One thread's view of the chain below a block. Drop it after executing the block: its snapshots keep old pages
+/// One thread's view of the chain below a block. Drop it after executing the block: its snapshot keeps old pages
 /// alive.
 pub(crate) struct Past<'a> {
     parent: &'a ParentView,
-    /// A lower bound on the height of the head in the block store's snapshot.
-    head: Option<u64>,
-    block: Snapshot<'a>,
     merkle: Snapshot<'a>,
     branches: RefCell<Branches>,
 }
@@ -104,12 +97,11 @@ impl<'a> Past<'a> {
         Ok(value.and_then(|value| setting::value_of(key, &value)))
     }
 
-    /// The parent's header; `None` for genesis. Reuses the open snapshot: snapshots are limited in number, so threads
-    /// that each open a second one could deadlock.
+    /// The parent's header; `None` for genesis.
     pub(super) fn header(&self) -> Result<Option<BlockHeader>, StoreError> {
         match (self.parent.layers.first(), self.parent.base_height) {
             (Some(parent), _) => Ok(Some(parent.header().clone())),
-            (None, Some(height)) => self.parent.reader.header_in(&self.block, height),
+            (None, Some(height)) => self.parent.reader.header(height),
             (None, None) => Ok(None),
         }
     }
@@ -175,28 +167,14 @@ impl<'a> Past<'a> {
     }
 
     /// Whether a block up to the base contains the item with this id.
-    fn is_committed<I: Id + ToString>(
+    fn is_committed<I: Id>(
         &self,
         id: &I,
-        look_up: impl Fn(&Places, &I) -> IdLookup<I::Place>,
+        look_up: impl Fn(&Places, &I) -> Option<I::Place>,
     ) -> Result<bool, StoreError> {
         let Some(base) = self.parent.base_height else { return Ok(false) };
-        let (known, is_complete) = {
-            let places = self.parent.reader.committed().recent.read();
-            (look_up(&places, id), places.completes(self.head))
-        };
-        let place = match known {
-            IdLookup::At(place) => Some(place),
-            // A block's ids are indexed before it becomes the head, so no block up to the base contains this id.
-            IdLookup::Nowhere => return Ok(false),
-            IdLookup::Unknown => stored_place(&self.block, &id.key(), id)?,
-        };
-        if place.is_none() && !is_complete {
-            // The record may have been written after this snapshot was opened. `Ledger::on_parent` then starts
-            // again, as it does for pruned states.
-            let file = self.block.file_name().to_owned();
-            return Err(StoreError::NoState { file, height: base, oldest: base.saturating_add(1) });
-        }
+        let stores = self.parent.reader.committed();
+        let place = stores.recent.place_of(&stores.block, id, look_up)?;
         Ok(place.is_some_and(|place| place.height() <= base))
     }
 }

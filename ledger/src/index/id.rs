@@ -1,12 +1,12 @@
 //! The keys of the index, and the chain positions that it stores for them.
 
+use std::fmt::Display;
 use std::hash::Hash as Hashed;
 
 use ledger_types::{BatchId, Hash, TransactionId};
 
 use crate::place::{BatchPlace, TransactionPlace};
 use crate::store::schema::{self, StoreKey};
-use crate::store::{Snapshot, StoreError};
 
 /// The number of slices. The first byte of an id selects its slice. A record is written fewer than `SLICES` blocks
 /// after its own block. This is part of the file format, since all nodes must have identical files.
@@ -19,14 +19,10 @@ pub(crate) fn written_at(height: u64, id: &impl Id) -> u64 {
 }
 
 /// A key of the index.
-pub(crate) trait Id: Copy + Ord + Hashed {
+pub(crate) trait Id: Copy + Ord + Hashed + Display {
     /// What the index stores for it.
     type Place: ChainPosition;
-    /// The tag of its table.
-    const TAG: u8;
 
-    /// Parses a record's key.
-    fn of_key(key: &[u8]) -> Option<Self>;
     fn key(&self) -> StoreKey;
     /// The first byte after the tag.
     fn first_byte(&self) -> u8;
@@ -75,11 +71,6 @@ impl ChainPosition for TransactionPlace {
 
 impl Id for BatchId {
     type Place = BatchPlace;
-    const TAG: u8 = schema::BATCH_PLACE;
-
-    fn of_key(key: &[u8]) -> Option<Self> {
-        key.strip_prefix(&[Self::TAG])?.try_into().ok().map(Self)
-    }
 
     fn key(&self) -> StoreKey {
         schema::batch_place(self)
@@ -92,11 +83,6 @@ impl Id for BatchId {
 
 impl Id for TransactionId {
     type Place = TransactionPlace;
-    const TAG: u8 = schema::TRANSACTION_PLACE;
-
-    fn of_key(key: &[u8]) -> Option<Self> {
-        key.strip_prefix(&[Self::TAG])?.try_into().ok().map(Self)
-    }
 
     fn key(&self) -> StoreKey {
         schema::transaction_place(self)
@@ -109,11 +95,6 @@ impl Id for TransactionId {
 
 impl Id for Hash {
     type Place = TransactionPlace;
-    const TAG: u8 = schema::CONTENT_PLACE;
-
-    fn of_key(key: &[u8]) -> Option<Self> {
-        key.strip_prefix(&[Self::TAG])?.try_into().ok().map(Self)
-    }
 
     fn key(&self) -> StoreKey {
         schema::content_place(self)
@@ -122,15 +103,4 @@ impl Id for Hash {
     fn first_byte(&self) -> u8 {
         self.0[0]
     }
-}
-
-/// Reads a position from a snapshot of the block store.
-pub(crate) fn stored_place<P: ChainPosition>(
-    view: &Snapshot<'_>,
-    key: &[u8],
-    id: &impl ToString,
-) -> Result<Option<P>, StoreError> {
-    let Some(stored) = view.get(key)? else { return Ok(None) };
-    let damaged = || StoreError::damaged(view.file_name(), id.to_string(), "not a valid place");
-    P::of_stored(stored).ok_or_else(damaged).map(Some)
 }

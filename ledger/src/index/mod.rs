@@ -4,14 +4,11 @@
 //! block. Therefore the ids are divided into slices, and each block writes one slice, with everything that was added
 //! to the slice since its last turn. This way, many records share a page. Records that are not written yet exist only
 //! in memory ([`Recent`]) and in the blocks.
-//!
-//! A filter of all ids of the chain avoids most searches in the file, since most ids that are looked up are new.
 
-mod filter;
 mod id;
 mod prefix;
 mod recent;
 
-pub(crate) use id::{ChainPosition, Id, SLICES, stored_place, written_at};
+pub(crate) use id::{ChainPosition, Id, SLICES, written_at};
 pub use prefix::IdPrefix;
-pub(crate) use recent::{IdLookup, Places, Recent};
+pub(crate) use recent::{Places, Recent};

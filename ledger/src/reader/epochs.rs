@@ -17,7 +17,7 @@ pub struct Epochs {
 impl Reader {
     /// `first` is the committee in the network file. The block store records only later ones.
     pub fn epochs(&self, first: Topology) -> Result<Epochs, ReadError> {
-        let block_0 = self.block_id(0)?.ok_or_else(|| self.damaged("block 0".to_owned(), "missing"))?;
+        let block_0 = self.block_id(0)?.ok_or_else(|| self.damaged(0, "missing"))?;
         Ok(Epochs { reader: self.clone(), first: Arc::new(Epoch::first(first, block_0)) })
     }
 
@@ -25,7 +25,7 @@ impl Reader {
     pub(crate) fn load_epoch(&self) -> Result<(), ReadError> {
         let number = self.header(self.head().height)?.map_or(0, |head| head.next_epoch());
         if number > 0 {
-            *self.0.epoch.write() = Some(Arc::new(epochs::read(&self.0.block, number)?));
+            *self.0.epoch.write() = Some(Arc::new(epochs::read(self.0.block.newest(), number)?));
         }
         Ok(())
     }
@@ -41,7 +41,7 @@ impl Epochs {
     pub fn get(&self, number: u64) -> Result<Arc<Epoch>, ReadError> {
         match [self.first.clone(), self.current()].into_iter().find(|epoch| epoch.number == number) {
             Some(epoch) => Ok(epoch),
-            None => epochs::read(&self.reader.0.block, number).map(Arc::new),
+            None => epochs::read(self.reader.0.block.newest(), number).map(Arc::new),
         }
     }
 }

@@ -41,7 +41,11 @@ impl Reader {
         let mut writers = Vec::new();
         self.for_each_receipt(height, |encoded| {
             let damaged = |error| {
-                StoreError::damaged(self.0.receipts.name(), format!("a receipt of block {height}"), error)
+                StoreError::damaged(
+                    self.0.receipts.at(height).name(),
+                    format!("a receipt of block {height}"),
+                    error,
+                )
             };
             let receipt = Receipt::decode(Bytes::copy_from_slice(encoded)).map_err(damaged)?;
             if receipt.state_changes.iter().any(|change| change.address == *address) {

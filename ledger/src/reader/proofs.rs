@@ -37,7 +37,7 @@ impl Reader {
         let Some(place) = self.transaction_place(id)? else { return Ok(None) };
         let height = place.batch.height;
         let index = place.batch.entry as usize;
-        let damaged = |reason: &str| self.damaged(format!("block {height}"), reason);
+        let damaged = |reason: &str| self.damaged(height, reason);
         let (_, body) = self.stored_block(height)?.ok_or_else(|| damaged("missing"))?;
         let entries = encoded_entries(body).map_err(|error| damaged(&error.to_string()))?;
         let inclusion = Inclusion::of(place, roots::ENTRIES, &entries, index);
@@ -48,7 +48,7 @@ impl Reader {
     pub fn receipt_proof(&self, id: &TransactionId) -> Result<Option<Inclusion>, ReadError> {
         let Some(place) = self.transaction_place(id)? else { return Ok(None) };
         let height = place.batch.height;
-        let damaged = |reason: &str| self.damaged(format!("block {height}"), reason);
+        let damaged = |reason: &str| self.damaged(height, reason);
         let block = self.block(height)?.ok_or_else(|| damaged("missing"))?;
         let mut receipts = Vec::new();
         let mut index = None;

@@ -6,7 +6,7 @@ use ledger_types::{BatchId, BlockId, TransactionId};
 
 use super::{ReadError, Reader};
 use crate::index::IdPrefix;
-use crate::store::{File, schema};
+use crate::store::{File, NumberedStore, schema};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ItemId {
@@ -30,8 +30,11 @@ impl Reader {
         let (batches, transactions) = self.0.recent.read().with_prefix(prefix);
         let mut ids: BTreeSet<_> = batches.into_iter().map(ItemId::Batch).collect();
         ids.extend(transactions.into_iter().map(ItemId::Transaction));
-        let mut scan = |file: &File, first_key: &[u8], item: fn([u8; 64]) -> ItemId| {
-            stored_ids(file, first_key, prefix, limit).map(|found| ids.extend(found.into_iter().map(item)))
+        let mut scan = |store: &NumberedStore, first_key: &[u8], item: fn([u8; 64]) -> ItemId| {
+            for numbered in store.iter() {
+                ids.extend(stored_ids(&numbered.file, first_key, prefix, limit)?.into_iter().map(item));
+            }
+            Ok::<_, ReadError>(())
         };
         let (blocks, lowest) = (&self.0.block, prefix.lowest());
         scan(blocks, &schema::height_by_block(&BlockId(lowest)), |id| ItemId::Block(BlockId(id)))?;

@@ -176,7 +176,7 @@ fn receipts_that_lag_behind_are_rebuilt_while_the_state_is_kept() {
         std::fs::copy(receipts(&short.folder), receipts(&chain.folder)).unwrap();
         match Ledger::open(&options(chain.folder.path())) {
             Ok(_) => assert!(is_kept, "{receipts_at}"),
-            Err(LedgerError::TooFarBehind { height, oldest: 37 }) => {
+            Err(LedgerError::TooFarBehind { height, oldest: 37, .. }) => {
                 assert!(!is_kept && height == receipts_at + 1);
                 continue;
             }

@@ -1,10 +1,10 @@
-//! File operations that only the operator's tools need.
+//! File operations for startup and for the operator's tools.
 
 use std::path::Path;
 
 use heed::{CompactionOption, PutFlags};
 
-use super::{File, Snapshot, StoreError, Writer};
+use super::{File, FileKind, FileName, Snapshot, StoreError, Writer};
 
 /// The size of one of the ledger's files.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -103,6 +103,13 @@ impl File {
         let _pass = self.gate.enter();
         self.env.copy_to_file(target, compaction).map_err(|source| self.error("copying", source))
     }
+}
+
+/// The files of a store that exist, sorted.
+pub(crate) fn existing_files(directory: &Path, kind: FileKind) -> Result<Vec<FileName>, StoreError> {
+    let mut names = FileName::all_in(directory).map_err(StoreError::io(directory.display(), "listing"))?;
+    names.retain(|name| name.kind == kind && name.path_in(directory).exists());
+    Ok(names)
 }
 
 /// Whether another process has an LMDB file open. The calling process must not have the file open, because this check

@@ -1,11 +1,12 @@
-//! Reads blocks from a block store.
+//! Reads blocks from a block file.
 
-use ledger_types::Block;
+use bytes::Bytes;
+use ledger_types::{Block, BlockHeader};
 
 use super::{File, StoreError, schema};
 
-/// Reads a block from a block store and checks that its header gives the stored id and height.
-pub(crate) fn read_block(file: &File, height: u64) -> Result<Block, StoreError> {
+/// Reads a block from a block file and checks that its header gives the stored id and height.
+pub(super) fn read_block(file: &File, height: u64) -> Result<Block, StoreError> {
     let damaged = |reason: String| StoreError::damaged(file.name(), format!("block {height}"), reason);
     let record = file.read()?.get_copy(&schema::block_by_height(height))?;
     let record = record.ok_or_else(|| damaged("missing".to_owned()))?;
@@ -17,4 +18,22 @@ pub(crate) fn read_block(file: &File, height: u64) -> Result<Block, StoreError> 
         true => Ok(block),
         false => Err(damaged("the header does not match the stored id and height".to_owned())),
     }
+}
+
+/// The header of a file's first block. Its seal is not checked, which would mean reading the whole block.
+pub(super) fn first_header(file: &File) -> Result<Option<BlockHeader>, StoreError> {
+    let view = file.read()?;
+    let Some((_, stored)) = view.stored(&[schema::BLOCK_BY_HEIGHT])?.next().transpose()? else {
+        return Ok(None);
+    };
+    let header = header_of(stored.get(64..).unwrap_or_default());
+    header.map(Some).map_err(|reason| StoreError::damaged(file.name(), "of the first block", reason))
+}
+
+/// Decodes only the header of an encoded block.
+pub(crate) fn header_of(body: &[u8]) -> Result<BlockHeader, String> {
+    let header =
+        body.split_first_chunk().and_then(|(len, rest)| rest.get(..u32::from_be_bytes(*len) as usize));
+    let header = header.ok_or("shorter than its header")?;
+    BlockHeader::decode(Bytes::copy_from_slice(header)).map_err(|error| error.to_string())
 }

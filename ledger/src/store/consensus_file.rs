@@ -8,8 +8,7 @@ use bytes::Bytes;
 use ledger_types::NetworkId;
 use ledger_types::hash::sha256;
 
-use super::schema::{self, FileKind};
-use super::{File, StoreError, Writer, seal};
+use super::{File, FileKind, StoreError, Writer, schema, seal};
 
 /// A new value for a key, or `None` to delete its record.
 pub type RecordChange = (Vec<u8>, Option<Vec<u8>>);

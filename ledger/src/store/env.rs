@@ -49,6 +49,7 @@ pub struct File {
     pub(super) records: Database<'static, Raw, Raw>,
     name: String,
     path: PathBuf,
+    pub(super) durability: Durability,
     pub(super) page_bytes: usize,
     map_bytes: AtomicUsize,
     /// The size up to which the map grows automatically; `None` if it never does.
@@ -60,13 +61,33 @@ pub struct File {
     /// Whether the disk has reported a failure. Nothing is written after one.
     has_failed: AtomicBool,
     // Declared after `env`: the environment must be closed before its reader table is removed.
-    _reader_table: ReaderTable,
+    reader_table: ReaderTable,
 }
 
 impl File {
     /// Opens or creates a file. Waits a few seconds for a stock LMDB tool that has it open. On a read-only file system,
     /// a file that must exist is opened for reading only.
     pub fn open(path: &Path, options: FileOptions) -> Result<Self, StoreError> {
+        Self::open_with(path, options, EnvFlags::empty())
+    }
+
+    pub(crate) fn open_existing(path: &Path) -> Result<Self, StoreError> {
+        Self::open(path, FileOptions::EXISTING)
+    }
+
+    /// Opens a file that nothing writes to: read-only and without LMDB's lock file, so that tools of any LMDB version
+    /// can read it meanwhile. The caller must hold `node.lock`.
+    pub(super) fn open_closed(path: &Path) -> Result<Self, StoreError> {
+        Self::open_with(path, FileOptions::EXISTING, EnvFlags::READ_ONLY | EnvFlags::NO_LOCK)
+    }
+
+    /// Leaves a file that has just been closed to other tools, like [`File::open_closed`]. Readers need a shared
+    /// table only to protect their pages from a writer, so this process keeps its table to itself.
+    pub(super) fn retire(&self) {
+        self.reader_table.unlink();
+    }
+
+    fn open_with(path: &Path, options: FileOptions, access: EnvFlags) -> Result<Self, StoreError> {
         let name = file_name(path);
         let failed = |operation| {
             let file = name.clone();
@@ -79,7 +100,7 @@ impl File {
             return Err(failed("opening")(missing.into()));
         }
         let reader_table = ReaderTable::of(&path);
-        let env = open_patiently(&path, options, &name)?;
+        let env = open_patiently(&path, options, access, &name)?;
         let transaction = env.read_txn().map_err(failed("reading"))?;
         let records = env
             .open_databases_and_commit(transaction, |opener, transaction| {
@@ -102,7 +123,8 @@ impl File {
             gate: ReadGate::default(),
             turn: Mutex::default(),
             has_failed: AtomicBool::new(false),
-            _reader_table: reader_table,
+            durability: options.durability,
+            reader_table,
         })
     }
 
@@ -121,12 +143,18 @@ impl File {
 
     /// Keeps the pages of the newest state from being overwritten. The caller reads them without the map, which may
     /// grow meanwhile.
-    pub(super) fn hold(&self) -> Result<PageHold<'_>, StoreError> {
+    pub(super) fn hold_pages(&self) -> Result<PageHold<'_>, StoreError> {
         let _pass = self.gate.enter();
         self.env.read_txn().map(PageHold).map_err(|source| self.error("reading", source))
     }
 
-    /// The size of all pages, free ones included. The caller must hold `turn` or a gate pass.
+    /// The size of all pages, free ones included.
+    pub(crate) fn bytes(&self) -> u64 {
+        let _pass = self.gate.enter();
+        self.used_bytes() as u64
+    }
+
+    /// Like [`File::bytes`], for callers that hold `turn` or a gate pass.
     pub(super) fn used_bytes(&self) -> usize {
         self.env.info().last_page_number.saturating_add(1).saturating_mul(self.page_bytes)
     }
@@ -215,9 +243,13 @@ pub(super) fn file_name(path: &Path) -> String {
     path.file_name().unwrap_or(path.as_os_str()).to_string_lossy().into_owned()
 }
 
-fn open_patiently(path: &Path, options: FileOptions, name: &str) -> Result<Env<WithoutTls>, StoreError> {
+fn open_patiently(
+    path: &Path,
+    options: FileOptions,
+    mut access: EnvFlags,
+    name: &str,
+) -> Result<Env<WithoutTls>, StoreError> {
     let deadline = Instant::now() + STOCK_TOOL_PATIENCE;
-    let mut access = EnvFlags::empty();
     loop {
         match open_env(path, options, access) {
             Ok(env) => return Ok(env),
@@ -259,9 +291,9 @@ fn open_env(path: &Path, options: FileOptions, access: EnvFlags) -> heed::Result
         open.map_size(options.map_bytes);
     }
     // SAFETY: a memory map is sound only while nothing else changes the file. `node.lock` keeps other dgt processes out
-    // of the data directory, LMDB's lock file synchronizes other LMDB processes, and no flag used here bypasses it
-    // (WRITE_MAP, NO_LOCK). NO_SYNC is only for new files, which are synced before anything else opens them. On a
-    // read-only file system LMDB works without its lock file.
+    // of the data directory, and LMDB's lock file synchronizes other LMDB processes. NO_LOCK bypasses it, but only for
+    // closed files, which nothing but a rollback writes, under `node.lock`. NO_SYNC is only for new files, which are
+    // synced before anything else opens them. On a read-only file system LMDB works without its lock file.
     unsafe {
         open.flags(flags);
         open.open(path)

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use ledger_types::codec::{CodecError, Decoder, Encoder};
 use ledger_types::{Address, BlockHeader, BlockId, Epoch, Topology, setting};
 
-use super::{File, FileKind, FileOptions, StoreError, Writer, pages, read_block, schema};
+use super::{File, FileKind, NumberedStore, StoreError, Writer, pages, schema};
 use crate::place::Head;
 
 /// The state address that holds the committee of the next block.
@@ -21,18 +21,17 @@ pub fn committee_in(state_value: &[u8]) -> Option<Topology> {
 
 pub(crate) fn put(writer: &mut Writer<'_>, epoch: &Epoch) -> Result<(), StoreError> {
     writer.put(&schema::epoch(epoch.number), &encode(epoch))?;
-    schema::raise_format(writer)
+    schema::set_format(writer, schema::EPOCHS_FORMAT_VERSION)
 }
 
 /// The epoch that follows the newest block of a stopped node, whatever the state of its other files. `None` stands for
 /// epoch 0. The caller holds the folder's lock.
 pub fn newest_in(directory: &Path) -> Result<Option<Epoch>, StoreError> {
-    let path = directory.join(FileKind::Block.file_name());
     // A damaged page could crash LMDB.
-    pages::check_structure(&path)?;
-    let file = File::open(&path, FileOptions::EXISTING)?;
-    let Some(head) = Head::of(&file)? else { return Ok(None) };
-    after(&file, &read_block(&file, head.height)?.header)
+    pages::check_stores(directory, &[FileKind::Block])?;
+    let blocks = NumberedStore::open_blocks(directory, &File::open_existing)?;
+    let Some(head) = Head::of(blocks.newest())? else { return Ok(None) };
+    after(blocks.newest(), &blocks.read_block(head.height)?.header)
 }
 
 /// The epoch of a stored block's children. `None` stands for epoch 0.

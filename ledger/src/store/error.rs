@@ -5,6 +5,8 @@ use std::io::ErrorKind;
 use ledger_types::{NetworkId, UnknownProtocol};
 use thiserror::Error;
 
+use super::{FileKind, FileName};
+
 #[derive(Debug, Error)]
 pub enum StoreError {
     #[error("{file}: {operation} failed: {source}")]
@@ -36,6 +38,18 @@ pub enum StoreError {
     UnknownVersion { file: String, found: u32, known: u32 },
     #[error("{file}: belongs to network {found}, not {expected}")]
     OtherNetwork { file: String, found: NetworkId, expected: NetworkId },
+    /// One of several block or receipts files. `last_height` is `None` if no other file shows where it ends.
+    #[error(
+        "{name} is missing, with the heights from {first_height} {}: mount its disk, or restore it from a backup{}",
+        last_height.map_or("on".to_owned(), |last| format!("to {last}")),
+        if name.kind == FileKind::Receipts { "; `dgt start --rebuild` rebuilds it from the blocks" } else { "" }
+    )]
+    MissingFile { name: FileName, first_height: u64, last_height: Option<u64> },
+    #[error("{name}: does not match {other}: {reason}")]
+    Mismatch { name: FileName, other: FileName, reason: String },
+    /// Nothing is lost, but ids may have to be searched in the file itself.
+    #[error("{name}: storing its filter failed: {source}")]
+    NoFilter { name: FileName, source: std::io::Error },
     /// A page of the file violates the LMDB format.
     #[error("{file}: page {page} is damaged: {reason}")]
     DamagedPage { file: String, page: u64, reason: String },
@@ -60,6 +74,13 @@ impl StoreError {
             }
             _ => false,
         }
+    }
+
+    pub(crate) fn io(
+        file: impl std::fmt::Display,
+        operation: &'static str,
+    ) -> impl FnOnce(std::io::Error) -> Self {
+        move |source| Self::Failed { file: file.to_string(), operation, source: source.into() }
     }
 
     /// A damaged record of a file. `record` is a human-readable description.

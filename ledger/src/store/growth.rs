@@ -29,6 +29,11 @@ impl File {
         Ok(file)
     }
 
+    /// Opens or creates another file with the durability and the size limit of this one.
+    pub(super) fn open_alike(&self, path: &Path) -> Result<Self, StoreError> {
+        Self::open_growing(path, self.durability, self.most_map_bytes.unwrap_or(0))
+    }
+
     /// Changes the file in one transaction. If the map is too small, the transaction is undone, the map grows, and
     /// `change` runs again.
     pub fn change(
@@ -112,7 +117,7 @@ mod tests {
             // The page check reads the file itself, so a growing map does not disturb it.
             scope.spawn(|| {
                 while !is_over.load(Ordering::Relaxed) {
-                    reader.committed().block.check_pages(&|| true).unwrap();
+                    reader.committed().block.newest().check_pages(&|| true).unwrap();
                 }
             });
             for _ in 0..3 {

@@ -3,8 +3,7 @@
 use ledger_types::codec::{CodecError, Decoder, Encoder};
 use ledger_types::{BlockId, Lineage, NetworkId, Rollback};
 
-use super::schema::{self, FileKind};
-use super::{File, StoreError};
+use super::{File, FileKind, StoreError, schema};
 
 /// Reads the rollbacks that a block store records; `None` if it was never rolled back.
 pub(crate) fn read(file: &File) -> Result<Option<Lineage>, StoreError> {

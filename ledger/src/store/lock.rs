@@ -102,9 +102,15 @@ pub(super) struct ReaderTable(PathBuf);
 
 impl ReaderTable {
     pub(super) fn of(file: &Path) -> Self {
-        let mut table = file.as_os_str().to_owned();
+        // The table is beside the target of a symbolic link.
+        let mut table = file.canonicalize().unwrap_or_else(|_| file.to_owned()).into_os_string();
         table.push("-lock");
         Self(table.into())
+    }
+
+    /// Removes the table's name. Those who have it open keep it; others create a new one.
+    pub(super) fn unlink(&self) {
+        let _ = std::fs::remove_file(&self.0);
     }
 
     /// Whether another process has the data file open. The calling process must not have it open, because closing the
@@ -126,7 +132,7 @@ impl Drop for ReaderTable {
         let Ok(table) = OpenOptions::new().read(true).write(true).open(&self.0) else { return };
         let exclusive = rustix::fs::FlockOperation::NonBlockingLockExclusive;
         if rustix::fs::fcntl_lock(&table, exclusive).is_ok() {
-            let _ = std::fs::remove_file(&self.0);
+            self.unlink();
         }
     }
 }

@@ -1,4 +1,4 @@
-//! The four LMDB files of a node. All records are in a file's unnamed main database, so that the stock LMDB tools can
+//! The LMDB files of a node. All records are in a file's unnamed main database, so that the stock LMDB tools can
 //! dump and load a file completely. `ledger/FORMAT.md` describes the layouts.
 
 mod admin;
@@ -7,24 +7,30 @@ mod consensus_file;
 mod env;
 pub mod epochs;
 mod error;
+mod filter;
 mod free_space;
 mod gate;
 mod growth;
 pub(crate) mod lineage;
 mod lock;
+mod name;
+mod numbered;
 pub mod pages;
 pub(crate) mod schema;
-mod seal;
+pub(crate) mod seal;
 mod view;
 mod writer;
 
+pub(crate) use admin::existing_files;
 pub use admin::{Copying, FileStats, FileUse, is_open_somewhere, lmdb_version};
-pub(crate) use blocks::read_block;
+pub(crate) use blocks::header_of;
 pub use consensus_file::{ConsensusFile, RecordChange, Records};
 pub use env::{Durability, File, FileOptions};
 pub use error::StoreError;
 pub use free_space::{RESERVE_BYTES, free_bytes};
 pub use lock::{FileLock, LockError};
-pub use schema::FileKind;
+pub use name::{FileKind, FileName};
+pub(crate) use numbered::NumberedStore;
+pub use pages::HeldFile;
 pub use view::{KeyValue, Snapshot};
 pub use writer::Writer;

@@ -5,7 +5,7 @@ use std::ops::{Deref, Range};
 use ledger_types::codec::{Decoder, Encoder};
 use ledger_types::{Address, BatchId, BlockId, Hash, NetworkId, TransactionId};
 
-use super::{File, Snapshot, StoreError, Writer};
+use super::{File, FileKind, Snapshot, StoreError, Writer};
 use crate::place::{Head, TransactionPlace};
 use crate::state::{NodeKey, presence};
 
@@ -14,6 +14,9 @@ pub(crate) const FORMAT_VERSION: u32 = 4;
 /// The format of a block store that contains a boundary. Versions of dgt that predate epochs refuse this format, so
 /// they cannot go on voting in epoch 0.
 pub(crate) const EPOCHS_FORMAT_VERSION: u32 = 5;
+/// Marks a closed file. Versions of dgt that predate numbered files refuse this format, so they cannot mistake the
+/// first pair for the whole chain.
+pub(crate) const CLOSED_FORMAT_VERSION: u32 = 6;
 /// The position of the format version in the meta record.
 const META_VERSION: Range<usize> = 5..9;
 const MAGIC: &[u8; 4] = b"dgt\0";
@@ -21,7 +24,7 @@ const MAGIC: &[u8; 4] = b"dgt\0";
 pub(crate) const META: &[u8] = &[0x00];
 pub(crate) const HEAD: &[u8] = &[0x01];
 
-const BLOCK_BY_HEIGHT: u8 = 0x02;
+pub(super) const BLOCK_BY_HEIGHT: u8 = 0x02;
 const HEIGHT_BY_BLOCK: u8 = 0x03;
 pub(crate) const BATCH_PLACE: u8 = 0x04;
 pub(crate) const TRANSACTION_PLACE: u8 = 0x05;
@@ -29,7 +32,10 @@ pub(crate) const CONTENT_PLACE: u8 = 0x06;
 pub(crate) const ROLLBACK: u8 = 0x07;
 pub(crate) const EPOCH: u8 = 0x08;
 
-const REJECTION: u8 = 0x02;
+/// The tags of the records that a new file copies from the one that is being closed.
+pub(super) const INHERITED: [u8; 4] = [META[0], HEAD[0], ROLLBACK, EPOCH];
+
+pub(crate) const REJECTION: u8 = 0x02;
 /// The highest tag of the receipt store, so that new records go to the end of the B-tree.
 pub(crate) const RECEIPT: u8 = 0x03;
 
@@ -42,30 +48,18 @@ const VERSION_VALUE: u8 = 0x01;
 const VERSION_STALE: u8 = 0x02;
 pub(crate) const VERSION_NODE: u8 = 0x03;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[repr(u8)]
-pub enum FileKind {
-    /// The block store: committed blocks.
-    Block = 1,
-    /// The state store: the authenticated global state.
-    Merkle = 2,
-    /// The receipt store: receipts and rejections.
-    Receipts = 3,
-    /// The vote store: this node's votes, certificates, and bodies of blocks that are not committed yet.
-    Consensus = 4,
-}
-
 impl FileKind {
-    /// All four, in the order in which they are opened.
-    pub const ALL: [Self; 4] = [Self::Block, Self::Merkle, Self::Receipts, Self::Consensus];
-
-    pub fn file_name(self) -> &'static str {
+    /// The tables whose keys are ids, which do not tell the file that has the record.
+    pub(crate) fn id_tags(self) -> &'static [u8] {
         match self {
-            Self::Block => "block-01.lmdb",
-            Self::Merkle => "merkle-01.lmdb",
-            Self::Receipts => "txn-receipts-01.lmdb",
-            Self::Consensus => "pbft_consensus-01.lmdb",
+            Self::Block => &[HEIGHT_BY_BLOCK, BATCH_PLACE, TRANSACTION_PLACE, CONTENT_PLACE],
+            Self::Receipts => &[REJECTION],
+            Self::Merkle | Self::Consensus => &[],
         }
+    }
+
+    pub(super) fn is_id(self, key: &[u8]) -> bool {
+        key.first().is_some_and(|tag| self.id_tags().contains(tag))
     }
 
     fn description(self) -> &'static str {
@@ -105,7 +99,7 @@ pub(crate) fn check_meta(file: &File, kind: FileKind, network_id: NetworkId) -> 
 }
 
 pub(crate) fn is_known_format(version: u32) -> bool {
-    (FORMAT_VERSION..=EPOCHS_FORMAT_VERSION).contains(&version)
+    (FORMAT_VERSION..=CLOSED_FORMAT_VERSION).contains(&version)
 }
 
 /// Whether a meta record names a format that this program reads.
@@ -119,16 +113,19 @@ pub(crate) fn format_of(view: &Snapshot<'_>) -> Result<u32, StoreError> {
         .ok_or_else(|| StoreError::Foreign { file: view.file_name().to_owned() })
 }
 
+pub(super) fn is_closed(file: &File) -> Result<bool, StoreError> {
+    Ok(file.read()?.get(META)?.and_then(format_in) == Some(CLOSED_FORMAT_VERSION))
+}
+
 fn format_in(meta: &[u8]) -> Option<u32> {
     let version = meta.get(META_VERSION)?.try_into().ok()?;
     meta.starts_with(MAGIC).then(|| u32::from_be_bytes(version))
 }
 
-/// Sets the format of a block store to [`EPOCHS_FORMAT_VERSION`].
-pub(crate) fn raise_format(writer: &mut Writer<'_>) -> Result<(), StoreError> {
+pub(crate) fn set_format(writer: &mut Writer<'_>, version: u32) -> Result<(), StoreError> {
     let meta = writer.get(META)?.filter(|meta| is_of_this_format(meta));
     let mut meta = meta.ok_or_else(|| StoreError::Foreign { file: writer.file_name().to_owned() })?.to_vec();
-    meta[META_VERSION].copy_from_slice(&EPOCHS_FORMAT_VERSION.to_be_bytes());
+    meta[META_VERSION].copy_from_slice(&version.to_be_bytes());
     writer.put(META, &meta)
 }
 
@@ -153,12 +150,16 @@ fn read_meta(file: &str, kind: FileKind, meta: Vec<u8>) -> Result<NetworkId, Sto
     }
     let found = reader.u8("file kind").map_err(damaged)?;
     let version = reader.u32("format version").map_err(damaged)?;
-    let newest = if found == FileKind::Block as u8 { EPOCHS_FORMAT_VERSION } else { FORMAT_VERSION };
-    if !(FORMAT_VERSION..=newest).contains(&version) {
-        return Err(StoreError::UnknownVersion { file: file.to_owned(), found: version, known: newest });
+    let named = FileKind::ALL.into_iter().find(|kind| *kind as u8 == found);
+    let known: &[u32] = match named {
+        Some(FileKind::Block) => &[CLOSED_FORMAT_VERSION, EPOCHS_FORMAT_VERSION, FORMAT_VERSION],
+        Some(FileKind::Receipts) => &[CLOSED_FORMAT_VERSION, FORMAT_VERSION],
+        _ => &[FORMAT_VERSION],
+    };
+    if !known.contains(&version) {
+        return Err(StoreError::UnknownVersion { file: file.to_owned(), found: version, known: known[0] });
     }
     if found != kind as u8 {
-        let named = FileKind::ALL.into_iter().find(|kind| *kind as u8 == found);
         let found = named.map_or(format!("kind {found}"), |kind| kind.description().to_owned());
         return Err(StoreError::WrongKind { file: file.to_owned(), found, expected: kind.description() });
     }
@@ -234,10 +235,6 @@ pub(crate) fn receipt(place: TransactionPlace) -> StoreKey {
 /// The prefix of the keys of a block's receipts.
 pub(crate) fn receipts_of(height: u64) -> StoreKey {
     StoreKey::new(&[&[RECEIPT], &height.to_be_bytes()])
-}
-
-pub(crate) fn is_rejection(file: &str, key: &[u8]) -> bool {
-    file == FileKind::Receipts.file_name() && key.first() == Some(&REJECTION)
 }
 
 pub(crate) fn state_presence(key: &[u8; presence::KEY_BYTES]) -> StoreKey {

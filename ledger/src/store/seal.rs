@@ -15,6 +15,11 @@ pub(super) fn of(key: &[u8], value: &[u8]) -> Option<[u8; LEN]> {
     (key != META).then(|| sum(key, value).to_be_bytes())
 }
 
+/// A value as it is stored.
+pub(crate) fn sealed(key: &[u8], value: &[u8]) -> Vec<u8> {
+    [value, of(key, value).as_ref().map_or(&[][..], |seal| seal)].concat()
+}
+
 /// The value of a stored record; `None` if its seal does not match.
 pub(super) fn open<'a>(key: &[u8], stored: &'a [u8]) -> Option<&'a [u8]> {
     if key == META {
@@ -35,11 +40,7 @@ fn sum(key: &[u8], value: &[u8]) -> u32 {
 
 #[cfg(test)]
 mod tests {
-    use super::{META, of, open};
-
-    fn sealed(key: &[u8], value: &[u8]) -> Vec<u8> {
-        [value, of(key, value).as_ref().map_or(&[][..], |seal| seal)].concat()
-    }
+    use super::{META, open, sealed};
 
     #[test]
     fn every_changed_byte_of_a_record_is_detected() {

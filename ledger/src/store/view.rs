@@ -67,7 +67,20 @@ impl Snapshot<'_> {
         prefix: &[u8],
         mut visit: impl FnMut(&[u8], &[u8]) -> Result<(), E>,
     ) -> Result<(), E> {
-        let error = |source| self.file.error("reading", source);
+        for record in self.stored(prefix)? {
+            let (key, value) = record?;
+            visit(key, value)?;
+        }
+        Ok(())
+    }
+
+    /// The records that [`Snapshot::for_each_stored`] visits.
+    pub(super) fn stored<'v>(
+        &'v self,
+        prefix: &[u8],
+    ) -> Result<impl Iterator<Item = Result<KeyValue<'v>, StoreError>> + use<'v>, StoreError> {
+        let file: &'v File = self.file;
+        let error = move |source| file.error("reading", source);
         let records = &self.file.records;
         type Found<'a> = Box<dyn Iterator<Item = heed::Result<KeyValue<'a>>> + 'a>;
         let found: Found<'_> = match prefix {
@@ -75,11 +88,7 @@ impl Snapshot<'_> {
             [] => Box::new(records.iter(&self.transaction).map_err(error)?),
             prefix => Box::new(records.prefix_iter(&self.transaction, prefix).map_err(error)?),
         };
-        for record in found {
-            let (key, value) = record.map_err(error)?;
-            visit(key, value)?;
-        }
-        Ok(())
+        Ok(found.map(move |record| record.map_err(error)))
     }
 
     fn sealed<'v>(

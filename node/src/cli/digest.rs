@@ -5,14 +5,15 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Result, bail};
 use clap::Args;
-use ledger::backup::digest;
-use ledger::store::{FileKind, FileLock};
+use ledger::backup::{FileDigest, digest, digest_store};
+use ledger::store::{FileKind, FileLock, FileName};
 
 use super::dumps::lock_to_read;
 
 #[derive(Debug, Args)]
 pub(super) struct Digest {
-    /// Data folders of stopped nodes, or single LMDB files [default: ./dgt_clust/c1/dgt1/data].
+    /// Data folders of stopped nodes, or single LMDB files [default: ./dgt_clust/c1/dgt1/data]. In a folder, the
+    /// numbered files of a store count as one.
     paths: Vec<PathBuf>,
 }
 
@@ -25,30 +26,28 @@ impl Digest {
         for path in paths {
             if path.is_file() {
                 let _lock = lock_to_read(&path)?;
-                print(out, &path)?;
+                print(out, &path, digest(&path)?)?;
                 continue;
             }
             if !path.is_dir() {
                 bail!("{}: no such file or folder", path.display());
             }
             let _lock = FileLock::take_to_read(&path.join("node.lock"))?;
-            let files: Vec<PathBuf> = FileKind::ALL
-                .into_iter()
-                .map(|kind| path.join(kind.file_name()))
-                .filter(|file| file.is_file())
-                .collect();
-            if files.is_empty() {
+            let missing = FileName::missing_stores(&path);
+            if missing == FileKind::ALL {
                 bail!("{}: no ledger in this folder", path.display());
             }
-            files.iter().try_for_each(|file| print(out, file))?;
+            for kind in FileKind::ALL.into_iter().filter(|kind| !missing.contains(kind)) {
+                // A store goes by the name of its first file, so that all nodes print the same lines.
+                print(out, &path.join(kind.file_name()), digest_store(&path, kind)?)?;
+            }
         }
         Ok(())
     }
 }
 
 /// Prints a line like `sha256sum`, followed by the number of records.
-fn print(out: &mut dyn Write, file: &Path) -> Result<()> {
-    let found = digest(file)?;
+fn print(out: &mut dyn Write, file: &Path, found: FileDigest) -> Result<()> {
     writeln!(out, "{}  {}  {} records", found.sha256, file.display(), found.records)?;
     Ok(())
 }

@@ -11,7 +11,7 @@ use clap::Args;
 use consensus::{Committee, Ed25519Verifier, Record, certificates};
 use ledger::GenesisBlock;
 use ledger::backup::{CertificateCheck, CheckedChain, Finalized, Summary, VerifyOptions, VerifyStep, verify};
-use ledger::store::FileKind;
+use ledger::store::{FileKind, FileName};
 use ledger_types::BlockId;
 use ledger_types::certificate::Certified;
 
@@ -153,7 +153,7 @@ fn print(
             writeln!(
                 out,
                 "{}: the last {missing} blocks are missing here; the next start adds them",
-                kind.file_name()
+                FileName::newest_in(directory, kind)
             )?;
         }
     }
@@ -161,7 +161,7 @@ fn print(
         writeln!(
             out,
             "{}: the next start adds {} finalized blocks",
-            FileKind::Block.file_name(),
+            FileName::newest_in(directory, FileKind::Block),
             summary.finalized_ahead
         )?;
     }

@@ -306,8 +306,15 @@ pub(crate) const KEYS: &[SettingKey] = &[
         |it| Field::Number(&mut it.map_gib),
     ),
     SettingKey::number(
+        "store.file_mib",
+        "When the block file or the receipts file reaches this size, MiB, both are closed and the next pair \
+         begins. 0: never.",
+        0..=1 << 30,
+        |it| Field::Number(&mut it.file_mib),
+    ),
+    SettingKey::number(
         "store.check_mib",
-        "LMDB files up to this size, MiB, are checked for damage before the node serves, larger ones while \
+        "Stores up to this size, MiB, are checked for damage before the node serves, larger ones while \
          it runs.",
         0..=1 << 30,
         |it| Field::Number(&mut it.check_mib),

@@ -42,7 +42,9 @@ pub(crate) struct Settings {
     pub(crate) join: Vec<ChainSource>,
     /// Maximum size of each LMDB file, in GiB. With 0, only the disk limits it.
     pub(crate) map_gib: usize,
-    /// Files up to this size in MiB are checked at startup, larger ones in the background.
+    /// The size in MiB at which block and receipts files are closed. With 0, they never are.
+    pub(crate) file_mib: usize,
+    /// Stores up to this size in MiB are checked at startup, larger ones in the background.
     pub(crate) check_mib: usize,
     pub(crate) log: LogSettings,
 }
@@ -83,6 +85,7 @@ impl Default for Settings {
             follow: Vec::new(),
             join: Vec::new(),
             map_gib: 0,
+            file_mib: 8192,
             check_mib: 256,
             log: LogSettings { format: LogFormat::Text, level: "info".to_owned(), audit: None },
         }

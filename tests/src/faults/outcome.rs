@@ -51,6 +51,7 @@ impl Network {
         let ledger = Ledger::open(&OpenOptions {
             directory: data.to_owned(),
             map_bytes: MAP_BYTES,
+            file_bytes: 0,
             check_bytes: u64::MAX,
             rebuild: false,
             genesis: self.genesis_block(),

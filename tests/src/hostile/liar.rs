@@ -291,6 +291,7 @@ fn genesis_header(file: &NetworkFile) -> BlockHeader {
         directory: folder.path().to_owned(),
         map_bytes: MAP_BYTES,
         rebuild: false,
+        file_bytes: 0,
         check_bytes: u64::MAX,
         genesis: GenesisBlock {
             lineage: made.lineage,

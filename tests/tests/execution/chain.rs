@@ -126,6 +126,7 @@ impl Chain {
             directory: self.data(),
             map_bytes: MAP_BYTES,
             rebuild,
+            file_bytes: 0,
             check_bytes: u64::MAX,
             genesis: self.genesis.clone(),
             registry: Arc::new(WithProbe(registry())),

@@ -296,7 +296,7 @@ fn stores_ahead_of_the_block_store_are_refused_until_rebuilt() {
     match chain.try_open(false).err() {
         Some(LedgerError::Ahead { file, height, blocks }) => {
             assert_eq!(
-                (file, height, blocks),
+                (file.as_str(), height, blocks),
                 ("txn-receipts-01.lmdb", old_head.height + 2, old_head.height)
             );
         }

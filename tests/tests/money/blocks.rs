@@ -77,6 +77,7 @@ impl Chain {
             directory: folder.path().to_owned(),
             map_bytes: 1 << 30,
             rebuild: false,
+            file_bytes: 0,
             check_bytes: 0,
             genesis: GenesisBlock { lineage, cfg_hash, time_ms, batches },
             registry: families.clone(),

@@ -8,7 +8,7 @@ use flate2::write::GzEncoder;
 
 use super::DumpError;
 use super::text::{DATA_END, Encoding, HEADER_END};
-use crate::store::{File, FileOptions, pages};
+use crate::store::{File, FileOptions, FileStats, HeldFile, KeyValue, pages, seal};
 
 const BUFFER_BYTES: usize = 256 << 10;
 
@@ -33,6 +33,45 @@ pub(in crate::backup) fn write_dump(
     out: &mut dyn Write,
     progress: &mut dyn FnMut(u64, u64),
 ) -> Result<u64, DumpError> {
+    let view = file.read()?;
+    let for_each = &|visit: VisitRecord<'_>| view.for_each_stored(&[], visit);
+    encode(&DumpSource { name: file.name(), stats: view.stats()?, for_each }, encoding, out, progress)
+}
+
+/// Like [`dump`], for a file that may be written meanwhile. Fails if a page or a record is damaged. `replace`
+/// is a key, and the value to dump in place of the stored one.
+pub fn write_held_dump(
+    file: &HeldFile<'_>,
+    replace: Option<KeyValue<'_>>,
+    encoding: Encoding,
+    out: &mut dyn Write,
+    progress: &mut dyn FnMut(u64, u64),
+) -> Result<u64, DumpError> {
+    let for_each = &|visit: VisitRecord<'_>| {
+        let walked = file.for_each_stored(|key, stored| match replace {
+            Some((replaced, value)) if replaced == key => visit(key, &seal::sealed(key, value)),
+            _ => visit(key, stored),
+        });
+        walked.map(drop)
+    };
+    encode(&DumpSource { name: file.name(), stats: file.stats(), for_each }, encoding, out, progress)
+}
+
+type VisitRecord<'a> = &'a mut dyn FnMut(&[u8], &[u8]) -> Result<(), DumpError>;
+
+/// One state of a file.
+struct DumpSource<'a> {
+    name: &'a str,
+    stats: FileStats,
+    for_each: &'a dyn Fn(VisitRecord<'_>) -> Result<(), DumpError>,
+}
+
+fn encode(
+    file: &DumpSource<'_>,
+    encoding: Encoding,
+    out: &mut dyn Write,
+    progress: &mut dyn FnMut(u64, u64),
+) -> Result<u64, DumpError> {
     if encoding != Encoding::Gzip {
         return write_text(file, encoding, out, progress);
     }
@@ -43,19 +82,18 @@ pub(in crate::backup) fn write_dump(
     Ok(records)
 }
 
-fn failed(file: &File, source: std::io::Error) -> DumpError {
-    DumpError::Io { name: format!("the dump of {}", file.name()), operation: "writing", source }
+fn failed(file: &DumpSource<'_>, source: std::io::Error) -> DumpError {
+    DumpError::Io { name: format!("the dump of {}", file.name), operation: "writing", source }
 }
 
 fn write_text(
-    file: &File,
+    file: &DumpSource<'_>,
     encoding: Encoding,
     out: &mut dyn Write,
     progress: &mut dyn FnMut(u64, u64),
 ) -> Result<u64, DumpError> {
-    let view = file.read()?;
-    let stats = view.stats()?;
-    let all = view.len()?;
+    let stats = file.stats;
+    let all = stats.entries as u64;
     let mut text = Vec::with_capacity(2 * BUFFER_BYTES);
     let head = format!(
         "VERSION=3\nformat={}\ntype=btree\nmapsize={}\nmaxreaders={}\ndb_pagesize={}\n{HEADER_END}\n",
@@ -66,7 +104,7 @@ fn write_text(
     );
     text.extend_from_slice(head.as_bytes());
     let mut done = 0;
-    view.for_each_stored(&[], |key, value| {
+    (file.for_each)(&mut |key, value| {
         encoding.push_line(&mut text, key);
         encoding.push_line(&mut text, value);
         done += 1;

@@ -5,15 +5,15 @@ use ledger_types::{Block, Lineage};
 use super::finish;
 use crate::index::{Id as _, SLICES, written_at};
 use crate::place::Head;
-use crate::store::read_block;
 use crate::store::schema::{self, StoreKey};
-use crate::store::{File, FileKind, StoreError, Writer, lineage};
+use crate::store::{FileKind, NumberedStore, StoreError, Writer, lineage};
 
-/// Removes the blocks above `to`, up to the height of the head, and records the rollback.
-pub(super) fn truncate(file: &File, (to, head): (&Head, u64), after: &Lineage) -> Result<(), StoreError> {
+/// Removes the blocks above `to` from the newest file, and records the rollback.
+pub(super) fn truncate(blocks: &NumberedStore, to: &Head, after: &Lineage) -> Result<(), StoreError> {
+    let (file, head) = (blocks.newest(), blocks.last().head()?.height);
     let mut writer = file.write()?;
     for height in to.height + 1..=head {
-        let block = read_block(file, height)?;
+        let block = blocks.read_block(height)?;
         writer.delete(&schema::block_by_height(height))?;
         writer.delete(&schema::height_by_block(&block.id()))?;
         if block.header.is_boundary() {
@@ -22,7 +22,7 @@ pub(super) fn truncate(file: &File, (to, head): (&Head, u64), after: &Lineage) -
     }
     // Some index records of the remaining blocks were written together with the removed blocks.
     for height in (to.height + 1).saturating_sub(SLICES)..=head {
-        delete_places(&mut writer, &read_block(file, height)?, to.height)?;
+        delete_places(&mut writer, &blocks.read_block(height)?, to.height)?;
     }
     for (key, value) in lineage::records(after) {
         writer.put(&key, &value)?;

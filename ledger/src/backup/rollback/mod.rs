@@ -5,6 +5,9 @@
 //! network file is updated first and the block store last. If the process dies in between, the node refuses to start,
 //! because the block store is behind the network file. When the rollback is run again, the ids show which stores still
 //! need to be rolled back.
+//!
+//! In a store with several files, that transaction reopens the file that has the block. From then on, the later files
+//! are no longer part of the store, even if the process dies before it has removed them.
 
 mod blocks;
 mod receipts;
@@ -20,10 +23,9 @@ use ledger_types::{BlockHeader, Epoch, Lineage, NetworkId, Rollback};
 
 use crate::chain::LedgerError;
 use crate::place::Head;
-use crate::store::read_block;
 use crate::store::{
-    ConsensusFile, Durability, File, FileKind, FileLock, FileOptions, StoreError, Writer, epochs, lineage,
-    pages, schema,
+    ConsensusFile, Durability, File, FileKind, FileLock, FileOptions, NumberedStore, StoreError, Writer,
+    epochs, lineage, pages, schema,
 };
 
 /// Decides which records of the vote store survive a rollback. The records are opaque to the ledger; the consensus
@@ -38,9 +40,10 @@ pub trait Votes {
 
 /// The files of a stopped node, locked for a rollback.
 pub struct Rollbacks {
-    block: File,
+    block: NumberedStore,
     merkle: File,
-    receipts: File,
+    receipts: NumberedStore,
+    options: FileOptions,
     consensus: ConsensusFile,
     /// The rollbacks that the block store records.
     stored: Lineage,
@@ -68,29 +71,27 @@ impl Rollbacks {
     /// file.
     pub fn open(directory: &Path, map_bytes: usize, network: &Lineage) -> Result<Self, LedgerError> {
         let lock = FileLock::take(&directory.join("node.lock"))?;
-        let open = |kind: FileKind| {
-            let options = FileOptions { durability: Durability::EveryCommit, map_bytes, must_exist: true };
-            let path = directory.join(kind.file_name());
-            // A damaged page could crash LMDB.
-            pages::check_structure(&path)?;
-            let file = File::open(&path, options)?;
-            Ok::<_, StoreError>((schema::network_of(&file, kind)?, file))
-        };
-        let (of_blocks, block) = open(FileKind::Block)?;
-        let stored = lineage::read(&block)?.unwrap_or_else(|| network.first().into());
+        // A damaged page could crash LMDB.
+        pages::check_stores(directory, &FileKind::ALL)?;
+        let options = FileOptions { durability: Durability::EveryCommit, map_bytes, must_exist: true };
+        let open = |path: &Path| File::open(path, options);
+        let block = NumberedStore::open_blocks(directory, &open)?;
+        let of_blocks = schema::network_of(block.newest(), FileKind::Block)?;
+        let stored = lineage::read(block.newest())?.unwrap_or_else(|| network.first().into());
         if of_blocks != stored.current() || !(stored.is_begin_of(network) || network.is_begin_of(&stored)) {
             let found = of_blocks;
             let expected = network.current();
-            return Err(StoreError::OtherNetwork { file: block.name().to_owned(), found, expected }.into());
+            return Err(
+                StoreError::OtherNetwork { file: block.newest().name().to_owned(), found, expected }.into()
+            );
         }
-        let head = Head::of(&block)?;
-        let head =
-            head.ok_or_else(|| StoreError::damaged(block.name(), "head", "missing: it has no block"))?;
-        let (_, merkle) = open(FileKind::Merkle)?;
-        let (_, receipts) = open(FileKind::Receipts)?;
-        let (of_votes, consensus) = open(FileKind::Consensus)?;
+        let head = block.last().head()?;
+        let merkle = open(&directory.join(FileKind::Merkle.file_name()))?;
+        let receipts = NumberedStore::open_receipts(&block, &open)?;
+        let consensus = open(&directory.join(FileKind::Consensus.file_name()))?;
+        let of_votes = schema::network_of(&consensus, FileKind::Consensus)?;
         let (consensus, _) = ConsensusFile::new(consensus, of_votes)?;
-        Ok(Self { block, merkle, receipts, consensus, stored, head, _lock: lock })
+        Ok(Self { block, merkle, receipts, options, consensus, stored, head, _lock: lock })
     }
 
     /// The completed rollbacks, with the network ids before and after them.
@@ -115,7 +116,7 @@ impl Rollbacks {
                 self.head.height
             )));
         }
-        let to = read_block(&self.block, height)?;
+        let to = self.block.read_block(height)?;
         if to.id() != block {
             return Err(LedgerError::Rollback(format!(
                 "the block at height {height} is {}, not {block}: is it the same chain?",
@@ -127,15 +128,15 @@ impl Rollbacks {
         for (file, kind) in [
             (self.consensus.file(), FileKind::Consensus),
             (&self.merkle, FileKind::Merkle),
-            (&self.receipts, FileKind::Receipts),
+            (self.receipts.newest(), FileKind::Receipts),
         ] {
             self.is_done(file, kind, &after)?;
         }
-        let epoch = epochs::after(&self.block, &to.header)?;
+        let epoch = epochs::after(self.block.newest(), &to.header)?;
         let mut undone =
             Undone { to: to.header, epoch, blocks: self.head.height - height, batches: 0, transactions: 0 };
         for height in height + 1..=self.head.height {
-            let block = read_block(&self.block, height)?;
+            let block = self.block.read_block(height)?;
             undone.batches += block.batches().count() as u64;
             undone.transactions += u64::from(block.header.receipt_count);
         }
@@ -143,11 +144,15 @@ impl Rollbacks {
     }
 
     /// Runs the rollback. If this fails or the process dies, calling it again resumes the rollback.
-    pub fn run(self, rollback: &Rollback, votes: &dyn Votes) -> Result<(), LedgerError> {
+    pub fn run(mut self, rollback: &Rollback, votes: &dyn Votes) -> Result<(), LedgerError> {
         let to = self.check(rollback)?.to;
         let head = Head { height: to.height, id: rollback.block, state_root: to.state_root };
         let after = self.stored.clone().then(*rollback);
         let network_id = after.current();
+        let has_receipts_to_undo = !self.is_done(self.receipts.newest(), FileKind::Receipts, &after)?;
+        // Fail before any store changes if a closed file cannot be written.
+        self.block = self.block.reopen_at(to.height, self.options)?;
+        self.receipts = self.receipts.reopen_at(to.height, self.options)?;
         if !self.is_done(self.consensus.file(), FileKind::Consensus, &after)? {
             let changes = votes::changes(&self.consensus, &to, votes)?;
             self.consensus.begin_anew(network_id, &changes)?;
@@ -155,10 +160,12 @@ impl Rollbacks {
         if !self.is_done(&self.merkle, FileKind::Merkle, &after)? {
             state::truncate(&self.merkle, &head, network_id)?;
         }
-        if !self.is_done(&self.receipts, FileKind::Receipts, &after)? {
-            receipts::truncate(&self.receipts, &self.block, (&head, self.head.height), network_id)?;
+        if has_receipts_to_undo {
+            receipts::truncate(self.receipts.newest(), &self.block, &head, network_id)?;
         }
-        blocks::truncate(&self.block, (&head, self.head.height), &after)?;
+        self.receipts.remove_leftovers()?;
+        blocks::truncate(&self.block, &head, &after)?;
+        self.block.remove_leftovers()?;
         // The state must match the block after the rollback, too.
         state::check_root(&self.merkle, &to)
     }
@@ -189,7 +196,7 @@ fn finish(
     }
     writer.put(schema::META, &schema::meta(kind, network_id))?;
     if kind == FileKind::Block && writer.get(&schema::epoch(1))?.is_some() {
-        schema::raise_format(&mut writer)?;
+        schema::set_format(&mut writer, schema::EPOCHS_FORMAT_VERSION)?;
     }
     writer.commit()
 }

@@ -7,20 +7,19 @@ use ledger_types::{BatchId, NetworkId};
 
 use super::finish;
 use crate::place::{Head, TransactionPlace};
-use crate::store::read_block;
-use crate::store::{File, FileKind, StoreError, schema};
+use crate::store::{File, FileKind, NumberedStore, StoreError, schema};
 
-/// Removes the records of the blocks above `to`, up to the height of the head.
+/// Removes the records of the blocks above `to`. The newest file of `chain` must be the one that has `to`.
 pub(super) fn truncate(
     file: &File,
-    chain: &File,
-    (to, head): (&Head, u64),
+    chain: &NumberedStore,
+    to: &Head,
     network_id: NetworkId,
 ) -> Result<(), StoreError> {
     let mut writer = file.write()?;
     let mut overwritten = BTreeSet::new();
-    for height in to.height + 1..=head {
-        let block = read_block(chain, height)?;
+    for height in to.height + 1..=chain.last().head()?.height {
+        let block = chain.read_block(height)?;
         for (place, _) in TransactionPlace::all(&block) {
             writer.delete(&schema::receipt(place))?;
         }
@@ -31,13 +30,13 @@ pub(super) fn truncate(
             }
         }
     }
-    // The store keeps only the newest rejection of each batch. For each rejection just removed, restore the batch's
-    // previous one, if any.
-    for height in (0..=to.height).rev() {
+    // A file keeps only the newest rejection of each batch. For each rejection just removed, restore the batch's
+    // previous one, if this file had it.
+    for height in (chain.last().first_height..=to.height).rev() {
         if overwritten.is_empty() {
             break;
         }
-        for rejection in read_block(chain, height)?.rejections() {
+        for rejection in chain.read_block(height)?.rejections() {
             if overwritten.remove(&rejection.batch) {
                 let mut record = Encoder::new();
                 rejection.encode(record.u64(height));

@@ -1,5 +1,7 @@
 //! Rollbacks of the files of a stopped node.
 
+mod pairs;
+
 use std::path::Path;
 
 use bytes::Bytes;
@@ -10,7 +12,6 @@ use super::{Rollbacks, Votes, blocks, receipts, state, votes};
 use crate::backup::verify::{VerifyOptions, verify};
 use crate::chain::LedgerError;
 use crate::place::Head;
-use crate::store::read_block;
 use crate::store::{Durability, File, FileKind, FileOptions, StoreError, schema};
 use crate::testing::{NETWORK, commit, history, options, put, several};
 use crate::{GenesisBlock, Ledger};
@@ -25,8 +26,12 @@ type Records = Vec<(Vec<u8>, Vec<u8>)>;
 /// Creates the files of a stopped node with `height` blocks above genesis, a proof of each block, and two votes. Also
 /// returns the block ids.
 fn stopped(height: usize) -> (TempDir, Vec<BlockId>) {
+    stopped_with(height, 0)
+}
+
+fn stopped_with(height: usize, file_bytes: u64) -> (TempDir, Vec<BlockId>) {
     let folder = tempfile::tempdir().unwrap();
-    let ledger = Ledger::open(&options(folder.path())).unwrap();
+    let ledger = Ledger::open(&crate::OpenOptions { file_bytes, ..options(folder.path()) }).unwrap();
     let mut ids = vec![ledger.head().id];
     for (height, batches) in (1u64..).zip(&history()[..height]) {
         ids.push(commit(&ledger, batches).id());
@@ -141,7 +146,7 @@ fn index_records_written_above_the_height_are_removed() {
 fn first_steps(folder: &Path, count: usize, to: &Rollback) {
     let after = Lineage::from(NETWORK).then(*to);
     let files = Rollbacks::open(folder, MAP_BYTES, &NETWORK.into()).unwrap();
-    let header = read_block(&files.block, to.height).unwrap().header;
+    let header = files.block.read_block(to.height).unwrap().header;
     let head = Head { height: to.height, id: to.block, state_root: header.state_root };
     let steps: [&dyn Fn(); 4] = [
         &|| {
@@ -149,8 +154,8 @@ fn first_steps(folder: &Path, count: usize, to: &Rollback) {
             files.consensus.begin_anew(after.current(), &changes).unwrap();
         },
         &|| state::truncate(&files.merkle, &head, after.current()).unwrap(),
-        &|| receipts::truncate(&files.receipts, &files.block, (&head, 5), after.current()).unwrap(),
-        &|| blocks::truncate(&files.block, (&head, 5), &after).unwrap(),
+        &|| receipts::truncate(files.receipts.newest(), &files.block, &head, after.current()).unwrap(),
+        &|| blocks::truncate(&files.block, &head, &after).unwrap(),
     ];
     steps.iter().take(count).for_each(|step| step());
 }

@@ -1,4 +1,4 @@
-//! Checks the records of one store.
+//! Checks the records of one file.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use bytes::Bytes;
 use crate::place::Head;
 use crate::store::{File, Snapshot, StoreError, schema};
 
-/// Compares a store's records with the expected ones and counts them by table. At the end, the counts reveal records
+/// Compares a file's records with the expected ones and counts them by table. At the end, the counts reveal records
 /// that should not exist.
 pub(super) struct Audit<'a> {
     view: Snapshot<'a>,
@@ -23,12 +23,12 @@ impl<'a> Audit<'a> {
         Ok(Self { view: file.read()?, head, seen })
     }
 
-    /// The store's own head; `None` if it has no records of any block.
+    /// The file's own head; `None` if it has no records of any block.
     pub(super) fn head(&self) -> Option<Head> {
         self.head
     }
 
-    /// Whether the store should have the records of a height.
+    /// Whether the file should have the records of a height.
     pub(super) fn reaches(&self, height: u64) -> bool {
         self.head.is_some_and(|head| height <= head.height)
     }
@@ -65,7 +65,7 @@ impl<'a> Audit<'a> {
         Ok(())
     }
 
-    /// Checks the store's head against the block of its height.
+    /// Checks the file's head against the block of its height.
     pub(super) fn expect_head(&self, expected: &Head) -> Result<(), StoreError> {
         match self.head {
             Some(head) if head.height == expected.height && head != *expected => {

@@ -1,5 +1,6 @@
 //! Checks the block store: the blocks and their index.
 
+use data_encoding::HEXLOWER;
 use ledger_types::{Block, BlockId, Entry, Epoch, Lineage};
 
 use super::audit::Audit;
@@ -8,11 +9,13 @@ use crate::chain::GenesisBlock;
 use crate::index::{ChainPosition as _, Id, written_at};
 use crate::place::{BatchPlace, Head, TransactionPlace};
 use crate::roots;
-use crate::store::{File, StoreError, schema};
+use crate::store::{File, FileKind, NumberedStore, StoreError, lineage, schema};
 
 /// Checks the blocks from block 0 up.
 pub(super) struct BlockCheck<'a> {
-    audit: Audit<'a>,
+    store: &'a NumberedStore,
+    /// One for each file.
+    audits: Vec<Audit<'a>>,
     lineage: &'a Lineage,
     epochs: EpochCheck,
     head: Head,
@@ -21,11 +24,11 @@ pub(super) struct BlockCheck<'a> {
 }
 
 impl<'a> BlockCheck<'a> {
-    pub(super) fn new(file: &'a File, lineage: &'a Lineage) -> Result<Self, StoreError> {
-        let mut audit = Audit::new(file)?;
-        audit.count(schema::ROLLBACK, lineage.rollbacks().len() as u64);
-        let head = audit.head().ok_or_else(|| audit.damaged("head".to_owned(), "missing"))?;
-        Ok(Self { audit, lineage, epochs: EpochCheck::default(), head, parent: BlockId::ZERO })
+    pub(super) fn new(store: &'a NumberedStore, lineage: &'a Lineage) -> Result<Self, StoreError> {
+        let audits = store.iter().map(|numbered| audit_with_rollbacks(&numbered.file, lineage));
+        let audits = audits.collect::<Result<_, _>>()?;
+        let head = store.last().head()?;
+        Ok(Self { store, audits, lineage, epochs: EpochCheck::default(), head, parent: BlockId::ZERO })
     }
 
     pub(super) fn head(&self) -> Head {
@@ -36,17 +39,22 @@ impl<'a> BlockCheck<'a> {
     pub(super) fn check(&mut self, height: u64) -> Result<Block, StoreError> {
         let name = || format!("block {height}");
         let key = schema::block_by_height(height);
-        let record = self.audit.get(&key, name)?;
+        let index = self.store.index_at(height);
+        let audit = &self.audits[index];
+        let record = audit.get(&key, name)?;
         let Some((id, _)) = record.split_first_chunk::<64>() else {
-            return Err(self.audit.damaged(name(), "shorter than an id"));
+            return Err(audit.damaged(name(), "shorter than an id"));
         };
         let id = BlockId(*id);
-        let block = Block::decode(record.slice(64..))
-            .map_err(|error| self.audit.damaged(name(), error.to_string()))?;
-        self.check_header(height, &id, &block).map_err(|reason| self.audit.damaged(name(), reason))?;
-        self.audit.count(key[0], 1);
-        self.audit.expect_head(&Head { height, id, state_root: block.header.state_root })?;
-        self.epochs.check(&mut self.audit, &block.header)?;
+        let block =
+            Block::decode(record.slice(64..)).map_err(|error| audit.damaged(name(), error.to_string()))?;
+        self.check_header(height, &id, &block).map_err(|reason| audit.damaged(name(), reason))?;
+        self.audits[index].count(key[0], 1);
+        // Later files inherit epochs, and the head until they have a block.
+        let audits = &mut self.audits[index..];
+        let head = Head { height, id, state_root: block.header.state_root };
+        audits.iter().try_for_each(|audit| audit.expect_head(&head))?;
+        self.epochs.check(audits, &block.header)?;
         self.check_index(&id, &block)?;
         self.parent = id;
         Ok(block)
@@ -76,7 +84,8 @@ impl<'a> BlockCheck<'a> {
     fn check_index(&mut self, id: &BlockId, block: &Block) -> Result<(), StoreError> {
         let height = block.header.height;
         let key = schema::height_by_block(id);
-        self.audit.expect(&key, &height.to_be_bytes(), || format!("height of block {id}"))?;
+        self.audits[self.store.index_at(height)]
+            .expect(&key, &height.to_be_bytes(), || format!("height of block {id}"))?;
         for (place, batch) in BatchPlace::all(block) {
             let name = || format!("place of batch {}", batch.id);
             self.expect_place(&batch.id, &place, name)?;
@@ -97,10 +106,11 @@ impl<'a> BlockCheck<'a> {
         place: &I::Place,
         name: impl Fn() -> String,
     ) -> Result<(), StoreError> {
-        if written_at(place.height(), id) > self.head.height {
+        let written = written_at(place.height(), id);
+        if written > self.head.height {
             return Ok(());
         }
-        self.audit.expect(&id.key(), place.stored().as_ref(), name)
+        self.audits[self.store.index_at(written)].expect(&id.key(), place.stored().as_ref(), name)
     }
 
     /// Checks that block 0 was made from a network's genesis. Its state and receipts roots are only checked by
@@ -114,15 +124,39 @@ impl<'a> BlockCheck<'a> {
         if same {
             Ok(())
         } else {
-            Err(self.audit.damaged("block 0".to_owned(), "not made from this network's genesis"))
+            Err(self.audits[0].damaged("block 0".to_owned(), "not made from this network's genesis"))
         }
     }
 
     /// Completes the check and returns the epochs from 1 on. Call it after the head block.
     pub(super) fn finish(self) -> Result<Vec<Epoch>, StoreError> {
-        let epochs = self.epochs.finish(&self.audit)?;
-        self.audit.finish().map(|()| epochs)
+        let epochs = self.epochs.finish(&self.audits[self.store.count() - 1])?;
+        self.audits.into_iter().try_for_each(Audit::finish)?;
+        check_ids_are_unique(self.store)?;
+        self.store.check_filters().map(|()| epochs)
     }
+}
+
+/// Begins the audit of a file, which must record the rollbacks that led to its network id.
+fn audit_with_rollbacks<'a>(file: &'a File, lineage: &Lineage) -> Result<Audit<'a>, StoreError> {
+    let mut audit = Audit::new(file)?;
+    let network_id = schema::network_of(file, FileKind::Block)?;
+    let count = lineage.rollbacks().iter().position(|(_, id)| *id == network_id).map_or(0, |last| last + 1);
+    for (number, (key, value)) in lineage::records(lineage).take(count).enumerate() {
+        audit.expect(&key, &value, || format!("rollback {number}"))?;
+    }
+    Ok(audit)
+}
+
+/// Within one file, an id that was committed twice shows as a wrong index record. Two files could each have their own.
+fn check_ids_are_unique(store: &NumberedStore) -> Result<(), StoreError> {
+    if store.count() == 1 {
+        return Ok(());
+    }
+    let twice = |key: &[u8], file: &File| {
+        Err(StoreError::damaged(file.name(), HEXLOWER.encode(key), "a later file has the same id"))
+    };
+    FileKind::Block.id_tags().iter().try_for_each(|tag| store.for_each_merged(&[*tag], |_| {}, twice))
 }
 
 fn entries_root(entries: &[Entry]) -> ledger_types::Hash {

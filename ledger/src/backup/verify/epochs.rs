@@ -14,24 +14,25 @@ pub(super) struct EpochCheck {
 }
 
 impl EpochCheck {
-    /// Checks the next block (SPEC 3.16 E2).
-    pub(super) fn check(&mut self, audit: &mut Audit<'_>, header: &BlockHeader) -> Result<(), StoreError> {
+    /// Checks the next block (SPEC 3.16 E2). `audits` are those of its file and of all later ones.
+    pub(super) fn check(&mut self, audits: &mut [Audit<'_>], header: &BlockHeader) -> Result<(), StoreError> {
         let rules = [
             (header.epoch == self.epochs.len() as u64, "the header is of another epoch"),
             (self.cfg_hash.is_none_or(|hash| hash == header.cfg_hash), "the header names another committee"),
             (header.height > 0 || !header.is_boundary(), "it cannot be a boundary"),
         ];
         if let Some((_, reason)) = rules.iter().find(|(holds, _)| !holds) {
-            return Err(audit.damaged(format!("block {}", header.height), reason));
+            return Err(audits[0].damaged(format!("block {}", header.height), reason));
         }
         self.cfg_hash = header.next_cfg_hash.or(Some(header.cfg_hash));
         if header.is_boundary() {
-            self.epochs.push(check_record(audit, header)?);
+            self.epochs.push(check_record(&mut audits[0], header)?);
+            audits[1..].iter_mut().try_for_each(|audit| check_record(audit, header).map(drop))?;
         }
         Ok(())
     }
 
-    /// Checks the file's format version, and returns the epochs from 1 on.
+    /// Checks the newest file's format version, and returns the epochs from 1 on.
     pub(super) fn finish(self, audit: &Audit<'_>) -> Result<Vec<Epoch>, StoreError> {
         let found = schema::format_of(audit.view())?;
         let expected =

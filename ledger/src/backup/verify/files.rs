@@ -1,4 +1,4 @@
-//! Opens the four files of a stopped node for reading.
+//! Opens the files of a stopped node for reading.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -7,10 +7,12 @@ use ledger_types::codec::Decoder;
 use ledger_types::{BlockHeader, Lineage, NetworkId};
 use parking_lot::RwLock;
 
-use crate::chain::{LedgerError, check_lineage};
+use crate::chain::{LedgerError, Moment, check_lineage};
 use crate::place::Head;
 use crate::reader::CommittedStores;
-use crate::store::{ConsensusFile, File, FileKind, FileLock, FileOptions, StoreError, lineage, schema};
+use crate::store::{
+    ConsensusFile, File, FileKind, FileLock, FileName, NumberedStore, StoreError, lineage, schema,
+};
 
 pub(in crate::backup) struct Files {
     pub(in crate::backup) lineage: Lineage,
@@ -20,21 +22,20 @@ pub(in crate::backup) struct Files {
 }
 
 impl Files {
-    /// Opens all four files. Without an expected lineage, the block store determines the network.
+    /// Opens all files. Without an expected lineage, the block store determines the network.
     pub(in crate::backup) fn open(
         lock: FileLock,
         directory: &Path,
         expected: Option<&Lineage>,
     ) -> Result<Self, LedgerError> {
-        let opened = FileKind::ALL
-            .into_iter()
-            .map(|kind| open_file(&directory.join(kind.file_name())))
-            .collect::<Result<Vec<_>, _>>()?;
-        let lineage = network_of(&opened, expected)?;
-        let [block, merkle, receipts, consensus] =
-            opened.try_into().ok().expect("invariant: one open file per store");
+        let open = |kind| File::open_existing(&FileName::first(kind).path_in(directory));
+        let block = NumberedStore::open_blocks(directory, &File::open_existing)?;
+        let receipts = NumberedStore::open_receipts(&block, &File::open_existing)?;
+        let (merkle, consensus) = (open(FileKind::Merkle)?, open(FileKind::Consensus)?);
+        let lineage =
+            network_of([block.newest(), &merkle, receipts.newest(), &consensus], block.at(0), expected)?;
         let (consensus, _) = ConsensusFile::new(consensus, lineage.current())?;
-        let head = RwLock::new(Head::of(&block)?);
+        let head = RwLock::new(Head::of(block.newest())?);
         let (recent, top) = Default::default();
         let committed = Arc::new(CommittedStores {
             epoch: RwLock::default(),
@@ -49,45 +50,48 @@ impl Files {
         Ok(Self { lineage, consensus, committed })
     }
 
+    pub(in crate::backup) fn hold(&self) -> Result<Moment<'_>, StoreError> {
+        Moment::of(&self.committed, &self.consensus)
+    }
+
+    /// The newest file of a store.
     pub(in crate::backup) fn of(&self, kind: FileKind) -> &File {
         match kind {
-            FileKind::Block => &self.committed.block,
+            FileKind::Block => self.committed.block.newest(),
             FileKind::Merkle => &self.committed.merkle,
-            FileKind::Receipts => &self.committed.receipts,
+            FileKind::Receipts => self.committed.receipts.newest(),
             FileKind::Consensus => self.consensus.file(),
         }
     }
 }
 
-/// Fails if one of the four files is missing.
+/// Fails if one of the four stores is missing.
 pub(in crate::backup) fn check_presence(directory: &Path) -> Result<(), LedgerError> {
-    let (there, missing): (Vec<FileKind>, Vec<FileKind>) =
-        FileKind::ALL.into_iter().partition(|kind| directory.join(kind.file_name()).exists());
-    let Some(missing) = missing.first() else { return Ok(()) };
-    let (present, advice) = match there.first() {
-        Some(kind) => (kind.file_name(), "the ledger is not complete"),
-        None => ("any other file", "there is no ledger in this directory"),
+    let Some(missing) = FileName::missing_stores(directory).into_iter().next() else { return Ok(()) };
+    let (present, advice) = match FileName::any_in(directory) {
+        Some(name) => (name.to_string(), "the ledger is not complete"),
+        None => ("any other file".to_owned(), "there is no ledger in this directory"),
     };
     Err(LedgerError::Missing { missing: missing.file_name(), present, advice })
 }
 
-fn open_file(path: &Path) -> Result<File, StoreError> {
-    File::open(path, FileOptions::EXISTING)
-}
-
-/// Checks the meta record of each file. `files` must be in the order of [`FileKind::ALL`].
-fn network_of(files: &[File], expected: Option<&Lineage>) -> Result<Lineage, LedgerError> {
+/// Checks the meta record of each store's newest file. `files` must be in the order of [`FileKind::ALL`].
+fn network_of(
+    files: [&File; 4],
+    first_blocks: &File,
+    expected: Option<&Lineage>,
+) -> Result<Lineage, LedgerError> {
     for file in files {
         // An empty file would be mistaken for a new one and written to.
         if file.read()?.is_empty()? {
             return Err(StoreError::damaged(file.name(), "meta", "the file has no records").into());
         }
     }
-    let blocks = &files[0];
+    let blocks = files[0];
     let lineage = match (expected, lineage::read(blocks)?) {
         (Some(expected), _) => expected.clone(),
         (None, Some(stored)) => stored,
-        (None, None) => network_of_first_block(blocks)?.into(),
+        (None, None) => network_of_first_block(first_blocks)?.into(),
     };
     check_lineage(blocks, &lineage)?;
     for (file, kind) in files.iter().zip(FileKind::ALL) {

@@ -61,7 +61,6 @@ pub(super) fn check(
     let Files { consensus, committed, lineage } = files;
     let head = chain.height;
     let file = consensus.file();
-    let blocks = committed.block.read()?;
     // Anyone can append a boundary that names their own keys. So a committee is trusted only if the previous committee
     // finalized that boundary, or the members agreed on a rollback to it or to a descendant. The scan below visits
     // finalizations in ascending order of height.
@@ -82,6 +81,7 @@ pub(super) fn check(
         }
         // Blocks above the head are not in the block store yet: the next start writes them.
         if found.block_height <= head {
+            let blocks = committed.block.at(found.block_height).read()?;
             let stored = blocks.get(&schema::block_by_height(found.block_height))?;
             if stored.and_then(|stored| stored.first_chunk()) != Some(&found.block.0) {
                 return Err(damaged(format!("block {} is not the one it finalizes", found.block_height)));

@@ -9,7 +9,7 @@ use crate::store::{File, FileKind, StoreError, schema};
 /// Adds a hint to the error about a damaged file if the file looks merged.
 pub(super) fn explain(files: &Files, error: LedgerError) -> LedgerError {
     let LedgerError::Store(StoreError::Damaged { file, record, reason }) = error else { return error };
-    let kind = FileKind::ALL.into_iter().find(|kind| kind.file_name() == file);
+    let kind = FileKind::ALL.into_iter().find(|kind| files.of(*kind).name() == file);
     let is_merged = kind.is_some_and(|kind| has_more_than_its_head(files.of(kind), kind).unwrap_or(false));
     let reason =
         if is_merged { format!("{reason}, as after mdb_load into an existing file") } else { reason };

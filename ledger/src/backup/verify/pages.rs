@@ -1,14 +1,18 @@
-//! Checks the pages of all four files and the seals of their records, before LMDB opens any of them.
+//! Checks the pages of all files and the seals of their records, before LMDB opens any of them.
 
 use std::path::Path;
 
-use crate::store::{FileKind, StoreError, pages};
+use crate::store::{FileKind, StoreError, existing_files, pages};
 
 /// Checks the files one after the other and returns the number of pages. Calls `progress` with the number of bytes
 /// checked and the total.
 pub(super) fn check(directory: &Path, progress: &mut dyn FnMut(u64, u64)) -> Result<u64, StoreError> {
-    let paths = FileKind::ALL.map(|kind| directory.join(kind.file_name()));
-    let sizes = paths.each_ref().map(|path| std::fs::metadata(path).map_or(0, |found| found.len()));
+    let mut paths = Vec::new();
+    for kind in FileKind::ALL {
+        paths.extend(existing_files(directory, kind)?.into_iter().map(|name| name.path_in(directory)));
+    }
+    let sizes: Vec<_> =
+        paths.iter().map(|path| std::fs::metadata(path).map_or(0, |found| found.len())).collect();
     let all = sizes.iter().sum();
     let mut before = 0;
     let mut found = 0;

@@ -10,25 +10,33 @@ use ledger_types::{Address, BatchId, Block, Rejection, Transaction};
 use super::audit::Audit;
 use crate::place::{Head, TransactionPlace};
 use crate::roots;
-use crate::store::{File, StoreError, schema};
+use crate::store::{NumberedStore, StoreError, schema};
 
 /// A block's state changes. `None` deletes an address.
 pub(super) type BlockChanges = BTreeMap<Address, Option<Bytes>>;
 
 /// Checks the receipt store block by block.
 pub(super) struct ReceiptCheck<'a> {
+    store: &'a NumberedStore,
+    head: Option<Head>,
+    /// Of the file that has the current block.
     audit: Audit<'a>,
     /// Batches whose stored rejection belongs to a block that has not been checked yet, with the height of that block.
     later: BTreeMap<BatchId, u64>,
 }
 
 impl<'a> ReceiptCheck<'a> {
-    pub(super) fn new(file: &'a File) -> Result<Self, StoreError> {
-        Ok(Self { audit: Audit::new(file)?, later: BTreeMap::new() })
+    pub(super) fn new(store: &'a NumberedStore) -> Result<Self, StoreError> {
+        Ok(Self {
+            store,
+            head: Head::of(store.newest())?,
+            audit: Audit::new(store.at(0))?,
+            later: BTreeMap::new(),
+        })
     }
 
     pub(super) fn head(&self) -> Option<Head> {
-        self.audit.head()
+        self.head
     }
 
     /// Checks the records of a block and returns the state changes in its receipts. Returns `None` above the store's
@@ -50,6 +58,12 @@ impl<'a> ReceiptCheck<'a> {
             return Err(self.audit.damaged(record, "receipts_root differs"));
         }
         block.rejections().try_for_each(|rejection| self.rejection(head.height, rejection))?;
+        if self.store.index_at(head.height + 1) > self.store.index_at(head.height) {
+            self.check_no_later_rejection()?;
+            let next = Audit::new(self.store.at(head.height + 1))?;
+            next.expect_head(head)?;
+            std::mem::replace(&mut self.audit, next).finish()?;
+        }
         Ok(Some(changes))
     }
 
@@ -70,7 +84,7 @@ impl<'a> ReceiptCheck<'a> {
         Ok((receipt, encoded))
     }
 
-    /// A batch may be rejected more than once. The store has only its newest rejection.
+    /// A batch may be rejected more than once. A file has only its newest rejection.
     fn rejection(&mut self, height: u64, rejection: &Rejection) -> Result<(), StoreError> {
         let name = || format!("rejection of batch {}", rejection.batch);
         let key = schema::rejection(&rejection.batch);
@@ -90,10 +104,16 @@ impl<'a> ReceiptCheck<'a> {
 
     /// Completes the check. Call it after the head block.
     pub(super) fn finish(self) -> Result<(), StoreError> {
+        self.check_no_later_rejection()?;
+        self.audit.finish()?;
+        self.store.check_filters()
+    }
+
+    fn check_no_later_rejection(&self) -> Result<(), StoreError> {
         if let Some((batch, height)) = self.later.first_key_value() {
             let reason = format!("no block at height {height} rejects the batch");
             return Err(self.audit.damaged(format!("rejection of batch {batch}"), reason));
         }
-        self.audit.finish()
+        Ok(())
     }
 }

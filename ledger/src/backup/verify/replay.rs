@@ -15,7 +15,6 @@ use crate::execute::{CheckError, Executed, Executor, ParentView};
 use crate::place::Head;
 use crate::reader::{CommittedStores, Reader};
 use crate::state_file;
-use crate::store::read_block;
 use crate::store::{File, Snapshot, StoreError, schema};
 
 /// The number of blocks between two calls of `progress`.
@@ -34,7 +33,7 @@ pub(super) fn check(
 ) -> Result<Option<u64>, StoreError> {
     files.committed.recent.load(&files.committed.block)?;
     let replay = Replay { committed: &files.committed, executor: Executor::on_one_thread(registry) };
-    let heights = Head::of(&files.committed.block)?.map_or(0, |head| head.height.saturating_add(1));
+    let heights = Head::of(files.committed.block.newest())?.map_or(0, |head| head.height.saturating_add(1));
     let state_head = Head::of(&files.committed.merkle)?;
     let stored = state_head.map_or(0, |head| head.height.saturating_add(1));
     let oldest = state_file::oldest(&files.committed.merkle.read()?)?;
@@ -74,16 +73,20 @@ impl Replay<'_> {
         base: Option<u64>,
         layers: Vec<Arc<Executed>>,
     ) -> Result<Executed, StoreError> {
-        let block = read_block(&self.committed.block, height)?;
+        let block = self.committed.block.read_block(height)?;
         let parent = ParentView::new(Reader(self.committed.clone()), base, layers);
         let executed = self.executor.replay(&parent, &block).map_err(|error| match error {
             CheckError::Store(error) => error,
             differs => self.damaged(height, format!("re-execution failed: {differs}")),
         })?;
         let CommittedStores { receipts, merkle, .. } = &**self.committed;
-        if let Some(view) = reaching(receipts, height)? {
+        if let Some(view) = reaching(receipts.at(height), height)? {
             let blocks = std::slice::from_ref(&executed);
-            for_each_receipt_record(blocks, |key, value| compare(&view, key, value))?;
+            for_each_receipt_record(blocks, |key, value| match view.get(key)? {
+                // A later block rejected the batch again.
+                Some(found) if key[0] == schema::REJECTION && found.get(..8) > value.get(..8) => Ok(()),
+                _ => compare(&view, key, value),
+            })?;
         }
         if let Some(view) = reaching(merkle, height)? {
             let changes = executed.changes();
@@ -94,7 +97,7 @@ impl Replay<'_> {
     }
 
     fn damaged(&self, height: u64, reason: impl std::fmt::Display) -> StoreError {
-        StoreError::damaged(self.committed.block.name(), format!("block {height}"), reason)
+        StoreError::damaged(self.committed.block.at(height).name(), format!("block {height}"), reason)
     }
 }
 
@@ -112,8 +115,6 @@ fn compare(view: &Snapshot<'_>, key: &[u8], expected: &[u8]) -> Result<(), Store
     let damaged = |reason| StoreError::damaged(file, data_encoding::HEXLOWER.encode(key), reason);
     match view.get(key)? {
         Some(found) if found == expected => Ok(()),
-        // A later block rejected the batch again.
-        Some(found) if schema::is_rejection(file, key) && found.get(..8) > expected.get(..8) => Ok(()),
         Some(_) => Err(damaged("differs from the result of execution")),
         None => Err(damaged("missing, although execution produces it")),
     }

@@ -14,7 +14,7 @@ use super::{merged, pages, replay};
 use crate::chain::{GenesisBlock, LedgerError};
 use crate::place::Head;
 use crate::reader::CommittedStores;
-use crate::store::{FileKind, FileLock};
+use crate::store::{File, FileKind, FileLock};
 
 #[derive(Clone)]
 pub struct VerifyOptions<'a> {
@@ -41,7 +41,7 @@ pub enum VerifyStep {
 /// What an intact ledger contains.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Summary {
-    /// Pages of the four files.
+    /// Pages of all files.
     pub pages: u64,
     pub head: Head,
     /// The epoch of the next block.
@@ -104,8 +104,8 @@ fn check_chain(
     let mut receipts = ReceiptCheck::new(receipts)?;
     let mut state = StateCheck::new(merkle)?;
     let head = blocks.head();
-    check_ahead(FileKind::Receipts, receipts.head(), head.height)?;
-    check_ahead(FileKind::Merkle, state.head(), head.height)?;
+    check_ahead(files.of(FileKind::Receipts), receipts.head(), head.height)?;
+    check_ahead(merkle, state.head(), head.height)?;
     let mut summary = Summary {
         pages: 0,
         head,
@@ -140,10 +140,10 @@ fn check_chain(
     Ok((summary, CheckedChain { height: head.height, epochs }))
 }
 
-fn check_ahead(kind: FileKind, head: Option<Head>, blocks: u64) -> Result<(), LedgerError> {
+fn check_ahead(file: &File, head: Option<Head>, blocks: u64) -> Result<(), LedgerError> {
     match head {
         Some(head) if head.height > blocks => {
-            Err(LedgerError::Ahead { file: kind.file_name(), height: head.height, blocks })
+            Err(LedgerError::Ahead { file: file.name().to_owned(), height: head.height, blocks })
         }
         _ => Ok(()),
     }

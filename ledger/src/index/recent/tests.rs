@@ -7,7 +7,7 @@ use std::sync::Arc;
 use ledger_types::{Batch, Block, Hash, Transaction, Verified};
 use tempfile::TempDir;
 
-use super::{ChainPosition as _, Id, IdLookup, Places, SLICES, written_at};
+use super::{ChainPosition as _, Id, Places, SLICES, written_at};
 use crate::backup::{VerifyOptions, verify};
 use crate::execute::ParentView;
 use crate::place::{BatchPlace, TransactionPlace};
@@ -178,12 +178,12 @@ fn unknown_ids_need_no_search_in_the_file_and_known_ids_are_found() {
     };
     let knows_all = |ledger: &Ledger| {
         let reader = ledger.reader();
-        let places = reader.committed().recent.read();
-        let known = [
-            places.batch(&ledger_types::BatchId([9; 64])) == IdLookup::Nowhere,
-            places.transaction(&ledger_types::TransactionId([9; 64])) == IdLookup::Nowhere,
-            places.content(&Hash([9; 32])) == IdLookup::Nowhere,
+        let keys = [
+            ledger_types::BatchId([9; 64]).key(),
+            ledger_types::TransactionId([9; 64]).key(),
+            Hash([9; 32]).key(),
         ];
+        let known = keys.map(|key| reader.committed().block.candidates(&key).is_empty());
         assert!(known == [known[0]; 3], "{known:?}");
         known[0]
     };
@@ -201,7 +201,7 @@ fn unknown_ids_need_no_search_in_the_file_and_known_ids_are_found() {
             asked.set(asked.get() + 1);
             asked.get() < 100
         })
-        .unwrap();
+        .unwrap_err();
     assert!(!knows_all(&ledger), "loading was stopped");
     chain.check_found(&ledger);
     // Commits write records, and remove them from memory, both before and after the position that is being loaded.
@@ -218,7 +218,7 @@ fn unknown_ids_need_no_search_in_the_file_and_known_ids_are_found() {
 }
 
 #[test]
-fn an_old_snapshot_finds_every_record_or_reports_that_it_is_too_old() {
+fn an_old_view_of_the_chain_finds_every_record() {
     const BASE: u64 = 30;
     let chain = Chain::new();
     let folder = tempfile::tempdir().unwrap();
@@ -230,26 +230,16 @@ fn an_old_snapshot_finds_every_record_or_reports_that_it_is_too_old() {
     commit(1..=BASE as usize);
     let parent = ParentView::new(ledger.reader(), Some(BASE), Vec::new());
     let past = parent.open().unwrap();
-    let mut too_old = 0;
     for height in BASE as usize + 1..=HEIGHT as usize {
         commit(height..=height);
         for (place, transaction) in chain.transactions(0..=height as u64) {
             for found in
                 [past.has_transaction(&transaction.id), past.has_content(&transaction.content_hash())]
             {
-                match found {
-                    Ok(is_there) => assert_eq!(is_there, place.height() <= BASE, "at height {height}"),
-                    Err(StoreError::NoState { .. }) => too_old += 1,
-                    Err(error) => panic!("{error}"),
-                }
+                assert_eq!(found.unwrap(), place.height() <= BASE, "at height {height}");
             }
         }
-        assert!(
-            too_old == 0 || height as u64 > BASE + SLICES,
-            "a snapshot is valid for at least {SLICES} blocks"
-        );
     }
-    assert!(too_old > 0, "missing records are reported");
 }
 
 #[test]

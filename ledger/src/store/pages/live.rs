@@ -1,28 +1,82 @@
-//! Checks the pages of an open file.
+//! Reads and checks the pages of an open file.
 
-use super::{PageCount, Pages, check_seals, open};
-use crate::store::{File, StoreError};
+use std::io::ErrorKind;
+
+use super::image::Image;
+use super::meta::FileState;
+use super::{PageCount, Pages, check_seals};
+use crate::store::env::PageHold;
+use crate::store::{File, FileStats, StoreError};
+
+/// One state of a file, for reads that take long. Unlike a snapshot, it does not use the memory map and lets it grow.
+/// Freed pages are not reused while it exists.
+pub struct HeldFile<'a> {
+    file: &'a File,
+    state: FileState,
+    stats: FileStats,
+    _hold: PageHold<'a>,
+}
 
 impl File {
-    /// Checks the pages and seals of the newest state, even while the file is being written. Calls `go_on` for each
-    /// record and stops with an error when it returns `false`.
-    pub fn check_pages(&self, go_on: &dyn Fn() -> bool) -> Result<PageCount, StoreError> {
-        let (name, file) = open(self.path())?;
-        let mut check_seal = check_seals(&name);
-        // A snapshot protects its pages from being overwritten, except for its meta page, which is reused two commits
-        // later. Retry if that has happened.
-        let begin = || {
-            let held = self.hold()?;
-            let pages = Pages::of(&name, &file, Some(held.transaction_id()))?;
-            Ok::<_, StoreError>((held, pages))
+    /// Holds the newest state, even while the file is being written.
+    pub fn hold(&self) -> Result<HeldFile<'_>, StoreError> {
+        let source = self.source()?;
+        // The hold protects all pages but the meta page, which is reused two commits later. Retry if that has happened.
+        let attempt = || {
+            let hold = self.hold_pages()?;
+            let state = Pages::of(self.name(), &source, Some(hold.transaction_id()))?.snapshot;
+            let stats = FileStats { entries: state.meta.records.entries as usize, ..self.read()?.stats()? };
+            Ok::<_, StoreError>(HeldFile { file: self, state, stats, _hold: hold })
         };
-        let (_held, pages) = begin().or_else(|_| begin()).or_else(|_| begin())?;
-        pages.walk(&mut |page, key, stored| {
-            if !go_on() {
-                let stopped = std::io::Error::from(std::io::ErrorKind::Interrupted);
-                return Err(self.error("checking", stopped.into()));
-            }
-            check_seal(page, key, stored)
-        })
+        attempt().or_else(|_| attempt()).or_else(|_| attempt())
+    }
+
+    /// Checks the pages and seals of the newest state. Calls `go_on` for each record and stops with an error when it
+    /// returns `false`.
+    pub fn check_pages(&self, go_on: &dyn Fn() -> bool) -> Result<PageCount, StoreError> {
+        self.hold()?.for_each_stored(|_, _| self.unless_stopped(go_on))
+    }
+
+    pub(in crate::store) fn unless_stopped(&self, go_on: &dyn Fn() -> bool) -> Result<(), StoreError> {
+        if go_on() { Ok(()) } else { Err(self.interrupted()) }
+    }
+
+    fn interrupted(&self) -> StoreError {
+        self.error("checking", std::io::Error::from(ErrorKind::Interrupted).into())
+    }
+
+    /// The file that LMDB has open. Its path may lead elsewhere by now, since operators move closed files.
+    pub(in crate::store) fn source(&self) -> Result<std::fs::File, StoreError> {
+        self.env.try_clone_inner_file().map_err(|source| self.error("reading", source))
+    }
+}
+
+impl HeldFile<'_> {
+    pub fn name(&self) -> &str {
+        self.file.name()
+    }
+
+    pub fn stats(&self) -> FileStats {
+        self.stats
+    }
+
+    /// Calls `visit` for each record as it is stored, in key order, and checks all pages and seals on the way.
+    pub fn for_each_stored<E: From<StoreError>>(
+        &self,
+        mut visit: impl FnMut(&[u8], &[u8]) -> Result<(), E>,
+    ) -> Result<PageCount, E> {
+        let source = self.file.source()?;
+        let mut image = Image::new(self.name(), &source)?;
+        image.set_page_size(self.file.page_bytes);
+        let mut check_seal = check_seals(self.name());
+        let mut visitor_error = None;
+        let walked = Pages { image, snapshot: self.state }.walk(&mut |page, key, stored| {
+            check_seal(page, key, stored)?;
+            visit(key, stored).map_err(|error| {
+                visitor_error = Some(error);
+                self.file.interrupted()
+            })
+        });
+        walked.map_err(|error| visitor_error.unwrap_or_else(|| error.into()))
     }
 }

@@ -40,6 +40,7 @@ pub(super) struct Meta {
 }
 
 /// A state of the file and the meta page that describes it.
+#[derive(Clone, Copy)]
 pub(super) struct FileState {
     pub(super) meta: Meta,
     pub(super) page: u64,

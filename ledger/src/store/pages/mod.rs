@@ -26,11 +26,12 @@ use std::path::Path;
 
 pub use self::image::PageSource;
 use self::image::{Image, Used};
+pub use self::live::HeldFile;
 use self::meta::FileState;
 pub use self::tree::Visit;
 use self::tree::{KeyOrder, Tree};
 use super::schema;
-use super::{StoreError, seal};
+use super::{FileKind, StoreError, existing_files, seal};
 
 /// The pages of an intact file. Each is counted in exactly one of `records`, `free_list` and `free`, except the meta
 /// pages.
@@ -62,6 +63,16 @@ pub fn check(path: &Path, progress: &mut dyn FnMut(u64)) -> Result<PageCount, St
 pub fn check_structure(path: &Path) -> Result<PageCount, StoreError> {
     let (name, file) = open(path)?;
     Pages::of(&name, &file, None)?.walk(&mut |_, _, _| Ok(()))
+}
+
+/// Like [`check_structure`], for all files of these stores.
+pub(crate) fn check_stores(directory: &Path, kinds: &[FileKind]) -> Result<(), StoreError> {
+    for kind in kinds {
+        for name in existing_files(directory, *kind)? {
+            check_structure(&name.path_in(directory))?;
+        }
+    }
+    Ok(())
 }
 
 /// Opens a file and returns the name that errors use for it.

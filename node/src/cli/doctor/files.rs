@@ -4,7 +4,7 @@ use std::path::Path;
 
 use genesis::Genesis;
 use ledger::state_file::StateView;
-use ledger::store::{File, FileKind, FileOptions, LockError, StoreError};
+use ledger::store::{File, FileKind, FileName, FileOptions, LockError, StoreError};
 use ledger::{LedgerError, Reader};
 use ledger_types::{Protocol, setting};
 use txfamilies::topology::Membership;
@@ -22,11 +22,10 @@ const BEHIND: u64 = 128;
 /// committee in its newest state, if that can be read.
 pub(super) fn files(home: &Home, genesis: &Genesis) -> (Vec<Finding>, Option<Membership>) {
     let data = home.data();
-    let is_there = |kind: &FileKind| data.join(kind.file_name()).exists();
-    if !FileKind::ALL.iter().any(is_there) {
+    if FileName::any_in(&data).is_none() {
         return (Vec::new(), None);
     }
-    let lost = FileKind::ALL.into_iter().filter(|kind| !is_there(kind)).map(|kind| {
+    let lost = FileName::missing_stores(&data).into_iter().map(|kind| {
         let fix = match kind {
             FileKind::Merkle | FileKind::Receipts => {
                 "mount or restore it, or rebuild it: `dgt start --rebuild`"
@@ -76,6 +75,9 @@ fn fix_of(error: &LedgerError) -> &'static str {
         LedgerError::NotRolledBack { .. } | LedgerError::Ahead { .. } => "run the command in this message",
         LedgerError::Store(StoreError::OtherNetwork { .. }) => {
             "the data or etc/network.toml is from another network: put back the two that belong together"
+        }
+        LedgerError::Store(StoreError::MissingFile { .. } | StoreError::Mismatch { .. }) => {
+            "put back this node's own file, or restore a backup (docs/large-ledgers.md)"
         }
         LedgerError::Store(StoreError::UnknownVersion { .. }) => {
             "use the version of dgt that wrote it, or a newer one"

@@ -1,7 +1,7 @@
 //! Checks the system's limits for a process: open files, file sizes, address space, memory and threads.
 
 use ledger::memory::{limit_bytes, wanted_bytes};
-use ledger::store::FileKind;
+use ledger::store::{FileKind, FileName};
 use parking_lot::Mutex;
 use rustix::process::{Pid, Resource, getrlimit};
 
@@ -13,18 +13,21 @@ use crate::home::Home;
 const LEAST_FILES: u64 = 64;
 /// Files that a node opens besides client connections: ledger, links and logs.
 const OTHER_FILES: u64 = 256;
+/// Files that a node keeps open for a closed pair and its filters. After a restart it needs half as many.
+const FILES_PER_PAIR: u64 = 8;
 /// The threads that a node starts regardless of the number of processors.
 const OTHER_THREADS: usize = 16;
 
 /// Checks the limits on open files, file size and address space: the node's if it is running, otherwise this
 /// process's.
-pub(super) fn limits(settings: &Settings, running: Option<Pid>) -> Vec<Finding> {
+pub(super) fn limits(home: &Home, settings: &Settings, running: Option<Pid>) -> Vec<Finding> {
     let limit = |resource, name| match running {
         None => getrlimit(resource).current,
         Some(pid) => limit_of(pid, name),
     };
     let mut findings = Vec::new();
-    let needed = settings.limits.connections as u64 + OTHER_FILES;
+    let closed_pairs = u64::from(FileName::newest_in(&home.data(), FileKind::Block).number - 1);
+    let needed = settings.limits.connections as u64 + OTHER_FILES + closed_pairs * FILES_PER_PAIR;
     if let Some(limit) = limit(Resource::Nofile, "Max open files").filter(|limit| *limit < needed) {
         let what = format!(
             "the limit of open files is {limit}, but {needed} are needed with {} clients",
@@ -61,9 +64,13 @@ pub(super) fn limits(settings: &Settings, running: Option<Pid>) -> Vec<Finding> 
 
 /// Checks that there is enough memory for the ledger's size.
 pub(super) fn memory(home: &Home) -> Vec<Finding> {
-    let blocks =
-        std::fs::metadata(home.data().join(FileKind::Block.file_name())).map_or(0, |file| file.len());
-    limit_bytes().and_then(|limit| too_little_memory(limit, wanted_bytes(blocks))).into_iter().collect()
+    let data = home.data();
+    let bytes = |path| std::fs::metadata(path).map_or(0, |file| file.len());
+    let blocks = bytes(FileName::newest_in(&data, FileKind::Block).path_in(&data));
+    let filters =
+        FileName::all_in(&data).unwrap_or_default().into_iter().map(|name| bytes(name.filter_in(&data)));
+    let wanted = wanted_bytes(blocks) + filters.sum::<u64>();
+    limit_bytes().and_then(|limit| too_little_memory(limit, wanted)).into_iter().collect()
 }
 
 fn too_little_memory(limit: u64, wanted: u64) -> Option<Finding> {

@@ -4,7 +4,7 @@ use std::io::ErrorKind;
 use std::net::{SocketAddr, TcpListener, UdpSocket};
 use std::path::Path;
 
-use ledger::store::{FileKind, RESERVE_BYTES, free_bytes};
+use ledger::store::{FileKind, FileName, RESERVE_BYTES, free_bytes};
 
 use super::report::Finding;
 use crate::admin;
@@ -104,17 +104,36 @@ pub(super) fn disk(home: &Home, settings: &Settings, least_gib: u64) -> Vec<Find
         Ok(_) => {}
     }
     findings.extend(file_system(&data));
+    findings.extend(numbered_files(&data));
     let map_bytes = (settings.map_gib as u64) << 30;
-    for kind in FileKind::ALL {
-        let bytes = std::fs::metadata(data.join(kind.file_name())).map_or(0, |metadata| metadata.len());
+    for name in FileKind::ALL.map(|kind| FileName::newest_in(&data, kind)) {
+        let bytes = std::fs::metadata(name.path_in(&data)).map_or(0, |metadata| metadata.len());
         if map_bytes > 0 && bytes > map_bytes / 10 * 9 {
-            let name = kind.file_name();
             let gib = settings.map_gib;
             let what = format!("{name} uses {} % of its {gib} GiB", bytes / (map_bytes / 100));
             findings.push(Finding::warning(what, format!("set store.map_gib to {} and restart", 2 * gib)));
         }
     }
     findings
+}
+
+/// Checks the disks of files that were moved, and that numbers are left for further pairs.
+fn numbered_files(data: &Path) -> Vec<Finding> {
+    let paths = FileName::all_in(data).unwrap_or_default().into_iter().map(|name| name.path_in(data));
+    let moved = paths.filter(|path| path.is_symlink()).filter_map(|link| {
+        let (what, fix) = match link.canonicalize() {
+            Ok(target) => (FileSystemKind::of(&target).trouble(&target)?, "move the file to a local disk"),
+            Err(error) => (format!("the link {} is broken: {error}", link.display()), "mount its disk"),
+        };
+        Some(Finding::warning(what, fix))
+    });
+    let (pairs, most) = (FileName::newest_in(data, FileKind::Block).number, FileName::LAST_NUMBER);
+    let few_left = (pairs > most / 10 * 9).then(|| {
+        let what =
+            format!("the ledger has {pairs} of at most {most} pairs of files; the last pair is never closed");
+        Finding::warning(what, "raise store.file_mib (docs/large-ledgers.md)")
+    });
+    moved.chain(few_left).collect()
 }
 
 /// Checks that the data is on a local disk, which the locks and memory maps of LMDB need.

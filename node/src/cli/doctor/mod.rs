@@ -104,7 +104,7 @@ impl Doctor {
         let process = holder(&home.vote_lock());
         let disk = machine::disk(&home, &settings, self.free_gib);
         report.add("disk", home.data().display().to_string(), disk);
-        let mut limits = [limits::limits(&settings, process), limits::memory(&home)].concat();
+        let mut limits = [limits::limits(&home, &settings, process), limits::memory(&home)].concat();
         if process.is_none() {
             limits.extend(limits::threads());
         }

@@ -12,7 +12,7 @@ use crate::cli::progress::Progress;
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Dump {
-    /// The LMDB file of a stopped node.
+    /// The LMDB file of a stopped node, or a closed file of a running one.
     file: PathBuf,
     /// The output file [default: standard output]. It appears only when it is complete.
     #[arg(short, long, value_name = "FILE")]

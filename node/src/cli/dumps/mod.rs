@@ -7,7 +7,7 @@ use std::path::Path;
 
 use anyhow::{Context as _, Result};
 use ledger::durable::TempFile;
-use ledger::store::{FileLock, LockError};
+use ledger::store::{FileLock, FileName, LockError, is_open_somewhere};
 
 pub(super) use dump::Dump;
 pub(super) use load::Load;
@@ -22,10 +22,20 @@ pub(super) fn write_output<T>(path: &Path, write: impl FnOnce(&mut TempFile) -> 
 }
 
 /// Locks the data folder that contains the file, so that no node runs while the file is read. `None` if no node has
-/// ever used this folder.
+/// ever used this folder, or if the running node has closed the file.
 pub(super) fn lock_to_read(file: &Path) -> Result<Option<FileLock>, LockError> {
     let lock = file.with_file_name("node.lock");
-    lock.exists().then(|| FileLock::take_to_read(&lock)).transpose()
+    match lock.exists().then(|| FileLock::take_to_read(&lock)).transpose() {
+        Err(LockError::Held { .. }) if is_closed(file) => Ok(None),
+        taken => taken,
+    }
+}
+
+/// Whether a file has a successor, and nobody has it open for writing.
+fn is_closed(file: &Path) -> bool {
+    let name = file.file_name().and_then(|name| FileName::parse(name.to_str()?));
+    name.is_some_and(|name| file.with_file_name(name.next().to_string()).exists())
+        && is_open_somewhere(file).is_ok_and(|is_open| !is_open)
 }
 
 /// Locks the folder that contains the file, so that no node starts while the file changes.

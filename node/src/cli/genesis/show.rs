@@ -33,6 +33,6 @@ pub(super) fn run(out: &mut dyn Write, network: &NetworkFile) -> Result<()> {
 /// Executes block 0 of a network in a temporary folder.
 pub(in crate::cli) fn execute_block_0(genesis: &genesis::Genesis) -> Result<Head> {
     let folder = tempfile::tempdir().context("creating a temporary folder")?;
-    let ledger = wiring::open_ledger(folder.path(), genesis, 1 << 30, false, u64::MAX)?;
+    let ledger = ledger::Ledger::open(&wiring::ledger_options(folder.path(), genesis))?;
     Ok(ledger.head())
 }

@@ -1,0 +1,84 @@
+//! Rollbacks into closed files.
+
+use std::fs;
+
+use ledger_types::{Lineage, Rollback};
+
+use super::{check_clean, genesis, roll_back, start, stopped, stopped_with};
+use crate::store::{FileKind, FileName};
+use crate::testing::{NETWORK, chain_of, digests, options};
+use crate::{Ledger, LedgerError, OpenOptions, Reader};
+
+#[test]
+fn rollbacks_across_pairs_give_the_records_of_a_single_file() {
+    let folders = [0, 96 << 10].map(|file_bytes| chain_of(100, file_bytes));
+    let [single, numbered] = folders.each_ref().map(tempfile::TempDir::path);
+    let reader = Reader::of_stopped(numbered, NETWORK).unwrap();
+    let first_of = |index| reader.committed().block.get(index).first_height;
+    // Within the newest file, to the first and the last block of a closed file, and into the middle of one.
+    let heights = [99, first_of(3), first_of(2) - 1, first_of(1) + 7, 0];
+    let rollbacks =
+        heights.map(|height| Rollback { height, block: reader.block_id(height).unwrap().unwrap() });
+    drop(reader);
+    let mut lineage = Lineage::from(NETWORK);
+    for to in rollbacks {
+        lineage = lineage.then(to);
+        for folder in [single, numbered] {
+            roll_back(folder, &lineage, &to).unwrap();
+        }
+        check_clean(numbered, &lineage, to.height);
+        assert_eq!(digests(numbered), digests(single), "back to {}", to.height);
+        assert_eq!(start(numbered, &lineage).unwrap().id, to.block);
+    }
+    assert_eq!(fs::read_dir(numbered).unwrap().count(), 4, "no later file and no filter is left");
+}
+
+/// Builds each state that a crash can leave from the files before and after the rollback.
+#[test]
+fn a_rollback_across_pairs_can_be_interrupted_after_every_step() {
+    let ((done, ids), (single, _)) = (stopped_with(5, 1), stopped(5));
+    let to = Rollback { height: 2, block: ids[2] };
+    let after = Lineage::from(NETWORK).then(to);
+    for folder in [&done, &single] {
+        roll_back(folder.path(), &after, &to).unwrap();
+    }
+    let mut steps = [FileKind::Consensus, FileKind::Merkle].map(FileName::first).to_vec();
+    for kind in [FileKind::Receipts, FileKind::Block] {
+        steps.extend([3, 6, 5, 4].map(|number| FileName { kind, number }));
+    }
+    for count in 1..=steps.len() {
+        let (crashed, _) = stopped_with(5, 1);
+        let folder = crashed.path();
+        for name in &steps[..count] {
+            match name.number {
+                ..=3 => drop(fs::copy(name.path_in(done.path()), name.path_in(folder)).unwrap()),
+                _ => name.remove_from(folder).unwrap(),
+            }
+        }
+        if steps[count - 1].kind != FileKind::Block {
+            assert!(matches!(start(folder, &after), Err(LedgerError::NotRolledBack { .. })), "step {count}");
+            roll_back(folder, &after, &to).unwrap();
+        }
+        check_clean(folder, &after, 2);
+        assert_eq!(digests(folder), digests(single.path()), "step {count}");
+        assert_eq!(start(folder, &after).unwrap().id, ids[2]);
+        assert_eq!(FileName::all_in(folder).unwrap(), FileName::all_in(done.path()).unwrap());
+    }
+}
+
+#[test]
+fn a_file_that_is_closed_again_has_a_new_identity() {
+    let (folder, ids) = stopped_with(5, 1);
+    let identities = |lineage: &Lineage| -> Vec<_> {
+        let genesis = genesis(folder.path(), lineage);
+        let ledger = Ledger::open(&OpenOptions { genesis, file_bytes: 1, ..options(folder.path()) }).unwrap();
+        crate::testing::commit(&ledger, &[]);
+        ledger.hold().unwrap().files.iter().take(3).map(|file| file.closed.unwrap()).collect()
+    };
+    let before = identities(&NETWORK.into());
+    let to = Rollback { height: 2, block: ids[2] };
+    roll_back(folder.path(), &NETWORK.into(), &to).unwrap();
+    let after = identities(&Lineage::from(NETWORK).then(to));
+    assert_eq!(before[..2], after[..2]);
+    assert_ne!(before[2], after[2]);
+}

@@ -1,0 +1,36 @@
+//! What opening a ledger needs.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use ledger_types::family::FamilyRegistry;
+use ledger_types::{Batch, ConfigHash, Lineage, Verified};
+
+/// The contents of block 0.
+#[derive(Clone)]
+pub struct GenesisBlock {
+    /// The network's ids. Block 0 has the first; later ones come from agreed rollbacks.
+    pub lineage: Lineage,
+    /// Identifies the first committee.
+    pub cfg_hash: ConfigHash,
+    /// In milliseconds since 1970.
+    pub time_ms: u64,
+    /// Every batch must be valid, or opening the ledger fails.
+    pub batches: Vec<Verified<Batch>>,
+}
+
+pub struct OpenOptions {
+    /// The directory of the files. Created if it does not exist.
+    pub directory: PathBuf,
+    /// The size in bytes that each file may reach; 0 means no limit but the disk.
+    pub map_bytes: usize,
+    /// The size in bytes at which a block or receipts file is closed, and the next pair begins; 0 means never.
+    pub file_bytes: u64,
+    /// Rebuilds state and receipts from the blocks.
+    pub rebuild: bool,
+    /// Stores up to this size in bytes are checked before they are opened ([`crate::store::pages`]), larger ones by
+    /// [`crate::Ledger::check_large_files`]. The vote store is always checked before it is opened.
+    pub check_bytes: u64,
+    pub genesis: GenesisBlock,
+    pub registry: Arc<dyn FamilyRegistry>,
+}

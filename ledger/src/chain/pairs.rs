@@ -1,0 +1,40 @@
+//! When the next pair of block and receipts files begins.
+//!
+//! The block store decides, and the receipt store follows as soon as it reaches the end of a closed block file. So a
+//! commit, the recovery from a crash and a rebuild all close receipts files in the same way.
+
+use super::Ledger;
+use crate::place::Head;
+use crate::reader::CommittedStores;
+use crate::store::{FileName, StoreError};
+
+impl Ledger {
+    /// Begins the next pair if a file of the current one has reached its size. Call it between two writes.
+    pub(super) fn close_full_pair(&self) -> Result<(), StoreError> {
+        let CommittedStores { block, receipts, .. } = &*self.committed;
+        self.align_receipts()?;
+        let bytes = block.newest().bytes().max(receipts.newest().bytes());
+        let last = block.last();
+        if self.file_bytes == 0 || bytes < self.file_bytes || last.name.number == FileName::LAST_NUMBER {
+            return Ok(());
+        }
+        // A closed file has at least one block. After a failed commit the block file may be ahead of the ledger, and
+        // another attempt must write those blocks to the same file.
+        let head = last.head()?;
+        if head.height >= last.first_height && head == self.head() {
+            block.begin_next()?;
+        }
+        self.align_receipts()
+    }
+
+    /// Closes the receipts file if it is complete and its block file is closed.
+    pub(super) fn align_receipts(&self) -> Result<(), StoreError> {
+        let CommittedStores { block, receipts, .. } = &*self.committed;
+        if receipts.count() < block.count()
+            && Head::of(receipts.newest())? == Some(block.get(receipts.count() - 1).head()?)
+        {
+            receipts.begin_next()?;
+        }
+        Ok(())
+    }
+}

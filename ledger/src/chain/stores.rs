@@ -1,0 +1,114 @@
+//! Opens the stores of a data directory for a running node.
+
+use std::path::Path;
+
+use ledger_types::Lineage;
+
+use super::{LedgerError, OpenOptions, pages};
+use crate::memory;
+use crate::reader::CommittedStores;
+use crate::state::Top;
+use crate::store::{
+    ConsensusFile, Durability, File, FileKind, FileLock, FileName, NumberedStore, StoreError, lineage, schema,
+};
+
+/// Opens the four stores and checks that they belong to the network. Removes nothing before the block store, from
+/// which the rest can be rebuilt, is known to be complete.
+pub(super) fn open_stores(
+    directory: &Path,
+    lock: FileLock,
+    options: &OpenOptions,
+) -> Result<(CommittedStores, ConsensusFile), LedgerError> {
+    let network_id = options.genesis.lineage.current();
+    let check = |kind| pages::check_before_opening(directory, kind, options.check_bytes);
+    let opener = |kind| move |path: &Path| open_file(path, kind, options.map_bytes);
+    let open_first = |kind| opener(kind)(&FileName::first(kind).path_in(directory));
+    check(FileKind::Block)?;
+    let mut block = NumberedStore::open_blocks(directory, &opener(FileKind::Block))?;
+    lineage::begin(block.newest(), &options.genesis.lineage)?;
+    check_lineage(block.newest(), &options.genesis.lineage)?;
+    if options.rebuild {
+        schema::check_meta(block.newest(), FileKind::Block, network_id)?;
+        remove_derived(directory)
+            .map_err(|source| LedgerError::Directory { path: directory.to_owned(), source })?;
+        open_first(FileKind::Receipts)?;
+    }
+    [FileKind::Merkle, FileKind::Receipts, FileKind::Consensus].into_iter().try_for_each(check)?;
+    let (consensus, _) = ConsensusFile::new(open_first(FileKind::Consensus)?, network_id)?;
+    let mut receipts = NumberedStore::open_receipts(&block, &opener(FileKind::Receipts))?;
+    let merkle = open_first(FileKind::Merkle)?;
+    schema::check_meta(block.newest(), FileKind::Block, network_id)?;
+    schema::check_meta(receipts.newest(), FileKind::Receipts, network_id)?;
+    schema::check_meta(&merkle, FileKind::Merkle, network_id)?;
+    block.recover()?;
+    receipts.recover()?;
+    let (head, epoch, recent) = Default::default();
+    let top = Top::within(memory::limit_bytes());
+    Ok((CommittedStores { block, receipts, merkle, head, epoch, recent, top, _lock: lock }, consensus))
+}
+
+fn open_file(path: &Path, kind: FileKind, map_bytes: usize) -> Result<File, StoreError> {
+    let durability = match kind {
+        // The block store is synced on every commit too; otherwise a power loss could leave receipts or state ahead of
+        // it.
+        FileKind::Consensus | FileKind::Block => Durability::EveryCommit,
+        FileKind::Merkle | FileKind::Receipts => Durability::UntilSync,
+    };
+    File::open_growing(path, durability, map_bytes)
+}
+
+/// Checks that the block store has exactly the rollbacks of the network file.
+pub(crate) fn check_lineage(blocks: &File, expected: &Lineage) -> Result<(), LedgerError> {
+    let stored = match lineage::read(blocks)? {
+        Some(stored) => stored,
+        // A new file gets its ids from the network file.
+        None if blocks.read()?.is_empty()? => return Ok(()),
+        None => expected.first().into(),
+    };
+    let next_of = |longer: &Lineage, shorter: &Lineage| longer.rollbacks()[shorter.rollbacks().len()];
+    match (stored.is_begin_of(expected), expected.is_begin_of(&stored)) {
+        (true, true) => Ok(()),
+        (true, false) => Err(LedgerError::NotRolledBack { rollback: Box::new(next_of(expected, &stored).0) }),
+        (false, true) => {
+            let (rollback, network_id) = next_of(&stored, expected);
+            Err(LedgerError::RolledBack { rollback: Box::new(rollback), network_id })
+        }
+        (false, false) => {
+            let found = stored.current();
+            let expected = expected.current();
+            Err(StoreError::OtherNetwork { file: blocks.name().to_owned(), found, expected }.into())
+        }
+    }
+}
+
+/// Removes the files that can be rebuilt from the blocks. They may be damaged, so they are not even opened.
+/// The state goes first, so that after a crash the node asks for the rebuild again.
+fn remove_derived(directory: &Path) -> std::io::Result<()> {
+    FileName::first(FileKind::Merkle).remove_from(directory)?;
+    let mut receipts =
+        FileName::all_in(directory)?.into_iter().filter(|name| name.kind == FileKind::Receipts);
+    receipts.try_for_each(|name| name.remove_from(directory))
+}
+
+/// Requires that all four stores exist. With `rebuild`, state and receipts may be missing.
+pub(super) fn check_presence(directory: &Path, options: &OpenOptions) -> Result<(), LedgerError> {
+    let refuse = |missing: FileKind, advice| {
+        let present =
+            FileName::any_in(directory).map_or("a broken symbolic link".to_owned(), |name| name.to_string());
+        Err(LedgerError::Missing { missing: missing.file_name(), present, advice })
+    };
+    for kind in FileName::missing_stores(directory) {
+        match kind {
+            FileKind::Merkle | FileKind::Receipts if options.rebuild => {}
+            FileKind::Merkle | FileKind::Receipts => {
+                return refuse(kind, "`dgt start --rebuild` rebuilds it from the blocks");
+            }
+            FileKind::Block => return refuse(kind, "restore it from a backup"),
+            FileKind::Consensus => {
+                let advice = "without it this node cannot know how it voted; restore it from a backup";
+                return refuse(kind, advice);
+            }
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,65 @@
+//! Split block Bloom filters as defined by Apache Parquet (parquet-format, `BloomFilter.md`): an id sets one bit in
+//! each of the eight words of one block.
+
+use std::hash::{BuildHasher as _, RandomState};
+
+use siphasher::sip::SipHasher13;
+
+pub(super) type BloomBlock = [u32; 8];
+pub(super) const BLOCK_BITS: usize = 256;
+
+/// The odd constants of the Parquet format, one for each word of a block.
+const MULTIPLIERS: BloomBlock =
+    [0x47b6_137b, 0x4497_4d91, 0x8824_ad5b, 0xa2b7_289d, 0x7054_95c7, 0x2df1_424b, 0x9efc_4947, 0x5c6b_fb31];
+
+/// The hash of a record's key. It is computed once, however many filters are asked.
+#[derive(Clone, Copy)]
+pub(in crate::store) struct Fingerprint(u64);
+
+impl Fingerprint {
+    pub(in crate::store) fn of(key: &[u8]) -> Self {
+        Self(SipHasher13::new().hash(key))
+    }
+}
+
+/// A random number of each filter, so that clients cannot choose ids that fill one block.
+#[derive(Clone, Copy)]
+pub(super) struct FilterSeed(pub(super) u64);
+
+impl Default for FilterSeed {
+    fn default() -> Self {
+        Self(RandomState::new().hash_one(()))
+    }
+}
+
+/// The position of an id in one filter.
+#[derive(Clone, Copy)]
+pub(super) struct BloomHash(u64);
+
+impl BloomHash {
+    /// Mixes both numbers with the finalizer of SplitMix64.
+    pub(super) fn of(id: Fingerprint, seed: FilterSeed) -> Self {
+        let hash = id.0 ^ seed.0;
+        let hash = (hash ^ (hash >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+        let hash = (hash ^ (hash >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
+        Self(hash ^ (hash >> 31))
+    }
+
+    /// The index of the id's block: the hash, scaled to the number of blocks.
+    pub(super) fn block_among(self, blocks: usize) -> usize {
+        ((u128::from(self.0) * blocks as u128) >> 64) as usize
+    }
+
+    pub(super) fn add_to(self, block: &mut BloomBlock) {
+        block.iter_mut().zip(self.bits()).for_each(|(word, bit)| *word |= bit);
+    }
+
+    /// Has no branches, so that the processor can fetch the blocks of many filters at once.
+    pub(super) fn is_in(self, block: &BloomBlock) -> bool {
+        block.iter().zip(self.bits()).fold(0, |missing, (word, bit)| missing | (bit & !word)) == 0
+    }
+
+    fn bits(self) -> BloomBlock {
+        MULTIPLIERS.map(|multiplier| 1 << ((self.0 as u32).wrapping_mul(multiplier) >> 27))
+    }
+}

@@ -1,0 +1,74 @@
+//! The filter of a file that is still being written. It exists only in memory.
+
+use super::bloom::{BLOCK_BITS, BloomBlock, BloomHash, FilterSeed, Fingerprint};
+
+/// Bits per id. About one of 200 unknown ids is reported as present.
+const BITS: usize = 12;
+/// The number of blocks in the first part (half a megabyte). Each further part has four times as many.
+const FIRST_BLOCKS: usize = 1 << 14;
+/// The maximum number of blocks of a part, 128 MiB. Once such a part is full, further ids only raise the
+/// false positive rate.
+const MOST_BLOCKS: usize = 1 << 22;
+
+/// Takes 1.5 bytes per id, up to four times as much just after it grew, and never more than 171 MiB.
+#[derive(Default)]
+pub(in crate::store) struct GrowingFilter {
+    seed: FilterSeed,
+    parts: Vec<Part>,
+}
+
+/// A filter of fixed size. Bloom filters cannot grow, so a full one is followed by a larger one.
+struct Part {
+    blocks: Vec<BloomBlock>,
+    /// The remaining capacity, in ids.
+    room: usize,
+}
+
+impl Part {
+    fn of(blocks: usize) -> Self {
+        Self { blocks: vec![[0; 8]; blocks], room: blocks * BLOCK_BITS / BITS }
+    }
+}
+
+impl GrowingFilter {
+    pub(in crate::store) fn add(&mut self, id: Fingerprint) {
+        let blocks = match self.parts.last() {
+            Some(part) if part.room > 0 || part.blocks.len() == MOST_BLOCKS => None,
+            Some(part) => Some(4 * part.blocks.len()),
+            None => Some(FIRST_BLOCKS),
+        };
+        self.parts.extend(blocks.map(Part::of));
+        if let Some(part) = self.parts.last_mut() {
+            part.room = part.room.saturating_sub(1);
+            let hash = BloomHash::of(id, self.seed);
+            let at = hash.block_among(part.blocks.len());
+            hash.add_to(&mut part.blocks[at]);
+        }
+    }
+
+    /// Never `false` for an id that was added.
+    pub(in crate::store) fn may_have(&self, id: Fingerprint) -> bool {
+        let hash = BloomHash::of(id, self.seed);
+        self.parts.iter().any(|part| hash.is_in(&part.blocks[hash.block_among(part.blocks.len())]))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{BITS, BLOCK_BITS, FIRST_BLOCKS, Fingerprint, GrowingFilter};
+
+    #[test]
+    fn all_added_ids_are_found_and_few_others() {
+        let id = |number: usize| Fingerprint::of(&number.to_be_bytes());
+        // Enough ids to overflow the first two parts.
+        let count = FIRST_BLOCKS * BLOCK_BITS / BITS * 5 + 2;
+        let mut filter = GrowingFilter::default();
+        assert!(!filter.may_have(id(0)));
+        (0..count).for_each(|number| filter.add(id(number)));
+        assert_eq!(filter.parts.len(), 3);
+        assert!((0..count).all(|number| filter.may_have(id(number))));
+        let others = 100_000;
+        let wrong = (count..count + others).filter(|number| filter.may_have(id(*number))).count();
+        assert!(wrong < others / 50, "{wrong} of {others}");
+    }
+}

@@ -1,0 +1,187 @@
+//! The filter of a closed file, stored beside it (`ledger/FORMAT.md`).
+//!
+//! A false negative would let a transaction be committed twice. So the header names the file that the filter was made
+//! from, and the seal of each page covers the header and the page's number. A page that cannot be read or does not
+//! match its seal counts as containing every id.
+
+use std::fs;
+use std::io::{self, Write as _};
+use std::os::unix::fs::FileExt as _;
+use std::path::Path;
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use ledger_types::Hash;
+
+use super::bloom::{BLOCK_BITS, BloomBlock, BloomHash, FilterSeed, Fingerprint};
+use crate::durable::TempFile;
+
+/// Bits per id. About one of 5,000 unknown ids is reported as present, since the errors of up to 255 filters add up.
+const BITS: usize = 24;
+const MAGIC: &[u8; 8] = b"dgt-ids1";
+const HEADER_BYTES: usize = MAGIC.len() + 32 + 8 + 8;
+const PAGE_BLOCKS: usize = 128;
+const PAGE_BYTES: usize = size_of::<FilterPage>();
+const SEALED_PAGE_BYTES: usize = PAGE_BYTES + 4;
+
+type FilterPage = [BloomBlock; PAGE_BLOCKS];
+const EMPTY_PAGE: FilterPage = [[0; 8]; PAGE_BLOCKS];
+
+struct FilterHeader {
+    /// The identity of the closed file.
+    identity: Hash,
+    pages: usize,
+    seed: FilterSeed,
+}
+
+impl FilterHeader {
+    fn encode(&self) -> Vec<u8> {
+        [&MAGIC[..], &self.identity.0, &(self.pages as u64).to_be_bytes(), &self.seed.0.to_be_bytes()]
+            .concat()
+    }
+
+    fn seal(&self, number: usize, page: &[u8]) -> [u8; 4] {
+        let mut hasher = crc32fast::Hasher::new();
+        hasher.update(&self.encode());
+        hasher.update(&(number as u64).to_be_bytes());
+        hasher.update(page);
+        hasher.finalize().to_be_bytes()
+    }
+
+    /// An id's hash, its page, and its block in the page.
+    fn locate(&self, id: Fingerprint) -> (BloomHash, usize, usize) {
+        let hash = BloomHash::of(id, self.seed);
+        let block = hash.block_among(self.pages * PAGE_BLOCKS);
+        (hash, block / PAGE_BLOCKS, block % PAGE_BLOCKS)
+    }
+}
+
+fn offset_of(page: usize) -> u64 {
+    (HEADER_BYTES + page * SEALED_PAGE_BYTES) as u64
+}
+
+pub(in crate::store) struct StoredFilter {
+    file: fs::File,
+    header: FilterHeader,
+    /// These first pages stay in memory once they are read. The others are read each time.
+    cache: Vec<OnceLock<Box<FilterPage>>>,
+    is_damaged: AtomicBool,
+}
+
+impl StoredFilter {
+    /// Reads only the header. `None` unless this is the filter of the file with this identity.
+    pub(in crate::store) fn open(path: &Path, identity: Hash, cache_bytes: usize) -> Option<Self> {
+        let file = fs::File::open(path).ok()?;
+        let mut found = [0; HEADER_BYTES];
+        file.read_exact_at(&mut found, 0).ok()?;
+        let pages = (file.metadata().ok()?.len() as usize).checked_sub(HEADER_BYTES)? / SEALED_PAGE_BYTES;
+        let header =
+            FilterHeader { identity, pages, seed: FilterSeed(u64::from_be_bytes(*found.last_chunk()?)) };
+        (header.encode() == found).then(|| {
+            let cache = vec![OnceLock::new(); pages.min(cache_bytes / PAGE_BYTES)];
+            Self { file, header, cache, is_damaged: AtomicBool::new(false) }
+        })
+    }
+
+    pub(in crate::store) fn cache_bytes(&self) -> usize {
+        self.cache.len() * PAGE_BYTES
+    }
+
+    /// Whether a damaged page has been found so far.
+    pub(in crate::store) fn is_damaged(&self) -> bool {
+        self.is_damaged.load(Ordering::Relaxed)
+    }
+
+    /// Never `false` for an id of the closed file.
+    pub(in crate::store) fn may_have(&self, id: Fingerprint) -> bool {
+        let (hash, page, block) = self.header.locate(id);
+        self.with_page(page, |page| hash.is_in(&page[block])).unwrap_or(true)
+    }
+
+    /// Fills the cache in the order of the file, which is faster than the random order of lookups.
+    pub(in crate::store) fn preload(&self, go_on: &dyn Fn() -> bool) {
+        for number in (0..self.cache.len()).take_while(|_| go_on()) {
+            self.with_page(number, |_| ());
+        }
+    }
+
+    fn with_page<T>(&self, number: usize, read: impl FnOnce(&FilterPage) -> T) -> Option<T> {
+        let slot = self.cache.get(number);
+        if let Some(page) = slot.and_then(OnceLock::get) {
+            return Some(read(page));
+        }
+        let page = self.read_page(number)?;
+        Some(match slot {
+            Some(slot) => read(slot.get_or_init(|| page)),
+            None => read(&page),
+        })
+    }
+
+    #[cold]
+    fn read_page(&self, number: usize) -> Option<Box<FilterPage>> {
+        let mut sealed = [0; SEALED_PAGE_BYTES];
+        let read = self.file.read_exact_at(&mut sealed, offset_of(number));
+        let (bytes, seal) = sealed.split_at(PAGE_BYTES);
+        if read.is_err() || seal != self.header.seal(number, bytes) {
+            self.is_damaged.store(true, Ordering::Relaxed);
+            return None;
+        }
+        let mut page = Box::new(EMPTY_PAGE);
+        for (word, bytes) in page.as_flattened_mut().iter_mut().zip(bytes.as_chunks().0) {
+            *word = u32::from_be_bytes(*bytes);
+        }
+        Some(page)
+    }
+}
+
+/// Writes a filter with bounded memory: each pass over all ids fills the next window of pages.
+pub(in crate::store) struct FilterWriter {
+    file: TempFile,
+    header: FilterHeader,
+    written_pages: usize,
+    window: Vec<FilterPage>,
+}
+
+impl FilterWriter {
+    pub(in crate::store) fn create(
+        path: &Path,
+        identity: Hash,
+        ids: usize,
+        window_bytes: usize,
+    ) -> io::Result<Self> {
+        let pages = ids * BITS / (PAGE_BLOCKS * BLOCK_BITS) + 1;
+        let header = FilterHeader { identity, pages, seed: FilterSeed::default() };
+        let mut file = TempFile::create(path, 0o600)?;
+        file.write_all(&header.encode())?;
+        let window = vec![EMPTY_PAGE; (window_bytes / PAGE_BYTES).clamp(1, pages)];
+        Ok(Self { file, header, written_pages: 0, window })
+    }
+
+    /// The size of the complete file.
+    pub(in crate::store) fn bytes(&self) -> u64 {
+        offset_of(self.header.pages)
+    }
+
+    pub(in crate::store) fn add(&mut self, id: Fingerprint) {
+        let (hash, page, block) = self.header.locate(id);
+        if let Some(page) = page.checked_sub(self.written_pages).and_then(|at| self.window.get_mut(at)) {
+            hash.add_to(&mut page[block]);
+        }
+    }
+
+    /// Call it after all ids were added. Publishes the filter, or returns the writer if it needs another pass.
+    pub(in crate::store) fn end_pass(mut self) -> io::Result<Option<Self>> {
+        for page in &mut self.window {
+            let mut bytes: Vec<u8> = page.as_flattened().iter().flat_map(|word| word.to_be_bytes()).collect();
+            bytes.extend(self.header.seal(self.written_pages, &bytes));
+            self.file.write_all(&bytes)?;
+            self.written_pages += 1;
+            *page = EMPTY_PAGE;
+        }
+        self.window.truncate(self.header.pages - self.written_pages);
+        if self.window.is_empty() { self.file.publish().map(|()| None) } else { Ok(Some(self)) }
+    }
+}
+
+#[cfg(test)]
+mod tests;

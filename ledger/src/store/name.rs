@@ -1,0 +1,142 @@
+//! The names of the files in a data directory.
+
+use std::path::{Path, PathBuf};
+use std::{fmt, fs, io};
+
+use crate::durable::{sync_folder, unless_missing};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[repr(u8)]
+pub enum FileKind {
+    /// The block store: committed blocks.
+    Block = 1,
+    /// The state store: the authenticated global state.
+    Merkle = 2,
+    /// The receipt store: receipts and rejections.
+    Receipts = 3,
+    /// The vote store: this node's votes, certificates, and bodies of blocks that are not committed yet.
+    Consensus = 4,
+}
+
+impl FileKind {
+    /// All four, in the order in which they are opened.
+    pub const ALL: [Self; 4] = [Self::Block, Self::Merkle, Self::Receipts, Self::Consensus];
+
+    /// Whether the store continues in further files.
+    pub fn is_numbered(self) -> bool {
+        matches!(self, Self::Block | Self::Receipts)
+    }
+
+    /// The name of the store's first file.
+    pub fn file_name(self) -> &'static str {
+        match self {
+            Self::Block => "block-01.lmdb",
+            Self::Merkle => "merkle-01.lmdb",
+            Self::Receipts => "txn-receipts-01.lmdb",
+            Self::Consensus => "pbft_consensus-01.lmdb",
+        }
+    }
+}
+
+/// The name of an LMDB file, such as `block-02.lmdb`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct FileName {
+    pub kind: FileKind,
+    /// From 1. Only block and receipts files have higher numbers.
+    pub number: u16,
+}
+
+impl FileName {
+    /// The files with this number are never closed.
+    pub const LAST_NUMBER: u16 = 256;
+
+    pub fn first(kind: FileKind) -> Self {
+        Self { kind, number: 1 }
+    }
+
+    pub fn next(self) -> Self {
+        Self { number: self.number + 1, ..self }
+    }
+
+    /// Accepts only the names that dgt gives to its files.
+    pub fn parse(text: &str) -> Option<Self> {
+        let number = text.strip_suffix(".lmdb")?.rsplit_once('-')?.1.parse().ok()?;
+        let mut names = FileKind::ALL.into_iter().map(|kind| Self { kind, number });
+        let name = names.find(|name| name.to_string() == text)?;
+        let last = if name.kind.is_numbered() { Self::LAST_NUMBER } else { 1 };
+        (1..=last).contains(&number).then_some(name)
+    }
+
+    /// The files in a directory, sorted, including symbolic links whose target is missing.
+    pub fn all_in(directory: &Path) -> io::Result<Vec<Self>> {
+        let mut names = Vec::new();
+        for entry in fs::read_dir(directory)? {
+            names.extend(entry?.file_name().to_str().and_then(Self::parse));
+        }
+        names.sort_unstable();
+        Ok(names)
+    }
+
+    /// The first file that exists in a directory.
+    pub fn any_in(directory: &Path) -> Option<Self> {
+        Self::all_in(directory).ok()?.into_iter().find(|name| name.path_in(directory).exists())
+    }
+
+    /// The file of a store with the highest number, or the name of its first file if none is found.
+    pub fn newest_in(directory: &Path, kind: FileKind) -> Self {
+        let names = Self::all_in(directory).unwrap_or_default();
+        names.into_iter().rfind(|name| name.kind == kind).unwrap_or(Self::first(kind))
+    }
+
+    /// Whether a directory has files of a second or later pair.
+    pub fn has_later_pairs(directory: &Path) -> bool {
+        Self::all_in(directory).is_ok_and(|names| names.iter().any(|name| name.number > 1))
+    }
+
+    /// The stores that have no file in a directory. If there are several pairs, their stores are left out: opening
+    /// them reports a missing file with its heights.
+    pub fn missing_stores(directory: &Path) -> Vec<FileKind> {
+        let has_later_pairs = Self::has_later_pairs(directory);
+        let kinds = FileKind::ALL.into_iter().filter(|kind| !(has_later_pairs && kind.is_numbered()));
+        kinds.filter(|kind| !Self::first(*kind).path_in(directory).exists()).collect()
+    }
+
+    pub fn path_in(self, directory: &Path) -> PathBuf {
+        directory.join(self.to_string())
+    }
+
+    pub fn filter_in(self, directory: &Path) -> PathBuf {
+        self.path_in(directory).with_extension("filter")
+    }
+
+    /// Durably removes the file and its filter, if they exist. The target of a symbolic link stays, since it may be
+    /// somebody's archive.
+    pub fn remove_from(self, directory: &Path) -> io::Result<()> {
+        unless_missing(fs::remove_file(self.filter_in(directory)))?;
+        unless_missing(fs::remove_file(self.path_in(directory)))?;
+        sync_folder(directory)
+    }
+}
+
+impl fmt::Display for FileName {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let stem = self.kind.file_name().trim_end_matches("01.lmdb");
+        f.pad(&format!("{stem}{:02}.lmdb", self.number))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::FileName;
+
+    #[test]
+    fn each_file_has_exactly_one_name() {
+        for name in ["block-01.lmdb", "txn-receipts-12.lmdb", "block-256.lmdb", "merkle-01.lmdb"] {
+            assert_eq!(FileName::parse(name).unwrap().to_string(), name);
+        }
+        for stem in ["block-2", "block-002", "block-+2", "block-00", "block-257", "merkle-02", "../block-01"]
+        {
+            assert_eq!(FileName::parse(&format!("{stem}.lmdb")), None, "{stem}");
+        }
+    }
+}

@@ -1,0 +1,148 @@
+//! Finds records by id, with a filter for each file. A file without a usable filter is searched, so filters affect only
+//! speed.
+
+use std::io::ErrorKind;
+use std::sync::{Arc, LazyLock};
+
+use bytes::Bytes;
+use data_encoding::HEXLOWER;
+
+use super::{NumberedFile, NumberedStore};
+use crate::memory;
+use crate::store::filter::{FileIds, FilterWriter, Fingerprint, GrowingFilter, StoredFilter};
+use crate::store::{File, RESERVE_BYTES, StoreError, free_bytes};
+
+/// The memory in which a store may keep the filters of its closed files: a quarter of what is available.
+static CACHE_BYTES: LazyLock<usize> = LazyLock::new(|| memory::limit_bytes().unwrap_or(1 << 30) as usize / 4);
+
+impl NumberedStore {
+    /// The newest record with a key that is an id, and the file that has it.
+    pub(crate) fn find(&self, key: &[u8]) -> Result<Option<(&File, Bytes)>, StoreError> {
+        for file in self.candidates(key) {
+            if let Some(value) = file.read()?.get_copy(key)? {
+                return Ok(Some((file, value)));
+            }
+        }
+        Ok(None)
+    }
+
+    /// The files that may have an id, newest first.
+    pub(crate) fn candidates(&self, key: &[u8]) -> Vec<&File> {
+        debug_assert!(self.kind.is_id(key), "filters contain only ids");
+        let id = Fingerprint::of(key);
+        let filters = self.ids.read();
+        let found = filters.iter().enumerate().rev().filter(|(_, filter)| filter.may_have(id));
+        found.map(|(index, _)| &self.get(index).file).collect()
+    }
+
+    /// Completes the filter of the newest file, and reads the stored filters ahead. The file may be written or closed
+    /// meanwhile.
+    pub(crate) fn load_ids(&self, go_on: &dyn Fn() -> bool) -> Result<(), StoreError> {
+        let index = self.count() - 1;
+        if matches!(self.ids.read()[index], FileIds::InMemory { older: None, .. }) {
+            // Fill a separate filter, without holding the lock: this thread may have a low priority.
+            let mut loaded = GrowingFilter::default();
+            self.get(index).for_each_id(go_on, |key| loaded.add(Fingerprint::of(key)))?;
+            if let FileIds::InMemory { older, .. } = &mut self.ids.write()[index] {
+                *older = Some(loaded);
+            }
+        }
+        (0..index).filter_map(|index| self.stored_filter(index)).for_each(|filter| filter.preload(go_on));
+        Ok(())
+    }
+
+    /// Writes a filter for each closed file that has no intact one.
+    pub(crate) fn store_filters(&self, go_on: &dyn Fn() -> bool) -> Result<(), StoreError> {
+        for index in (0..self.count() - 1).filter(|index| self.stored_filter(*index).is_none()) {
+            let closed = self.get(index);
+            self.write_filter(closed, go_on)?;
+            if !self.open_filter(index)? {
+                return Err(StoreError::NoFilter {
+                    name: closed.name,
+                    source: ErrorKind::InvalidData.into(),
+                });
+            }
+            tracing::info!(file = closed.file.name(), "checked, and its filter stored");
+        }
+        Ok(())
+    }
+
+    /// Checks that no stored filter lacks an id. Only a filter with forged seals can.
+    pub(crate) fn check_filters(&self) -> Result<(), StoreError> {
+        for (index, closed) in self.closed().enumerate() {
+            let Some(filter) = self.stored_filter(index) else { continue };
+            let mut lacking = None;
+            closed.for_each_id(&|| true, |key| {
+                if !filter.may_have(Fingerprint::of(key)) {
+                    lacking.get_or_insert_with(|| HEXLOWER.encode(key));
+                }
+            })?;
+            if let Some(key) = lacking {
+                let path = closed.name.filter_in(&self.directory);
+                let reason = "the filter lacks this id; delete the filter, and the next start rebuilds it";
+                return Err(StoreError::damaged(&path.to_string_lossy(), key, reason));
+            }
+        }
+        Ok(())
+    }
+
+    pub(super) fn open_filters(&self) -> Result<(), StoreError> {
+        (0..self.count() - 1).try_for_each(|index| self.open_filter(index).map(drop))
+    }
+
+    fn stored_filter(&self, index: usize) -> Option<Arc<StoredFilter>> {
+        self.ids.read()[index].stored()
+    }
+
+    /// Returns whether the closed file has a filter.
+    fn open_filter(&self, index: usize) -> Result<bool, StoreError> {
+        let closed = self.get(index);
+        let used =
+            self.ids.read().iter().filter_map(FileIds::stored).map(|filter| filter.cache_bytes()).sum();
+        let path = closed.name.filter_in(&self.directory);
+        let Some(filter) = StoredFilter::open(&path, closed.identity()?, CACHE_BYTES.saturating_sub(used))
+        else {
+            return Ok(false);
+        };
+        // Freeing a large filter takes time, so it is dropped after the lock is released.
+        let _replaced = std::mem::replace(&mut self.ids.write()[index], FileIds::Stored(Arc::new(filter)));
+        Ok(true)
+    }
+
+    fn write_filter(&self, closed: &NumberedFile, go_on: &dyn Fn() -> bool) -> Result<(), StoreError> {
+        // This walk checks all pages. A damaged one could hide ids from the filter, even after the file is restored.
+        let mut ids = 0;
+        closed.file.hold()?.for_each_stored(|key, _| {
+            ids += usize::from(self.kind.is_id(key));
+            closed.file.unless_stopped(go_on)
+        })?;
+        let failed = |source| StoreError::NoFilter { name: closed.name, source };
+        let path = closed.name.filter_in(&self.directory);
+        let writer =
+            FilterWriter::create(&path, closed.identity()?, ids, *CACHE_BYTES / 2).map_err(failed)?;
+        if free_bytes(&self.directory).map_err(failed)? < writer.bytes() + RESERVE_BYTES {
+            return Err(failed(ErrorKind::StorageFull.into()));
+        }
+        let mut next_pass = Some(writer);
+        while let Some(mut writer) = next_pass {
+            closed.for_each_id(go_on, |key| writer.add(Fingerprint::of(key)))?;
+            next_pass = writer.end_pass().map_err(failed)?;
+        }
+        Ok(())
+    }
+}
+
+impl NumberedFile {
+    fn for_each_id(&self, go_on: &dyn Fn() -> bool, mut visit: impl FnMut(&[u8])) -> Result<(), StoreError> {
+        for tag in self.name.kind.id_tags() {
+            // Use a separate snapshot for each key range, since a snapshot keeps old pages alive.
+            for first in 0..=u8::MAX {
+                self.file.read()?.for_each(&[*tag, first], |key, _| {
+                    visit(key);
+                    self.file.unless_stopped(go_on)
+                })?;
+            }
+        }
+        Ok(())
+    }
+}

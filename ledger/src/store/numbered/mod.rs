@@ -1,0 +1,112 @@
+//! The block store and the receipt store, each a series of numbered files.
+//!
+//! A file has the records that were written at a range of heights. Only the newest file is written; the others are
+//! closed. The store's content is the union of its files, in which the newest record of a key wins. This is exactly
+//! what a single file would contain.
+//!
+//! One rule decides every crash: **a store ends with its first file that is not closed.** Beginning the next file and
+//! rolling back into an earlier one therefore each take effect with a single LMDB transaction, the one that changes
+//! this mark. Files behind the end are leftovers, which readers ignore and the next start removes.
+
+mod ids;
+mod merge;
+mod open;
+#[cfg(test)]
+mod tests;
+mod write;
+
+use std::path::PathBuf;
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use ledger_types::hash::sha256;
+use ledger_types::{Block, Hash};
+use parking_lot::RwLock;
+
+use super::blocks::read_block;
+use super::filter::FileIds;
+use super::{File, FileKind, FileName, StoreError, schema};
+use crate::place::Head;
+
+pub(crate) struct NumberedStore {
+    directory: PathBuf,
+    kind: FileKind,
+    /// The first `count` slots are filled. A file never moves and stays mapped, so snapshots of it remain valid while
+    /// it is being closed, and nobody waits for them.
+    slots: Vec<OnceLock<Box<NumberedFile>>>,
+    count: AtomicUsize,
+    /// The filter of each file.
+    ids: RwLock<Vec<FileIds>>,
+    leftovers: Vec<FileName>,
+}
+
+pub(crate) struct NumberedFile {
+    pub(crate) name: FileName,
+    pub(crate) file: File,
+    pub(crate) first_height: u64,
+}
+
+impl NumberedStore {
+    pub(crate) fn count(&self) -> usize {
+        self.count.load(Ordering::Acquire)
+    }
+
+    /// The file with the number `index + 1`.
+    pub(crate) fn get(&self, index: usize) -> &NumberedFile {
+        self.slots[index].get().expect("invariant: a file is stored before it is counted")
+    }
+
+    /// All files, oldest first.
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &NumberedFile> {
+        (0..self.count()).map(|index| self.get(index))
+    }
+
+    pub(crate) fn closed(&self) -> impl Iterator<Item = &NumberedFile> {
+        self.iter().take(self.count() - 1)
+    }
+
+    pub(crate) fn last(&self) -> &NumberedFile {
+        self.get(self.count() - 1)
+    }
+
+    /// The file that is being written. It has the store's head, and all its rollbacks and epochs.
+    pub(crate) fn newest(&self) -> &File {
+        &self.last().file
+    }
+
+    /// The index of the file with the records that are written at a height.
+    pub(crate) fn index_at(&self, height: u64) -> usize {
+        let later = &self.slots[1..self.count()];
+        later.partition_point(|slot| slot.get().is_some_and(|file| file.first_height <= height))
+    }
+
+    pub(crate) fn at(&self, height: u64) -> &File {
+        &self.get(self.index_at(height)).file
+    }
+
+    /// Reads a block from the block store.
+    pub(crate) fn read_block(&self, height: u64) -> Result<Block, StoreError> {
+        read_block(self.at(height), height)
+    }
+
+    /// Only the opener and the single writer call this.
+    fn push(&self, file: NumberedFile, ids: FileIds) {
+        let index = self.count();
+        assert!(self.slots[index].set(Box::new(file)).is_ok(), "invariant: a store has one writer");
+        self.ids.write().push(ids);
+        self.count.store(index + 1, Ordering::Release);
+    }
+}
+
+impl NumberedFile {
+    pub(crate) fn head(&self) -> Result<Head, StoreError> {
+        Head::of(&self.file)?.ok_or_else(|| StoreError::damaged(self.file.name(), "head", "missing"))
+    }
+
+    /// Identifies the records of a closed file. They follow from its heights, the chain, and the network's rollbacks.
+    pub(crate) fn identity(&self) -> Result<Hash, StoreError> {
+        let kind = self.name.kind;
+        let network_id = schema::network_of(&self.file, kind)?;
+        Ok(sha256(&[&[kind as u8], &network_id.0, &self.first_height.to_be_bytes(), &self.head()?.id.0]))
+    }
+}

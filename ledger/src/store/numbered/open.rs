@@ -1,0 +1,174 @@
+//! Opens the files of a store and checks that they fit together. This reads only a few pages of each closed file, and
+//! writes nothing.
+
+use std::path::Path;
+use std::sync::OnceLock;
+
+use ledger_types::NetworkId;
+
+use super::{NumberedFile, NumberedStore};
+use crate::place::Head;
+use crate::store::blocks::first_header;
+use crate::store::filter::FileIds;
+use crate::store::{File, FileKind, FileName, StoreError, existing_files, lineage, schema};
+
+/// Opens the file of a store that is not closed.
+type OpenNewest<'a> = &'a dyn Fn(&Path) -> Result<File, StoreError>;
+
+impl NumberedStore {
+    pub(crate) fn open_blocks(directory: &Path, open: OpenNewest<'_>) -> Result<Self, StoreError> {
+        let last_height = |missing: FileName| {
+            let next = File::open_closed(&missing.next().path_in(directory)).ok()?;
+            match first_header(&next).ok()? {
+                Some(first) => first.height.checked_sub(1),
+                None => Some(Head::of(&next).ok()??.height),
+            }
+        };
+        let blocks = Self::open(directory, FileKind::Block, open, &last_height)?;
+        for (closed, next) in blocks.iter().zip(blocks.iter().skip(1)) {
+            check_continues(closed, next)?;
+        }
+        blocks.check_networks(&blocks)?;
+        Ok(blocks)
+    }
+
+    /// The receipt store may be behind the blocks, and may then have fewer files.
+    pub(crate) fn open_receipts(blocks: &Self, open: OpenNewest<'_>) -> Result<Self, StoreError> {
+        let last_height = |missing: FileName| {
+            let partner = blocks.iter().find(|partner| partner.name.number == missing.number)?;
+            Some(partner.head().ok()?.height)
+        };
+        let receipts = Self::open(&blocks.directory, FileKind::Receipts, open, &last_height)?;
+        receipts.check_networks(blocks)?;
+        (0..receipts.count()).try_for_each(|index| receipts.check_pair(blocks, index))?;
+        Ok(receipts)
+    }
+
+    /// `last_height` tells where a missing file ends, if other files show it.
+    fn open(
+        directory: &Path,
+        kind: FileKind,
+        open: OpenNewest<'_>,
+        last_height: &dyn Fn(FileName) -> Option<u64>,
+    ) -> Result<Self, StoreError> {
+        let mut store = Self {
+            directory: directory.to_owned(),
+            kind,
+            slots: (0..FileName::LAST_NUMBER).map(|_| OnceLock::new()).collect(),
+            count: 0.into(),
+            ids: Vec::new().into(),
+            leftovers: existing_files(directory, kind)?,
+        };
+        let (mut name, mut first_height) = (FileName::first(kind), 0);
+        loop {
+            let path = name.path_in(directory);
+            if !path.exists() && (name.number > 1 || FileName::has_later_pairs(directory)) {
+                let last_height = last_height(name).filter(|last| *last >= first_height);
+                return Err(StoreError::MissingFile { name, first_height, last_height });
+            }
+            store.leftovers.retain(|other| *other > name);
+            let file = open_file(&path, !store.leftovers.is_empty(), open)?;
+            store.push(NumberedFile { name, file, first_height }, FileIds::unknown());
+            if !schema::is_closed(store.newest())? {
+                store.open_filters()?;
+                return Ok(store);
+            }
+            if name.number == FileName::LAST_NUMBER {
+                return Err(StoreError::damaged(
+                    store.newest().name(),
+                    "meta",
+                    "the last file cannot be closed",
+                ));
+            }
+            (name, first_height) = (name.next(), store.last().head()?.height.saturating_add(1));
+        }
+    }
+
+    /// Checks the network ids of all files but the newest. A closed file keeps the id that the network had then.
+    fn check_networks(&self, blocks: &Self) -> Result<(), StoreError> {
+        if self.count() == 1 && self.leftovers.is_empty() {
+            return Ok(());
+        }
+        let missing = || StoreError::damaged(blocks.at(0).name(), "block 0", "missing");
+        let expected = first_header(blocks.at(0))?.ok_or_else(missing)?.network_id;
+        let lineage = lineage::read(blocks.newest())?.unwrap_or_else(|| expected.into());
+        let mut ids = vec![lineage.first()];
+        ids.extend(lineage.rollbacks().iter().map(|(_, id)| id));
+        for NumberedFile { file, .. } in self.closed() {
+            let found = schema::network_of(file, self.kind)?;
+            if !ids.contains(&found) {
+                return Err(StoreError::OtherNetwork { file: file.name().to_owned(), found, expected });
+            }
+        }
+        let newest = schema::network_of(self.newest(), self.kind)?;
+        let earlier: Vec<_> = ids.into_iter().take_while(|id| *id != newest).collect();
+        self.leftovers.iter().try_for_each(|name| self.check_leftover(*name, &earlier))
+    }
+
+    /// A file behind the end of the store may be dropped only if it was never used, or if a rollback undid it.
+    fn check_leftover(&self, name: FileName, earlier_ids: &[NetworkId]) -> Result<(), StoreError> {
+        let file = File::open_closed(&name.path_in(&self.directory))?;
+        let is_unused = name == self.last().name.next() && self.is_unused(&file)?;
+        if is_unused || earlier_ids.contains(&schema::network_of(&file, self.kind)?) {
+            return Ok(());
+        }
+        let reason = "it is not closed; was an older copy of it restored?".to_owned();
+        Err(StoreError::Mismatch { name: self.last().name, other: name, reason })
+    }
+
+    /// Whether a file has nothing but copies of records of the newest file.
+    fn is_unused(&self, file: &File) -> Result<bool, StoreError> {
+        let height = |file| Ok::<_, StoreError>(Head::of(file)?.map(|head| head.height));
+        let view = file.read()?;
+        let mut inherited = 0;
+        for tag in schema::INHERITED {
+            inherited += view.stored(&[tag])?.count() as u64;
+        }
+        Ok(view.len()? == inherited && height(file)? <= height(self.newest())?)
+    }
+
+    /// Checks that a receipts file ends where its block file ends, or can still do so.
+    fn check_pair(&self, blocks: &Self, index: usize) -> Result<(), StoreError> {
+        let (receipts, partner) = (self.get(index), blocks.get(index));
+        let is_closed = |store: &Self| index + 1 < store.count();
+        let fits = match (is_closed(self), is_closed(blocks)) {
+            (true, true) => receipts.head()? == partner.head()?,
+            (false, true) => {
+                Head::of(&receipts.file)?.map(|head| head.height) <= Some(partner.head()?.height)
+            }
+            (is_closed, false) => !is_closed,
+        };
+        if fits {
+            return Ok(());
+        }
+        let reason = "they were not closed at the same block; `dgt start --rebuild` rebuilds the receipts";
+        Err(StoreError::Mismatch { name: receipts.name, other: partner.name, reason: reason.to_owned() })
+    }
+}
+
+/// A closed file needs neither a lock nor permission to write.
+fn open_file(path: &Path, has_successor: bool, open: OpenNewest<'_>) -> Result<File, StoreError> {
+    if has_successor {
+        let file = File::open_closed(path)?;
+        if schema::is_closed(&file)? {
+            return Ok(file);
+        }
+    }
+    open(path)
+}
+
+fn check_continues(closed: &NumberedFile, next: &NumberedFile) -> Result<(), StoreError> {
+    let end = closed.head()?;
+    let parent = match first_header(&next.file)? {
+        Some(first) => first.parent,
+        None => next.head()?.id,
+    };
+    if parent == end.id {
+        return Ok(());
+    }
+    let reason = format!(
+        "it does not begin right after block {}; is one of them from another node, or from before a rollback?",
+        end.height
+    );
+    Err(StoreError::Mismatch { name: next.name, other: closed.name, reason })
+}

@@ -1,0 +1,104 @@
+//! Changes a store: writes records, begins the next file, and returns to an earlier one.
+
+use std::path::Path;
+
+use super::{NumberedFile, NumberedStore};
+use crate::durable::{TempFile, unless_missing};
+use crate::store::filter::{FileIds, Fingerprint};
+use crate::store::{File, FileKind, FileOptions, StoreError, Writer, schema};
+
+/// A write transaction that also keeps the file's filter up to date.
+pub(crate) struct StoreWriter<'w, 'a> {
+    /// For records whose keys are not ids.
+    pub(crate) file: &'w mut Writer<'a>,
+    kind: FileKind,
+    ids: Vec<Fingerprint>,
+}
+
+impl StoreWriter<'_, '_> {
+    pub(crate) fn put(&mut self, key: &[u8], value: &[u8]) -> Result<(), StoreError> {
+        if self.kind.is_id(key) {
+            self.ids.push(Fingerprint::of(key));
+        }
+        self.file.put(key, value)
+    }
+}
+
+impl NumberedStore {
+    /// Changes the newest file, like [`File::change`]. New ids are in its filter before readers can see them.
+    pub(crate) fn change(
+        &self,
+        change: impl Fn(&mut StoreWriter<'_, '_>) -> Result<(), StoreError>,
+    ) -> Result<(), StoreError> {
+        self.newest().change(|file| {
+            let mut writer = StoreWriter { file, kind: self.kind, ids: Vec::new() };
+            change(&mut writer)?;
+            self.ids.write()[self.count() - 1].add(&writer.ids);
+            Ok(())
+        })
+    }
+
+    /// Closes the newest file and continues in the next. Its time does not depend on the size of the file.
+    pub(crate) fn begin_next(&self) -> Result<(), StoreError> {
+        let last = self.last();
+        let name = last.name.next();
+        let height = last.head()?.height;
+        last.file.sync()?;
+        let file = create_successor(&last.file, &name.path_in(&self.directory))?;
+        // Until this is durable, the new file is a leftover.
+        last.file.change(|writer| schema::set_format(writer, schema::CLOSED_FORMAT_VERSION))?;
+        last.file.sync()?;
+        last.file.retire();
+        self.push(NumberedFile { name, file, first_height: height + 1 }, FileIds::empty());
+        tracing::info!(file = last.file.name(), from = last.first_height, to = height, "closed");
+        Ok(())
+    }
+
+    /// Opens the file of a height for writing, and treats it as the newest. Nothing changes on disk until the caller
+    /// removes the file's mark, which turns the later files into leftovers.
+    pub(crate) fn reopen_at(mut self, height: u64, options: FileOptions) -> Result<Self, StoreError> {
+        let index = self.index_at(height);
+        let NumberedFile { name, first_height, .. } = *self.get(index);
+        let dropped = self.slots[index..].iter_mut().filter_map(|slot| Some(slot.take()?.name));
+        self.leftovers.splice(..0, dropped.filter(|later| *later != name));
+        self.ids.get_mut().truncate(index);
+        self.count = index.into();
+        let file = File::open(&name.path_in(&self.directory), options)?;
+        self.push(NumberedFile { name, file, first_height }, FileIds::unknown());
+        Ok(self)
+    }
+
+    /// Completes what a crash interrupted. Call it before the first write.
+    pub(crate) fn recover(&mut self) -> Result<(), StoreError> {
+        // The mark of a file that was closed just before the process died may not be on the disk yet.
+        if let Some(NumberedFile { name, file, .. }) = self.closed().last()
+            && self.last().head()?.height < self.last().first_height
+        {
+            file.source()?.sync_data().map_err(StoreError::io(name, "syncing"))?;
+        }
+        self.remove_leftovers()
+    }
+
+    /// Removes the files behind the end of the store, and the filter of a file that is no longer closed.
+    pub(crate) fn remove_leftovers(&mut self) -> Result<(), StoreError> {
+        while let Some(name) = self.leftovers.pop() {
+            name.remove_from(&self.directory).map_err(StoreError::io(name, "removing"))?;
+        }
+        let filter = self.last().name.filter_in(&self.directory);
+        unless_missing(std::fs::remove_file(&filter)).map_err(StoreError::io(filter.display(), "removing"))
+    }
+}
+
+/// Creates the next file with the records that it inherits. It gets its name only when it is durable.
+fn create_successor(previous: &File, path: &Path) -> Result<File, StoreError> {
+    let failed = || StoreError::io(path.display(), "creating");
+    let unfinished = TempFile::create(path, 0o600).map_err(failed())?;
+    previous.open_alike(unfinished.path())?.change(|writer| {
+        let view = previous.read()?;
+        schema::INHERITED
+            .iter()
+            .try_for_each(|tag| view.for_each(&[*tag], |key, value| writer.put(key, value)))
+    })?;
+    unfinished.publish().map_err(failed())?;
+    previous.open_alike(path)
+}
