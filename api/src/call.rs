@@ -53,6 +53,11 @@ impl Call {
         known.is_some_and(|known| known.split(',').any(|known| known.trim() == tag))
     }
 
+    /// The same request, for links that repeat arbitrary text. Sawtooth's links repeat parameters without encoding them.
+    pub(crate) fn percent_encoded(&self) -> Self {
+        Self { query: self.query.percent_encoded(), ..self.clone() }
+    }
+
     /// A link to this request, with some parameters changed.
     pub(crate) fn link(&self, changes: &[(&str, &str)]) -> String {
         self.link_to(&self.path, changes)

@@ -6,6 +6,8 @@ use ledger_types::receipt::Receipt;
 use ledger_types::{AddressPrefix, TransactionId, VoteKey};
 use serde_json::Value;
 
+use crate::committed::header_at;
+
 /// Presents the coin and its accounts as JSON, following the schemas in the OpenAPI description. The node implements
 /// this trait.
 pub trait CoinSource: Send + Sync + 'static {
@@ -37,6 +39,12 @@ pub trait CoinSource: Send + Sync + 'static {
 pub struct StateAtHeight<'a> {
     pub reader: &'a Reader,
     pub height: u64,
+}
+
+impl StateAtHeight<'_> {
+    pub fn block_time_ms(&self) -> Result<u64, ReadError> {
+        Ok(header_at(self.reader, self.height)?.time_ms)
+    }
 }
 
 /// An entry in the history of an account.

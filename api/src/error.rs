@@ -24,6 +24,9 @@
 //! | 118 | 404 | the coin has not been issued |
 //! | 119 | 400 | an account is malformed, or has a wrong checksum |
 //! | 120 | 404 | the account does not exist |
+//! | 121 | 404 | the container does not exist |
+//! | 122 | 400 | the name of a container is invalid |
+//! | 123 | 400 | `key`, `from` or `to` does not fit the container's key |
 //! | 124 | 400 | the SQL is invalid, or not a SELECT |
 //! | 125 | 422 | the query exceeds a limit on time, memory or size |
 //! | 126 | 503 | the SQL file is not ready, or too many queries are running |
@@ -159,6 +162,12 @@ error_table! {
         "An account is 0x and 44 lower-case hex characters that end with its checksum."
     AccountNotFound 120 NOT_FOUND "Account Not Found"
         "The account has not been opened, and has received nothing."
+    ContainerNotFound 121 NOT_FOUND "Container Not Found"
+        "There is no container with this name: "
+    ContainerNameInvalid 122 BAD_REQUEST "Invalid Container Name"
+        "The path does not name a container: "
+    RowKeyInvalid 123 BAD_REQUEST "Invalid Row Key"
+        "The 'key', 'from' or 'to' query parameter is invalid: "
     SqlInvalid 124 BAD_REQUEST "Invalid Query"
         "The query is invalid: "
     SqlAborted 125 UNPROCESSABLE_ENTITY "Query Aborted"
@@ -374,6 +383,9 @@ The message of code 15 is only the reason. An unknown route returns 404 with the
             (118, 404),
             (119, 400),
             (120, 404),
+            (121, 404),
+            (122, 400),
+            (123, 400),
             (124, 400),
             (125, 422),
             (126, 503),

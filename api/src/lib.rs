@@ -18,6 +18,7 @@ mod closing;
 mod coin;
 mod committed;
 mod connection;
+mod containers;
 mod cors;
 mod deltas;
 mod envelope;
@@ -53,6 +54,7 @@ pub use admin::{
 pub use audit::{AuditCategory, AuditEvent, AuditSink, AuditedPort, audited};
 pub use coin::{AccountChange, CoinError, CoinSource, StateAtHeight};
 pub use connection::serve;
+pub use containers::{ContainerError, ContainerSource, JsonPage, PageBounds, RowClaim, RowSelection};
 pub use intake::{BatchIntake, IntakeError, Submission};
 pub use limits::{ApiLimits, Cors};
 pub use metrics::{CommitContents, Metrics, Pipeline, Stage, ViewEnd, ViewLog, ViewRecord};

@@ -89,6 +89,13 @@ impl<T: Listed> Page<T> {
         let page = Self::collect(in_time.filter(|item| item.as_ref().map_or(true, filter.accepts)), request)?;
         Ok(Self { next: page.next.or(unexamined), ..page })
     }
+}
+
+impl<T> Page<T> {
+    /// A page whose end the source of the items has chosen.
+    pub(crate) fn of(items: Vec<T>, next: Option<String>, request: &PageRequest) -> Self {
+        Self { items, start: request.start.clone().unwrap_or_default(), limit: request.items, next }
+    }
 
     pub(crate) fn items(&self) -> &[T] {
         &self.items

@@ -74,6 +74,15 @@ impl Query {
         self.0.iter().map(|(name, value)| (name.as_str(), value.as_str()))
     }
 
+    pub(crate) fn percent_encoded(&self) -> Self {
+        let encode_byte = |byte: u8| match byte.is_ascii_alphanumeric() || b"-._~:".contains(&byte) {
+            true => char::from(byte).to_string(),
+            false => format!("%{byte:02X}"),
+        };
+        let encode = |text: &str| text.bytes().map(encode_byte).collect::<String>();
+        Self(self.iter().map(|(name, value)| (encode(name), encode(value))).collect())
+    }
+
     /// The page that the parameters `start` and `limit` request.
     ///
     /// # Errors

@@ -11,8 +11,8 @@ use tower_http::compression::CompressionLayer;
 
 use crate::limits::ApiLimits;
 use crate::routes::{
-    batches, blocks, certificates, dag, dec, docs, events, find, health, history, legacy, live, metrics,
-    network, pages, proofs, receipts, rejections, revisions, runs, sql, state, status, statuses,
+    batches, blocks, certificates, containers, dag, dec, docs, events, find, health, history, legacy, live,
+    metrics, network, pages, proofs, receipts, rejections, revisions, runs, sql, state, status, statuses,
     subscriptions, transactions, views,
 };
 use crate::shared::{ApiContext, ApiState};
@@ -68,6 +68,9 @@ fn own_routes() -> Router<Arc<ApiContext>> {
         .route("/dag", get(dag::list))
         .route("/dag/{id}", get(dag::fetch))
         .route("/graph", get(dag::graph))
+        .route("/containers", get(containers::list))
+        .route("/containers/{name}", get(containers::fetch))
+        .route("/containers/{name}/rows", get(containers::rows))
         .route("/dec", get(dec::coin))
         .route("/dec/accounts", get(dec::accounts))
         .route("/dec/accounts/{account}", get(dec::account))

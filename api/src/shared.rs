@@ -8,7 +8,8 @@ use ledger::reader::Head;
 use ledger_types::BlockId;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 
-use crate::coin::CoinSource;
+use crate::coin::{CoinSource, StateAtHeight};
+use crate::containers::ContainerSource;
 use crate::deltas::{BlockDelta, Deltas};
 use crate::error::{ApiError, ApiResult, ErrorKind};
 use crate::intake::BatchIntake;
@@ -32,6 +33,7 @@ pub struct ApiState {
     pub finality: Arc<dyn FinalitySource>,
     pub runs: Arc<dyn RunSource>,
     pub coin: Arc<dyn CoinSource>,
+    pub containers: Arc<dyn ContainerSource>,
     pub status: Arc<dyn StatusSource>,
     /// `None` if SQL is turned off.
     pub sql: Option<Arc<dyn SqlSource>>,
@@ -138,6 +140,12 @@ impl ApiContext {
         };
         let height = self.api.reader.height_of(&id)?.ok_or(missing)?;
         Ok(Pin { height, id })
+    }
+
+    /// Like [`Self::pin`], with the state after that block.
+    pub(crate) fn state_at(&self, wanted: Option<BlockId>) -> ApiResult<(Pin, StateAtHeight<'_>)> {
+        let pin = self.pin(wanted, ErrorKind::HeadNotFound)?;
+        Ok((pin, StateAtHeight { reader: &self.api.reader, height: pin.height }))
     }
 }
 

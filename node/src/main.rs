@@ -12,6 +12,7 @@ mod clock;
 mod clusters;
 mod coin;
 mod config;
+mod containers;
 mod engine;
 mod fault;
 mod file_check;

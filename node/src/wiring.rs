@@ -21,6 +21,7 @@ use tokio::sync::watch;
 use crate::admin::{self, OperatorFile};
 use crate::coin::DecRecords;
 use crate::config::Settings;
+use crate::containers::{ContainerRecords, Sweeper};
 use crate::fault::Fault;
 use crate::file_check::FileCheck;
 use crate::file_system::FileSystemKind;
@@ -195,6 +196,7 @@ impl Node {
             head,
             finality: Arc::new(Certificates(ledger.clone())),
             coin: Arc::new(DecRecords),
+            containers: Arc::new(ContainerRecords),
             runs: Arc::new(RunServer::start(ledger.clone(), self.genesis.lineage.origin(), on_panic)?),
             status,
             metrics,
@@ -263,6 +265,7 @@ impl RunningNode {
         self.runtime.block_on(self.recovered(service.state.head.clone()))?;
         let check_bytes = service.settings.check_bytes();
         self.check = Some(FileCheck::start(self.ledger.clone(), check_bytes, self.fault.clone())?);
+        let _sweeper = service.settings.sweep.then(|| self.start_sweeper(&service)).transpose()?;
         // Installed before the node is reported as up: from then on, a signal must lead to a clean stop.
         let signals = {
             let _runtime = self.runtime.enter();
@@ -299,6 +302,11 @@ impl RunningNode {
             tls: service.tls,
         };
         self.runtime.block_on(servers.run(limits, self.fault.fatal(), signals))
+    }
+
+    fn start_sweeper(&self, service: &Service) -> Result<Sweeper> {
+        let (runtime, fault) = (self.runtime.handle().clone(), self.fault.clone());
+        Sweeper::start(&service.home, service.state.clone(), runtime, move |reason| fault.set_fatal(reason))
     }
 
     /// Waits until everything that was final before the restart is committed, or for a fault.

@@ -37,6 +37,9 @@ pub(super) enum Parameter {
     PathAccount,
     PathAddress,
     PathHeight,
+    PathName,
+    /// A text parameter with this name and description.
+    Text(&'static str, &'static str),
     Head,
     Start,
     Limit,
@@ -61,8 +64,8 @@ pub(super) enum Parameter {
 
 use Parameter::{
     After, Family, FromEpoch, Head, Height, IdPrefix, Ids, IdsRequired, LastEventId, Limit, OwnLimit,
-    PathAccount, PathAddress, PathHeight, PathId, Prefix, Prefixes, Proof, Reverse, Signer, Start, Wait,
-    WaitForBlock,
+    PathAccount, PathAddress, PathHeight, PathId, PathName, Prefix, Prefixes, Proof, Reverse, Signer, Start,
+    Text, Wait, WaitForBlock,
 };
 
 impl Parameter {
@@ -79,6 +82,11 @@ impl Parameter {
             PathHeight => {
                 ("path", "height", true, text("^[0-9]+$"), "The height of the first block, from 1 on.")
             }
+            PathName => {
+                let schema = text("^[A-Za-z][A-Za-z0-9_.-]{0,62}$");
+                ("path", "name", true, schema, "The container's name, in any letter case.")
+            }
+            Text(name, description) => ("query", *name, false, json!({"type": "string"}), *description),
             WaitForBlock => {
                 let schema = json!({"type": "integer", "minimum": 0});
                 ("query", "wait", false, schema, "How many seconds to wait for the block. The default is 0.")
@@ -264,6 +272,24 @@ pub(super) const OPERATIONS: &[Operation] = &[
     get("/blocks/{id}/rejections", "getRejections", "The batches that a block rejected", &[PathId],
         json("Rejections", "All rejections of the block, in order. ledger/FORMAT.md lists the numbers of the reasons."),
         &[InvalidResourceId, BlockNotFound]),
+    get("/containers", "getContainers", "The containers, in the order of their addresses", &[Head, Start, Limit, After],
+        json("ContainerList", "A page of definitions. It may be short or empty and still have `paging.next`."),
+        &[CountInvalid, HeadNotFound, PagingInvalid, InvalidResourceId, BatchNotFound, StateNotKept]),
+    get("/containers/{name}", "getContainer", "The definition of a container", &[PathName, Head, After],
+        json("ContainerAnswer", "The definition. `id` is the transaction that created the container."),
+        &[InvalidResourceId, HeadNotFound, BatchNotFound, StateNotKept, ContainerNotFound, ContainerNameInvalid]),
+    get("/containers/{name}/rows", "getRows", "The rows of a container, in key order",
+        &[PathName,
+            Text("key", "Return only this row. The value as text, or a JSON array for a key of several columns. \
+                         Required for a proof."),
+            Text("from", "The lowest value of the key's first column, inclusive."),
+            Text("to", "The highest value of the key's first column, inclusive."),
+            Head, Start, Limit, Reverse("default"), Proof, FromEpoch, After],
+        json("RowsAnswer", "A page of rows, or the proof if requested. A request examines up to 10,000 rows, so a page \
+                            may be short or empty and still have `paging.next`. If more rows than that share the first \
+                            8 bytes of the key's first column, they are sorted in pieces."),
+        &[CountInvalid, HeadNotFound, PagingInvalid, SortInvalid, InvalidResourceId, BatchNotFound, StateNotKept,
+            CertificateNotFound, EpochInvalid, ContainerNotFound, ContainerNameInvalid, RowKeyInvalid]),
     get("/dag", "getDag", "Blocks as the vertices of a graph, newest first",
         &[Head, Start, Limit, Reverse("block_num")], json("VertexList", "A page of vertices."),
         &[CountInvalid, HeadNotFound, PagingInvalid, SortInvalid, InvalidResourceId]),

@@ -5,7 +5,7 @@
 use serde_json::{Map, Value, json};
 
 pub(super) fn all() -> Map<String, Value> {
-    let groups = [envelopes(), chain(), activity(), finality(), money(), node()];
+    let groups = [envelopes(), chain(), activity(), finality(), money(), containers(), node()];
     groups.into_iter().flatten().map(|(name, schema)| (name.to_owned(), schema)).collect()
 }
 
@@ -68,7 +68,6 @@ fn money() -> Vec<(&'static str, Value)> {
     let amount = json!({"type": "string", "pattern": r"^-?[0-9]+(\.[0-9]+)?$"});
     let account = json!({"type": "string", "pattern": "^0x[0-9a-f]{44}$"});
     let (flag, integer) = (json!({"type": "boolean"}), json!({"type": "integer"}));
-    let pinned = |data| object(json!({"data": reference(data), "head": id(), "link": text()}));
     let summary = json!({
         "account": account, "address": address(), "balance": amount, "frozen": flag, "limit": amount, "on": flag,
         "spend_period": integer,
@@ -106,6 +105,36 @@ fn money() -> Vec<(&'static str, Value)> {
         ("CoinAnswer", pinned("Coin")),
         ("LegacyGates", answer(json!({"type": "object", "additionalProperties": gate}))),
         ("Signers", object(json!({"members": array(account), "needed": integer}))),
+    ]
+}
+
+#[rustfmt::skip]
+fn containers() -> Vec<(&'static str, Value)> {
+    let flag = json!({"type": "boolean"});
+    let one_of = |texts: &[&str]| json!({"type": "string", "enum": texts});
+    let types = ["BOOL", "BYTE", "SHORT", "INTEGER", "LONG", "FLOAT", "DOUBLE", "STRING", "BLOB", "TIMESTAMP"];
+    vec![
+        ("Cell", json!({
+            "type": ["boolean", "number", "string", "null"],
+            "description": "A TIMESTAMP is text in ISO 8601, a BLOB is hex, and an integer beyond 2^53 is decimal text.",
+        })),
+        ("Column", object(json!({"indexed": flag, "name": text(), "not_null": flag, "type": one_of(&types)}))),
+        ("Container", object(json!({
+            "address": address(), "columns": array(reference("Column")), "id": id(), "insert_only": flag,
+            "keep_ms": nullable("integer"), "key": array(text()), "kind": one_of(&["COLLECTION", "TIME_SERIES"]),
+            "name": text(), "owner": text(), "writers": array(text()),
+        }))),
+        ("ContainerAnswer", pinned("Container")),
+        ("ContainerList", list("Container")),
+        ("Row", object(json!({"address": address(), "values": array(reference("Cell"))}))),
+        ("RowList", list("Row")),
+        ("RowProof", object(json!({
+            "block": reference("FinalBlock"), "columns": array(text()), "container": text(), "key": text(),
+            "state": array(object(json!({"address": address(), "proof": base64(), "value": nullable("string")}))),
+            "status": one_of(&["PRESENT", "ABSENT", "EXPIRED", "NO_CONTAINER"]),
+            "values": {"type": ["array", "null"], "items": reference("Cell")},
+        }))),
+        ("RowsAnswer", json!({"oneOf": [reference("RowList"), pinned("RowProof")]})),
     ]
 }
 
@@ -310,6 +339,11 @@ fn node() -> Vec<(&'static str, Value)> {
 /// An envelope with `data` and a link.
 fn answer(data: Value) -> Value {
     object(json!({"data": data, "link": text()}))
+}
+
+/// An envelope with one item as of a block.
+fn pinned(item: &str) -> Value {
+    object(json!({"data": reference(item), "head": id(), "link": text()}))
 }
 
 /// An envelope with a page of items.

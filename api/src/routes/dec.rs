@@ -15,7 +15,7 @@ use crate::envelope::Envelope;
 use crate::error::{ApiError, ApiResult, ErrorKind};
 use crate::paging::{Listed, Page};
 use crate::routes::state::page_under;
-use crate::shared::{ApiContext, Pin};
+use crate::shared::ApiContext;
 
 /// The approximate size of an entry in a history.
 const ENTRY_BYTES: usize = 400;
@@ -37,7 +37,7 @@ pub(crate) async fn accounts(State(shared): State<Arc<ApiContext>>, call: Call) 
     shared
         .heavy(move |shared| {
             let request = call.query.page(&shared.limits)?;
-            let (pin, _) = pinned(shared, &call)?;
+            let (pin, _) = shared.state_at(call.query.head()?)?;
             let coin = &shared.api.coin;
             let page = page_under(shared, &call, coin.accounts_prefix(), pin, &request)?;
             let shapes = page.items().iter().map(|(_, value)| coin.account_summary(value));
@@ -57,7 +57,7 @@ fn page_of_history(shared: &ApiContext, call: &Call) -> ApiResult {
     if call.query.get("reverse").is_some_and(|value| !value.eq_ignore_ascii_case("false")) {
         return Err(ErrorKind::SortInvalid.into());
     }
-    let (pin, state) = pinned(shared, call)?;
+    let (pin, state) = shared.state_at(call.query.head()?)?;
     let account: String = call.id_before_last()?;
     let newest = shared.api.coin.last_change(state, &account)?;
     let find = |id| BalanceEntry::find(&*shared.api.coin, state, &account, id);
@@ -79,14 +79,9 @@ fn document(
     call: &Call,
     read: impl FnOnce(&dyn CoinSource, StateAtHeight<'_>) -> Result<Value, CoinError>,
 ) -> ApiResult {
-    let (pin, state) = pinned(shared, call)?;
+    let (pin, state) = shared.state_at(call.query.head()?)?;
     let link = call.link(&[("head", &pin.id.to_string())]);
     Ok(Envelope::data(read(&*shared.api.coin, state)?).head(pin.id).link(link).ok())
-}
-
-fn pinned<'a>(shared: &'a ApiContext, call: &Call) -> ApiResult<(Pin, StateAtHeight<'a>)> {
-    let pin = shared.pin(call.query.head()?, ErrorKind::HeadNotFound)?;
-    Ok((pin, StateAtHeight { reader: &shared.api.reader, height: pin.height }))
 }
 
 struct BalanceEntry {

@@ -3,6 +3,7 @@
 pub(crate) mod batches;
 pub(crate) mod blocks;
 pub(crate) mod certificates;
+pub(crate) mod containers;
 pub(crate) mod dag;
 pub(crate) mod dec;
 pub(crate) mod docs;

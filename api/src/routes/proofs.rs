@@ -11,8 +11,10 @@ use ledger::reader::{Inclusion, ReadError};
 use ledger::roots::{ENTRIES, RECEIPTS};
 use ledger_types::{Address, BlockId, Hash, TransactionId};
 use serde::Serialize;
+use serde_json::{Value, json};
 
 use crate::call::Call;
+use crate::containers::RowClaim;
 use crate::envelope::Envelope;
 use crate::epochs::EpochShape;
 use crate::error::{ApiResult, ErrorKind};
@@ -79,19 +81,30 @@ pub(crate) async fn of_state(
     address: Address,
     pin: Pin,
 ) -> ApiResult<Response> {
-    shared
-        .heavy(move |shared| {
-            let reader = &shared.api.reader;
-            let shape = StateProofShape {
-                address,
-                block: FinalBlockShape::of(shared, &call, pin.height)?,
-                proof: Base64(reader.state_proof(&address, pin.height)?.encode()),
-                value: reader.state(&address, pin.height)?.map(Base64),
-            };
-            let link = call.link(&[("head", &pin.id.to_string())]);
-            Ok(Envelope::data(shape).head(pin.id).link(link).ok())
-        })
-        .await
+    shared.heavy(move |shared| respond_at(shared, &call, proven_value(shared, address, pin)?, pin)).await
+}
+
+/// `GET /containers/{name}/rows?key=...&proof=true`: the claim, with a proof of each value that it depends on.
+pub(super) fn of_row(shared: &ApiContext, call: &Call, claim: RowClaim, pin: Pin) -> ApiResult {
+    let RowClaim { mut fields, addresses } = claim;
+    fields["state"] =
+        addresses.into_iter().map(|address| proven_value(shared, address, pin)).collect::<ApiResult<_>>()?;
+    respond_at(shared, call, fields, pin)
+}
+
+fn proven_value(shared: &ApiContext, address: Address, pin: Pin) -> ApiResult<Value> {
+    let reader = &shared.api.reader;
+    Ok(json!({
+        "address": address,
+        "proof": Base64(reader.state_proof(&address, pin.height)?.encode()),
+        "value": reader.state(&address, pin.height)?.map(Base64),
+    }))
+}
+
+/// Responds with a proof about the state, and the evidence that its block is final.
+fn respond_at(shared: &ApiContext, call: &Call, mut proof: Value, pin: Pin) -> ApiResult {
+    proof["block"] = json!(FinalBlockShape::of(shared, call, pin.height)?);
+    Ok(Envelope::data(proof).head(pin.id).link(call.link(&[("head", &pin.id.to_string())])).ok())
 }
 
 /// The header of the block that a proof refers to, and the evidence that the block is final.
@@ -134,12 +147,4 @@ struct InclusionShape {
     root: &'static str,
     /// The transaction's index in its batch.
     transaction_index: u32,
-}
-
-#[derive(Serialize)]
-struct StateProofShape {
-    address: Address,
-    block: FinalBlockShape,
-    proof: Base64<Vec<u8>>,
-    value: Option<Base64<Bytes>>,
 }

@@ -6,6 +6,7 @@ mod batch_statuses;
 mod browsing;
 mod client;
 mod coin;
+mod containers;
 mod epochs;
 mod errors;
 mod events;

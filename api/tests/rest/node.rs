@@ -251,6 +251,7 @@ impl Node {
             finality: engine.clone(),
             runs: engine.clone(),
             coin: Arc::new(crate::coin::NotIssued),
+            containers: Arc::new(crate::containers::NoContainers),
             status: engine.clone(),
             sql: None,
             description: Arc::new(NodeDescription {

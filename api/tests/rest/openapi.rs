@@ -34,8 +34,11 @@ async fn every_get_response_matches_its_schema() {
     let head = node.ledger.head().id;
     let transaction = batch.transactions[0].id;
     let mut document = node.get("/openapi.json").await.json();
-    // These routes need the family dec, so the test `money` checks them.
-    document["paths"].as_object_mut().unwrap().retain(|path, _| !path.starts_with("/dec"));
+    // These routes need their families, so the tests `money` and `containers` check them.
+    document["paths"]
+        .as_object_mut()
+        .unwrap()
+        .retain(|path, _| !path.starts_with("/dec") && !path.starts_with("/containers/"));
     let mut checked = 0;
     for (path, item) in document["paths"].as_object().unwrap() {
         let Some(get) = item.get("get") else { continue };

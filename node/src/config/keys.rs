@@ -247,6 +247,11 @@ pub(crate) const KEYS: &[SettingKey] = &[
         "The sources that a new node follows until it is admitted to the committee. Written by dgt join.",
         |it| Field::Sources(&mut it.join),
     ),
+    SettingKey::text(
+        "containers.sweep",
+        "Whether the node removes expired and dropped rows from the state, signing with keys/sweep.priv.",
+        |it| Field::Switch(&mut it.sweep),
+    ),
     SettingKey::text("log.format", "The format of log lines: text or json.", |it| {
         Field::Format(&mut it.log.format)
     }),

@@ -40,6 +40,8 @@ pub(crate) struct Settings {
     pub(crate) follow: Vec<ChainSource>,
     /// The sources from which a node with keys copies the chain while it is not in the committee.
     pub(crate) join: Vec<ChainSource>,
+    /// Whether this node submits sweeps of containers.
+    pub(crate) sweep: bool,
     /// Maximum size of each LMDB file, in GiB. With 0, only the disk limits it.
     pub(crate) map_gib: usize,
     /// The size in MiB at which block and receipts files are closed. With 0, they never are.
@@ -84,6 +86,7 @@ impl Default for Settings {
             advertise: None,
             follow: Vec::new(),
             join: Vec::new(),
+            sweep: false,
             map_gib: 0,
             file_mib: 8192,
             check_mib: 256,

@@ -5,6 +5,7 @@ use std::io::Write;
 use anyhow::{Context as _, Result, bail, ensure};
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
+use bytes::Bytes;
 use clap::Args;
 use data_encoding::HEXLOWER;
 use ledger_types::receipt::{Receipt, StateChange};
@@ -16,6 +17,7 @@ use super::super::item::{bytes_at, text_at};
 use super::super::output::{DocumentStyle, print_document};
 use super::anchor::Anchor;
 use super::check::{Digest, Place, check_inclusion, check_state};
+use super::row::check_row;
 use super::source::{Kind, RECEIPT, Source};
 use crate::clock::utc;
 
@@ -48,6 +50,11 @@ impl VerifyProof {
 pub(super) fn proven(anchor: &mut Anchor, answer: &Value) -> Result<Value> {
     let found = anchor.check_answer(&answer["block"])?;
     let mut claim = match answer["root"].as_str() {
+        _ if !answer["container"].is_null() => {
+            let state = answer["state"].as_array().context("the answer has no state values")?;
+            let values = state.iter().map(|proof| proven_value(proof, &found.header));
+            check_row(answer, &found.header, &values.collect::<Result<_>>()?)?
+        }
         None => state_claim(answer, &found.header)?,
         Some(root) => inclusion_claim(answer, root, &found.header)?,
     };
@@ -61,7 +68,7 @@ pub(super) fn proven(anchor: &mut Anchor, answer: &Value) -> Result<Value> {
     Ok(claim)
 }
 
-fn state_claim(answer: &Value, header: &BlockHeader) -> Result<Value> {
+fn proven_value(answer: &Value, header: &BlockHeader) -> Result<(Address, Option<Bytes>)> {
     let address: Address = text_at(answer, "/address")?.parse().context("invalid address")?;
     let value = match &answer["value"] {
         Value::Null => None,
@@ -69,6 +76,11 @@ fn state_claim(answer: &Value, header: &BlockHeader) -> Result<Value> {
     };
     let proof = bytes_at(answer, "/proof")?;
     check_state(&proof, &header.state_root.0, &address.0, value.as_deref())?;
+    Ok((address, value.map(Bytes::from)))
+}
+
+fn state_claim(answer: &Value, header: &BlockHeader) -> Result<Value> {
+    let (address, value) = proven_value(answer, header)?;
     let summary = match &value {
         None => Some("there is no value".to_owned()),
         Some(value) => describe::state(&address, value),
@@ -86,7 +98,7 @@ fn inclusion_claim(answer: &Value, root: &str, header: &BlockHeader) -> Result<V
     };
     let index = answer["leaf_index"].as_u64().context("the answer has no leaf_index")?;
     check_inclusion(&content, Place { domain, index, count: count.into() }, &path_of(answer)?, &root.0)?;
-    let content = bytes::Bytes::from(content);
+    let content = Bytes::from(content);
     let said = match kind {
         "receipt" => {
             Some(Receipt::decode(content)?).filter(|receipt| receipt.transaction == id).map(|it| changes(&it))

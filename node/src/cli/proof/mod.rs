@@ -10,6 +10,7 @@ mod certificate;
 mod check;
 mod claim;
 mod history;
+mod row;
 mod source;
 #[cfg(test)]
 mod tests;

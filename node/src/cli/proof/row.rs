@@ -1,0 +1,42 @@
+//! Verifies the proof of a container's row.
+
+use std::collections::BTreeMap;
+
+use anyhow::{Context as _, Result, ensure};
+use bytes::Bytes;
+use ledger_types::{Address, BlockHeader};
+use serde_json::{Value, json};
+
+use super::super::item::text_at;
+use crate::containers::row_claim;
+
+/// Repeats the node's lookup in the proven state values. People also read the answer itself, so everything that it says
+/// about the row must agree with the result.
+pub(super) fn check_row(
+    answer: &Value,
+    header: &BlockHeader,
+    proven: &BTreeMap<Address, Option<Bytes>>,
+) -> Result<Value> {
+    let (name, key) = (text_at(answer, "/container")?, text_at(answer, "/key")?);
+    let read =
+        |address| proven.get(&address).cloned().context("the proof belongs to another container or key");
+    let found = row_claim(name, key, header.time_ms, read)?;
+    for (field, value) in found.as_object().into_iter().flatten() {
+        ensure!(agrees(&answer[field], value), "the answer's field `{field}` does not match the proof");
+    }
+    let columns = found["columns"].as_array().into_iter().flatten().filter_map(Value::as_str);
+    let row = found["values"].as_array().map(|values| columns.zip(values.iter().cloned()).collect::<Value>());
+    Ok(json!({"container": name, "key": key, "kind": "row", "row": row, "status": found["status"]}))
+}
+
+/// Equality, except that a float may have lost its `.0`, as it does in a browser or in `jq`.
+fn agrees(shown: &Value, proven: &Value) -> bool {
+    match (shown, proven) {
+        (Value::Array(shown), Value::Array(proven)) => {
+            shown.len() == proven.len()
+                && shown.iter().zip(proven).all(|(shown, proven)| agrees(shown, proven))
+        }
+        _ if proven.is_f64() => shown.as_f64() == proven.as_f64(),
+        _ => shown == proven,
+    }
+}

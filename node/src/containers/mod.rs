@@ -1,0 +1,15 @@
+//! Reads containers from the state: for the REST interface, for proofs, and to sweep them.
+
+mod claim;
+mod json;
+mod page;
+mod range;
+mod rest;
+mod scan;
+mod sweepable;
+mod sweeper;
+
+pub(crate) use claim::row_claim;
+pub(crate) use rest::ContainerRecords;
+pub(crate) use sweepable::sweepable;
+pub(crate) use sweeper::Sweeper;

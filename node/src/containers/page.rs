@@ -1,0 +1,50 @@
+//! Fills a page up to its limits.
+
+use api::{JsonPage, PageBounds};
+use serde_json::Value;
+
+/// How many state values a request examines at most.
+pub(super) const EXAMINED_VALUES: usize = 10_000;
+/// An upper bound for an indented line of JSON with a field's name and a number.
+const LINE_BYTES: usize = 48;
+
+pub(super) struct PageBuilder<'a> {
+    bounds: PageBounds<'a>,
+    items: Vec<Value>,
+    bytes: usize,
+}
+
+impl<'a> PageBuilder<'a> {
+    pub(super) fn new(bounds: PageBounds<'a>) -> Self {
+        Self { bounds, items: Vec::new(), bytes: 0 }
+    }
+
+    pub(super) fn is_full(&self) -> bool {
+        self.items.len() >= self.bounds.items
+    }
+
+    /// Adds the item, or returns false if it belongs on the next page.
+    #[must_use]
+    pub(super) fn try_add(&mut self, item: Value) -> bool {
+        self.bytes += response_bytes(&item);
+        let fits = self.items.is_empty() || (!self.is_full() && self.bytes <= self.bounds.bytes);
+        self.items.extend(fits.then_some(item));
+        fits
+    }
+
+    pub(super) fn finish(self, next: Option<String>) -> JsonPage {
+        JsonPage { items: self.items, next }
+    }
+}
+
+/// An upper bound for an item's size in a response. Its stored size would not do: a row of 3 bytes can have 999 NULLs.
+fn response_bytes(item: &Value) -> usize {
+    let escaped = |byte| if matches!(byte, ..b' ' | b'"' | b'\\' | 0x7f..) { r"\u0000".len() } else { 1 };
+    let content = match item {
+        Value::String(text) => text.bytes().map(escaped).sum(),
+        Value::Array(items) => items.iter().map(response_bytes).sum(),
+        Value::Object(fields) => fields.values().map(response_bytes).sum(),
+        _ => 0,
+    };
+    LINE_BYTES + content
+}

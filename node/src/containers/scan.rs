@@ -1,0 +1,81 @@
+//! Lazy scans of the containers' part of the state.
+
+use std::iter::from_fn;
+use std::ops::RangeInclusive;
+
+use api::StateAtHeight;
+use bytes::Bytes;
+use ledger::reader::{ReadError, StateQuery};
+use ledger_types::{Address, AddressPrefix};
+use txfamilies::container::{DefinitionSlot, NAMESPACE, next_definition_address};
+
+pub(super) const ALL_ADDRESSES: RangeInclusive<Address> = Address::ZERO..=Address([0xff; Address::LEN]);
+
+pub(super) type ScannedValue = Result<(Address, Bytes), ReadError>;
+
+/// The definitions from an address on, including those of dropped containers. No rows are read.
+pub(super) fn slots(
+    state: StateAtHeight<'_>,
+    start: Address,
+) -> impl Iterator<Item = Result<DefinitionSlot, ReadError>> {
+    let namespace = NAMESPACE.parse().expect("invariant: a namespace is a prefix");
+    walk(state, namespace, Some(start), false, next_definition_address)
+        .map(|found| DefinitionSlot::decode(&found?.1).map_err(damaged))
+}
+
+/// The values that are both under a prefix and in a range.
+pub(super) fn ascending(
+    state: StateAtHeight<'_>,
+    prefix: AddressPrefix,
+    range: RangeInclusive<Address>,
+) -> impl Iterator<Item = ScannedValue> {
+    walk(state, prefix, Some(*range.start()), false, |address| adjacent(address, u8::overflowing_add))
+        .take_while(move |found| found.as_ref().map_or(true, |(address, _)| range.contains(address)))
+}
+
+/// Like [`ascending`], in reverse. It finds the lowest value first and stops there, because a seek below it would have
+/// to skip every row that was ever swept from a time series.
+pub(super) fn descending(
+    state: StateAtHeight<'_>,
+    prefix: AddressPrefix,
+    range: RangeInclusive<Address>,
+) -> Result<impl Iterator<Item = ScannedValue>, ReadError> {
+    let highest = *range.end();
+    let lowest = ascending(state, prefix, range).next().transpose()?.map(|(address, _)| address);
+    let step =
+        move |address: &Address| adjacent(address, u8::overflowing_sub).filter(|_| Some(*address) != lowest);
+    Ok(walk(state, prefix, lowest.and(Some(highest)), true, step))
+}
+
+/// Seeks one value at a time. `step` says where to continue after each. Ends after an error.
+fn walk(
+    state: StateAtHeight<'_>,
+    prefix: AddressPrefix,
+    mut start: Option<Address>,
+    reverse: bool,
+    step: impl Fn(&Address) -> Option<Address>,
+) -> impl Iterator<Item = ScannedValue> {
+    from_fn(move || {
+        let query =
+            StateQuery { prefix, height: state.height, start: Some(start.take()?), reverse, limit: 1 };
+        let found = state.reader.state_range(&query).map(|mut values| values.pop()).transpose()?;
+        Some(found.inspect(|(address, _)| start = step(address)))
+    })
+}
+
+/// Adds or subtracts 1. Returns `None` on overflow.
+fn adjacent(address: &Address, operation: fn(u8, u8) -> (u8, bool)) -> Option<Address> {
+    let mut next = *address;
+    for byte in next.0.iter_mut().rev() {
+        let carries;
+        (*byte, carries) = operation(*byte, 1);
+        if !carries {
+            return Some(next);
+        }
+    }
+    None
+}
+
+pub(super) fn damaged(reason: String) -> ReadError {
+    ReadError::damaged("state", "a value of the family container", reason)
+}

@@ -1,0 +1,188 @@
+//! The setting `containers.sweep`: a thread that submits sweeps as a client would, one batch at a time.
+
+use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, bail};
+use api::{ApiState, StateAtHeight};
+use ledger::permissions::HeadPermissions;
+use ledger_types::signature::Curve;
+use ledger_types::{Address, Batch, PrivateKey};
+use tokio::runtime::Handle;
+use tokio::time::{sleep, timeout};
+use tokio_util::sync::{CancellationToken, DropGuard};
+use txfamilies::container::limits::ROWS_PER_TRANSACTION;
+use txfamilies::container::{DefinitionSlot, Identifier, Payload, RowSuffix, Value, Verb};
+use txfamilies::sign_batch;
+
+use super::scan::{ALL_ADDRESSES, ascending, slots};
+use super::sweepable::sweepable;
+use crate::clock::wall_ms;
+use crate::home::Home;
+use crate::keys::KeyFiles;
+use crate::thread::Joined;
+
+const INTERVAL: Duration = Duration::from_secs(10);
+const COMMIT_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// Stops its thread on drop, which must happen before the runtime ends.
+pub(crate) struct Sweeper {
+    _stop: DropGuard,
+    _thread: Joined,
+}
+
+impl Sweeper {
+    pub(crate) fn start(
+        home: &Home,
+        node: ApiState,
+        runtime: Handle,
+        on_panic: impl FnOnce(String) + Send + 'static,
+    ) -> Result<Self> {
+        // The key outlives the process, so that the members can name it in a policy.
+        let (key, _) = KeyFiles::new(&home.keys(), "sweep").read_or_make(Curve::Ed25519)?;
+        tracing::info!(key = %key.public_key(), "sweeping containers");
+        let stop = CancellationToken::new();
+        let worker = SweepWorker { node, key, runtime, stop: stop.clone(), swept: BTreeMap::new() };
+        let thread =
+            Joined::spawn("sweep", on_panic, move || worker.run()).context("starting the sweeper")?;
+        Ok(Self { _stop: stop.drop_guard(), _thread: thread })
+    }
+}
+
+struct SweepWorker {
+    node: ApiState,
+    key: PrivateKey,
+    runtime: Handle,
+    stop: CancellationToken,
+    /// Where the next search begins. Otherwise each would have to skip all rows that were ever swept.
+    swept: BTreeMap<Identifier, SweepMark>,
+}
+
+/// What determines which rows under a name can be swept.
+#[derive(Clone, Copy, PartialEq)]
+struct SweepMark {
+    drops: u64,
+    expiry_limit: Option<i64>,
+}
+
+impl SweepMark {
+    fn of(slot: &DefinitionSlot, time_ms: u64) -> Self {
+        match slot {
+            DefinitionSlot::Live(live) => {
+                Self { drops: live.drops, expiry_limit: live.expiry_limit(time_ms) }
+            }
+            DefinitionSlot::Dropped { drops, .. } => Self { drops: *drops, expiry_limit: None },
+        }
+    }
+}
+
+impl SweepWorker {
+    fn run(mut self) {
+        let mut last_failure = None;
+        while self.wait(async { sleep(INTERVAL).await }).is_ok() {
+            let failure = self.round().err().map(|error| format!("{error:#}"));
+            if let Some(reason) =
+                failure.as_ref().filter(|_| failure != last_failure && !self.stop.is_cancelled())
+            {
+                tracing::warn!(reason, "cannot sweep containers; will keep trying");
+            }
+            last_failure = failure;
+        }
+    }
+
+    fn round(&mut self) -> Result<()> {
+        self.advance_block_time()?;
+        let reader = self.node.reader.clone();
+        let state = StateAtHeight { reader: &reader, height: reader.head().height };
+        let time_ms = state.block_time_ms()?;
+        for slot in slots(state, Address::ZERO) {
+            let slot = slot?;
+            self.sweep(slot.name(), self.due(state, &slot, time_ms))?;
+            self.swept.insert(slot.name().clone(), SweepMark::of(&slot, time_ms));
+        }
+        Ok(())
+    }
+
+    /// Rows expire by block time, which stands still on an idle network. If rows are due by the clock, an empty sweep
+    /// makes a block. Naming those rows would get the batch rejected whenever this node's clock is ahead.
+    fn advance_block_time(&self) -> Result<()> {
+        let state = StateAtHeight { reader: &self.node.reader, height: self.node.reader.head().height };
+        let now_ms = wall_ms();
+        if Duration::from_millis(now_ms.saturating_sub(state.block_time_ms()?)) < INTERVAL / 2 {
+            return Ok(());
+        }
+        for slot in slots(state, Address::ZERO) {
+            let slot = slot?;
+            if self.due(state, &slot, now_ms).next().transpose()?.is_some() {
+                return self.commit(slot.name(), Vec::new());
+            }
+        }
+        Ok(())
+    }
+
+    fn due(
+        &self,
+        state: StateAtHeight<'_>,
+        slot: &DefinitionSlot,
+        time_ms: u64,
+    ) -> impl Iterator<Item = Result<Address>> {
+        sweepable(slot, time_ms, move |prefix| {
+            let values = self
+                .unswept(slot, time_ms)
+                .into_iter()
+                .flat_map(move |range| ascending(state, prefix, range));
+            values.take_while(|_| !self.stop.is_cancelled()).map(|found| Ok(found?))
+        })
+    }
+
+    /// The addresses at which rows may have become due since the last complete sweep.
+    fn unswept(&self, slot: &DefinitionSlot, time_ms: u64) -> Option<RangeInclusive<Address>> {
+        let done = self.swept.get(slot.name()).unwrap_or(&SweepMark { drops: 0, expiry_limit: None });
+        let due = SweepMark::of(slot, time_ms);
+        match slot {
+            _ if due == *done => None,
+            DefinitionSlot::Live(live) if due.drops == done.drops => {
+                let first = Value::Integer(done.expiry_limit.unwrap_or(i64::MIN));
+                Some(live.first_address(&first)..=live.last_address(&Value::Integer(due.expiry_limit?)))
+            }
+            _ => Some(ALL_ADDRESSES),
+        }
+    }
+
+    fn sweep(&self, name: &Identifier, rows: impl Iterator<Item = Result<Address>>) -> Result<()> {
+        let mut rows = rows.map(|address| address.map(RowSuffix::from)).fuse().peekable();
+        while rows.peek().is_some() {
+            self.commit(name, rows.by_ref().take(ROWS_PER_TRANSACTION).collect::<Result<_>>()?)?;
+        }
+        Ok(())
+    }
+
+    fn commit(&self, name: &Identifier, rows: Vec<RowSuffix>) -> Result<()> {
+        let sweep = Payload::new(name.clone(), Verb::Sweep(rows)).transaction();
+        // While the chain stands still, a retry is the same batch, so retries do not pile up in the pool.
+        let nonce = self.node.reader.head().id.to_string();
+        let batch = Batch::from_proto(sign_batch(&self.key, &[sweep.with_nonce(nonce)]))?;
+        if let Some(denial) = HeadPermissions::new(self.node.reader.clone()).denial(&batch)? {
+            bail!(denial.message);
+        }
+        self.wait(async { timeout(COMMIT_TIMEOUT, self.submit(batch)).await })?
+            .context("the sweep is still pending")?
+    }
+
+    async fn submit(&self, batch: Batch) -> Result<()> {
+        let (id, mut head) = (batch.id, self.node.head.clone());
+        self.node.intake.submit(vec![batch]).await?;
+        while self.node.reader.batch_place(&id)?.is_none() {
+            if let Some(rejection) = self.node.reader.rejection(&id)? {
+                bail!("the sweep was rejected: {}", rejection.message);
+            }
+            head.changed().await?;
+        }
+        Ok(())
+    }
+
+    fn wait<T>(&self, future: impl Future<Output = T>) -> Result<T> {
+        self.runtime.block_on(self.stop.run_until_cancelled(future)).context("the node is stopping")
+    }
+}
