@@ -1,5 +1,6 @@
 //! Tests the families with known answers, invalid payloads and simple reference models.
 
+mod container;
 mod dec;
 mod hostile_payloads;
 mod identity_rules;

@@ -1,0 +1,10 @@
+//! The family container. Payloads are written as JSON, and encoded without the family's own encoder.
+#![allow(clippy::disallowed_types, reason = "containers store floats")]
+#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
+
+mod encoding;
+mod expiry;
+mod limits;
+mod tables;
+mod types;
+mod verbs;
