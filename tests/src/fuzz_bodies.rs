@@ -10,6 +10,7 @@
 //! for verification, so only their values are compared.
 
 mod consensus;
+mod container;
 mod dec;
 mod families;
 mod mutation;
@@ -22,6 +23,7 @@ mod texts;
 mod topology;
 
 pub use consensus::{certificate, consensus_message, consensus_record, statement};
+pub use container::{container_payload, container_state};
 pub use dec::dec_payload;
 pub use families::{
     bgt_payload, bgt_wallets, intkey_payload, setting_value, settings_payload, settings_proposals, xo_payload,
@@ -53,11 +55,12 @@ macro_rules! bodies {
 }
 
 bodies! {
-    batch, batch_frame, batch_list, bgt_payload, bgt_wallets, block, block_header, certificate, consensus_message,
-    consensus_record, dec_payload, entry, presence_record, identity_payload, identity_state, ids, intkey_payload, network_file,
-    pages, receipt, rejection, setting_value, settings_payload, settings_proposals, sql_text, state_node, state_node_key,
-    state_proof, statement, topology_change, topology_payload,
-    transaction_header, xcert_payload, xcert_state, xo_payload,
+    batch, batch_frame, batch_list, bgt_payload, bgt_wallets, block, block_header, certificate,
+    consensus_message, consensus_record, container_payload, container_state, dec_payload, entry,
+    presence_record, identity_payload, identity_state, ids, intkey_payload, network_file, pages, receipt,
+    rejection, setting_value, settings_payload, settings_proposals, sql_text, state_node, state_node_key,
+    state_proof, statement, topology_change, topology_payload, transaction_header, xcert_payload, xcert_state,
+    xo_payload,
 }
 
 /// Checks that an encoding is canonical: an accepted input must equal the encoding of its value.

@@ -1,0 +1,136 @@
+//! The fuzz bodies for payloads and state values of the family container.
+
+use std::sync::LazyLock;
+
+use ledger_types::setting::{AUTHORIZED_KEYS, PROTOCOL};
+use ledger_types::{PublicKey, TransactionId};
+use txfamilies::container::{
+    Alteration, Column, ColumnType, DefinitionSlot, FAMILY, Identifier, Payload, Row, RowSuffix, StoredRow,
+    TableOptions, TableSchema, Value, Verb, Writers,
+};
+use txfamilies::{MemoryContext, registry, settings};
+
+use super::families::transaction;
+
+/// The container `t` with one row, and the dropped container `u`.
+static STATE: LazyLock<MemoryContext> = LazyLock::new(|| {
+    let mut state = MemoryContext::new(1_000);
+    for (key, value) in [(AUTHORIZED_KEYS, signer().to_string().as_str()), (PROTOCOL, "2")] {
+        let proposal = transaction("sawtooth_settings", &settings::propose(key, value, "").payload);
+        state.apply(&registry(), &proposal).expect("the settings are valid");
+    }
+    state.begin_block().expect("protocol 2 is known");
+    for (container, verb) in
+        [("t", create()), ("t", Verb::Put(vec![row()])), ("u", create()), ("u", Verb::Drop)]
+    {
+        let payload = Payload::new(name(container), verb).encode();
+        state.apply(&registry(), &transaction(FAMILY, &payload)).expect("the payloads are valid");
+    }
+    state
+});
+
+pub fn container_payload(input: &[u8]) -> bool {
+    let mut state = STATE.clone();
+    let applied = state.apply(&registry(), &transaction(FAMILY, input));
+    if let Err(rejection) = &applied {
+        assert!(rejection.to_string().bytes().all(|byte| matches!(byte, b' '..=b'~')), "{rejection}");
+    }
+    let Ok(payload) = Payload::decode(input) else {
+        assert!(applied.is_err());
+        return false;
+    };
+    // Encodings are compared, because a NaN does not equal itself.
+    assert_eq!(Payload::decode(&payload.encode()).map(|again| again.encode()), Ok(payload.encode()));
+    if applied.is_ok() {
+        check_container(&state, &payload.name);
+    }
+    true
+}
+
+/// Whatever the family has stored is canonical, fits the schema and is at the address of its key.
+fn check_container(state: &MemoryContext, name: &Identifier) {
+    let stored = &state.state()[&name.address()];
+    let slot = DefinitionSlot::decode(stored).expect("a stored definition is valid");
+    assert_eq!(slot.encode(), *stored);
+    let Some(definition) = slot.definition_of(name) else { return };
+    for (address, stored) in
+        state.state().iter().filter(|(address, _)| definition.rows_prefix().covers(address))
+    {
+        let row = StoredRow::decode(stored).expect("a stored row is valid");
+        assert_eq!(row.encode(), *stored);
+        assert_eq!(definition.row_address(&definition.schema.key_of(&row.values)), *address);
+        for (Column { kind, .. }, value) in definition.schema.columns().iter().zip(&row.values) {
+            assert_eq!(
+                kind.to_text(value).map_or(Ok(Value::Null), |text| kind.parse(&text)).as_ref(),
+                Ok(value)
+            );
+        }
+    }
+}
+
+pub fn container_state(input: &[u8]) -> bool {
+    if let Ok(row) = StoredRow::decode(input) {
+        assert_eq!(StoredRow::decode(&row.encode()).map(|again| again.encode()), Ok(row.encode()));
+        return true;
+    }
+    let Ok(slot) = DefinitionSlot::decode(input) else { return false };
+    assert_eq!(DefinitionSlot::decode(&slot.encode()), Ok(slot));
+    true
+}
+
+pub(super) fn valid_payloads() -> Vec<Vec<u8>> {
+    let alter = Verb::Alter(Alteration {
+        rename: vec![(name("BOOL"), name("flag"))],
+        add: vec![Column::new(name("new"), ColumnType::Long)],
+        index: Some(vec![name("flag")]),
+        keep_ms: Some(None),
+        writers: Some(Writers::Anyone),
+        owner: Some(signer()),
+    });
+    let delete = Verb::Delete(vec![vec![Value::Integer(900), Value::Text("é".to_owned())]]);
+    let guarded = Payload {
+        of: Some(TransactionId::ZERO),
+        until_ms: Some(2_000),
+        ..Payload::new(name("t"), Verb::Drop)
+    };
+    let verbs = [Verb::Put(vec![row()]), delete, alter, Verb::Sweep(vec![RowSuffix([1; 24])])];
+    let payloads = verbs.map(|verb| Payload::new(name("t"), verb));
+    payloads.iter().chain(&[guarded, Payload::new(name("u"), create())]).map(Payload::encode).collect()
+}
+
+pub(super) fn valid_values() -> Vec<Vec<u8>> {
+    let is_own = |address| ["t", "u"].iter().any(|container| name(container).prefix().covers(address));
+    STATE.state().iter().filter(|&(address, _)| is_own(address)).map(|(_, value)| value.to_vec()).collect()
+}
+
+/// One column of each type, named after it.
+fn create() -> Verb {
+    let columns = ColumnType::ALL.map(|kind| Column::new(name(kind.name()), kind));
+    let schema =
+        TableSchema::new(columns.into(), &[name("TIMESTAMP"), name("STRING")]).expect("a valid schema");
+    Verb::Create(schema, TableOptions { keep_ms: Some(500), ..TableOptions::default() })
+}
+
+fn row() -> Row {
+    use Value::{Blob, Bool, Double, Float, Integer, Null, Text};
+    vec![
+        Bool(true),
+        Integer(-128),
+        Null,
+        Integer(70_000),
+        Integer(i64::MIN),
+        Float(0.1),
+        Double(1e300),
+        Text("é".to_owned()),
+        Blob(vec![0, 255]),
+        Integer(900),
+    ]
+}
+
+fn name(text: &str) -> Identifier {
+    text.parse().expect("a valid name")
+}
+
+fn signer() -> PublicKey {
+    transaction(FAMILY, &[]).signer
+}
