@@ -57,5 +57,6 @@ test('heights and times are read as people write them', () => {
 });
 
 test('CSV quotes its cells and disarms formulas', () => {
+  assert.equal(toCsv([{ a: -1e-7 }]), '"a"\r\n"-1e-7"\r\n');
   assert.equal(toCsv([{ a: '=1+"2"', b: '-1.5' }]), `"a","b"\r\n"'=1+""2""","-1.5"\r\n`);
 });

@@ -8,6 +8,8 @@ import { batch } from './pages/batch.js';
 import { block } from './pages/block.js';
 import { blocks } from './pages/blocks.js';
 import { check } from './pages/check.js';
+import { container } from './pages/container.js';
+import { containers } from './pages/containers.js';
 import { money } from './pages/money.js';
 import { network } from './pages/network.js';
 import { search } from './pages/search.js';
@@ -32,6 +34,7 @@ const SECTIONS = [
   [labels.blocks, { blocks, block }],
   [labels.transactions, { transactions, transaction, batch }],
   [labels.state, { state, value }],
+  [labels.containers, { containers, container }],
   [labels.money, { money, account }],
   [labels.check, { check }],
 ];

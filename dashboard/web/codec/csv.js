@@ -4,7 +4,7 @@
 function cell(value) {
   const text = value && typeof value === 'object' ? JSON.stringify(value) : `${value ?? ''}`;
   // Spreadsheets would run such text as a formula.
-  const isFormula = /^\s*[=+@-]/.test(text) && !/^[+-][\d.]+$/.test(text);
+  const isFormula = typeof value !== 'number' && /^\s*[=+@-]/.test(text) && !/^[+-][\d.]+$/.test(text);
   return `"${isFormula ? "'" : ''}${text.replaceAll('"', '""')}"`;
 }
 

@@ -3,6 +3,7 @@
 import { fromBase64 } from '../codec/bytes.js';
 import { attempt, guess } from '../codec/guess.js';
 import { bgt } from './bgt.js';
+import { container } from './container.js';
 import { dec } from './dec.js';
 import { identity } from './identity.js';
 import { intkey } from './intkey.js';
@@ -11,7 +12,7 @@ import { topology } from './topology.js';
 import { xcert } from './xcert.js';
 import { xo } from './xo.js';
 
-const FAMILIES = [settings, dec, bgt, intkey, xo, identity, xcert, topology];
+const FAMILIES = [settings, dec, container, bgt, intkey, xo, identity, xcert, topology];
 
 /** @param {string} address */
 export const stateOf = address => FAMILIES.find(it => it.state?.namespace === address.slice(0, 6))?.state;

@@ -77,6 +77,7 @@ async function checkFile(visit, file) {
   // Windows PowerShell writes UTF-16, which begins with a byte order mark.
   const encoding = { 0xff: 'utf-16le', 0xfe: 'utf-16be' }[bytes[0]];
   const proof = attempt(() => JSON.parse(new TextDecoder(encoding).decode(bytes)));
+  if (proof?.data?.container) return [notice('warn', words.unchecked, words.rowProof), verifyCommand(proof)];
   const verdict = showVerdict(proof ? await verdictOn(visit, proof) : { result: 'invalid', reason: reasons.json });
   return [note(text(file.name)), verdict, verifyCommand(proof)];
 }

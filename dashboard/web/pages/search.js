@@ -1,12 +1,13 @@
 // The Search page: tries every meaning of a text. If just one item matches, it goes there.
 
 import { addressesOf, describeState, stateOf } from '../families/all.js';
+import { containerAddress } from '../families/container.js';
 import { accountAddress } from '../families/dec.js';
 import { blockAt, readValidators, valueAt } from '../node/ledger.js';
 import { href, id, link, text } from '../parts/inline.js';
 import { card, heading, loading, note, redirect } from '../parts/layout.js';
 import { list, table } from '../parts/table.js';
-import { frame, labels, ledger as words } from '../words/en.js';
+import { containers, frame, labels, ledger as words } from '../words/en.js';
 import { number, parseHeight } from '../words/format.js';
 
 /** @typedef {(visit: Visit, hex: string) => Promise<{ kind: string, label: string, to: string }[]>} Finder */
@@ -98,7 +99,9 @@ async function byName(visit) {
     .filter(it => it.data !== null)
     .map(it => {
       const { name, value } = describeState(it);
-      const to = it.address === accountAddress(name) ? href('account', name) : href('value', it.address);
+      const isContainer = it.address === containerAddress(name) && value !== containers.dropped;
+      const page = isContainer ? 'container' : it.address === accountAddress(name) && 'account';
+      const to = page ? href(page, name) : href('value', it.address);
       return { kind: `${stateOf(it.address)?.title}`, label: `${name}: ${value}`, to };
     });
 }

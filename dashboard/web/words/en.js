@@ -1,5 +1,6 @@
 // All texts, in English. {0}, {1} and so on stand for values.
 
+export * from './en/containers.js';
 export * from './en/frame.js';
 export * from './en/ledger.js';
 export * from './en/money.js';

@@ -32,6 +32,15 @@ export function duration(ms) {
   return unit.format(Number((ms / size).toFixed(Math.abs(ms / size) < 10 && size <= 1e3 ? 1 : 0)));
 }
 
+/**
+ * Like `duration`, but never rounded.
+ * @type {(ms: number) => string}
+ */
+export function period(ms) {
+  const { size, unit } = DURATIONS.find(({ size }) => ms % size === 0) ?? DURATIONS[4];
+  return unit.format(ms / size);
+}
+
 export const TIME_ZONE = LOCAL_TIME.resolvedOptions().timeZone;
 
 /** @type {(date: Date) => string} */

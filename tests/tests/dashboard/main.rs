@@ -10,6 +10,7 @@ mod browser;
 mod busy;
 mod chromium;
 mod consortium;
+mod containers;
 mod epochs;
 mod files;
 mod lone;

@@ -14,6 +14,7 @@ export const labels = {
   clock: 'Clock',
   cluster: 'Cluster',
   committee: 'Committee',
+  containers: 'Containers',
   dependencies: 'Dependencies',
   details: 'Details',
   events: 'Events',

@@ -12,6 +12,8 @@ export const checks = {
   consistent: 'Consistent, but this node supplied the keys.',
   invalid: 'Invalid.',
   incomplete: 'Incomplete, so nothing is proven.',
+  unchecked: 'Not checked.',
+  rowProof: 'Only dgt can verify the proof of a container’s row:',
   addTrust: 'Add your network file to prove it',
   signedBy: 'Signed by',
   elsewhere: 'Verify it without this node',

@@ -1,0 +1,34 @@
+// The family container. Rows are shown as they are stored, because only their definition knows the types.
+
+import { decodeCbor } from '../codec/cbor.js';
+import { notation } from '../codec/guess.js';
+import { labels, containers as words } from '../words/en.js';
+import { fill } from '../words/format.js';
+import { sentence, shortHash } from './common.js';
+
+const namespace = '55621a';
+
+/** @type {(name: string) => string} */
+export const containerAddress = name => (namespace + shortHash(name.toLowerCase(), 16)).padEnd(70, '0');
+
+/** @type {Family} */
+export const container = {
+  names: ['container'],
+  payload(bytes) {
+    const { Verb, Name, Of, Until, ...fields } = decodeCbor(bytes);
+    const rows = fields.Rows ?? fields.Keys;
+    const count = fill(rows?.length === 1 ? words.oneRow : words.manyRows, rows?.length ?? 0);
+    return fill(words.verbs[Verb], sentence('{0}', Name), count, notation(rows ?? fields));
+  },
+  state: {
+    namespace,
+    title: labels.containers,
+    entries(bytes) {
+      const stored = decodeCbor(bytes);
+      if (Array.isArray(stored)) return [[words.storedRow, notation(stored.slice(1))]];
+      const { Name, Id, Columns, ...fields } = stored;
+      return [[sentence('{0}', Name), Id ? notation({ Columns, ...fields }) : words.dropped]];
+    },
+    addresses: name => [containerAddress(name)],
+  },
+};

@@ -1,0 +1,123 @@
+// The page of one container: its definition and its rows at a height or date.
+
+import { findBlock } from '../node/ledger.js';
+import { el } from '../parts/dom.js';
+import { blockLink, href, id, idLink, link, signerLink, text, time, visible } from '../parts/inline.js';
+import { card, commands, curl, dgt, facts, form, heading, loading, momentForm, note } from '../parts/layout.js';
+import { list, pageLink, pager } from '../parts/table.js';
+import { labels, ledger, containers as words } from '../words/en.js';
+import { fill, period } from '../words/format.js';
+
+// These keep the page small, although a container can have 1,000 columns.
+const SHOWN_ROWS = 25;
+const SHOWN_COLUMNS = 20;
+const NUMERIC = ['BYTE', 'SHORT', 'INTEGER', 'LONG', 'FLOAT', 'DOUBLE'];
+
+/** @type {(it: Rest.Container) => string} */
+export const kindOf = it => words.kinds[it.kind] + (it.insert_only ? `, ${words.insertOnly}` : '');
+
+/** @type {(it: Rest.Container) => string} */
+export const retentionOf = it => (it.keep_ms ? period(it.keep_ms) : words.forever);
+
+/** @type {Page} */
+export const container = visit => [
+  heading(visible(visit.item.slice(0, 63)), momentForm(visit, ledger.asOf)),
+  loading(visit, content),
+];
+
+/** @type {(visit: Visit) => Promise<Content>} */
+async function content(visit) {
+  const { at, start, first, reverse } = visit.query;
+  const block = await findBlock(visit, at);
+  const path = `containers/${encodeURIComponent(visit.item)}`;
+  /** @type {Rest.ContainerAnswer} */
+  const { data } = await visit.get(path, { head: block.id });
+  const query = {
+    head: block.id,
+    start,
+    limit: SHOWN_ROWS,
+    ...(reverse ? { reverse: 'default', to: first } : { from: first }),
+  };
+  const rows = async () => rowList(visit, data, await visit.get(`${path}/rows`, query), block);
+  return [
+    el(
+      'div.columns',
+      {},
+      card(labels.details, details(data, at)),
+      card(words.columns, el('div.short', {}, columnList(data))),
+    ),
+    card(
+      words.rows,
+      el(
+        'div.heading',
+        {},
+        note(ledger.afterBlock, blockLink(block.block_num), ' · ', time(block.time_ms)),
+        rowTools(visit, data),
+      ),
+      loading(visit, rows),
+    ),
+    commands(curl(path), curl(`${path}/rows`, query), dgt('container rows', data.name)),
+  ];
+}
+
+/** @type {(it: Rest.Container, at?: string) => Content} */
+const details = (it, at) =>
+  facts(
+    [labels.kind, kindOf(it)],
+    [words.key, text(it.key.join(', '), Infinity)],
+    [words.keep, retentionOf(it)],
+    [words.owner, signerLink(it.owner)],
+    [
+      words.writers,
+      it.writers.length > 0 && it.writers.map(key => (key === '*' ? words.anyone : [signerLink(key), ' '])),
+    ],
+    [words.created, idLink('transaction', it.id)],
+    [labels.address, id(it.address, href('value', it.address, { at }))],
+  );
+
+/** @type {(it: Rest.Container) => Content} */
+const columnList = ({ columns }) =>
+  list(columns, [
+    [labels.name, it => text(it.name)],
+    [words.type, it => [it.type, it.not_null && `, ${words.notNull}`, it.indexed && `, ${words.indexed}`]],
+  ]);
+
+/** @type {(visit: Visit, it: Rest.Container) => Content} */
+function rowTools(visit, { key }) {
+  const { first, reverse } = visit.query;
+  return [
+    form(
+      'form.tools',
+      { name: 'first', value: first, placeholder: key[0] },
+      first => visit.with({ first, start: null }),
+      words.startAt,
+    ),
+    pageLink(
+      reverse ? words.ascending : words.descending,
+      visit.with({ reverse: reverse ? null : 1, start: null, first: null }),
+    ),
+  ];
+}
+
+/** @type {(visit: Visit, it: Rest.Container, page: Rest.RowList, block: Rest.Vertex) => Content} */
+function rowList(visit, { columns }, { data, paging }, block) {
+  const pages = pager(visit, paging.next_position, { at: block.block_num });
+  if (!data.length) return [note(words.noRows), el('div.footer', {}, pages)];
+  // Downloads have only the columns, so the addresses are kept beside the rows.
+  const addresses = new Map(
+    data.map(row => [Object.fromEntries(columns.map((it, at) => [it.name, row.values[at]])), row.address]),
+  );
+  /** @type {Column<Record<string, Rest.Cell>>[]} */
+  const shown = columns
+    .slice(0, SHOWN_COLUMNS)
+    .map(({ name, type }) => [
+      name,
+      row => (row[name] === null ? el('em', {}, 'NULL') : text(`${row[name]}`, 60)),
+      NUMERIC.includes(type) ? 'number' : '',
+    ]);
+  shown.push([labels.details, row => link(href('value', addresses.get(row), { at: visit.query.at }), labels.history)]);
+  return [
+    columns.length > SHOWN_COLUMNS && note(fill(words.someColumns, SHOWN_COLUMNS, columns.length)),
+    list([...addresses.keys()], shown, pages),
+  ];
+}

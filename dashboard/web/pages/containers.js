@@ -1,0 +1,42 @@
+// The Containers page: the containers at a height or date.
+
+import { findBlock } from '../node/ledger.js';
+import { href, link, signerLink, text } from '../parts/inline.js';
+import { card, commands, curl, dgt, heading, loading, momentForm, note } from '../parts/layout.js';
+import { pager, records } from '../parts/table.js';
+import { labels, ledger, containers as words } from '../words/en.js';
+import { number } from '../words/format.js';
+import { kindOf, retentionOf } from './container.js';
+
+/** The node lists containers by address, so sorting them by name needs large pages. */
+const LISTED = 1000;
+
+/** @type {Page} */
+export const containers = visit => [
+  heading(labels.containers, momentForm(visit, ledger.asOf)),
+  loading(visit, content),
+];
+
+/** @type {(visit: Visit) => Promise<Content>} */
+async function content(visit) {
+  const { at, start } = visit.query;
+  const block = await findBlock(visit, at);
+  const query = { head: block.id, start, limit: LISTED };
+  /** @type {Rest.ContainerList} */
+  const { data, paging } = await visit.get('containers', query);
+  if (!data.length && !start && !paging.next)
+    return card('', note(words.none), dgt('container create readings', 'ts TIMESTAMP PRIMARY KEY, value DOUBLE'));
+  const all = records(
+    data.sort((a, b) => a.name.localeCompare(b.name)),
+    [
+      [labels.name, it => link(href('container', it.name, { at }), text(it.name)), 'wide'],
+      [labels.kind, kindOf],
+      [words.columns, it => number(it.columns.length), 'number'],
+      [words.key, it => text(it.key.join(', '), 48)],
+      [words.keep, retentionOf],
+      [words.owner, it => signerLink(it.owner)],
+    ],
+    pager(visit, paging.next_position, { at: block.block_num }),
+  );
+  return [card('', all), commands(curl('containers', query), dgt('container list'))];
+}

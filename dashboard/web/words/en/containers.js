@@ -1,0 +1,37 @@
+// The texts about containers and their rows.
+
+export const containers = {
+  none: 'There are no containers. Create one:',
+  kinds: { COLLECTION: 'collection', TIME_SERIES: 'time series' },
+  columns: 'Columns',
+  key: 'Key',
+  owner: 'Owner',
+  writers: 'Other writers',
+  anyone: 'anyone',
+  keep: 'Retention',
+  forever: 'forever',
+  insertOnly: 'insert-only',
+  created: 'Created by',
+  type: 'Type',
+  notNull: 'not null',
+  indexed: 'indexed',
+  rows: 'Rows',
+  noRows: 'No rows.',
+  startAt: 'Start at key',
+  ascending: 'Lowest key first',
+  descending: 'Highest key first',
+  someColumns: 'The first {0} of {1} columns. Downloads have all of them.',
+  dropped: 'dropped',
+  storedRow: 'stored row',
+  oneRow: '1 row',
+  manyRows: '{0} rows',
+  /** @type {Record<string, string>} */
+  verbs: {
+    create: 'create {0} {2}',
+    put: 'put {1} into {0} {2}',
+    delete: 'delete {1} from {0} {2}',
+    alter: 'alter {0} {2}',
+    drop: 'drop {0}',
+    sweep: 'sweep {1} of {0}',
+  },
+};
