@@ -53,7 +53,7 @@ const IS_GENERATED: &str = "tests/mutants/core";
 
 /// Libraries, and the only crates that may use them.
 const BELONG_TO: [(&[&str], &[&str]); 7] = [
-    (&["rusqlite"], &["query"]),
+    (&["rusqlite"], &["query", "import"]),
     (&["tokio-postgres"], &["mirror", "tests"]),
     (&["tokio"], &["dgt", "api", "mirror", "tests"]),
     (&["heed", "rs_merkle", "jmt"], &["ledger"]),

@@ -1,0 +1,183 @@
+//! Translates GridDB's description of a container.
+
+use serde::Deserialize;
+use txfamilies::container::limits::INDEXED_COLUMNS;
+use txfamilies::container::{Column, ColumnType, TableSchema};
+
+use super::cells::GridDbType;
+use crate::source::quoted;
+
+/// The key that is added to a collection without one.
+const ROW_NUMBER: &str = "row_no";
+
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub(super) struct GridDbProperties {
+    version: String,
+    database: Option<String>,
+    container: String,
+    container_type: String,
+    container_file_type: Option<String>,
+    container_file: Option<OneOrMore>,
+    time_interval_info: Vec<IntervalProperties>,
+    column_set: Vec<ColumnProperties>,
+    row_key_set: Vec<String>,
+    /// Up to GridDB 4.2: whether the first column is the key.
+    row_key_assigned: bool,
+    index_set: Vec<IndexProperties>,
+    #[serde(flatten)]
+    partition_expiry: ExpiryProperties,
+    time_series_properties: Option<ExpiryProperties>,
+}
+
+#[derive(Deserialize)]
+#[serde(untagged)]
+enum OneOrMore {
+    One(String),
+    More(Vec<String>),
+}
+
+impl OneOrMore {
+    fn as_slice(&self) -> &[String] {
+        match self {
+            Self::One(name) => std::slice::from_ref(name),
+            Self::More(names) => names,
+        }
+    }
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct IntervalProperties {
+    container_file: String,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct ColumnProperties {
+    column_name: String,
+    r#type: GridDbType,
+    not_null: Option<bool>,
+}
+
+#[derive(Deserialize)]
+struct IndexProperties {
+    #[serde(rename = "columnNames", alias = "columnName")]
+    columns: OneOrMore,
+}
+
+#[derive(Default, Deserialize)]
+struct ExpiryProperties {
+    #[serde(rename = "expirationTime", alias = "rowExpirationElapsedTime")]
+    time: Option<i64>,
+    #[serde(rename = "expirationTimeUnit", alias = "rowExpirationTimeUnit")]
+    unit: Option<String>,
+}
+
+impl GridDbProperties {
+    pub(super) fn parse_all(json: &str) -> Result<Vec<Self>, String> {
+        let all = match json.trim_start().starts_with('[') {
+            true => serde_json::from_str(json),
+            false => serde_json::from_str(json).map(|one: Self| vec![one]),
+        };
+        let reason = match all {
+            Ok(all) if !all.is_empty() && all.iter().all(|it| !it.column_set.is_empty()) => return Ok(all),
+            Ok(_) => "it has no columnSet".to_owned(),
+            Err(error) => error.to_string(),
+        };
+        Err(format!("not the _properties.json of a GridDB export: {reason}"))
+    }
+
+    /// Includes the database, unless it is the default one.
+    pub(super) fn name(&self) -> String {
+        match self.database.as_deref().filter(|database| !database.eq_ignore_ascii_case("public")) {
+            Some(database) => format!("{database}.{}", self.container),
+            None => self.container.clone(),
+        }
+    }
+
+    /// Whether the rows after the line `"$","LABEL"` belong to this container.
+    pub(super) fn has_label(&self, label: &str) -> bool {
+        let (label, name) = (label.trim().to_ascii_lowercase(), self.name().to_ascii_lowercase());
+        let rest = label.strip_prefix("public.").unwrap_or(&label).strip_prefix(&name);
+        // An export by intervals appends their dates.
+        let is_interval = |rest: &str| rest.replace(|it: char| it.is_ascii_digit(), "") == "_--_--";
+        rest.is_some_and(|rest| rest.is_empty() || is_interval(rest))
+    }
+
+    pub(super) fn has_escapes(&self) -> bool {
+        !self.version.starts_with("1.") && !self.version.starts_with("2.")
+    }
+
+    pub(super) fn files(&self) -> Result<Vec<String>, String> {
+        if let Some(other) = self.container_file_type.as_ref().filter(|it| !it.eq_ignore_ascii_case("csv")) {
+            return Err(format!("the export has the format {}; export it as CSV instead", quoted(other)));
+        }
+        Ok(match &self.time_interval_info[..] {
+            [] => self.container_file.iter().flat_map(OneOrMore::as_slice).cloned().collect(),
+            intervals => intervals.iter().map(|interval| interval.container_file.clone()).collect(),
+        })
+    }
+
+    pub(super) fn types(&self) -> impl ExactSizeIterator<Item = GridDbType> {
+        self.column_set.iter().map(|column| column.r#type)
+    }
+
+    /// Adds to `notes` where the result differs from GridDB's container.
+    pub(super) fn schema(&self, notes: &mut Vec<String>) -> Result<TableSchema, String> {
+        let mut columns = Vec::new();
+        for ColumnProperties { column_name, r#type, not_null } in &self.column_set {
+            let column = Column::new(column_name.trim().parse()?, r#type.stored_as());
+            notes.extend(
+                r#type.text_format().map(|format| format!("{} becomes a STRING with {format}", column.name)),
+            );
+            columns.push(Column { not_null: not_null.unwrap_or(false), ..column });
+        }
+        let key = if !self.row_key_set.is_empty() {
+            self.row_key_set.iter().map(|name| name.trim().parse()).collect::<Result<_, _>>()?
+        } else if self.row_key_assigned || self.is_time_series() {
+            vec![columns[0].name.clone()]
+        } else {
+            notes.push(format!("the collection has no key, so the new column {ROW_NUMBER} numbers its rows"));
+            columns.push(Column::new(ROW_NUMBER.parse()?, ColumnType::Long));
+            vec![ROW_NUMBER.parse()?]
+        };
+        let wanted =
+            columns.iter_mut().filter(|column| column.name != key[0] && self.begins_an_index(column));
+        for (earlier, column) in wanted.enumerate() {
+            column.indexed = earlier < INDEXED_COLUMNS;
+            if !column.indexed {
+                notes.push(format!("{} gets no index, because the limit is {INDEXED_COLUMNS}", column.name));
+            }
+        }
+        TableSchema::new(columns, &key)
+    }
+
+    pub(super) fn keep_ms(&self, notes: &mut Vec<String>) -> Result<Option<u64>, String> {
+        let mut expiries = self.time_series_properties.iter().chain([&self.partition_expiry]);
+        let expiry = expiries.find_map(|it| it.time.filter(|time| *time > 0).zip(it.unit.as_ref()));
+        let Some((time, unit)) = expiry else { return Ok(None) };
+        if !self.is_time_series() {
+            notes.push("the rows will not expire, because this is not a time series".to_owned());
+            return Ok(None);
+        }
+        let unit_ms = match unit.to_ascii_uppercase().as_str() {
+            "DAY" => 86_400_000,
+            "HOUR" => 3_600_000,
+            "MINUTE" => 60_000,
+            "SECOND" => 1_000,
+            "MILLISECOND" => 1,
+            _ => return Err(format!("unknown unit of time {}", quoted(unit))),
+        };
+        Ok(Some(time.unsigned_abs().saturating_mul(unit_ms)))
+    }
+
+    fn is_time_series(&self) -> bool {
+        self.container_type.replace('_', "").eq_ignore_ascii_case("timeseries")
+    }
+
+    fn begins_an_index(&self, column: &Column) -> bool {
+        let mut firsts = self.index_set.iter().filter_map(|index| index.columns.as_slice().first());
+        firsts.any(|first| column.name.matches(first.trim()))
+    }
+}

@@ -1,0 +1,136 @@
+//! Reads the rows of one exported container.
+
+use std::path::Path;
+use std::rc::Rc;
+
+use txfamilies::container::{Row, RowError, TableOptions, TableSchema, Value};
+
+use super::cells::ExportFolder;
+use super::properties::GridDbProperties;
+use crate::encoding::TextEncoding;
+use crate::options::CsvOptions;
+use crate::records::{CsvRecord, CsvRecords, Dialect};
+use crate::source::{ImportError, SourceRow, quoted};
+use crate::time::TimeOptions;
+
+pub struct GridDbTable {
+    /// Not always a valid name here, because GridDB allows more characters.
+    pub name: String,
+    pub schema: TableSchema,
+    pub options: TableOptions,
+    /// How the container will differ from GridDB's.
+    pub notes: Vec<String>,
+    files: Vec<String>,
+    properties: Rc<GridDbProperties>,
+    /// All containers of the export.
+    export: Rc<[Rc<GridDbProperties>]>,
+}
+
+impl GridDbTable {
+    /// Parses the text of a `_properties.json`.
+    pub fn parse_all(json: &str) -> Result<Vec<Self>, ImportError> {
+        let export: Rc<[_]> = GridDbProperties::parse_all(json)?.into_iter().map(Rc::new).collect();
+        let table = |properties: Rc<GridDbProperties>| {
+            let name = quoted(&properties.name());
+            Self::new(properties, export.clone())
+                .map_err(|reason| format!("container {name}: {reason}").into())
+        };
+        export.iter().cloned().map(table).collect()
+    }
+
+    fn new(properties: Rc<GridDbProperties>, export: Rc<[Rc<GridDbProperties>]>) -> Result<Self, String> {
+        let mut notes = Vec::new();
+        let schema = properties.schema(&mut notes)?;
+        let options = TableOptions { keep_ms: properties.keep_ms(&mut notes)?, ..TableOptions::default() };
+        options.check(&schema)?;
+        Ok(Self {
+            name: properties.name(),
+            schema,
+            options,
+            notes,
+            files: properties.files()?,
+            properties,
+            export,
+        })
+    }
+
+    /// Passes each row to `visit`, with the name of its file in `folder`.
+    pub fn read<E: From<ImportError>>(
+        &self,
+        folder: &Path,
+        times: &TimeOptions,
+        mut visit: impl FnMut(&str, SourceRow) -> Result<(), E>,
+    ) -> Result<(), E> {
+        let dialect = Dialect {
+            encoding: TextEncoding::UTF_8,
+            separator: b',',
+            has_escapes: self.properties.has_escapes(),
+        };
+        let options = CsvOptions { times: times.clone(), ..CsvOptions::default() };
+        let folder = ExportFolder { path: folder, dialect, options };
+        let mut number = 0;
+        for name in &self.files {
+            let in_file = |error| ImportError::Invalid(format!("{}: {error}", quoted(name)));
+            let records = CsvRecords::new(folder.open(name).map_err(ImportError::from)?, dialect);
+            for record in self.section(records).map_err(in_file)? {
+                let record = record.map_err(in_file)?;
+                number += 1;
+                let values = self.values(&folder, &record, number);
+                visit(name, SourceRow { line: record.line, text: record.text, values })?;
+            }
+        }
+        Ok(())
+    }
+
+    /// The rows between this container's label and the next label.
+    fn section(
+        &self,
+        mut records: CsvRecords<'_>,
+    ) -> Result<impl Iterator<Item = Result<CsvRecord, ImportError>>, ImportError> {
+        let missing = || format!("no line with \"$\" begins the rows of {}", quoted(&self.name));
+        while !label(&records.next().ok_or_else(missing)??).is_some_and(|it| self.properties.has_label(it)) {}
+        let section =
+            records.take_while(|record| !record.as_ref().is_ok_and(|record| self.ends_section(record)));
+        Ok(section.filter(|record| !record.as_ref().is_ok_and(|record| self.is_comment(record))))
+    }
+
+    /// A row such as `"$","dollar"` looks like a label, but names no container of the export.
+    fn ends_section(&self, record: &CsvRecord) -> bool {
+        label(record).is_some_and(|label| {
+            !self.has_width_of_row(record) || self.export.iter().any(|it| it.has_label(label))
+        })
+    }
+
+    /// The first value of a row may begin with `#`, too.
+    fn is_comment(&self, record: &CsvRecord) -> bool {
+        record.cells[0].text.starts_with('#') && !self.has_width_of_row(record)
+    }
+
+    fn has_width_of_row(&self, record: &CsvRecord) -> bool {
+        record.cells.len() == self.properties.types().len()
+    }
+
+    fn values(&self, folder: &ExportFolder<'_>, record: &CsvRecord, number: i64) -> Result<Row, RowError> {
+        let (types, columns) = (self.properties.types(), self.schema.columns());
+        if let Some(flaw) = &record.flaw {
+            return Err(flaw.clone().into());
+        }
+        if !self.has_width_of_row(record) {
+            return Err(format!("expected {} cells, found {}", types.len(), record.cells.len()).into());
+        }
+        let values = types.zip(&record.cells).zip(columns).map(|((kind, cell), column)| {
+            folder.value(kind, cell).map_err(|reason| RowError { column: Some(column.name.clone()), reason })
+        });
+        let mut row = values.collect::<Result<Row, _>>()?;
+        // Only a collection without a key has one more column.
+        row.resize(columns.len(), Value::Integer(number));
+        self.schema.check_row(row)
+    }
+}
+
+fn label(record: &CsvRecord) -> Option<&str> {
+    match &record.cells[..] {
+        [mark, label] if mark.text == "$" => Some(&label.text),
+        _ => None,
+    }
+}

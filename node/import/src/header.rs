@@ -1,0 +1,149 @@
+//! Finds the separator and the header of a CSV file, and matches its headings with columns.
+
+use std::cmp::Reverse;
+use std::io::{Read, Seek};
+
+use txfamilies::container::TableSchema;
+
+use crate::encoding::TextEncoding;
+use crate::options::CsvOptions;
+use crate::records::{CsvRecord, CsvRecords, Dialect};
+use crate::source::{ImportError, quoted};
+
+const SEPARATORS: [u8; 4] = *b",;\t|";
+/// How many records are searched for the header, which may follow a title.
+const SEARCHED: usize = 20;
+
+/// What the cells under a heading are for.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum CellUse {
+    Column(usize),
+    Ignored,
+    /// There is no heading, so the cells must be empty.
+    Unnamed,
+}
+
+pub(crate) struct CsvHeader {
+    pub(crate) dialect: Dialect,
+    /// `None` if the user has supplied the headings.
+    pub(crate) record: Option<CsvRecord>,
+    /// Ends with the last heading that is not empty.
+    pub(crate) uses: Vec<CellUse>,
+    /// Whether there are spaces around the headings, and so presumably around all cells.
+    pub(crate) is_padded: bool,
+}
+
+impl CsvHeader {
+    pub(crate) fn find(
+        file: &mut (impl Read + Seek),
+        schema: &TableSchema,
+        options: &CsvOptions,
+    ) -> Result<Self, ImportError> {
+        let encoding = TextEncoding::detect(file, options.encoding)?;
+        if !options.headings.is_empty() {
+            let fits = |record: &CsvRecord| usize::from(record.cells.len() == options.headings.len());
+            let (dialect, _) = best_record(file, encoding, fits)?;
+            let uses = uses(options.headings.iter(), schema, options)?;
+            return Ok(Self { dialect, record: None, uses, is_padded: false });
+        }
+        let known = |record: &CsvRecord| {
+            let uses = record.cells.iter().map(|cell| use_of(&cell.text, schema, options));
+            uses.filter(|it| matches!(it, Some(CellUse::Column(_)))).count()
+        };
+        let (dialect, record) = best_record(file, encoding, known)?;
+        if known(&record) == 0 {
+            let flags = "add --map HEADING=COLUMN, or --columns if the file has no header";
+            return Err(format!("found no header with any of the columns {}; {flags}", names(schema)).into());
+        }
+        let uses = uses(record.cells.iter().map(|cell| &cell.text), schema, options)?;
+        let is_padded = record.cells.iter().any(|cell| cell.text.trim() != cell.text);
+        Ok(Self { dialect, record: Some(record), uses, is_padded })
+    }
+
+    /// The records below the header.
+    pub(crate) fn records<'a, F: Read + Seek>(
+        &self,
+        file: &'a mut F,
+    ) -> Result<impl Iterator<Item = Result<CsvRecord, ImportError>> + use<'a, F>, ImportError> {
+        file.rewind()?;
+        let header_line = self.record.as_ref().map_or(0, |record| record.line);
+        let records = CsvRecords::new(file, self.dialect);
+        Ok(records.skip_while(move |record| record.as_ref().is_ok_and(|record| record.line <= header_line)))
+    }
+}
+
+/// Reads the start of the file with each separator, and returns the first record with the highest score.
+fn best_record(
+    file: &mut (impl Read + Seek),
+    encoding: TextEncoding,
+    score: impl Fn(&CsvRecord) -> usize,
+) -> Result<(Dialect, CsvRecord), ImportError> {
+    let mut best = Err("the file is empty".to_owned().into());
+    let mut best_rank = None;
+    for separator in SEPARATORS {
+        let dialect = Dialect { encoding, separator, has_escapes: false };
+        file.rewind()?;
+        for record in CsvRecords::new(&mut *file, dialect).take(SEARCHED) {
+            let record = match record {
+                Ok(record) => record,
+                // The wrong separator may be the cause.
+                Err(error) => {
+                    best = best.or(Err(error));
+                    break;
+                }
+            };
+            let rank = Some((score(&record), Reverse(record.line), record.flaw.is_none()));
+            if rank > best_rank {
+                (best, best_rank) = (Ok((dialect, record)), rank);
+            }
+        }
+    }
+    best
+}
+
+fn uses<'a>(
+    headings: impl Iterator<Item = &'a String>,
+    schema: &TableSchema,
+    options: &CsvOptions,
+) -> Result<Vec<CellUse>, String> {
+    let mut uses = Vec::new();
+    for heading in headings {
+        let Some(found) = use_of(heading, schema, options) else {
+            let flags = "add --map HEADING=COLUMN or --ignore HEADING";
+            return Err(format!(
+                "the heading {} is not one of the columns {}; {flags}",
+                quoted(heading),
+                names(schema)
+            ));
+        };
+        if let CellUse::Column(position) = found
+            && uses.contains(&found)
+        {
+            return Err(format!("the header has the column {} twice", schema.columns()[position].name));
+        }
+        uses.push(found);
+    }
+    while uses.pop_if(|last| *last == CellUse::Unnamed).is_some() {}
+    Ok(uses)
+}
+
+fn use_of(heading: &str, schema: &TableSchema, options: &CsvOptions) -> Option<CellUse> {
+    let heading = folded(heading);
+    if options.ignored.iter().any(|ignored| folded(ignored) == heading) {
+        return Some(CellUse::Ignored);
+    }
+    let mapped = options.mapped.iter().find(|(mapped, _)| folded(mapped) == heading);
+    match mapped.map_or(heading.as_str(), |(_, column)| column.as_str()) {
+        "" => Some(CellUse::Unnamed),
+        name => schema.columns().iter().position(|column| column.name.matches(name)).map(CellUse::Column),
+    }
+}
+
+/// Makes `Meter ID` equal to `meter_id`.
+fn folded(heading: &str) -> String {
+    heading.trim().to_lowercase().replace(char::is_whitespace, "_")
+}
+
+fn names(schema: &TableSchema) -> String {
+    schema.columns().iter().map(|column| column.name.as_str()).collect::<Vec<_>>().join(", ")
+}

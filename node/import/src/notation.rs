@@ -1,0 +1,120 @@
+//! How a column writes its values. `01/02/2024` and `1.234` have two readings each, so the column's other cells must
+//! rule one out.
+
+use txfamilies::container::{ColumnType, Value};
+
+use crate::number::DecimalSign;
+use crate::options::CsvOptions;
+use crate::source::quoted;
+use crate::time::DateOrder;
+
+/// Each column has its own, so a file can combine British dates with decimal points.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Notation {
+    /// Decimal point; month before day.
+    American,
+    /// Decimal comma; day before month.
+    European,
+}
+
+impl Notation {
+    const BOTH: [Self; 2] = [Self::American, Self::European];
+
+    fn decimal(self) -> DecimalSign {
+        match self {
+            Self::American => DecimalSign::Point,
+            Self::European => DecimalSign::Comma,
+        }
+    }
+
+    fn order(self) -> DateOrder {
+        match self {
+            Self::American => DateOrder::Mdy,
+            Self::European => DateOrder::Dmy,
+        }
+    }
+
+    /// The options take precedence over the notation.
+    pub(crate) fn parse(self, kind: ColumnType, cell: &str, options: &CsvOptions) -> Result<Value, String> {
+        let text = cell.trim();
+        match kind {
+            ColumnType::String => kind.parse(cell),
+            ColumnType::Blob => {
+                kind.parse(text.strip_prefix("\\x").or(text.strip_prefix("0x")).unwrap_or(text))
+            }
+            _ if text.is_empty() => Ok(Value::Null),
+            ColumnType::Bool => kind.parse(match text.to_ascii_lowercase().as_str() {
+                "1" | "t" | "y" | "yes" | "wahr" | "ja" | "vrai" => "true",
+                "0" | "f" | "n" | "no" | "falsch" | "nein" | "faux" => "false",
+                _ => text,
+            }),
+            ColumnType::Timestamp => {
+                let ms = options.times.parse(text, self.order());
+                ms.map(Value::Integer).map_err(|problem| format!("{} {problem}", quoted(text)))
+            }
+            _ => match options.decimal.unwrap_or(self.decimal()).normalize(text) {
+                Some(number) => kind.parse(&number),
+                None => Err(format!("{} is not a valid {kind}", quoted(text))),
+            },
+        }
+    }
+}
+
+/// What the cells of a column reveal about its notation. Each field describes the first cell of its kind.
+#[derive(Clone, Default)]
+pub(crate) struct Clues {
+    only_american: Option<String>,
+    only_european: Option<String>,
+    ambiguous: Option<String>,
+}
+
+impl Clues {
+    pub(crate) fn add(
+        &mut self,
+        kind: ColumnType,
+        text: &str,
+        line: u64,
+        separator: u8,
+        options: &CsvOptions,
+    ) {
+        let clue = match kind {
+            ColumnType::String | ColumnType::Blob | ColumnType::Bool => None,
+            ColumnType::Timestamp if options.times.order.is_some() || text.find('-') == Some(4) => None,
+            ColumnType::Timestamp => {
+                self.classify(Notation::BOTH.map(|it| options.times.day(text, it.order())))
+            }
+            _ if options.decimal.is_some() => None,
+            _ => match Notation::BOTH.map(|it| it.decimal().normalize(text)) {
+                // Where commas separate the cells, 1.234 has a decimal point.
+                [Some(_), _] if separator == b',' && text.contains('.') => Some(&mut self.only_american),
+                readings => self.classify(readings),
+            },
+        };
+        if let Some(clue) = clue {
+            clue.get_or_insert_with(|| format!("{} in line {line}", quoted(text)));
+        }
+    }
+
+    fn classify<T: PartialEq>(&mut self, readings: [Option<T>; 2]) -> Option<&mut Option<String>> {
+        match readings {
+            [Some(_), None] => Some(&mut self.only_american),
+            [None, Some(_)] => Some(&mut self.only_european),
+            [american, european] => (american != european).then_some(&mut self.ambiguous),
+        }
+    }
+
+    pub(crate) fn conclude(self, kind: ColumnType) -> Result<Notation, String> {
+        let flags = match kind {
+            ColumnType::Timestamp => "--dates dmy or --dates mdy",
+            _ => "--decimal comma or --decimal point",
+        };
+        match (self.only_american, self.only_european, self.ambiguous) {
+            (Some(one), Some(other), _) => {
+                Err(format!("{one} and {other} use different formats; add {flags}"))
+            }
+            (None, None, Some(cell)) => Err(format!("{cell} can be read in two ways; add {flags}")),
+            (None, Some(_), _) => Ok(Notation::European),
+            (_, None, _) => Ok(Notation::American),
+        }
+    }
+}

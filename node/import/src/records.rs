@@ -1,0 +1,159 @@
+//! Splits CSV into records and cells.
+//!
+//! The crate `csv` does not fit here: it cannot tell an empty string (`""`) from NULL (nothing), and after a quote that
+//! is never closed it silently reads the rest of the file into one cell.
+
+use std::io::{BufReader, Bytes, Read};
+use std::mem;
+
+use crate::encoding::TextEncoding;
+use crate::source::ImportError;
+
+/// Several times the text of the largest valid row.
+const RECORD_BYTES: usize = 1 << 20;
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Dialect {
+    pub(crate) encoding: TextEncoding,
+    pub(crate) separator: u8,
+    /// Whether a backslash between quotes escapes the next character.
+    pub(crate) has_escapes: bool,
+}
+
+#[derive(Debug)]
+pub(crate) struct CsvCell {
+    pub(crate) text: String,
+    pub(crate) is_quoted: bool,
+}
+
+impl CsvCell {
+    pub(crate) fn is_null(&self) -> bool {
+        self.text.is_empty() && !self.is_quoted
+    }
+}
+
+#[derive(Debug)]
+pub(crate) struct CsvRecord {
+    pub(crate) line: u64,
+    pub(crate) text: String,
+    /// At least one.
+    pub(crate) cells: Vec<CsvCell>,
+    /// Why the cells cannot be trusted.
+    pub(crate) flaw: Option<String>,
+}
+
+/// Yields the records that have any content. Lines end with LF, CR LF or CR.
+pub(crate) struct CsvRecords<'a> {
+    bytes: Bytes<BufReader<Box<dyn Read + 'a>>>,
+    dialect: Dialect,
+    line: u64,
+    previous: u8,
+}
+
+impl<'a> CsvRecords<'a> {
+    pub(crate) fn new(file: impl Read + 'a, dialect: Dialect) -> Self {
+        Self { bytes: BufReader::new(dialect.encoding.decode(file)).bytes(), dialect, line: 1, previous: 0 }
+    }
+
+    fn read(&mut self) -> Result<Option<CsvRecord>, ImportError> {
+        let (line, mut record) = (self.line, PartialRecord::default());
+        while let Some(byte) = self.bytes.next().transpose()? {
+            let previous = mem::replace(&mut self.previous, byte);
+            self.line += u64::from(byte == b'\r' || (byte == b'\n' && previous != b'\r'));
+            if matches!(byte, b'\r' | b'\n') && !record.is_in_quotes() {
+                return Ok(Some(record.finish(line, self.dialect.encoding)));
+            }
+            if record.text.len() == RECORD_BYTES {
+                return Err(format!("line {line} is longer than 1 MiB; is a closing quote missing?").into());
+            }
+            record.push(byte, self.dialect);
+        }
+        if record.is_in_quotes() {
+            return Err(format!("line {line} has a quote that is never closed").into());
+        }
+        Ok((!record.text.is_empty()).then(|| record.finish(line, self.dialect.encoding)))
+    }
+}
+
+impl Iterator for CsvRecords<'_> {
+    type Item = Result<CsvRecord, ImportError>;
+
+    fn next(&mut self) -> Option<Self::Item> {
+        loop {
+            match self.read() {
+                Ok(Some(record)) if record.cells.iter().all(CsvCell::is_null) => {}
+                other => return other.transpose(),
+            }
+        }
+    }
+}
+
+#[derive(Clone, Copy, Default)]
+enum Quoting {
+    /// The cell has only spaces so far.
+    #[default]
+    Undecided,
+    Unquoted,
+    Open,
+    AfterBackslash,
+    /// A second quote would make this one a part of the text.
+    AfterQuote,
+    Closed,
+}
+
+#[derive(Default)]
+struct PartialRecord {
+    text: Vec<u8>,
+    cells: Vec<CsvCell>,
+    cell: Vec<u8>,
+    quoting: Quoting,
+    has_text_after_quote: bool,
+}
+
+impl PartialRecord {
+    fn is_in_quotes(&self) -> bool {
+        matches!(self.quoting, Quoting::Open | Quoting::AfterBackslash)
+    }
+
+    fn push(&mut self, byte: u8, dialect: Dialect) {
+        self.text.push(byte);
+        match (self.quoting, byte) {
+            (Quoting::Open, b'"') => self.quoting = Quoting::AfterQuote,
+            (Quoting::Open, b'\\') if dialect.has_escapes => self.quoting = Quoting::AfterBackslash,
+            (Quoting::Open | Quoting::AfterBackslash, _) | (Quoting::AfterQuote, b'"') => {
+                self.keep(byte, Quoting::Open)
+            }
+            _ if byte == dialect.separator => self.end_cell(),
+            (Quoting::AfterQuote | Quoting::Closed, _) => {
+                self.has_text_after_quote |= byte != b' ';
+                self.quoting = Quoting::Closed;
+            }
+            (Quoting::Undecided, b'"') => {
+                self.cell.clear();
+                self.quoting = Quoting::Open;
+            }
+            (Quoting::Undecided, b' ') => self.keep(byte, Quoting::Undecided),
+            (Quoting::Undecided | Quoting::Unquoted, _) => self.keep(byte, Quoting::Unquoted),
+        }
+    }
+
+    fn keep(&mut self, byte: u8, next: Quoting) {
+        self.cell.push(byte);
+        self.quoting = next;
+    }
+
+    fn end_cell(&mut self) {
+        let is_quoted = matches!(mem::take(&mut self.quoting), Quoting::AfterQuote | Quoting::Closed);
+        self.cells.push(CsvCell { text: String::from_utf8_lossy(&self.cell).into_owned(), is_quoted });
+        self.cell.clear();
+    }
+
+    fn finish(mut self, line: u64, encoding: TextEncoding) -> CsvRecord {
+        self.end_cell();
+        let flaw = match encoding.was_valid(&self.text) {
+            true => self.has_text_after_quote.then(|| "a cell continues after its closing quote".to_owned()),
+            false => Some(format!("the text is not valid {encoding}")),
+        };
+        CsvRecord { line, text: String::from_utf8_lossy(&self.text).into_owned(), cells: self.cells, flaw }
+    }
+}

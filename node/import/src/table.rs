@@ -1,0 +1,162 @@
+//! Reads a CSV file as rows of a container.
+
+use std::io::{Read, Seek};
+
+use txfamilies::container::{Column, Row, RowError, TableSchema, Value};
+
+use crate::encoding::TextEncoding;
+use crate::header::{CellUse, CsvHeader};
+use crate::notation::{Clues, Notation};
+use crate::options::CsvOptions;
+use crate::records::CsvRecord;
+use crate::source::{ImportError, SourceRow, quoted};
+
+/// How a CSV file maps to the columns of a container.
+pub struct CsvTable<'a> {
+    schema: &'a TableSchema,
+    options: &'a CsvOptions,
+    header: CsvHeader,
+    /// One for each column.
+    notations: Vec<Notation>,
+    /// The start of every row: the constants, and otherwise NULL.
+    template: Row,
+}
+
+impl<'a> CsvTable<'a> {
+    /// Reads the whole file to find out how it is written.
+    pub fn survey(
+        file: &mut (impl Read + Seek),
+        schema: &'a TableSchema,
+        options: &'a CsvOptions,
+    ) -> Result<Self, ImportError> {
+        let header = CsvHeader::find(file, schema, options)?;
+        let template = template(schema, &header, options)?;
+        let table = Self { schema, options, header, notations: Vec::new(), template };
+        if let Some(Column { name, .. }) = table.missing_columns().find(|column| column.not_null) {
+            return Err(format!("the file has no column {name}; add --set {name}=VALUE").into());
+        }
+        Ok(Self { notations: table.detect_notations(file)?, ..table })
+    }
+
+    pub fn header_text(&self) -> Option<&str> {
+        self.header.record.as_ref().map(|record| record.text.as_str())
+    }
+
+    /// Assumptions that the user should know about.
+    pub fn notes(&self) -> Vec<String> {
+        let encoding = self.header.dialect.encoding;
+        let is_detected = encoding != TextEncoding::UTF_8 && self.options.encoding != Some(encoding);
+        let encoding = is_detected.then(|| format!("reading the file as {encoding}"));
+        let below_title = self.header.record.iter().filter(|header| header.line > 1);
+        let title =
+            below_title.map(|header| format!("skipping the text above the header in line {}", header.line));
+        let missing = self
+            .missing_columns()
+            .map(|it| format!("the file has no column {}, so it will be NULL", it.name));
+        encoding.into_iter().chain(title).chain(missing).collect()
+    }
+
+    /// Reads the surveyed file from its start.
+    pub fn rows(
+        &self,
+        file: &mut (impl Read + Seek),
+    ) -> Result<impl Iterator<Item = Result<SourceRow, ImportError>>, ImportError> {
+        let row = |record: CsvRecord| SourceRow {
+            values: self.values(&record),
+            line: record.line,
+            text: record.text,
+        };
+        Ok(self.records(file)?.map(move |record| record.map(row)))
+    }
+
+    /// Skips lines of spaces, except where spaces could be the only cell.
+    fn records(
+        &self,
+        file: &mut (impl Read + Seek),
+    ) -> Result<impl Iterator<Item = Result<CsvRecord, ImportError>>, ImportError> {
+        let is_blank = |record: &CsvRecord| self.header.uses.len() > 1 && record.text.trim().is_empty();
+        Ok(self.header.records(file)?.filter(move |record| !record.as_ref().is_ok_and(is_blank)))
+    }
+
+    fn missing_columns(&self) -> impl Iterator<Item = &Column> {
+        let is_missing =
+            |at| self.template[at] == Value::Null && !self.header.uses.contains(&CellUse::Column(at));
+        self.schema
+            .columns()
+            .iter()
+            .enumerate()
+            .filter_map(move |(at, column)| is_missing(at).then_some(column))
+    }
+
+    fn detect_notations(&self, file: &mut (impl Read + Seek)) -> Result<Vec<Notation>, ImportError> {
+        let (columns, separator) = (self.schema.columns(), self.header.dialect.separator);
+        let mut clues = vec![Clues::default(); columns.len()];
+        for record in self.records(file)? {
+            let record = record?;
+            for (at, text) in self.cells(&record).unwrap_or_default() {
+                clues[at].add(columns[at].kind, text.trim(), record.line, separator, self.options);
+            }
+        }
+        let conclude = |(clues, column): (Clues, &Column)| {
+            clues
+                .conclude(column.kind)
+                .map_err(|question| format!("column {}: {question}", column.name).into())
+        };
+        clues.into_iter().zip(columns).map(conclude).collect()
+    }
+
+    /// The cells that are not NULL, each with the position of its column.
+    fn cells<'r>(&self, record: &'r CsvRecord) -> Result<Vec<(usize, &'r str)>, String> {
+        let uses = &self.header.uses;
+        if let Some(flaw) = &record.flaw {
+            return Err(flaw.clone());
+        }
+        if record.cells.len() < uses.len() {
+            return Err(format!("expected {} cells, found {}", uses.len(), record.cells.len()));
+        }
+        let mut cells = Vec::with_capacity(uses.len());
+        for (index, cell) in record.cells.iter().enumerate() {
+            let text = if self.header.is_padded && !cell.is_quoted { cell.text.trim() } else { &cell.text };
+            let is_null =
+                (text.is_empty() && !cell.is_quoted) || self.options.nulls.iter().any(|it| it == text);
+            match uses.get(index).unwrap_or(&CellUse::Unnamed) {
+                CellUse::Column(position) if !is_null => cells.push((*position, text)),
+                CellUse::Unnamed if !text.trim().is_empty() => {
+                    return Err(format!("cell {} has no heading, but contains {}", index + 1, quoted(text)));
+                }
+                _ => {}
+            }
+        }
+        // Even an empty extra cell suggests that a separator within a value has shifted the cells.
+        match self.header.record.as_ref().map_or(uses.len(), |header| header.cells.len()) {
+            width if record.cells.len() > width => {
+                Err(format!("expected {width} cells, found {}", record.cells.len()))
+            }
+            _ => Ok(cells),
+        }
+    }
+
+    fn values(&self, record: &CsvRecord) -> Result<Row, RowError> {
+        let mut row = self.template.clone();
+        for (at, text) in self.cells(record)? {
+            let column = &self.schema.columns()[at];
+            let value = self.notations[at].parse(column.kind, text, self.options);
+            row[at] = value.map_err(|reason| RowError { column: Some(column.name.clone()), reason })?;
+        }
+        self.schema.check_row(row)
+    }
+}
+
+fn template(schema: &TableSchema, header: &CsvHeader, options: &CsvOptions) -> Result<Row, String> {
+    let mut row = vec![Value::Null; schema.columns().len()];
+    for (name, text) in &options.constants {
+        let position = schema.columns().iter().position(|column| column.name == *name);
+        let at = position.ok_or_else(|| format!("--set: there is no column {name}"))?;
+        if header.uses.contains(&CellUse::Column(at)) {
+            return Err(format!("--set: the file has the column {name}; add --ignore {name} to override it"));
+        }
+        row[at] =
+            schema.columns()[at].kind.parse(text).map_err(|reason| format!("--set {name}: {reason}"))?;
+    }
+    Ok(row)
+}
