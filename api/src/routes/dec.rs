@@ -39,7 +39,7 @@ pub(crate) async fn accounts(State(shared): State<Arc<ApiContext>>, call: Call) 
             let request = call.query.page(&shared.limits)?;
             let (pin, _) = shared.state_at(call.query.head()?)?;
             let coin = &shared.api.coin;
-            let page = page_under(shared, &call, coin.accounts_prefix(), pin, &request)?;
+            let page = page_under(shared, &call, coin.accounts_prefix(), None, pin, &request)?;
             let shapes = page.items().iter().map(|(_, value)| coin.account_summary(value));
             Ok(page.respond(shapes.collect::<Result<_, _>>()?, &call, &request, pin.id))
         })

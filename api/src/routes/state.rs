@@ -29,7 +29,9 @@ pub(crate) async fn list(State(shared): State<Arc<ApiContext>>, call: Call) -> A
             let request = call.query.page(&shared.limits)?;
             let pin = shared.pin(call.query.head()?, ErrorKind::BlockNotFound)?;
             let prefix = parse_prefix(call.query.get("address").unwrap_or_default())?;
-            let page = page_under(shared, &call, prefix, pin, &request)?;
+            let from = call.query.get("from").map(str::parse).transpose();
+            let from = from.map_err(|_| ErrorKind::InvalidStateAddress)?;
+            let page = page_under(shared, &call, prefix, from, pin, &request)?;
             let shape = |(address, value): &AddressedValue| StateShape {
                 address: *address,
                 data: Base64(value.clone()),
@@ -45,11 +47,12 @@ pub(super) fn page_under(
     shared: &ApiContext,
     call: &Call,
     prefix: AddressPrefix,
+    from: Option<Address>,
     pin: Pin,
     request: &PageRequest,
 ) -> ApiResult<Page<AddressedValue>> {
     let reverse = call.query.order("default")? == SortOrder::Reversed;
-    let all = StateQuery { prefix, height: pin.height, start: None, reverse, limit: CHUNK + 1 };
+    let all = StateQuery { prefix, height: pin.height, start: from, reverse, limit: CHUNK + 1 };
     page_of_values(shared, &all, request)
 }
 
