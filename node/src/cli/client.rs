@@ -200,12 +200,20 @@ impl Answer {
         }
         let Self { url, status, .. } = &self;
         let error = self.error();
-        match (error["title"].as_str(), error["message"].as_str()) {
-            (Some(title), Some(message)) => Err(anyhow!(explain(error["code"].as_u64(), title, message))),
-            _ if *status == StatusCode::NOT_FOUND => Err(asked.misled(url)),
-            _ => bail!("{url}: {status}: {}", self.text.trim()),
-        }
+        let message = match (error["title"].as_str(), error["message"].as_str()) {
+            (Some(title), Some(message)) => explain(error["code"].as_u64(), title, message),
+            _ if *status == StatusCode::NOT_FOUND => return Err(asked.misled(url)),
+            _ => format!("{url}: {status}: {}", self.text.trim()),
+        };
+        Err(ErrorAnswer { status: *status, message }.into())
     }
+}
+
+#[derive(Debug, thiserror::Error)]
+#[error("{message}")]
+pub(super) struct ErrorAnswer {
+    pub(super) status: StatusCode,
+    message: String,
 }
 
 /// The node's error message, reduced to the reason if it contains one.

@@ -7,6 +7,7 @@ use std::process::ExitCode;
 use anyhow::Result;
 use clap::{CommandFactory as _, Parser, Subcommand};
 
+use super::container::ContainerCommand;
 use super::output::Stdout;
 use super::proof::{VerifyCertificate, VerifyProof};
 use super::{
@@ -84,6 +85,9 @@ enum Command {
     /// Open, change and list wallets of demo tokens.
     #[command(subcommand)]
     Bgt(bgt::Bgt),
+    /// Create tables on the ledger, and write, import, read and export their rows.
+    #[command(subcommand)]
+    Container(Box<ContainerCommand>),
     /// Issue the network's coin, pay with it, and trade the members' tokens.
     #[command(subcommand)]
     Dec(Box<dec::Dec>),
@@ -173,6 +177,7 @@ fn execute(command: Command, out: &mut dyn Write) -> Result<()> {
         Command::Log(log) => log.run(out),
         Command::Operator(operator) => operator.run(out),
         Command::Bgt(bgt) => bgt.run(out),
+        Command::Container(container) => container.run(out),
         Command::Dec(dec) => dec.run(out),
         Command::Digest(digest) => digest.run(out),
         Command::Dump(dump) => dump.run(out),

@@ -15,6 +15,7 @@ mod client;
 mod command;
 mod completions;
 mod config;
+mod container;
 mod dec;
 mod digest;
 mod doctor;

@@ -26,7 +26,7 @@ pub(super) struct Window {
     reverse: bool,
     /// Read as of this block instead of the newest one.
     #[arg(long, value_name = "BLOCK_ID")]
-    head: Option<String>,
+    pub(super) head: Option<String>,
 }
 
 impl Window {

@@ -112,7 +112,7 @@ pub(super) fn report(
     }
 }
 
-fn reason(status: &Value) -> &str {
+pub(super) fn reason(status: &Value) -> &str {
     status["invalid_transactions"][0]["message"].as_str().unwrap_or("no reason given")
 }
 

@@ -6,6 +6,8 @@ use anyhow::Result;
 
 /// The suffix of a truncated cell.
 const MORE: &str = "...";
+/// A longer cell shifts the rest of its line instead of widening the column.
+const WIDEST: usize = 1_000;
 
 /// A table whose column widths come from its first rows. Wider cells in later rows are not truncated.
 pub(super) struct Table {
@@ -23,7 +25,7 @@ impl Table {
             let cells = std::iter::once(heading).chain(rows.iter().map(Vec::as_slice));
             cells.filter_map(|row| row.get(at)).map(|cell| cell.chars().count()).max().unwrap_or(0)
         };
-        let widths: Vec<usize> = (0..heading.len()).map(width).collect();
+        let widths: Vec<usize> = (0..heading.len()).map(|at| width(at).min(WIDEST)).collect();
         // The last column may be truncated, but its heading should fit.
         let last = heading.last().map_or(0, |last| last.chars().count());
         let narrowest = widths.iter().rev().skip(1).map(|width| width + 2).sum::<usize>() + last;

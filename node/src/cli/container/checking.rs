@@ -1,0 +1,163 @@
+//! The first half of an import: decides which rows to send. Nothing here writes to the ledger.
+
+use std::fs::File;
+use std::io::Write as _;
+use std::path::PathBuf;
+
+use anyhow::{Context as _, Error, Result, bail, ensure};
+use import::{Comparison, SourceRow, StagedRows};
+use ledger_types::Address;
+use txfamilies::container::{Definition, Row, RowError, StoredRow};
+
+use super::failover::Failover;
+use super::remote;
+use crate::cli::output::printable;
+use crate::cli::progress::Progress;
+
+/// How many bad lines are explained when they stop the import.
+const EXPLAINED: u64 = 20;
+
+/// The file that collects bad lines. It is created for the first one, and never replaces another file.
+pub(super) struct RejectsFile {
+    path: PathBuf,
+    header: Option<String>,
+    file: Option<File>,
+}
+
+impl RejectsFile {
+    pub(super) fn new(path: PathBuf, header: Option<&str>) -> Self {
+        Self { path, header: header.map(str::to_owned), file: None }
+    }
+
+    fn add(&mut self, text: &str) -> std::io::Result<()> {
+        let file = match &mut self.file {
+            Some(file) => file,
+            None => self.file.insert(File::create_new(&self.path)?),
+        };
+        self.header.take().as_deref().into_iter().chain([text]).try_for_each(|line| writeln!(file, "{line}"))
+    }
+}
+
+/// The numbers of rows that an import does not write.
+#[derive(Default)]
+pub(super) struct SkippedRows {
+    pub(super) unchanged: u64,
+    pub(super) repeated: u64,
+    pub(super) expired: u64,
+    pub(super) bad: u64,
+}
+
+pub(super) struct CheckedRows {
+    pub(super) staged: StagedRows,
+    pub(super) skipped: SkippedRows,
+}
+
+pub(super) struct RowChecker<'a> {
+    definition: &'a Definition,
+    now_ms: u64,
+    rejects: Option<&'a mut RejectsFile>,
+    staged: StagedRows,
+    skipped: SkippedRows,
+    progress: Progress,
+}
+
+impl<'a> RowChecker<'a> {
+    pub(super) fn new(
+        definition: &'a Definition,
+        now_ms: u64,
+        rejects: Option<&'a mut RejectsFile>,
+    ) -> Result<Self> {
+        let (skipped, progress) = Default::default();
+        Ok(Self { definition, now_ms, rejects, staged: StagedRows::new()?, skipped, progress })
+    }
+
+    pub(super) fn check(&mut self, file: &str, row: SourceRow) -> Result<()> {
+        if row.line.is_multiple_of(1_000) {
+            self.progress.show("check", "lines", row.line, None);
+        }
+        let problem = match row.values {
+            Ok(values) => self.stage(values, row.line)?,
+            Err(problem) => Some(problem),
+        };
+        let Some(problem) = problem else { return Ok(()) };
+        self.skipped.bad += 1;
+        if self.rejects.is_some() || self.skipped.bad <= EXPLAINED {
+            self.progress.clear();
+            eprintln!("{}: {}", printable(file), problem.at(format_args!("line {}", row.line)));
+        }
+        let Some(rejects) = &mut self.rejects else { return Ok(()) };
+        rejects.add(&row.text).with_context(|| format!("writing the new file {}", rejects.path.display()))
+    }
+
+    /// Returns the row's problem, if it has one.
+    fn stage(&mut self, values: Row, line: u64) -> Result<Option<RowError>> {
+        let definition = self.definition;
+        if definition.has_expired(&values, self.now_ms) {
+            self.skipped.expired += 1;
+            return Ok(None);
+        }
+        if let Err(problem) = definition.check_time(&values, self.now_ms) {
+            return Ok(Some(problem));
+        }
+        let address = definition.row_address(&definition.schema.key_of(&values));
+        match self.staged.add_if_absent(&address, &StoredRow { drops: definition.drops, values }, line)? {
+            Comparison::Absent => {}
+            Comparison::Equal => self.skipped.repeated += 1,
+            Comparison::Differs { line } => {
+                return Ok(Some(format!("line {line} has the same key and other values").into()));
+            }
+        }
+        Ok(None)
+    }
+
+    pub(super) fn finish(mut self, nodes: &Failover) -> Result<CheckedRows> {
+        self.progress.clear();
+        ensure!(
+            self.skipped.bad == 0 || self.rejects.is_some(),
+            "found errors in {}, so nothing was imported; correct them, or add --rejects FILE to import the rest",
+            rows_text(self.skipped.bad)
+        );
+        let compared = self.skip_unchanged(nodes);
+        self.progress.clear();
+        compared.map(|()| CheckedRows { staged: self.staged, skipped: self.skipped })
+    }
+
+    /// Merges the staged rows with those on the ledger, so that a repeated import sends only what is missing.
+    fn skip_unchanged(&mut self, nodes: &Failover) -> Result<()> {
+        let (prefix, all) = (self.definition.rows_prefix(), self.staged.count());
+        let (mut next, mut limit, mut compared) = (self.staged.first_from(&Address::ZERO)?, 1, 0);
+        while let Some(from) = next {
+            let page = nodes.retry(|node| {
+                // A node that is catching up may still have rows that have since been changed.
+                node.get("/readyz", &[])?;
+                remote::values(node, prefix, from, limit)
+            })?;
+            let mut shared = 0;
+            for (address, value) in &page.values {
+                shared += usize::from(self.compare(address, value)? != Comparison::Absent);
+            }
+            // Pages stay small where the file has few of the container's rows.
+            limit = (shared * 10).clamp(10, remote::LARGEST_PAGE);
+            compared += shared as u64;
+            self.progress.show("compare", "rows", compared, Some(all));
+            next = page.next.map(|next| self.staged.first_from(&next)).transpose()?.flatten();
+        }
+        self.skipped.unchanged = all - self.staged.count();
+        Ok(())
+    }
+
+    fn compare(&mut self, address: &Address, value: &[u8]) -> Result<Comparison> {
+        let Definition { name, options, drops, .. } = self.definition;
+        let row = StoredRow::decode(value).map_err(Error::msg)?;
+        match self.staged.remove_if_equal(address, &row)? {
+            Comparison::Differs { line } if options.insert_only && row.drops == *drops => {
+                bail!("line {line} would change a row of {name}, which is insert-only; nothing was imported")
+            }
+            comparison => Ok(comparison),
+        }
+    }
+}
+
+pub(super) fn rows_text(count: u64) -> String {
+    format!("{count} {}", if count == 1 { "row" } else { "rows" })
+}

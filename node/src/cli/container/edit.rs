@@ -1,0 +1,96 @@
+//! `dgt container put` and `delete`, and values on the command line.
+
+use std::fmt::Display;
+use std::io::Write;
+use std::str::FromStr;
+
+use anyhow::{Context as _, Result, anyhow, ensure};
+use clap::Args;
+use txfamilies::container::{Column, ColumnType, Identifier, Row, TableSchema, Value, Verb};
+
+use super::writer::ContainerWriter;
+use crate::cli::bgt::Signing;
+
+#[derive(Debug, Args)]
+pub(in crate::cli) struct PutRow {
+    /// The container's name.
+    name: Identifier,
+    /// The values; other columns become NULL. Times are in ISO 8601 or `now`, blobs in hex.
+    #[arg(required = true, value_name = "COLUMN=VALUE", value_parser = pair::<Identifier, String>)]
+    values: Vec<(Identifier, String)>,
+    #[command(flatten)]
+    signing: Signing,
+}
+
+impl PutRow {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        let writer = ContainerWriter::connect(&self.signing, &[])?;
+        let definition = writer.definition(&self.name)?;
+        let (schema, now_ms) = (&definition.schema, writer.now_ms());
+        let mut row = vec![Value::Null; schema.columns().len()];
+        for (name, text) in &self.values {
+            let at = position(schema, name)?;
+            ensure!(row[at] == Value::Null, "the column {name} has two values");
+            row[at] = match &schema.columns()[at] {
+                Column { kind: ColumnType::Timestamp, .. } if text == "now" => {
+                    Value::Integer(now_ms.cast_signed())
+                }
+                column => value(column, text)?,
+            };
+        }
+        writer.send(out, &writer.payload_for(&definition, Verb::Put(vec![schema.check_row(row)?])))
+    }
+}
+
+#[derive(Debug, Args)]
+pub(in crate::cli) struct DeleteRow {
+    /// The container's name.
+    name: Identifier,
+    /// The row's key: one value for each of its columns.
+    #[arg(required = true, value_name = "VALUE", allow_negative_numbers = true)]
+    row: Vec<String>,
+    #[command(flatten)]
+    signing: Signing,
+}
+
+impl DeleteRow {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        let writer = ContainerWriter::connect(&self.signing, &[])?;
+        let definition = writer.definition(&self.name)?;
+        let key = key(&definition.schema, &self.row)?;
+        // The family accepts a key that has no row, which would hide a typing error.
+        let path = format!("/state/{}", definition.row_address(&key));
+        writer.nodes.retry(|node| node.find(&path, &[]))?.with_context(|| no_row(&self.name, &self.row))?;
+        writer.send(out, &writer.payload_for(&definition, Verb::Delete(vec![key])))
+    }
+}
+
+pub(super) fn no_row(name: &Identifier, key: &[String]) -> String {
+    format!("{name} has no row with the key {key:?}")
+}
+
+pub(super) fn key(schema: &TableSchema, texts: &[String]) -> Result<Row> {
+    let names: Vec<_> = schema.key_columns().map(|column| column.name.as_str()).collect();
+    ensure!(
+        texts.len() == names.len(),
+        "expected one value for each column of the key: {}",
+        names.join(", ")
+    );
+    schema.key_columns().zip(texts).map(|(column, text)| value(column, text)).collect()
+}
+
+fn value(column: &Column, text: &str) -> Result<Value> {
+    column.kind.parse(text).map_err(|reason| anyhow!("{}: {reason}", column.name))
+}
+
+pub(super) fn position(schema: &TableSchema, name: &Identifier) -> Result<usize> {
+    let position = schema.columns().iter().position(|column| column.name == *name);
+    position.with_context(|| format!("there is no column {name}"))
+}
+
+/// Parses `LEFT=RIGHT`.
+pub(super) fn pair<L: FromStr<Err: Display>, R: FromStr<Err: Display>>(text: &str) -> Result<(L, R), String> {
+    let (left, right) = text.split_once('=').ok_or("the = is missing")?;
+    let left = left.parse().map_err(|error| format!("{error}"))?;
+    Ok((left, right.parse().map_err(|error| format!("{error}"))?))
+}

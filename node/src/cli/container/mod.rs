@@ -1,0 +1,63 @@
+//! `dgt container`.
+
+mod checking;
+mod define;
+mod edit;
+mod failover;
+mod file_format;
+mod importing;
+mod pipeline;
+mod read;
+mod remote;
+mod sweep;
+mod upload;
+mod writer;
+
+use std::io::Write;
+
+use anyhow::Result;
+use clap::Subcommand;
+
+#[derive(Debug, Subcommand)]
+pub(super) enum ContainerCommand {
+    /// Create a container. The signing key becomes its owner.
+    Create(define::CreateContainer),
+    /// List the containers.
+    List(read::ListContainers),
+    /// Show a container's columns, owner and options.
+    Show(read::ShowContainer),
+    /// List rows, or show the row with a key.
+    Rows(read::ListRows),
+    /// Write one row. It replaces the whole row with the same key.
+    Put(edit::PutRow),
+    /// Delete one row.
+    Delete(edit::DeleteRow),
+    /// Change a container's columns, indexes, expiry, writers or owner.
+    Alter(define::AlterContainer),
+    /// Drop a container with all its rows.
+    Drop(define::DropContainer),
+    /// Remove expired rows, and the rows of dropped containers, from the state.
+    Sweep(sweep::SweepRows),
+    /// Check a CSV file or a GridDB export, then write its rows. An import can be repeated safely.
+    Import(importing::ImportRows),
+    /// Print the rows as CSV that `import` reads back unchanged.
+    Export(read::ExportRows),
+}
+
+impl ContainerCommand {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        match self {
+            Self::Create(command) => command.run(out),
+            Self::List(command) => command.run(out),
+            Self::Show(command) => command.run(out),
+            Self::Rows(command) => command.run(out),
+            Self::Put(command) => command.run(out),
+            Self::Delete(command) => command.run(out),
+            Self::Alter(command) => command.run(out),
+            Self::Drop(command) => command.run(out),
+            Self::Sweep(command) => command.run(out),
+            Self::Import(command) => command.run(out),
+            Self::Export(command) => command.run(out),
+        }
+    }
+}

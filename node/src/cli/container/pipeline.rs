@@ -1,0 +1,105 @@
+//! Keeps several batches on their way, and sees each one through to its commit.
+//!
+//! A batch commits once, however often it is posted, so after a failure the same signed batches are simply posted again.
+//! They may commit in any order, and therefore must not share a row.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use anyhow::{Error, Result, bail};
+use ledger_types::proto::client as proto;
+use txfamilies::container::{Definition, Payload, Verb};
+
+use super::failover::StillPending;
+use super::writer::ContainerWriter;
+use crate::cli::client::Connection;
+use crate::cli::submit::{self, BatchRejected};
+
+/// Fills three blocks, so that the network never waits for the client, and leaves room in the pool for other clients.
+const WINDOW: usize = 30;
+const POLL: Duration = Duration::from_secs(5);
+/// When a put is repeated, rows that expire within this time are left out, so that it is not rejected again.
+const EXPIRY_MARGIN_MS: u64 = 5_000;
+
+pub(super) struct BatchPipeline<'a> {
+    writer: &'a ContainerWriter,
+    /// The container to which rows are put.
+    target: Option<&'a Definition>,
+    /// Batches with their numbers of rows, oldest first.
+    pending: VecDeque<(proto::Batch, usize)>,
+    pub(super) committed_rows: u64,
+}
+
+impl<'a> BatchPipeline<'a> {
+    pub(super) fn new(writer: &'a ContainerWriter, target: Option<&'a Definition>) -> Self {
+        Self { writer, target, pending: VecDeque::new(), committed_rows: 0 }
+    }
+
+    pub(super) fn commit_one(writer: &'a ContainerWriter, payload: &Payload) -> Result<()> {
+        let mut pipeline = Self::new(writer, None);
+        pipeline.push(payload)?;
+        pipeline.drain(|_| ())
+    }
+
+    /// Waits while the window is full.
+    pub(super) fn push(&mut self, payload: &Payload) -> Result<()> {
+        while self.pending.len() >= WINDOW {
+            self.settle_oldest()?;
+        }
+        let rows = match &payload.verb {
+            Verb::Put(rows) => rows.len(),
+            Verb::Sweep(rows) => rows.len(),
+            _ => 0,
+        };
+        let batch = self.writer.sign(payload)?;
+        self.writer.nodes.retry(|node| submit::submit(node, vec![batch.clone()]))?;
+        self.pending.push_back((batch, rows));
+        Ok(())
+    }
+
+    /// Waits for all batches, and reports the number of committed rows after each.
+    pub(super) fn drain(&mut self, mut report: impl FnMut(u64)) -> Result<()> {
+        while !self.pending.is_empty() {
+            self.settle_oldest()?;
+            report(self.committed_rows);
+        }
+        Ok(())
+    }
+
+    fn settle_oldest(&mut self) -> Result<()> {
+        let Some((batch, rows)) = self.pending.pop_front() else { return Ok(()) };
+        match self.writer.nodes.retry(|node| self.poll(node, &batch)) {
+            Ok(()) => self.committed_rows += rows as u64,
+            Err(error) if error.is::<BatchRejected>() => {
+                self.push(&self.without_expired_rows(&batch)?.ok_or(error)?)?
+            }
+            Err(error) => return Err(error),
+        }
+        Ok(())
+    }
+
+    fn poll(&self, node: &Connection, batch: &proto::Batch) -> Result<()> {
+        let id = &batch.header_signature;
+        let status = &node.statuses(std::slice::from_ref(id), POLL)?[0];
+        match status["status"].as_str() {
+            Some("COMMITTED") => return Ok(()),
+            Some("INVALID") => bail!(BatchRejected(submit::reason(status).to_owned())),
+            Some("PENDING") => {}
+            // The node has lost its pool, or it is another node.
+            _ => {
+                let mut all = std::iter::once(batch).chain(self.pending.iter().map(|(batch, _)| batch));
+                all.try_for_each(|batch| submit::submit(node, vec![batch.clone()]))?;
+            }
+        }
+        bail!(StillPending(id.clone()))
+    }
+
+    /// One row that expires on its way gets a whole put rejected. Returns `None` if that cannot have been the cause.
+    fn without_expired_rows(&self, batch: &proto::Batch) -> Result<Option<Payload>> {
+        let payload = Payload::decode(&batch.transactions[0].payload).map_err(Error::msg)?;
+        let (Some(definition), Verb::Put(mut rows)) = (self.target, payload.verb) else { return Ok(None) };
+        let (count, soon_ms) = (rows.len(), self.writer.now_ms().saturating_add(EXPIRY_MARGIN_MS));
+        rows.retain(|row| !definition.has_expired(row, soon_ms));
+        Ok((rows.len() < count).then(|| self.writer.payload_for(definition, Verb::Put(rows))))
+    }
+}

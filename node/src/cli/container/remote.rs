@@ -1,0 +1,45 @@
+//! Reads definitions and stored rows from a node's state.
+
+use anyhow::{Context as _, Error, Result, ensure};
+use ledger_types::{Address, AddressPrefix};
+use txfamilies::container::{Definition, DefinitionSlot, Identifier};
+
+use crate::cli::client::Connection;
+use crate::cli::item::{bytes_at, text_at};
+
+/// The most values that nodes put into a page by default.
+pub(super) const LARGEST_PAGE: usize = 1_000;
+
+pub(super) fn slot(node: &Connection, name: &Identifier) -> Result<Option<DefinitionSlot>> {
+    let found = node.find(&format!("/state/{}", name.address()), &[])?;
+    found.map(|found| DefinitionSlot::decode(&bytes_at(&found, "/data")?).map_err(Error::msg)).transpose()
+}
+
+pub(super) fn find(node: &Connection, name: &Identifier) -> Result<Option<Definition>> {
+    Ok(slot(node, name)?.and_then(|slot| slot.definition_of(name)))
+}
+
+pub(super) fn unknown(name: &Identifier) -> String {
+    format!("there is no container {name}; see `dgt container list`")
+}
+
+pub(super) struct ValuePage {
+    pub(super) values: Vec<(Address, Vec<u8>)>,
+    pub(super) next: Option<Address>,
+}
+
+/// The newest values under a prefix, from an address on.
+pub(super) fn values(
+    node: &Connection,
+    prefix: AddressPrefix,
+    from: Address,
+    limit: usize,
+) -> Result<ValuePage> {
+    let (prefix, start, limit) = (prefix.to_string(), from.to_string(), limit.to_string());
+    let page = node.get("/state", &[("address", &prefix), ("from", &start), ("limit", &limit)])?;
+    let items = page["data"].as_array().context("/state: the answer has no list")?;
+    let values = items.iter().map(|item| Ok((text_at(item, "/address")?.parse()?, bytes_at(item, "/data")?)));
+    let next: Option<Address> = page["paging"]["next_position"].as_str().map(str::parse).transpose()?;
+    ensure!(next.is_none_or(|next| next > from), "/state: the answer does not continue the list");
+    Ok(ValuePage { values: values.collect::<Result<_>>()?, next })
+}

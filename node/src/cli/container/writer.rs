@@ -1,0 +1,78 @@
+//! Signs the transactions of containers.
+
+use std::io::Write;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context as _, Error, Result};
+use ledger_types::proto::client as proto;
+use ledger_types::{PrivateKey, PublicKey};
+use txfamilies::container::{Definition, Identifier, Payload, Verb};
+
+use super::failover::Failover;
+use super::remote;
+use crate::cli::bgt::Signing;
+use crate::cli::item::number_at;
+use crate::cli::submit;
+
+/// How long a signed transaction stays valid. Until then, anyone can post it again if it is rejected.
+const VALID_MS: u64 = 3_600_000;
+
+/// A key, and the nodes that get its batches.
+pub(super) struct ContainerWriter {
+    pub(super) nodes: Failover,
+    key: PrivateKey,
+    wait: Duration,
+    /// The node's clock at an instant. The local clock may be wrong, and must not decide which rows have expired.
+    clock: (u64, Instant),
+}
+
+impl ContainerWriter {
+    pub(super) fn connect(signing: &Signing, fallbacks: &[String]) -> Result<Self> {
+        let (nodes, status) = Failover::connect(signing, fallbacks)?;
+        let clock = (number_at(&status, "/data/node/time_ms")?, Instant::now());
+        Ok(Self { nodes, key: signing.private_key()?, wait: Duration::from_secs(signing.wait), clock })
+    }
+
+    pub(super) fn public_key(&self) -> PublicKey {
+        self.key.public_key()
+    }
+
+    pub(super) fn now_ms(&self) -> u64 {
+        self.clock.0.saturating_add(self.clock.1.elapsed().as_millis() as u64)
+    }
+
+    pub(super) fn definition(&self, name: &Identifier) -> Result<Definition> {
+        self.nodes.retry(|node| remote::find(node, name))?.with_context(|| remote::unknown(name))
+    }
+
+    /// A payload for a verb that needs no existing container.
+    pub(super) fn payload(&self, name: &Identifier, verb: Verb) -> Payload {
+        Payload { until_ms: Some(self.now_ms().saturating_add(VALID_MS)), ..Payload::new(name.clone(), verb) }
+    }
+
+    /// A payload that no other container of this name accepts.
+    pub(super) fn payload_for(&self, definition: &Definition, verb: Verb) -> Payload {
+        let cannot_overwrite = definition.options.insert_only && matches!(verb, Verb::Put(_));
+        let payload = self.payload(&definition.name, verb);
+        Payload {
+            of: Some(definition.id),
+            until_ms: payload.until_ms.filter(|_| !cannot_overwrite),
+            ..payload
+        }
+    }
+
+    pub(super) fn sign(&self, payload: &Payload) -> Result<proto::Batch> {
+        Ok(txfamilies::sign_batch(&self.key, &[payload.transaction().with_nonce(submit::nonce()?)]))
+    }
+
+    /// Submits one transaction and prints its status.
+    pub(super) fn send(&self, out: &mut dyn Write, payload: &Payload) -> Result<()> {
+        // A payload beyond the family's limits need not leave a rejection on the ledger.
+        Payload::decode(&payload.encode()).map_err(Error::msg)?;
+        let batch = self.sign(payload)?;
+        self.nodes.retry(|node| {
+            submit::submit(node, vec![batch.clone()])?;
+            submit::report(out, node, std::slice::from_ref(&batch.header_signature), self.wait)
+        })
+    }
+}
