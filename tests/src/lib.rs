@@ -22,6 +22,7 @@ pub mod containers;
 pub mod control_group;
 pub mod crowd;
 pub mod faults;
+pub mod feed;
 pub mod fuzz_bodies;
 pub mod hostile;
 pub mod lmdb;

@@ -1,3 +1,25 @@
-//! The ledger in PostgreSQL.
+//! The ledger in PostgreSQL (docs/postgresql.md).
+//!
+//! Verified blocks become [`RunRows`], which a [`Mirror`] stores as history and as a journal of container changes. The
+//! functions in the folder `sql` fill the containers' tables from that journal. In the other direction, a
+//! [`PublishQueue`] turns the rows that the member inserts into signed batches.
 
 pub mod connect;
+
+mod columns;
+mod content;
+mod copy;
+mod database;
+mod error;
+mod history;
+mod journal;
+mod outbox;
+mod run;
+mod schema;
+mod submission;
+
+pub use database::{Mirror, MirrorCursor};
+pub use error::MirrorError;
+pub use outbox::{PostedBatch, PublishQueue};
+pub use run::{MirrorScope, RunRows};
+pub use schema::{SCHEMA, install};

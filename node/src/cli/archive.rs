@@ -1,6 +1,5 @@
 //! `dgt archive`.
 
-use std::collections::BTreeMap;
 use std::io::Write;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -10,10 +9,8 @@ use clap::Args;
 use ledger_types::Epoch;
 
 use super::genesis::execute_block_0;
-use super::place::read_network;
-use crate::clock::wall_ms;
-use crate::home::Home;
-use crate::runs::{self, ChainSource, Fetched, RunReader, RunVerifier};
+use super::sources::{NetworkChoice, SourceTracker};
+use crate::runs::{self, ChainSource, RunReader, RunVerifier};
 
 /// How long a request waits for a new block. Finishing a file can be delayed by up to this long.
 const POLL: Duration = Duration::from_secs(1);
@@ -30,42 +27,24 @@ pub(super) struct Archive {
     /// blocks that exist, then exit].
     #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
     every: Option<Duration>,
-    /// The network file with which blocks are verified [default: etc/network.toml in --home].
-    #[arg(long, value_name = "FILE")]
-    network: Option<PathBuf>,
-    /// The folder of a node of this network. Only its network file is read.
-    #[arg(long, env = "DGT_HOME", default_value = "dgt_clust/c1/dgt1", value_name = "DIR")]
-    home: PathBuf,
+    #[command(flatten)]
+    network: NetworkChoice,
 }
 
 impl Archive {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
-        let genesis = read_network(&self.network_file()?)?;
+        let genesis = self.network.read()?;
         let block_0 = execute_block_0(&genesis)?.id;
         let mut archive = runs::Archive::open(&self.folder, genesis.lineage.clone(), block_0)?;
         let first = Epoch::first(genesis.topology, block_0);
         let verifier = RunVerifier::new(&genesis.lineage, archive.epoch().unwrap_or(&first));
         let mut reader = RunReader::new(&self.from, verifier, archive.cursor())?;
-        let began_ms = wall_ms();
-        let mut troubles = BTreeMap::new();
-        let mut requests_without_blocks = 0;
+        let mut tracker = SourceTracker::new(&self.from);
         let mut is_done = false;
         while !is_done {
-            let Fetched { source, result } = reader.fetch(self.every.map_or(Duration::ZERO, |_| POLL));
-            let before = troubles.remove(&source);
-            let run = result.map(|delivery| delivery.run).unwrap_or_else(|trouble| {
-                if before.as_ref() != Some(&trouble) {
-                    eprintln!("warning: {}: {trouble}", self.from[source]);
-                }
-                troubles.insert(source, trouble);
-                None
-            });
+            let run = tracker.note(reader.fetch(self.every.map_or(Duration::ZERO, |_| POLL)));
             run.iter().try_for_each(|run| archive.append(run))?;
-            requests_without_blocks = if run.is_some() { 0 } else { requests_without_blocks + 1 };
-            // A busy network always has another block, so also stop at the first block created after this command
-            // started.
-            let is_new = run.is_some_and(|run| run.last().time_ms > began_ms);
-            is_done = self.every.is_none() && (is_new || requests_without_blocks >= self.from.len());
+            is_done = self.every.is_none() && tracker.has_reached_end();
             let age = if is_done { Duration::ZERO } else { self.every.unwrap_or(Duration::MAX) };
             if let Some(path) = archive.finish_file(age)? {
                 writeln!(out, "{}: up to block {}", path.display(), archive.cursor().height)?;
@@ -73,16 +52,7 @@ impl Archive {
             }
         }
         let height = archive.cursor().height;
-        ensure!(troubles.len() < self.from.len(), "no source works; the archive ends at block {height}");
+        ensure!(!tracker.all_fail(), "no source works; the archive ends at block {height}");
         Ok(writeln!(out, "the archive ends at block {height}")?)
-    }
-
-    fn network_file(&self) -> Result<PathBuf> {
-        if let Some(given) = &self.network {
-            return Ok(given.clone());
-        }
-        let path = Home::new(&self.home)?.network_file();
-        ensure!(path.exists(), "blocks are verified with the network file: pass it with --network FILE");
-        Ok(path)
     }
 }

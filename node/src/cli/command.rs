@@ -11,9 +11,9 @@ use super::container::ContainerCommand;
 use super::output::Stdout;
 use super::proof::{VerifyCertificate, VerifyProof};
 use super::{
-    archive, backup, batch, bgt, block, completions, config, dec, digest, doctor, dumps, export, genesis,
-    identity, init, join, keygen, log_filter, mdb, operator, peer, proposal, query, receipt, rollback,
-    rotate, settings, start, state, status, testnet, topology, transaction, verify,
+    archive, backup, batch, bgt, block, completions, config, dec, digest, doctor, dumps, export, feed,
+    genesis, identity, init, join, keygen, log_filter, mdb, operator, peer, proposal, query, receipt,
+    rollback, rotate, settings, start, state, status, testnet, topology, transaction, verify,
 };
 use crate::log;
 use crate::reason::reason;
@@ -102,6 +102,8 @@ enum Command {
     Backup(backup::Backup),
     /// Copy verified blocks into files, from which a replica can follow the chain without a connection.
     Archive(archive::Archive),
+    /// Mirror the ledger in PostgreSQL, and publish the rows that are inserted there.
+    Feed(feed::Feed),
     /// Export a ledger as JSON lines or CSV, from a stopped node's files or a running node.
     Export(export::Export),
     /// Run mdb_dump, mdb_load, mdb_stat or mdb_copy with the options of the stock LMDB tools. A link to this
@@ -184,6 +186,7 @@ fn execute(command: Command, out: &mut dyn Write) -> Result<()> {
         Command::Load(load) => load.run(out),
         Command::Backup(backup) => backup.run(out),
         Command::Archive(archive) => archive.run(out),
+        Command::Feed(feed) => feed.run(out),
         Command::Export(export) => export.run(out),
         Command::Mdb(mdb) => mdb.run(out),
         Command::Verify(verify) => verify.run(out),

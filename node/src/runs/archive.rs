@@ -114,19 +114,13 @@ impl Archive {
 fn resume(text: &str, lineage: &Lineage) -> Result<(Cursor, Vec<Epoch>)> {
     let NextBlock { height, parent, network, mut epochs } =
         toml::from_str(text).context("damaged; delete it to archive from block 1 again")?;
-    let known = (0..=lineage.rollbacks().len()).find(|count| lineage.up_to(*count).current() == network);
-    let known = known.with_context(|| {
+    let stored = Cursor { height: height.saturating_sub(1), block: parent };
+    let cursor = stored.rewound(network, lineage).with_context(|| {
         format!(
             "the archive belongs to network {network}, but the network file belongs to {}",
             lineage.current()
         )
     })?;
-    let mut cursor = Cursor { height: height.saturating_sub(1), block: parent };
-    for (rollback, _) in &lineage.rollbacks()[known..] {
-        if rollback.height <= cursor.height {
-            cursor = Cursor { height: rollback.height, block: rollback.block };
-        }
-    }
     epochs.retain(|epoch| epoch.height <= cursor.height);
     Ok((cursor, epochs))
 }

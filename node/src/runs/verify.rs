@@ -9,7 +9,7 @@ use ledger::store::epochs::{COMMITTEE_ADDRESS, committee_in};
 use ledger_types::certificate::Certificate;
 use ledger_types::codec::Decoder;
 use ledger_types::receipt::Receipt;
-use ledger_types::{Block, BlockHeader, BlockId, Epoch, Lineage};
+use ledger_types::{Block, BlockHeader, BlockId, Epoch, Lineage, NetworkId};
 
 use super::format::EncodedRun;
 
@@ -21,6 +21,19 @@ pub(crate) struct Cursor {
 }
 
 impl Cursor {
+    /// Applies the rollbacks that happened after the cursor was stored under `network`. Returns `None` if the lineage does
+    /// not include that network.
+    pub(crate) fn rewound(mut self, network: NetworkId, lineage: &Lineage) -> Option<Self> {
+        let known =
+            (0..=lineage.rollbacks().len()).find(|count| lineage.up_to(*count).current() == network)?;
+        for (rollback, _) in &lineage.rollbacks()[known..] {
+            if rollback.height <= self.height {
+                self = Self { height: rollback.height, block: rollback.block };
+            }
+        }
+        Some(self)
+    }
+
     /// Fails if a source has a different block at this height.
     pub(super) fn check_same(&self, theirs: BlockId) -> Result<()> {
         let Self { height, block } = self;
@@ -37,6 +50,7 @@ impl Cursor {
 pub(crate) struct VerifiedRun {
     /// Never empty.
     blocks: Vec<Block>,
+    receipts: Vec<Vec<Bytes>>,
     certificate: Option<Certificate>,
     /// `None` if the run came over a link, and so without receipts.
     encoded: Option<EncodedRun>,
@@ -46,6 +60,11 @@ pub(crate) struct VerifiedRun {
 impl VerifiedRun {
     pub(crate) fn blocks(&self) -> &[Block] {
         &self.blocks
+    }
+
+    /// The encoded receipts of each block. Empty if the run came over a link.
+    pub(crate) fn receipts(&self) -> &[Vec<Bytes>] {
+        &self.receipts
     }
 
     /// The finalization of the last block or of a descendant. `None` if a rollback made the blocks final.
@@ -60,6 +79,7 @@ impl VerifiedRun {
     /// Drops the blocks up to the cursor, and checks that the rest continues it.
     fn above(mut self, cursor: Cursor) -> Result<Self> {
         self.blocks.retain(|block| block.header.height > cursor.height);
+        self.receipts.drain(..self.receipts.len().saturating_sub(self.blocks.len()));
         let next = cursor.height + 1;
         let first = self.blocks.first().filter(|first| first.header.height == next);
         let first = first.with_context(|| format!("the run does not contain block {next}"))?;
@@ -77,7 +97,7 @@ impl VerifiedRun {
     }
 
     /// The epoch that follows, if the run ends at a boundary and has receipts.
-    pub(super) fn next_epoch(&self) -> Option<&Epoch> {
+    pub(crate) fn next_epoch(&self) -> Option<&Epoch> {
         self.next_epoch.as_ref()
     }
 }
@@ -106,9 +126,10 @@ impl RunVerifier {
         let mut run = self.verify_blocks(&range)?;
         let mut receipts = Decoder::new(encoded.receipts.clone());
         for Block { header, .. } in &run.blocks {
-            let checked =
-                check_receipts(header, &mut receipts).and_then(|receipts| epoch_after(header, receipts));
-            run.next_epoch = checked.with_context(|| format!("invalid run: block {}", header.height))?;
+            let invalid = || format!("invalid run: block {}", header.height);
+            let checked = check_receipts(header, &mut receipts).with_context(invalid)?;
+            run.next_epoch = epoch_after(header, &checked).with_context(invalid)?;
+            run.receipts.push(checked);
         }
         // Only the receipts of undone blocks may be left over.
         if run.blocks.len() == range.bodies.len() {
@@ -130,6 +151,7 @@ impl RunVerifier {
         });
         Ok(VerifiedRun {
             blocks: blocks.collect::<Result<_>>()?,
+            receipts: Vec::new(),
             certificate,
             encoded: None,
             next_epoch: None,
@@ -184,11 +206,12 @@ fn check_receipts(header: &BlockHeader, input: &mut Decoder) -> Result<Vec<Bytes
 }
 
 /// The epoch after a boundary. One of its receipts has the next committee, so no state is needed.
-fn epoch_after(header: &BlockHeader, receipts: Vec<Bytes>) -> Result<Option<Epoch>> {
+fn epoch_after(header: &BlockHeader, receipts: &[Bytes]) -> Result<Option<Epoch>> {
     if !header.is_boundary() {
         return Ok(None);
     }
-    let changes = receipts.into_iter().flat_map(Receipt::decode).flat_map(|receipt| receipt.state_changes);
+    let changes =
+        receipts.iter().cloned().flat_map(Receipt::decode).flat_map(|receipt| receipt.state_changes);
     let mut values =
         changes.filter(|change| change.address == *COMMITTEE_ADDRESS).filter_map(|change| change.value);
     let epoch = values.find_map(|value| Epoch::after(header, committee_in(&value)?));

@@ -10,7 +10,7 @@ use anyhow::Result;
 use clap::Subcommand;
 
 use crate::wiring;
-pub(super) use show::execute_block_0;
+pub(super) use show::{execute_block_0, with_block_0};
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Genesis {

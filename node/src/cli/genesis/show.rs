@@ -32,7 +32,15 @@ pub(super) fn run(out: &mut dyn Write, network: &NetworkFile) -> Result<()> {
 
 /// Executes block 0 of a network in a temporary folder.
 pub(in crate::cli) fn execute_block_0(genesis: &genesis::Genesis) -> Result<Head> {
+    with_block_0(genesis, |ledger| Ok(ledger.head()))
+}
+
+/// Reads from a temporary ledger that has only block 0.
+pub(in crate::cli) fn with_block_0<T>(
+    genesis: &genesis::Genesis,
+    read: impl FnOnce(&ledger::Ledger) -> Result<T>,
+) -> Result<T> {
     let folder = tempfile::tempdir().context("creating a temporary folder")?;
     let ledger = ledger::Ledger::open(&wiring::ledger_options(folder.path(), genesis))?;
-    Ok(ledger.head())
+    read(&ledger)
 }

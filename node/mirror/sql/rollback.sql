@@ -1,0 +1,45 @@
+-- Follows a rollback of the ledger, the only event that removes history.
+
+CREATE FUNCTION ledger.history_tables() RETURNS SETOF text LANGUAGE sql AS $$
+    SELECT unnest('{blocks, changes, definitions, epochs, events, journal, rejections, transactions}'::text[])
+$$;
+
+-- Queues the inverse of each step above a height, newest first, so that foreign keys hold throughout. A row returns to
+-- the last version that its table accepted.
+CREATE FUNCTION ledger.queue_undo(kept_height bigint) RETURNS void LANGUAGE sql AS $$
+    WITH versions AS (
+        SELECT j.*, t.id AS target,
+            lag(j.height, 1, 0::bigint) OVER same_row AS old_height,
+            CASE j.verb WHEN 'define' THEN j.verb ELSE lag(j.verb, 1, 'delete') OVER same_row END AS old_verb,
+            lag(j.fields, 1, '{}') OVER same_row AS old_fields
+        FROM ledger.journal j JOIN ledger.targets t USING (container)
+        WHERE (j.container, j.key) IN (SELECT container, key FROM ledger.journal WHERE height > kept_height)
+            AND NOT EXISTS (SELECT FROM ledger.refused r WHERE (r.target, r.step, r.number) = (t.id, j.step, j.number))
+        WINDOW same_row AS (PARTITION BY t.id, j.key ORDER BY j.step)
+    ), inverses AS (
+        SELECT *, -dense_rank() OVER (ORDER BY step, target, old_verb DESC) AS undo_step
+        FROM versions
+        -- A table is aligned only once, after the rows that needed its newer shape are gone.
+        WHERE height > kept_height AND (verb <> 'define' OR old_height <= kept_height)
+    ), stored AS (
+        INSERT INTO ledger.undo
+        SELECT undo_step, number, height, position, container, old_verb, key, old_fields FROM inverses
+    )
+    INSERT INTO ledger.backlog SELECT DISTINCT undo_step, target FROM inverses;
+$$;
+
+CREATE FUNCTION ledger.roll_back(kept_height bigint) RETURNS void LANGUAGE plpgsql AS $$
+DECLARE
+    history text;
+BEGIN
+    PERFORM ledger.queue_undo(kept_height);
+    DELETE FROM ledger.backlog WHERE step IN (SELECT step FROM ledger.journal WHERE height > kept_height);
+    DELETE FROM ledger.refused WHERE height > kept_height AND step > 0;
+    UPDATE ledger.outbox SET (height, refusal, refusal_height, sent_at) = (NULL, NULL, NULL, NULL)
+    WHERE coalesce(height, refusal_height) > kept_height;
+    FOR history IN SELECT ledger.history_tables() LOOP
+        EXECUTE format('ALTER TABLE ledger.%I DISABLE TRIGGER append_only', history);
+        EXECUTE format('DELETE FROM ledger.%I WHERE height > $1', history) USING kept_height;
+        EXECUTE format('ALTER TABLE ledger.%I ENABLE TRIGGER append_only', history);
+    END LOOP;
+END $$;

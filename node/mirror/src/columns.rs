@@ -1,0 +1,41 @@
+//! The types and values of containers, as PostgreSQL writes them.
+
+use txfamilies::container::{ColumnType, Definition, DefinitionSlot, Value};
+
+use crate::error::{Result, undecodable};
+
+pub(crate) fn sql_type(kind: ColumnType) -> &'static str {
+    match kind {
+        ColumnType::Bool => "boolean",
+        ColumnType::Byte | ColumnType::Short => "smallint",
+        ColumnType::Integer => "integer",
+        ColumnType::Long => "bigint",
+        ColumnType::Float => "real",
+        ColumnType::Double => "double precision",
+        ColumnType::String => "text",
+        ColumnType::Blob => "bytea",
+        ColumnType::Timestamp => "timestamptz(3)",
+    }
+}
+
+pub(crate) fn to_sql_text(kind: ColumnType, value: &Value) -> Option<String> {
+    kind.to_text(value).map(|text| if kind == ColumnType::Blob { format!("\\x{text}") } else { text })
+}
+
+pub(crate) fn from_sql_text(kind: ColumnType, text: Option<&str>) -> std::result::Result<Value, String> {
+    let Some(text) = text else { return Ok(Value::Null) };
+    match kind {
+        ColumnType::Bool if matches!(text, "t" | "f") => Ok(Value::Bool(text == "t")),
+        ColumnType::Blob => kind.parse(text.strip_prefix("\\x").unwrap_or(text)),
+        ColumnType::Timestamp => kind.parse(text).map_err(|reason| format!("{reason} in whole milliseconds")),
+        _ => kind.parse(text),
+    }
+}
+
+/// Decodes `ledger.definitions.encoded`.
+pub(crate) fn decode_definition(encoded: &[u8]) -> Result<Definition> {
+    match DefinitionSlot::decode(encoded).map_err(|reason| undecodable("a definition", reason))? {
+        DefinitionSlot::Live(definition) => Ok(*definition),
+        DefinitionSlot::Dropped { .. } => Err(undecodable("a definition", "it has no columns")),
+    }
+}

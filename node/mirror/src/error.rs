@@ -1,0 +1,32 @@
+//! Why the mirror cannot be read or written.
+
+use crate::connect::{ConnectError, explain};
+
+pub(crate) type Result<T> = std::result::Result<T, MirrorError>;
+
+#[derive(Debug, thiserror::Error)]
+pub enum MirrorError {
+    #[error(transparent)]
+    Connect(#[from] ConnectError),
+    #[error("{}", explain(.0))]
+    Database(tokio_postgres::Error),
+    #[error("the cursor has moved: another feed writes to this database, or a dump was restored")]
+    CursorMoved,
+    #[error(
+        "the schema ledger is not a complete mirror: a restore is under way, or another program uses that name"
+    )]
+    Incomplete,
+    /// The only error after which it is pointless to reconnect.
+    #[error("{0}")]
+    Incompatible(String),
+}
+
+impl From<tokio_postgres::Error> for MirrorError {
+    fn from(error: tokio_postgres::Error) -> Self {
+        Self::Database(error)
+    }
+}
+
+pub(crate) fn undecodable(what: &str, reason: impl std::fmt::Display) -> MirrorError {
+    MirrorError::Incompatible(format!("cannot decode {what}: {reason}"))
+}

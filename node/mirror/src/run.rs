@@ -1,0 +1,96 @@
+//! Consecutive blocks, converted as far as is possible without the database.
+
+use bytes::Bytes;
+use ledger_types::receipt::Receipt;
+use ledger_types::{BatchId, Block, BlockHeader, BlockId, Entry, Epoch, Protocol, Transaction, setting};
+use txfamilies::container;
+
+use crate::copy::without_nul;
+use crate::error::{MirrorError, Result, undecodable};
+use crate::history::{ChainPosition, HistoryRows};
+
+/// What a mirror stores. It is chosen once, so that the history has no gaps.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum MirrorScope {
+    Everything,
+    ContainersOnly,
+}
+
+pub(crate) struct BatchVerdict {
+    pub(crate) batch: BatchId,
+    pub(crate) height: i64,
+    pub(crate) rejection: Option<String>,
+}
+
+pub struct RunRows {
+    pub(crate) parent: BlockId,
+    pub(crate) last: BlockHeader,
+    pub(crate) next_epoch: Option<Epoch>,
+    pub(crate) history: Option<HistoryRows>,
+    /// Decoded later, one at a time, because decoded rows can be much larger.
+    pub(crate) container_transactions: Vec<(ChainPosition, Transaction, Receipt)>,
+    pub(crate) verdicts: Vec<BatchVerdict>,
+}
+
+impl RunRows {
+    /// Takes at least one verified block, and the encoded receipts of each.
+    pub fn new(
+        blocks: &[Block],
+        receipts: &[Vec<Bytes>],
+        next_epoch: Option<&Epoch>,
+        scope: MirrorScope,
+    ) -> Result<Self> {
+        assert_eq!(blocks.len(), receipts.len(), "every block needs its receipts");
+        let mut run = Self {
+            parent: blocks[0].header.parent,
+            last: blocks[blocks.len() - 1].header.clone(),
+            next_epoch: next_epoch.cloned(),
+            history: (scope == MirrorScope::Everything).then(HistoryRows::default),
+            container_transactions: Vec::new(),
+            verdicts: Vec::new(),
+        };
+        for (block, receipts) in blocks.iter().zip(receipts) {
+            run.add_block(block);
+            run.add_transactions(block, receipts)?;
+        }
+        Ok(run)
+    }
+
+    fn add_block(&mut self, block: &Block) {
+        if let Some(history) = &mut self.history {
+            history.add_block(block);
+        }
+        self.verdicts.extend(block.entries.iter().map(|entry| BatchVerdict {
+            batch: entry.batch_id(),
+            height: block.header.height.cast_signed(),
+            rejection: match entry {
+                Entry::Batch(_) => None,
+                Entry::Rejection(rejection) => Some(without_nul(&rejection.message).into_owned()),
+            },
+        }));
+    }
+
+    fn add_transactions(&mut self, block: &Block, receipts: &[Bytes]) -> Result<()> {
+        let protocol = setting::address(setting::PROTOCOL);
+        let transactions =
+            block.batches().flat_map(|batch| batch.transactions.iter().map(|it| (&batch.id, it)));
+        for (position, ((batch, transaction), receipt)) in (0..).zip(transactions.zip(receipts)) {
+            let at = ChainPosition { height: block.header.height.cast_signed(), position };
+            let receipt =
+                Receipt::decode(receipt.clone()).map_err(|error| undecodable("a receipt", error))?;
+            // Under an unknown protocol, this program could misread containers without noticing.
+            if let Some(change) = receipt.state_changes.iter().find(|change| change.address == protocol) {
+                Protocol::read(change.value.as_deref())
+                    .map_err(|error| MirrorError::Incompatible(error.to_string()))?;
+            }
+            if let Some(history) = &mut self.history {
+                history.add_transaction(at, batch, transaction);
+                history.add_receipt(at, &receipt);
+            }
+            if transaction.header.family_name == container::FAMILY {
+                self.container_transactions.push((at, transaction.clone(), receipt));
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,61 @@
+//! Creates and checks the tables and functions of a mirror.
+
+use tokio_postgres::{Client, IsolationLevel, Transaction};
+
+use crate::error::{MirrorError, Result};
+
+/// The SQL that creates the schemas `ledger` and `containers`.
+pub const SCHEMA: [&str; 8] = [
+    include_str!("../sql/history.sql"),
+    include_str!("../sql/journal.sql"),
+    include_str!("../sql/tables.sql"),
+    include_str!("../sql/rows.sql"),
+    include_str!("../sql/receive.sql"),
+    include_str!("../sql/publish.sql"),
+    include_str!("../sql/rollback.sql"),
+    include_str!("../sql/protection.sql"),
+];
+/// What `ledger.version()` returns.
+const VERSION: i32 = 1;
+const INSPECT: &str = include_str!("../sql/queries/inspect.sql");
+
+/// Begins a transaction that does not depend on the database's defaults. Under a statement timeout, a large block would
+/// fail again and again.
+pub(crate) async fn begin(client: &mut Client) -> Result<Transaction<'_>> {
+    let database = client.build_transaction().isolation_level(IsolationLevel::ReadCommitted).start().await?;
+    database.batch_execute("SET LOCAL statement_timeout = 0").await?;
+    Ok(database)
+}
+
+/// Creates the schemas unless they exist. Returns whether it did.
+pub async fn install(client: &mut Client) -> Result<bool> {
+    let database = begin(client).await?;
+    // Two feeds may start at once.
+    database.batch_execute("SELECT pg_advisory_xact_lock(hashtext('dgt feed'))").await?;
+    let found = database.query_one(INSPECT, &[]).await?;
+    let encoding: &str = found.try_get("encoding")?;
+    if encoding != "UTF8" {
+        return Err(MirrorError::Incompatible(format!(
+            "the database has the encoding {encoding}, but the ledger's text needs UTF8: create one with \
+             `createdb --encoding UTF8 --template template0`"
+        )));
+    }
+    let exists: bool = found.try_get("has_schema")?;
+    if !exists {
+        database.batch_execute(&SCHEMA.concat()).await?;
+    }
+    database.commit().await?;
+    Ok(!exists)
+}
+
+pub(crate) async fn check(database: &Transaction<'_>) -> Result<()> {
+    if !database.query_one(INSPECT, &[]).await?.try_get("is_complete")? {
+        return Err(MirrorError::Incomplete);
+    }
+    match database.query_one("SELECT ledger.version()", &[]).await?.try_get(0)? {
+        VERSION => Ok(()),
+        other => Err(MirrorError::Incompatible(format!(
+            "the schema ledger has version {other}, but this program knows version {VERSION}"
+        ))),
+    }
+}

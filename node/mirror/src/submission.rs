@@ -1,0 +1,64 @@
+//! Turns the rows of one database transaction into a batch. The same rows always give the same bytes, so the ledger
+//! commits them once, however often they are signed and posted.
+
+use ledger_types::limits::PAYLOAD_BYTES;
+use ledger_types::{Batch, PrivateKey};
+use txfamilies::container::limits::ROWS_PER_TRANSACTION;
+use txfamilies::container::{Definition, Payload, Row, Verb, encoded_len};
+use txfamilies::{UnsignedTransaction, sign_batch};
+
+use crate::columns::from_sql_text;
+
+/// Leaves room for the payload's other fields.
+const ROWS_BYTES: usize = PAYLOAD_BYTES - 1024;
+
+/// A submission's rows for one container.
+pub(crate) struct PublishedRows {
+    pub(crate) definition: Definition,
+    pub(crate) rows: Vec<Vec<Option<String>>>,
+}
+
+impl PublishedRows {
+    fn transactions(&self) -> Result<Vec<UnsignedTransaction>, String> {
+        let (mut transactions, mut rows, mut bytes) = (Vec::new(), Vec::new(), 0);
+        for (number, fields) in (1..).zip(&self.rows) {
+            let row = self.parse(fields).map_err(|reason| format!("row {number}, {reason}"))?;
+            let size = encoded_len(&row);
+            if rows.len() == ROWS_PER_TRANSACTION || bytes + size > ROWS_BYTES {
+                transactions.push(self.put(std::mem::take(&mut rows)));
+                bytes = 0;
+            }
+            bytes += size;
+            rows.push(row);
+        }
+        transactions.push(self.put(rows));
+        Ok(transactions)
+    }
+
+    fn parse(&self, fields: &[Option<String>]) -> Result<Row, String> {
+        let columns = self.definition.schema.columns();
+        if fields.iter().skip(columns.len()).any(Option::is_some) {
+            return Err("a value belongs to a column that a rollback has undone".to_owned());
+        }
+        let values = columns.iter().zip(fields).map(|(column, text)| {
+            from_sql_text(column.kind, text.as_deref()).map_err(|reason| format!("{}: {reason}", column.name))
+        });
+        values.collect()
+    }
+
+    fn put(&self, rows: Vec<Row>) -> UnsignedTransaction {
+        let Definition { name, id, .. } = &self.definition;
+        Payload { of: Some(*id), ..Payload::new(name.clone(), Verb::Put(rows)) }.transaction()
+    }
+}
+
+/// The error says why the rows cannot form a batch.
+pub(crate) fn sign(key: &PrivateKey, submission: &str, parts: &[PublishedRows]) -> Result<Batch, String> {
+    let mut transactions = Vec::new();
+    for part in parts {
+        for transaction in part.transactions()? {
+            transactions.push(transaction.with_nonce(format!("{submission}-{}", transactions.len())));
+        }
+    }
+    Batch::from_proto(sign_batch(key, &transactions)).map_err(|error| error.to_string())
+}

@@ -1,0 +1,55 @@
+//! The thread that fetches runs and converts them to rows.
+
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, ensure};
+use ledger_types::Epoch;
+use mirror::RunRows;
+use tokio::sync::mpsc;
+
+use super::plan::FeedPlan;
+use crate::cli::sources::SourceTracker;
+use crate::runs::{Cursor, RunReader, RunVerifier};
+use crate::thread;
+
+/// How many runs may wait for the database. Those that wait are written in one transaction.
+pub(super) const QUEUE: usize = 4;
+/// How long a request waits for a new block.
+const POLL: Duration = Duration::from_secs(2);
+
+/// The result of one request.
+pub(super) struct Arrival {
+    pub(super) rows: Option<RunRows>,
+    /// The height that the source claims to have.
+    pub(super) source_height: Option<u64>,
+    /// Whether the blocks so far include all that existed when the thread started.
+    pub(super) is_in_step: bool,
+    /// The indexes of the sources that are known to have this chain.
+    pub(super) working: Vec<usize>,
+}
+
+/// The thread ends when the receiver is dropped.
+pub(super) fn start(
+    plan: &FeedPlan,
+    epoch: &Epoch,
+    cursor: Cursor,
+) -> Result<mpsc::Receiver<Result<Arrival>>> {
+    let mut reader = RunReader::new(&plan.sources, RunVerifier::new(&plan.lineage, epoch), cursor)?;
+    let mut tracker = SourceTracker::new(&plan.sources);
+    let (scope, once) = (plan.scope, plan.once);
+    let mut is_in_step = false;
+    let mut next = move || {
+        let fetched = reader.fetch(if is_in_step { POLL } else { Duration::ZERO });
+        let source_height = fetched.result.as_ref().ok().and_then(|delivery| delivery.height);
+        let run = tracker.note(fetched);
+        ensure!(!(once && tracker.all_fail()), "no source works");
+        is_in_step = (is_in_step || tracker.has_reached_end()) && !tracker.all_fail();
+        let rows = run.map(|run| RunRows::new(run.blocks(), run.receipts(), run.next_epoch(), scope));
+        Ok(Arrival { rows: rows.transpose()?, source_height, is_in_step, working: tracker.working() })
+    };
+    let (sender, arrivals) = mpsc::channel(QUEUE);
+    // A panic closes the channel, which ends the feed.
+    thread::detach("fetch", move || while sender.blocking_send(next()).is_ok() {})
+        .context("starting a thread")?;
+    Ok(arrivals)
+}

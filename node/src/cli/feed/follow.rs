@@ -1,0 +1,164 @@
+//! The feed's main loop. The database holds all its state, so reconnecting is the same as starting anew.
+
+use std::io::Write;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, ensure};
+use mirror::connect::DatabaseSession;
+use mirror::{Mirror, MirrorCursor, MirrorError};
+use tokio::signal::unix::{SignalKind, signal};
+use tokio::time::{MissedTickBehavior, interval, sleep};
+
+use super::fetch::{self, Arrival};
+use super::plan::FeedPlan;
+use super::post::{PostResult, Poster};
+use super::report::FeedReport;
+use crate::runs::Cursor;
+
+const RECONNECT: Duration = Duration::from_millis(500);
+/// How often the feed looks for work without a notification, which a pooler may swallow.
+const CHECK: Duration = Duration::from_secs(2);
+
+pub(super) async fn run(plan: &FeedPlan, out: &mut dyn Write) -> Result<()> {
+    let mut terminate = signal(SignalKind::terminate())?;
+    let mut report = FeedReport::new(out);
+    tokio::select! {
+        result = keep_following(plan, &mut report) => return result,
+        _ = terminate.recv() => {}
+        _ = tokio::signal::ctrl_c() => {}
+    }
+    ensure!(!plan.once, "stopped before the mirror was in step");
+    Ok(())
+}
+
+async fn keep_following(plan: &FeedPlan, report: &mut FeedReport<'_>) -> Result<()> {
+    let mut session = plan.destination.connect().await?;
+    // Only at the start: if the database is empty later, a dump is about to be restored into it.
+    let is_new = mirror::install(&mut session.client).await?;
+    report.line(
+        "database",
+        format!("{}{}", session.description, if is_new { "; schema ledger created" } else { "" }),
+    )?;
+    let mut opened = match open(plan, session).await {
+        Err(MirrorError::CursorMoved) => Err(MirrorError::CursorMoved),
+        first => Ok(first?),
+    };
+    loop {
+        let Err(error) = async { Following::start(plan, opened?, report)?.run().await }.await else {
+            return Ok(());
+        };
+        match error.downcast_ref() {
+            Some(MirrorError::Incompatible(_)) | None => return Err(error),
+            Some(cause) if plan.once && !matches!(cause, MirrorError::CursorMoved) => return Err(error),
+            Some(_) => report.interrupted(&error),
+        }
+        sleep(RECONNECT).await;
+        opened = async { open(plan, plan.destination.connect().await?).await }.await;
+    }
+}
+
+async fn open(plan: &FeedPlan, session: DatabaseSession) -> Result<Mirror, MirrorError> {
+    Mirror::open(session, plan.lineage.current(), &plan.block_0).await
+}
+
+/// The feed for the life of one connection.
+struct Following<'a, 'out> {
+    plan: &'a FeedPlan,
+    report: &'a mut FeedReport<'out>,
+    mirror: Mirror,
+    poster: Poster,
+    is_in_step: bool,
+    /// Signatures are valid in any network, so only sources that are known to have this chain get batches.
+    working: Vec<usize>,
+}
+
+impl<'a, 'out> Following<'a, 'out> {
+    fn start(plan: &'a FeedPlan, mirror: Mirror, report: &'a mut FeedReport<'out>) -> Result<Self> {
+        let poster = Poster::start(&plan.sources)?;
+        Ok(Self { plan, report, mirror, poster, is_in_step: false, working: Vec::new() })
+    }
+
+    async fn run(mut self) -> Result<()> {
+        let cursor = self.follow_rollbacks().await?;
+        if let Some(key) = &self.plan.key {
+            self.mirror.outbox().sign_all(key).await?;
+        }
+        let epoch = self.mirror.epoch().await?;
+        let mut queue = fetch::start(self.plan, epoch.as_ref().unwrap_or(&self.plan.first_epoch), cursor)?;
+        let notifications = self.mirror.notifications();
+        let mut checks = interval(CHECK);
+        checks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        while !self.is_done().await? {
+            let mut arrivals = Vec::new();
+            tokio::select! {
+                _ = queue.recv_many(&mut arrivals, fetch::QUEUE) => self.store(arrivals).await?,
+                result = self.poster.result() => self.record(result?).await?,
+                () = notifications.notified() => checks.reset_immediately(),
+                _ = checks.tick() => {
+                    self.mirror.refresh().await?;
+                    self.publish().await?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    async fn follow_rollbacks(&mut self) -> Result<Cursor> {
+        let MirrorCursor { network, height, block } = self.mirror.cursor();
+        let current = self.plan.lineage.current();
+        let cursor = Cursor { height, block }.rewound(network, &self.plan.lineage).with_context(|| {
+            format!("the mirror belongs to network {network}, but the network file belongs to {current}")
+        })?;
+        if network != current {
+            self.mirror
+                .roll_back(MirrorCursor { network: current, height: cursor.height, block: cursor.block })
+                .await?;
+            self.report.line("rollback", format!("from height {height} to {}", cursor.height))?;
+        }
+        Ok(cursor)
+    }
+
+    async fn is_done(&mut self) -> Result<bool> {
+        let may_end = self.plan.once && self.is_in_step;
+        Ok(may_end && (self.plan.key.is_none() || !self.mirror.outbox().has_pending().await?))
+    }
+
+    async fn store(&mut self, arrivals: Vec<Result<Arrival>>) -> Result<()> {
+        ensure!(!arrivals.is_empty(), "the thread fetch panicked");
+        let was_in_step = self.is_in_step;
+        let (mut runs, mut goal) = (Vec::new(), None);
+        let fetched = arrivals.into_iter().try_for_each(|arrival| {
+            let Arrival { rows, source_height, is_in_step, working } = arrival?;
+            runs.extend(rows);
+            (goal, self.is_in_step, self.working) = (source_height, is_in_step, working);
+            anyhow::Ok(())
+        });
+        // The runs before an error are valid.
+        self.mirror.apply(&runs).await?;
+        fetched?;
+        let height = self.mirror.cursor().height;
+        self.report.progress(height, goal.unwrap_or(height), self.is_in_step)?;
+        if was_in_step { Ok(()) } else { self.publish().await }
+    }
+
+    /// Posts only while in step, because a block that is not mirrored yet may have rejected a pending batch.
+    async fn publish(&mut self) -> Result<()> {
+        if !self.is_in_step || self.poster.is_busy() {
+            return Ok(());
+        }
+        if let Some(key) = &self.plan.key {
+            self.poster.post(self.mirror.outbox().due(key).await?, self.working.clone());
+        } else if self.mirror.outbox().has_pending().await? {
+            self.report.warn("rows are waiting in ledger.outbox; pass --key to publish them".to_owned());
+        }
+        Ok(())
+    }
+
+    async fn record(&mut self, PostResult { posted, trouble }: PostResult) -> Result<()> {
+        self.mirror.outbox().record_posts(&posted).await?;
+        let Some(trouble) = trouble else { return self.publish().await };
+        ensure!(!self.plan.once, "cannot publish: {trouble}");
+        self.report.warn(format!("cannot publish: {trouble}; retrying"));
+        Ok(())
+    }
+}

@@ -1,0 +1,77 @@
+//! `dgt feed`: keeps a mirror in PostgreSQL in step with the ledger.
+//!
+//! The thread `fetch` verifies runs and converts them to rows. The main thread (`follow`) owns the database connection.
+//! The thread `post` sends the member's batches, so that a slow node never delays the mirror.
+
+mod fetch;
+mod follow;
+mod plan;
+mod post;
+mod report;
+
+use std::io::Write;
+use std::path::PathBuf;
+
+use anyhow::{Context as _, Result, ensure};
+use clap::Args;
+use ledger_types::signature::Curve;
+use mirror::MirrorScope;
+use mirror::connect::Destination;
+
+use super::sources::NetworkChoice;
+use crate::keys::read_private;
+use crate::runs::ChainSource;
+use plan::FeedPlan;
+
+#[derive(Debug, Args)]
+pub(super) struct Feed {
+    /// The database, as for psql: a name, a URI, or parameters such as service=NAME [default: from the PG* variables].
+    database: Option<String>,
+    /// URLs of nodes or folders of archives, separated by commas.
+    #[arg(long, required_unless_present = "sql", value_delimiter = ',', value_name = "SOURCE")]
+    from: Vec<ChainSource>,
+    #[command(flatten)]
+    network: NetworkChoice,
+    /// File of the private key that signs the rows of published tables [default: publish nothing].
+    #[arg(long, value_name = "FILE")]
+    key: Option<PathBuf>,
+    /// Exit when the mirror is in step and, with --key, the ledger has decided all published rows.
+    #[arg(long)]
+    once: bool,
+    /// Mirror only containers, without blocks, transactions, events and state.
+    #[arg(long)]
+    no_history: bool,
+    /// Print the SQL that creates the mirror's schemas, and exit.
+    #[arg(long)]
+    sql: bool,
+}
+
+impl Feed {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        if self.sql {
+            return Ok(writeln!(out, "BEGIN;\n\n{}\nCOMMIT;", mirror::SCHEMA.join("\n"))?);
+        }
+        let has_node = self.from.iter().any(|source| matches!(source, ChainSource::Node(_)));
+        ensure!(
+            has_node || self.key.is_none(),
+            "--key needs a node in --from, because a folder cannot take batches"
+        );
+        let destination = Destination::resolve(self.database.as_deref())?;
+        destination.warnings().iter().for_each(|warning| eprintln!("warning: {warning}"));
+        let genesis = self.network.read()?;
+        let scope = if self.no_history { MirrorScope::ContainersOnly } else { MirrorScope::Everything };
+        let (first_epoch, block_0) = plan::start_of_chain(&genesis, scope)?;
+        let plan = FeedPlan {
+            destination,
+            sources: self.from,
+            lineage: genesis.lineage,
+            first_epoch,
+            block_0,
+            scope,
+            key: self.key.map(|path| read_private(&path, Curve::Ed25519)).transpose()?,
+            once: self.once,
+        };
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+        runtime.context("starting the runtime")?.block_on(follow::run(&plan, out))
+    }
+}

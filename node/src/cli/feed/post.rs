@@ -1,0 +1,92 @@
+//! The thread that posts the member's batches.
+
+use anyhow::{Context as _, Result};
+use ledger_types::Batch;
+use ledger_types::proto::client::BatchList;
+use mirror::PostedBatch;
+use prost::Message as _;
+use tokio::sync::mpsc;
+use ureq::http::StatusCode;
+
+use crate::reason::reason;
+use crate::runs::{ChainSource, RemoteNode, error_message};
+use crate::thread;
+
+struct PostRequest {
+    batches: Vec<Batch>,
+    sources: Vec<usize>,
+}
+
+pub(super) struct PostResult {
+    pub(super) posted: Vec<PostedBatch>,
+    /// Why the remaining batches were not posted.
+    pub(super) trouble: Option<String>,
+}
+
+/// Works on one request at a time, so that batches are posted in order.
+pub(super) struct Poster {
+    requests: mpsc::Sender<PostRequest>,
+    results: mpsc::Receiver<PostResult>,
+    is_busy: bool,
+}
+
+impl Poster {
+    pub(super) fn start(sources: &[ChainSource]) -> Result<Self> {
+        let nodes = Vec::from_iter(sources.iter().map(|source| match source {
+            ChainSource::Node(url) => Some((source.to_string(), RemoteNode::new(url))),
+            ChainSource::Folder(_) => None,
+        }));
+        let (requests, mut queue) = mpsc::channel(1);
+        let (answers, results) = mpsc::channel(1);
+        let serve = move || {
+            while let Some(PostRequest { batches, sources }) = queue.blocking_recv() {
+                // The feed may have reconnected meanwhile, and then posts the batches again.
+                let _ = answers
+                    .blocking_send(post_all(sources.iter().flat_map(|index| &nodes[*index]), &batches));
+            }
+        };
+        thread::detach("post", serve).context("starting a thread")?;
+        Ok(Self { requests, results, is_busy: false })
+    }
+
+    pub(super) fn is_busy(&self) -> bool {
+        self.is_busy
+    }
+
+    pub(super) fn post(&mut self, batches: Vec<Batch>, sources: Vec<usize>) {
+        self.is_busy |=
+            !batches.is_empty() && self.requests.try_send(PostRequest { batches, sources }).is_ok();
+    }
+
+    pub(super) async fn result(&mut self) -> Result<PostResult> {
+        let result = self.results.recv().await.context("the thread post panicked")?;
+        self.is_busy = false;
+        Ok(result)
+    }
+}
+
+/// When a node fails, the next one gets the remaining batches.
+fn post_all<'a>(nodes: impl Iterator<Item = &'a (String, RemoteNode)>, batches: &[Batch]) -> PostResult {
+    let mut posted = Vec::new();
+    let mut trouble = "no node works".to_owned();
+    for (name, node) in nodes {
+        match batches[posted.len()..].iter().try_for_each(|batch| post(node, batch).map(|it| posted.push(it)))
+        {
+            Ok(()) => return PostResult { posted, trouble: None },
+            Err(message) => trouble = format!("{name}: {message}"),
+        }
+    }
+    PostResult { posted, trouble: Some(trouble) }
+}
+
+/// Each batch has its own request, because a node refuses a list as a whole.
+fn post(node: &RemoteNode, batch: &Batch) -> Result<PostedBatch, String> {
+    let list = BatchList { batches: vec![batch.to_proto()], ..BatchList::default() };
+    let response = node.submit(&list.encode_to_vec()).map_err(|error| reason(&error))?;
+    let refusal = match (response.status(), error_message(response)) {
+        (StatusCode::ACCEPTED, _) => None,
+        (StatusCode::BAD_REQUEST | StatusCode::PAYLOAD_TOO_LARGE, message) => Some(message),
+        (_, message) => return Err(message),
+    };
+    Ok(PostedBatch { id: batch.id, refusal })
+}

@@ -1,0 +1,85 @@
+//! What the commands that copy the chain have in common.
+
+use std::path::PathBuf;
+
+use anyhow::{Result, ensure};
+use clap::Args;
+use genesis::Genesis;
+
+use super::place::read_network;
+use crate::clock::wall_ms;
+use crate::home::Home;
+use crate::runs::{ChainSource, Fetched, VerifiedRun};
+
+#[derive(Debug, Args)]
+pub(super) struct NetworkChoice {
+    /// The network file with which blocks are verified [default: etc/network.toml in --home].
+    #[arg(long, value_name = "FILE")]
+    network: Option<PathBuf>,
+    /// The folder of a node of this network. Only its network file is read.
+    #[arg(long, env = "DGT_HOME", default_value = "dgt_clust/c1/dgt1", value_name = "DIR")]
+    home: PathBuf,
+}
+
+impl NetworkChoice {
+    pub(super) fn read(&self) -> Result<Genesis> {
+        if let Some(given) = &self.network {
+            return read_network(given);
+        }
+        let path = Home::new(&self.home)?.network_file();
+        ensure!(path.exists(), "blocks are verified with the network file: pass it with --network FILE");
+        read_network(&path)
+    }
+}
+
+/// Tracks the answers of sources, and warns about those that fail.
+pub(super) struct SourceTracker {
+    sources: Vec<ChainSource>,
+    /// The result of the last request to each source.
+    results: Vec<Option<Result<(), String>>>,
+    began_ms: u64,
+    newest_block_ms: u64,
+    requests_without_blocks: usize,
+}
+
+impl SourceTracker {
+    pub(super) fn new(sources: &[ChainSource]) -> Self {
+        Self {
+            sources: sources.to_vec(),
+            results: vec![None; sources.len()],
+            began_ms: wall_ms(),
+            newest_block_ms: 0,
+            requests_without_blocks: 0,
+        }
+    }
+
+    /// Records a request's result, and returns its run. A repeated failure is printed once.
+    pub(super) fn note(&mut self, Fetched { source, result }: Fetched) -> Option<VerifiedRun> {
+        let before = self.results[source].replace(result.as_ref().map(drop).map_err(String::clone));
+        if let Err(trouble) = &result
+            && before != self.results[source]
+        {
+            eprintln!("warning: {}: {trouble}", self.sources[source]);
+        }
+        self.requests_without_blocks += 1;
+        let run = result.ok()?.run?;
+        self.requests_without_blocks = 0;
+        self.newest_block_ms = run.last().time_ms;
+        Some(run)
+    }
+
+    /// Whether no source has more blocks. A busy network always has another, so a block created after tracking began
+    /// also counts as the end.
+    pub(super) fn has_reached_end(&self) -> bool {
+        self.requests_without_blocks >= self.sources.len() || self.newest_block_ms > self.began_ms
+    }
+
+    pub(super) fn all_fail(&self) -> bool {
+        self.results.iter().all(|result| matches!(result, Some(Err(_))))
+    }
+
+    /// The indexes of the sources whose last request succeeded.
+    pub(super) fn working(&self) -> Vec<usize> {
+        (0..self.results.len()).filter(|index| self.results[*index] == Some(Ok(()))).collect()
+    }
+}
