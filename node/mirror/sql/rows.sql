@@ -72,10 +72,11 @@ END $$;
 -- Statistics lag behind tables that grow quickly, so the planner is told to use the indexes.
 CREATE FUNCTION ledger.apply_backlog() RETURNS boolean LANGUAGE plpgsql SET jit = off SET enable_seqscan = off AS $$
 DECLARE
-    -- A table takes up to 15 locks until the commit, and by default the whole server has about 6,400. The soft limit
-    -- ends the transaction between two blocks, the hard limit anywhere.
-    soft_limit CONSTANT integer := 100;
-    hard_limit CONSTANT integer := 200;
+    -- A table takes up to 16 locks until the commit, and the feed leaves half of the server's locks to others. The soft
+    -- limit ends the transaction between two blocks, the hard limit anywhere.
+    all_locks bigint := current_setting('max_locks_per_transaction')::bigint * current_setting('max_connections')::bigint;
+    hard_limit bigint := greatest(all_locks / 2 / 16, 20);
+    soft_limit bigint := hard_limit / 2;
     this_height bigint;
     last_height bigint;
     locked bigint[] := '{}';

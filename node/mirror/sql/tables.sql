@@ -1,10 +1,10 @@
 -- Creates and alters the tables of containers. Names on the ledger begin with a letter, so all names made up here begin
 -- with an underscore.
 
--- Whether an error is caused by the server's condition: connections, deadlocks, resources, I/O, foreign servers. The
--- feed retries after those. Any other error would recur forever, so it is recorded and skipped.
+-- Whether an error is caused by the server's condition: connections, deadlocks, resources, damage, foreign servers.
+-- The feed retries after those. Any other error would recur forever, so it is recorded and skipped.
 CREATE FUNCTION ledger.is_transient(state text) RETURNS boolean LANGUAGE sql IMMUTABLE AS $$
-    SELECT left(state, 2) IN ('08', '28', '40', '53', '57', '58', 'HV', 'XX') OR state IN ('25006', '55P03')
+    SELECT left(state, 2) IN ('08', '28', '40', '53', '57', '58', 'HV') OR state IN ('25006', '55P03', 'XX001', 'XX002')
 $$;
 
 -- Executes all statements or none, with the entries as $1. Returns the error, or NULL.
@@ -140,6 +140,8 @@ BEGIN
         t := ledger.align_indexes(t, d);
         t := ledger.rename_table(t, CASE WHEN d.dropped THEN format('_dropped_%s_%s', d.height, d.position) ELSE d.name END);
     END IF;
+    -- The name was free, so any other table that had it is gone.
+    UPDATE ledger.targets SET relation = NULL WHERE relation = t.relation AND id <> t.id;
     UPDATE ledger.targets
     SET (relation, columns, types, key, indexed, problem) = (t.relation, t.columns, t.types, t.key, t.indexed, t.problem)
     WHERE id = t.id;
