@@ -71,7 +71,7 @@ fn scan(
                 tracing::warn!(%error, "looking up ids may be slow until the next attempt");
                 RETRY
             }
-            stored => stored.map(|()| INTERVAL)?,
+            stored => stored.map(|()| if unchecked.len() > 0 { Duration::ZERO } else { INTERVAL })?,
         };
         if ended.recv_timeout(pause) != Err(RecvTimeoutError::Timeout) {
             return Ok(());
