@@ -1,0 +1,98 @@
+//! Makes long chains far faster than a node can, by writing their files directly as `ledger/FORMAT.md` describes.
+//!
+//! Every transaction adds 0 to the same intkey name, so all blocks have the same state root and nothing needs to be
+//! executed. The blocks have no finalizations. Apart from that, the files are those that a node would write.
+
+mod contents;
+mod files;
+mod signer;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::mpsc::sync_channel;
+
+use anyhow::{Context as _, Result, ensure};
+use consensus::Record;
+use genesis::NetworkFile;
+use ledger::{GenesisBlock, Ledger, OpenOptions};
+use ledger_types::signature::Curve;
+use ledger_types::{BlockHeader, TransactionId};
+use txfamilies::{intkey, sign_batch};
+
+use self::contents::{BlockMaker, NAME};
+use self::files::ChainFiles;
+use crate::load::{key, set};
+use crate::node::Home;
+
+pub use contents::{BATCH_SIZE, TRANSACTIONS_PER_BLOCK};
+
+/// Creates a single-node network with `blocks` generated blocks in `pairs` pairs of equal size. Returns the id of one
+/// transaction of each batch.
+pub fn generate(home: &Home, blocks: u64, pairs: u64) -> Result<Vec<TransactionId>> {
+    ensure!((1..=blocks.min(256)).contains(&pairs), "{blocks} blocks cannot fill {pairs} pairs");
+    let node = home.start();
+    node.client().commit(&sign_batch(&key(Curve::Ed25519, "alice"), &[set(NAME, 0)]));
+    node.stop();
+    let reader = open(home)?.reader();
+    let first_blocks = [reader.block(0)?.context("block 0")?, reader.block(1)?.context("block 1")?];
+    ensure!(reader.head().height == 1, "the folder must be new");
+    let address = intkey::address(NAME);
+    let changes = BTreeMap::from([(address, reader.state(&address, 1)?)]);
+    drop(reader);
+
+    let maker = BlockMaker::new(&changes, blocks);
+    let files = ChainFiles::open(&home.data(), &first_blocks, changes)?;
+    let (head, sample) = write_blocks(files, &maker, blocks, pairs)?;
+
+    let ledger = open(home)?;
+    // Without this floor, the vote store would look like an older copy.
+    let floor = Record::Floor { epoch: 0, view: head.view };
+    ledger.consensus().write(&[(floor.key().encode(), Some(floor.value()))])?;
+    ledger.store_filters(&|| true)?;
+    Ok(sample)
+}
+
+/// Contents do not depend on the parent block, so all cores make them in turn while this thread writes.
+fn write_blocks(
+    mut files: ChainFiles,
+    maker: &BlockMaker,
+    blocks: u64,
+    pairs: u64,
+) -> Result<(BlockHeader, Vec<TransactionId>)> {
+    let threads = std::thread::available_parallelism()?.get();
+    std::thread::scope(|scope| {
+        let start = |first| {
+            let (sender, queue) = sync_channel(256);
+            scope.spawn(move || {
+                (first..blocks).step_by(threads).all(|number| sender.send(maker.make(number)).is_ok())
+            });
+            queue
+        };
+        let queues: Vec<_> = (0..threads as u64).map(start).collect();
+        let mut sample = Vec::new();
+        for (number, queue) in (0..blocks).zip(queues.iter().cycle()) {
+            if number * pairs / blocks > number.saturating_sub(1) * pairs / blocks {
+                files.begin_next_pair()?;
+            }
+            let contents = queue.recv()?;
+            sample.extend(contents.batches.iter().map(|batch| batch.transactions[0].0));
+            files.append(&contents)?;
+        }
+        Ok((files.finish()?, sample))
+    })
+}
+
+fn open(home: &Home) -> Result<Ledger> {
+    let genesis =
+        NetworkFile::parse(&std::fs::read_to_string(home.path().join("etc/network.toml"))?)?.genesis()?;
+    let genesis::Genesis { lineage, cfg_hash, time_ms, batches, .. } = genesis;
+    Ok(Ledger::open(&OpenOptions {
+        directory: home.data(),
+        map_bytes: 0,
+        file_bytes: 0,
+        rebuild: false,
+        check_bytes: 0,
+        genesis: GenesisBlock { lineage, cfg_hash, time_ms, batches },
+        registry: Arc::new(txfamilies::registry()),
+    })?)
+}

@@ -1,0 +1,56 @@
+//! Nodes that close their block and receipts files at every MiB.
+
+use std::io::Write as _;
+
+use ledger::store::{FileKind, FileName};
+use ledger_types::proto::client as proto;
+use ledger_types::signature::Curve;
+use txfamilies::sign_batch;
+
+use crate::load::{key, set};
+use crate::node::Home;
+
+/// How a test's node stores its chain.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Layout {
+    OnePair,
+    PairPerMib,
+}
+
+impl Layout {
+    pub fn new_home(self) -> Home {
+        let home = Home::new();
+        if self == Self::PairPerMib {
+            close_at_every_mib(&home);
+        }
+        home
+    }
+}
+
+/// Changes the node's settings, from its next start on.
+pub fn close_at_every_mib(home: &Home) {
+    let folder = home.path().join("etc");
+    std::fs::create_dir_all(&folder).expect("creating the folder");
+    let settings = std::fs::read_to_string(folder.join("dgt.toml")).unwrap_or_default();
+    let mut file = std::fs::File::create(folder.join("dgt.toml")).expect("opening the settings");
+    let written = match settings.split_once("\n[store]\n") {
+        Some((before, after)) => write!(file, "{before}\n[store]\nfile_mib = 1\n{after}"),
+        None => write!(file, "store.file_mib = 1\n{settings}"),
+    };
+    written.expect("writing the settings");
+}
+
+/// A batch of more than 1 MiB that sets new names. The block after it begins a pair.
+pub fn filling(name: &str) -> proto::Batch {
+    let padded = |index| {
+        let mut transaction = set(&format!("{name}-{index}"), 1);
+        transaction.inputs = vec![transaction.inputs[0].clone(); 1_000];
+        transaction
+    };
+    sign_batch(&key(Curve::Ed25519, "filler"), &(0..15).map(padded).collect::<Vec<_>>())
+}
+
+/// The number of a node's block files.
+pub fn count(home: &Home) -> u16 {
+    FileName::newest_in(&home.data(), FileKind::Block).number
+}
