@@ -6,7 +6,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use ledger_types::block::RejectionReason;
 use ledger_types::family::{ApplyError, ContextError};
 use ledger_types::receipt::Receipt;
-use ledger_types::{Batch, Hash, Rejection, Transaction, TransactionId, limits};
+use ledger_types::{Batch, Hash, Protocol, Rejection, Transaction, TransactionId, limits};
 
 use super::context::{BadPrefix, TransactionContext};
 use super::effects::{BatchEffects, BatchResult, StateChanges};
@@ -73,17 +73,19 @@ impl Execution<'_> {
             let invalid = Invalid::new(RejectionReason::SignerNotPermitted, denial.message);
             return Ok(Err(reject(batch, denial.transaction, invalid)));
         }
-        for (index, transaction) in batch.transactions.iter().enumerate() {
-            match self.apply(&batch.transactions[..index], transaction) {
-                Ok((changes, receipt)) => {
-                    self.effects.changes.extend(changes);
-                    self.effects.receipts.push(&receipt);
-                }
-                Err(Stop::Invalid(invalid)) => return Ok(Err(reject(batch, transaction.id, invalid))),
-                Err(Stop::Fault(error)) => return Err(error),
-            }
+        // A batch that has to wait for a dependency is left out of the block, so it must not use up the block's work.
+        if self.scope.rules.protocol >= Protocol::V2
+            && let Err(rejection) =
+                for_each_transaction(batch, |earlier, next| self.check_dependencies(earlier, next))?
+        {
+            return Ok(Err(rejection));
         }
-        Ok(Ok(()))
+        for_each_transaction(batch, |earlier, next| {
+            let (changes, receipt) = self.apply(earlier, next)?;
+            self.effects.changes.extend(changes);
+            self.effects.receipts.push(&receipt);
+            Ok(())
+        })
     }
 
     fn apply(
@@ -92,7 +94,9 @@ impl Execution<'_> {
         transaction: &Transaction,
     ) -> Result<(StateChanges, Receipt), Stop> {
         self.check_new(transaction)?;
-        self.check_dependencies(earlier, transaction)?;
+        if self.scope.rules.protocol < Protocol::V2 {
+            self.check_dependencies(earlier, transaction)?;
+        }
         let header = &transaction.header;
         let name = header.family_name.as_str();
         let version = header.family_version.as_str();
@@ -159,6 +163,21 @@ impl Execution<'_> {
         }
         Ok(())
     }
+}
+
+/// Calls `step` with the earlier transactions and the next one, until one is invalid.
+fn for_each_transaction(
+    batch: &Batch,
+    mut step: impl FnMut(&[Transaction], &Transaction) -> Result<(), Stop>,
+) -> Result<Result<(), Box<Rejection>>, StoreError> {
+    for (index, transaction) in batch.transactions.iter().enumerate() {
+        match step(&batch.transactions[..index], transaction) {
+            Ok(()) => {}
+            Err(Stop::Invalid(invalid)) => return Ok(Err(reject(batch, transaction.id, invalid))),
+            Err(Stop::Fault(error)) => return Err(error),
+        }
+    }
+    Ok(Ok(()))
 }
 
 fn reason_of(error: &ApplyError) -> RejectionReason {

@@ -173,7 +173,7 @@ impl<'a> BlockBuilder<'a> {
     }
 
     /// The next batch's outcome: taken from the parallel execution if there was one, otherwise computed now. Its work
-    /// counts towards the block's limit even if the batch is left out.
+    /// counts towards the block's limit.
     pub(super) fn outcome(
         &mut self,
         ahead: &mut VecDeque<BatchResult>,

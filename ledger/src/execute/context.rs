@@ -24,6 +24,7 @@ pub(super) struct TransactionContext<'a> {
     events: Vec<Event>,
     data: Vec<Bytes>,
     receipt_bytes: usize,
+    read_bytes: usize,
     fault: Option<StoreError>,
 }
 
@@ -53,6 +54,7 @@ impl<'a> TransactionContext<'a> {
             events: Vec::new(),
             data: Vec::new(),
             receipt_bytes: 0,
+            read_bytes: 0,
             fault: None,
         })
     }
@@ -63,7 +65,7 @@ impl<'a> TransactionContext<'a> {
     }
 
     pub(super) fn work(&self) -> Work {
-        Work::of(self.changes.values())
+        Work::of(self.changes.values(), self.read_bytes)
     }
 
     /// The transaction's changes and its receipt. The receipt lists all sets, then all deletes, each in address
@@ -116,10 +118,12 @@ impl Context for TransactionContext<'_> {
         let of_block = self.before.block.iter().map(|effects| &effects.changes);
         let changed =
             [&self.changes, self.batch].into_iter().chain(of_block).find_map(|changes| changes.get(address));
-        if let Some(value) = changed {
-            return Ok(value.clone());
-        }
-        self.read(self.before.past.state(address))
+        let value = match changed {
+            Some(value) => value.clone(),
+            None => self.read(self.before.past.state(address))?,
+        };
+        self.read_bytes += value.as_ref().map_or(0, Bytes::len);
+        Ok(value)
     }
 
     fn set(&mut self, address: Address, value: Bytes) -> Result<(), ContextError> {

@@ -1,5 +1,5 @@
-//! The state changes that executing batches took. Bytes alone do not limit a block's work: 8 MiB of small rows would be
-//! 400,000 changes, which take seconds on every node.
+//! The work of executing batches, measured in accesses to the state. A block's size alone does not limit it: 8 MiB of
+//! small rows would be 400,000 changes, which take seconds on every node.
 
 use std::ops::AddAssign;
 
@@ -9,47 +9,67 @@ use ledger_types::{Protocol, limits};
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Work {
     changes: usize,
-    /// The total size of the written values.
-    bytes: usize,
+    written_bytes: usize,
+    read_bytes: usize,
 }
 
 impl Work {
-    pub(super) const UNLIMITED: Self = Self { changes: usize::MAX, bytes: usize::MAX };
+    pub(super) const UNLIMITED: Self =
+        Self { changes: usize::MAX, written_bytes: usize::MAX, read_bytes: usize::MAX };
 
     /// A batch may not exceed this limit, and a block that has reached it is full.
     pub(super) fn limit(protocol: Protocol) -> Self {
-        match protocol >= Protocol::V2 {
-            true => Self { changes: limits::STATE_CHANGES, bytes: limits::STATE_CHANGE_BYTES },
-            false => Self::UNLIMITED,
+        if protocol < Protocol::V2 {
+            return Self::UNLIMITED;
+        }
+        Self {
+            changes: limits::STATE_CHANGES,
+            written_bytes: limits::STATE_CHANGE_BYTES,
+            read_bytes: limits::STATE_READ_BYTES,
         }
     }
 
-    /// The work of setting these values, where `None` is a delete.
-    pub(super) fn of<'a>(values: impl ExactSizeIterator<Item = &'a Option<Bytes>>) -> Self {
-        Self { changes: values.len(), bytes: values.flatten().map(Bytes::len).sum() }
+    /// The work of one transaction, which counts as at least one change. `None` is a delete.
+    pub(super) fn of<'a>(
+        written: impl ExactSizeIterator<Item = &'a Option<Bytes>>,
+        read_bytes: usize,
+    ) -> Self {
+        Self {
+            changes: written.len().max(1),
+            written_bytes: written.flatten().map(Bytes::len).sum(),
+            read_bytes,
+        }
     }
 
-    pub(super) fn doubled(self) -> Self {
-        Self { changes: self.changes.saturating_mul(2), bytes: self.bytes.saturating_mul(2) }
+    pub(super) fn doubled(mut self) -> Self {
+        self += self;
+        self
     }
 
     pub(super) fn is_below(self, limit: Self) -> bool {
-        self.changes < limit.changes && self.bytes < limit.bytes
+        self.changes < limit.changes
+            && self.written_bytes < limit.written_bytes
+            && self.read_bytes < limit.read_bytes
     }
 
     /// The message that rejects a batch with this much work, if it exceeds the limit.
     pub(super) fn excess(self, limit: Self) -> Option<String> {
         if self.changes > limit.changes {
-            return Some(format!("The batch makes more than {} state changes", limit.changes));
+            Some(format!("The batch makes more than {} state changes", limit.changes))
+        } else if self.written_bytes > limit.written_bytes {
+            Some(format!("The batch writes more than {} bytes of state", limit.written_bytes))
+        } else if self.read_bytes > limit.read_bytes {
+            Some(format!("The batch reads more than {} bytes of state", limit.read_bytes))
+        } else {
+            None
         }
-        (self.bytes > limit.bytes)
-            .then(|| format!("The batch writes more than {} bytes of state", limit.bytes))
     }
 }
 
 impl AddAssign for Work {
     fn add_assign(&mut self, more: Self) {
-        self.changes += more.changes;
-        self.bytes += more.bytes;
+        self.changes = self.changes.saturating_add(more.changes);
+        self.written_bytes = self.written_bytes.saturating_add(more.written_bytes);
+        self.read_bytes = self.read_bytes.saturating_add(more.read_bytes);
     }
 }

@@ -17,6 +17,8 @@ pub const STATE_VALUE_BYTES: usize = 1024 * 1024;
 pub const STATE_CHANGES: usize = 10_000;
 /// Like [`STATE_CHANGES`], for the total size of the written values. A small transaction can rewrite a large value.
 pub const STATE_CHANGE_BYTES: usize = 16 * 1024 * 1024;
+/// Like [`STATE_CHANGES`], for the total size of the values that are read.
+pub const STATE_READ_BYTES: usize = 128 * 1024 * 1024;
 /// The maximum number of bytes a block's entries can have, so no batch can be larger.
 pub const BLOCK_BYTES: usize = 8 * 1024 * 1024;
 /// The maximum number of bytes of all batches in the pool together.

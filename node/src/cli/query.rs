@@ -23,7 +23,7 @@ pub(super) struct Query {
     /// A SELECT statement, or - to read it from standard input.
     #[arg(required = true)]
     sql: Option<String>,
-    /// The value of the next ? in the statement: a JSON value, or else text.
+    /// The value of the next ? in the statement: a JSON value, or else text. Numbers such as 007 and 1.10 are text.
     #[arg(short, long = "parameter", value_name = "VALUE", allow_hyphen_values = true)]
     parameters: Vec<String>,
     /// URL of the node's REST interface.
@@ -51,10 +51,19 @@ impl Query {
             Some(sql) => sql,
             None => read_text(std::io::stdin(), SQL_BYTES).context("standard input")?,
         };
-        let parse = |text: String| serde_json::from_str(&text).unwrap_or(Value::String(text));
-        let parameters: Vec<Value> = self.parameters.into_iter().map(parse).collect();
+
+        let parameters: Vec<Value> = self.parameters.into_iter().map(parameter).collect();
         let answer = Connection::new(self.url).query(&json!({"sql": sql, "parameters": parameters}))?;
         print(serde_json::from_value(answer).context("unexpected answer")?, self.style.format, out)
+    }
+}
+
+/// A number whose digits would change, such as 1.10 or a long account number, stays text.
+fn parameter(text: String) -> Value {
+    match serde_json::from_str(&text) {
+        Ok(Value::Number(number)) if number.to_string() != text => text.into(),
+        Ok(value) => value,
+        Err(_) => text.into(),
     }
 }
 

@@ -112,7 +112,12 @@ impl TableSchema {
     /// Returns the row as it is stored: in the columns' types, and without NULLs at its end.
     pub fn check_row(&self, mut row: Row) -> Result<Row, RowError> {
         if row.len() > self.columns.len() {
-            return Err(format!("{} values for {} columns", row.len(), self.columns.len()).into());
+            return Err(format!(
+                "too many values: got {}, expected at most {}",
+                row.len(),
+                self.columns.len()
+            )
+            .into());
         }
         let used = row.iter().rposition(|value| *value != Value::Null).map_or(0, |last| last + 1);
         row.resize(used.max(self.required), Value::Null);
@@ -127,7 +132,12 @@ impl TableSchema {
 
     pub fn check_key(&self, key: Row) -> Result<Row, RowError> {
         if key.len() != self.key.len() {
-            return Err(format!("{} values for a key of {} columns", key.len(), self.key.len()).into());
+            return Err(format!(
+                "wrong number of key values: got {}, expected {}",
+                key.len(),
+                self.key.len()
+            )
+            .into());
         }
         check_key_size(key.iter())?;
         key.into_iter().zip(self.key_columns()).map(|(value, column)| column.accept(value)).collect()

@@ -12,7 +12,7 @@ use txfamilies::container::{
 
 use super::error::FileError;
 use super::table::{RowTable, delete_some};
-use super::update::FileUpdate;
+use super::update::{BYTES_PER_ROW, FileUpdate, weight};
 use crate::catalog::CatalogEntry;
 
 /// How many rows are read from the state at once. The largest rows then take 16 MiB.
@@ -51,11 +51,22 @@ impl FileUpdate<'_> {
     fn admit(&self) -> Result<bool, FileError> {
         let Some(CatalogEntry { definition, .. }) = self.oldest_waiting()? else { return Ok(false) };
         if !self.has_room(1, definition.schema.columns().len())? {
-            return Ok(false);
+            return Ok(self.make_room_for(&definition)?);
         }
         let table = RowTable::create(self.db, &definition)?;
         self.set_progress(&table, Some(self.start_of_rows(&definition)), 0)?;
         Ok(true)
+    }
+
+    /// Takes the table from the youngest container, so that new containers can never displace an older one.
+    fn make_room_for(&self, older: &Definition) -> rusqlite::Result<bool> {
+        let condition = "number NOT NULL AND (created_ms, name) > (?, ?)
+                         AND NOT EXISTS (SELECT 1 FROM _tables WHERE discarded)
+                         ORDER BY created_ms DESC, name DESC";
+        let youngest =
+            CatalogEntry::first(self.db, condition, (older.created_ms.cast_signed(), older.name.as_str()))?;
+        let table = youngest.as_ref().and_then(|entry| RowTable::of(self.db, entry));
+        table.map_or(Ok(false), |table| self.discard(&table).map(|()| true))
     }
 
     /// The newest table goes first, so that a new container does not wait for the copy of a large one.
@@ -68,11 +79,14 @@ impl FileUpdate<'_> {
         let count = self.limits.portion.min(ROWS_IN_MEMORY);
         let prefix = table.definition.rows_prefix();
         let percent = next.map_or(Ok(0), |next| self.percent_before(table.definition, next))?;
-        for _ in 0..self.limits.portion / count {
-            let Some(from) = next else { break };
+        let mut work = 0;
+        while work < self.limits.portion
+            && let Some(from) = next
+        {
             let found = self.reader.state_range(&self.range(prefix, from, count + 1))?;
             let mut rows = Vec::new();
             for (_, value) in found.iter().take(count) {
+                work += weight(value);
                 let row = StoredRow::decode(value).map_err(FileError::InvalidData)?;
                 rows.extend(table.definition.holds(&row, self.position.time_ms).then_some(row.values));
             }
@@ -117,7 +131,9 @@ impl FileUpdate<'_> {
             return Ok(false);
         };
         if let Some(position) = table.prune_indexes()?.pop() {
-            if !table.has_more_rows_than(self.limits.index_rows)? {
+            let most = self.limits.index_rows;
+            let (rows, bytes) = table.measure(position, most + 1)?;
+            if rows <= most && bytes <= most * BYTES_PER_ROW {
                 return table.create_index(position).map(|()| true);
             }
             let container = table.definition.name.as_str();

@@ -72,12 +72,13 @@ impl QueryFile {
         })
     }
 
-    /// Makes long statements fail as soon as `should_stop` returns true.
+    /// Makes long statements fail as soon as `should_stop` returns true or the disk is nearly full.
     pub fn interrupt_when(
         &mut self,
-        should_stop: impl FnMut() -> bool + Send + 'static,
+        mut should_stop: impl FnMut() -> bool + Send + 'static,
     ) -> Result<(), FileError> {
-        Ok(self.db.progress_handler(100_000, Some(should_stop))?)
+        let folder = self.folder.clone();
+        Ok(self.db.progress_handler(20_000, Some(move || should_stop() || check_room(&folder).is_err()))?)
     }
 
     pub fn height(&self) -> u64 {
@@ -98,6 +99,7 @@ impl QueryFile {
             reader: &self.reader,
             limits: self.limits,
             position: self.position,
+            added_columns: 0,
         };
         update.apply_blocks()?;
         let had_chores = update.do_chores()?;

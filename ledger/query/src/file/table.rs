@@ -69,8 +69,12 @@ impl<'a> RowTable<'a> {
         delete_some(self.db, self.number, &key_of(self.definition), &condition, most)
     }
 
-    pub(super) fn has_more_rows_than(&self, rows: usize) -> Result<bool> {
-        self.db.prepare(&format!("SELECT 1 FROM _{} LIMIT 1 OFFSET {rows}", self.number))?.exists([])
+    /// Counts up to `most` rows, and the bytes that they have in one column.
+    pub(super) fn measure(&self, position: usize, most: usize) -> Result<(usize, usize)> {
+        let sizes = format!("SELECT octet_length(c{position}) AS bytes FROM _{} LIMIT {most}", self.number);
+        let sql = format!("SELECT count(*), ifnull(sum(bytes), 0) FROM ({sizes})");
+        let (rows, bytes): (i64, i64) = self.db.query_row(&sql, [], |row| row.try_into())?;
+        Ok((rows as usize, bytes as usize))
     }
 
     /// Drops the indexes that the definition no longer has. Returns the columns that still lack theirs.

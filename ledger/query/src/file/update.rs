@@ -10,7 +10,7 @@ use super::error::FileError;
 use super::table::RowTable;
 use crate::catalog::{CatalogEntry, FilePosition};
 
-/// SQLite parses its whole schema for each added column. If more are added at once, the table is copied anew.
+/// SQLite parses its whole schema for each added column. If one update adds more, the tables are copied anew.
 const ADDED_COLUMNS: usize = 8;
 
 /// Bounds the time that one container can take from the queries of all others.
@@ -28,8 +28,15 @@ pub struct TableLimits {
 
 impl Default for TableLimits {
     fn default() -> Self {
-        Self { tables: 10_000, columns: 500_000, portion: 10_000, index_rows: 100_000 }
+        Self { tables: 10_000, columns: 100_000, portion: 10_000, index_rows: 100_000 }
     }
+}
+
+/// A larger row counts as several, so that limits on rows also limit time and disk space.
+pub(super) const BYTES_PER_ROW: usize = 1024;
+
+pub(super) fn weight(value: &[u8]) -> usize {
+    1 + value.len() / BYTES_PER_ROW
 }
 
 /// One write transaction on the file.
@@ -38,6 +45,7 @@ pub(super) struct FileUpdate<'a> {
     pub(super) reader: &'a Reader,
     pub(super) limits: TableLimits,
     pub(super) position: FilePosition,
+    pub(super) added_columns: usize,
 }
 
 impl FileUpdate<'_> {
@@ -54,8 +62,8 @@ impl FileUpdate<'_> {
         Ok(())
     }
 
-    /// Returns the number of changes to containers.
-    fn apply_block(&self, header: &BlockHeader) -> Result<usize, FileError> {
+    /// Returns the weight of the changes to containers.
+    fn apply_block(&mut self, header: &BlockHeader) -> Result<usize, FileError> {
         let receipts = self.receipts_in(&namespace(), header.height)?;
         if receipts.is_empty() {
             return Ok(0);
@@ -70,7 +78,8 @@ impl FileUpdate<'_> {
                 self.apply(&change)?;
             }
         }
-        Ok(receipts.iter().map(|receipt| receipt.state_changes.len()).sum())
+        let changes = receipts.iter().flat_map(|receipt| &receipt.state_changes);
+        Ok(changes.map(|change| weight(change.value.as_deref().unwrap_or_default())).sum())
     }
 
     /// Receipts are much cheaper to decode than blocks, most of which have no containers.
@@ -87,7 +96,7 @@ impl FileUpdate<'_> {
         Ok(receipts)
     }
 
-    fn apply(&self, change: &ContainerChange) -> rusqlite::Result<()> {
+    fn apply(&mut self, change: &ContainerChange) -> rusqlite::Result<()> {
         let entry = CatalogEntry::named(self.db, change.name().as_str())?;
         let table = entry.as_ref().and_then(|entry| RowTable::of(self.db, entry));
         match (change, table) {
@@ -112,18 +121,19 @@ impl FileUpdate<'_> {
         }
     }
 
-    fn alter(&self, table: &RowTable<'_>, definition: &Definition) -> rusqlite::Result<()> {
+    fn alter(&mut self, table: &RowTable<'_>, definition: &Definition) -> rusqlite::Result<()> {
         self.record(definition)?;
         let old_width = table.definition.schema.columns().len();
         let added = definition.schema.columns().len().saturating_sub(old_width);
-        match added == 0 || (added <= ADDED_COLUMNS && self.has_room(0, added)?) {
+        self.added_columns += added;
+        match added == 0 || (self.added_columns <= ADDED_COLUMNS && self.has_room(0, added)?) {
             true => RowTable { definition, ..*table }.alter(old_width),
             false => self.discard(table),
         }
     }
 
     /// Detaches a table from its container. Its rows are deleted later, in portions.
-    fn discard(&self, table: &RowTable<'_>) -> rusqlite::Result<()> {
+    pub(super) fn discard(&self, table: &RowTable<'_>) -> rusqlite::Result<()> {
         self.db.execute("UPDATE _containers SET number = NULL WHERE number = ?", [table.number])?;
         self.db.execute("UPDATE _tables SET discarded = 1 WHERE number = ?", [table.number]).map(drop)
     }

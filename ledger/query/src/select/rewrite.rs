@@ -88,7 +88,12 @@ fn group_by_range(lexemes: &[Lexeme<'_>], texts: &mut [String], group: usize) ->
 
     let from =
         before.find(|index| is_any(index, &["FROM"]) && is_from(lexemes, *index)).ok_or(RANGE_USAGE)?;
-    let table = &lexemes[(from..group).find(|index| is_any(index, &["WHERE"])).unwrap_or(group) - 1];
+    let tables = from..(from..group).find(|index| is_any(index, &["WHERE"])).unwrap_or(group);
+    // The subquery would silently confuse columns that have the same name in both tables.
+    if tables.clone().any(|index| is_any(&index, &["JOIN", ","])) {
+        return Err("GROUP BY RANGE takes one table: put the join into a subquery or WITH".to_owned());
+    }
+    let table = &lexemes[tables.end - 1];
     let alias = table.name().map(|_| format!(" AS {}", table.text)).unwrap_or_default();
     if texts[from] != lexemes[from].text {
         return Err("a SELECT can have only one GROUP BY".to_owned());

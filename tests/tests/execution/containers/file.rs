@@ -96,3 +96,14 @@ fn only_an_intact_file_of_this_layout_is_reused() {
         assert_eq!(site.rows("SELECT sum(k) FROM t"), json!([[4950]]));
     }
 }
+
+#[test]
+fn an_older_container_that_grows_displaces_the_youngest() {
+    let mut site = filled(TableLimits { columns: 4, ..TableLimits::default() });
+    ["second", "third"].into_iter().for_each(|name| site.commit(name, create("k LONG PRIMARY KEY")));
+    assert_eq!(site.rows("SELECT * FROM third"), json!([]));
+    let add = query::parse_new_columns("w LONG").unwrap();
+    site.commit("t", Verb::Alter(Alteration { add, ..Alteration::default() }));
+    assert_eq!(site.rows("SELECT count(*), max(w) FROM t LEFT JOIN second"), json!([[100, null]]));
+    assert!(matches!(site.select("SELECT * FROM third"), Err(SelectError::Unavailable(_))));
+}

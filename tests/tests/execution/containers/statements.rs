@@ -43,7 +43,7 @@ fn ranges_are_labelled_with_their_start() {
         (format!("SELECT count(*) FROM etl_input {every} UNION SELECT 9"), json!([[2], [9]])),
         (format!("SELECT 9 UNION SELECT count(*) FROM etl_input {every}"), json!([[2], [9]])),
         (
-            format!("SELECT ts FROM etl_input JOIN reference.level USING (value) {every}"),
+            format!("SELECT ts FROM (SELECT ts FROM etl_input NATURAL JOIN reference.level) {every}"),
             json!([[at(0)], [at(20)]]),
         ),
         (format!("SELECT '{every}' /* {every} */"), json!([[every]])),
@@ -103,6 +103,7 @@ fn nothing_but_reading_is_allowed() {
         ("SELECT 1; DROP TABLE _1", "only one statement"),
         (" -- nothing", "empty"),
         ("SELECT \"valeu\" FROM etl_input", "no such column"),
+        ("SELECT 1 FROM etl_input a, etl_input b GROUP BY RANGE(a.ts) EVERY (1, DAY)", "takes one table"),
         ("SELECT ?", "expected 1, got 0"),
         ("SELECT zeroblob(2000000)", "query.answer_mib"),
         ("SELECT zeroblob(200000) FROM etl_input", "query.answer_mib"),

@@ -3,7 +3,7 @@
 use ledger_types::block::RejectionReason;
 use ledger_types::proto::client as proto;
 use query::TableLimits;
-use txfamilies::container::{Alteration, Verb};
+use txfamilies::container::{Alteration, Value, Verb};
 use txfamilies::sign_batch;
 
 use super::{Site, create, put_keys, transaction};
@@ -67,4 +67,28 @@ fn small_transactions_cannot_write_unlimited_bytes() {
     let batch = sign_batch(&alice(), &(0..300).map(alter).collect::<Vec<_>>());
     let message = rejected(&mut site.chain, &batch, RejectionReason::Limit);
     assert_eq!(message, "The batch writes more than 16777216 bytes of state");
+}
+
+#[test]
+fn small_transactions_cannot_read_unlimited_bytes() {
+    let mut site = site();
+    site.commit("large", create("k LONG PRIMARY KEY, data BLOB"));
+    let rows = (0..15).map(|key| vec![Value::Integer(key), Value::Blob(vec![0; 65_000])]);
+    site.commit("large", Verb::Put(rows.collect()));
+    // Each batch reads all rows, and is then rejected for its repeated key.
+    let delete =
+        transaction("large", Verb::Delete((0..16).map(|key| vec![Value::Integer(key % 15)]).collect()));
+    let batches: Vec<_> = (0..150).map(|index| one(&delete.clone().with_nonce(index.to_string()))).collect();
+    site.chain.commit(&batches);
+    assert_eq!(site.chain.header().entry_count, (128u32 << 20).div_ceil(15 * 65_000));
+}
+
+#[test]
+fn a_batch_that_waits_for_a_dependency_does_not_fill_the_block() {
+    let mut chain = site().chain;
+    let put = |index: u32| transaction("a", put_keys(0..1000)).with_nonce(index.to_string());
+    let waiting: Vec<_> = (0..10).map(put).chain([put(10).after("0".repeat(128))]).collect();
+    let batches = [sign_batch(&alice(), &waiting), one(&put(11))];
+    assert_eq!(chain.build_new(&batches).len(), 1);
+    assert!(chain.is_committed(&batches[1]));
 }

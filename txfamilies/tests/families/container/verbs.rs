@@ -54,7 +54,11 @@ fn put_replaces_whole_rows_and_delete_removes_them() {
         tables.rejects("put", json!({"Rows": rows}), message);
         tables.rejects("delete", json!({"Keys": rows}), message);
     }
-    tables.rejects("put", json!({"Rows": [[1, 2, null]]}), "row 1: 3 values for 2 columns");
+    tables.rejects(
+        "put",
+        json!({"Rows": [[1, 2, null]]}),
+        "row 1: too many values: got 3, expected at most 2",
+    );
 }
 
 #[test]
@@ -65,7 +69,11 @@ fn a_key_has_its_own_order_of_columns() {
     tables.accepts("put", json!({"Rows": [["x", 2, true], ["y", 1, true], ["z", 1, true]]}));
     tables.accepts("delete", json!({"Keys": [[1, "y"]]}));
     assert_eq!(tables.rows(), json!([["z", 1, true], ["x", 2, true]]));
-    tables.rejects("delete", json!({"Keys": [[1, "z", true]]}), "row 1: 3 values for a key of 2 columns");
+    tables.rejects(
+        "delete",
+        json!({"Keys": [[1, "z", true]]}),
+        "row 1: wrong number of key values: got 3, expected 2",
+    );
     tables.rejects("put", json!({"Rows": [["x", 2]]}), "row 1, c: NULL is not allowed");
 }
 
