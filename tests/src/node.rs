@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::time::Duration;
 
+use ledger::store::FileName;
 use rustix::process::{Pid, Signal, kill_process};
 use tempfile::TempDir;
 
@@ -97,10 +98,9 @@ impl Home {
 
     /// The digests of a stopped node's four stores, from `dgt digest`, in the order of [`crate::lmdb::FILES`].
     pub fn digests(&self) -> [String; 4] {
-        crate::lmdb::FILES.map(|name| {
-            let printed = self.dgt([OsStr::new("digest"), self.file(name).as_os_str()]).ok();
-            printed.split_whitespace().next().expect("a digest").to_owned()
-        })
+        let printed = self.dgt([OsStr::new("digest"), self.data().as_os_str()]).ok();
+        let digests = printed.lines().filter_map(|line| line.split(' ').next()).map(str::to_owned);
+        digests.collect::<Vec<_>>().try_into().expect("four digests")
     }
 }
 
@@ -330,11 +330,15 @@ fn lines(stream: impl Read + Send + 'static) -> Receiver<String> {
     receiver
 }
 
-/// Copies the four stores into a folder.
+/// Copies the four stores into a folder, in place of those that it has.
 pub fn copy_files(from: &Path, to: &Path) {
     std::fs::create_dir_all(to).expect("creating the folder");
-    for name in crate::lmdb::FILES {
-        std::fs::copy(from.join(name), to.join(name))
+    let [names, old] = [from, to].map(|folder| FileName::all_in(folder).expect("listing the folder"));
+    for name in old.iter().filter(|name| !names.contains(name)) {
+        name.remove_from(to).expect("removing a later file");
+    }
+    for name in names {
+        std::fs::copy(name.path_in(from), name.path_in(to))
             .unwrap_or_else(|error| panic!("copying {name}: {error}"));
     }
 }

@@ -15,6 +15,7 @@ use tests::client::{Client, Outcome};
 use tests::lmdb::{self, BLOCK, CONSENSUS, MERKLE, RECEIPTS};
 use tests::load::{Load, key, set};
 use tests::node::{Home, Start, copy_files};
+use tests::pairs::{self, Layout};
 use tests::random::Random;
 use txfamilies::sign_batch;
 
@@ -60,12 +61,18 @@ fn submit_until_gone(
 /// Kills the node at a random moment under load. Adds the outcomes that clients have seen to `answered`.
 fn kill_under_load(
     home: &Home,
+    layout: Layout,
     loads: &mut [Load],
     random: &mut Random,
     answered: &mut BTreeMap<String, Outcome>,
 ) {
     let node = home.start();
     check_answered(node.client(), answered);
+    if layout == Layout::PairPerMib {
+        // The load's first block begins a pair.
+        let filling = pairs::filling(&format!("full{}", answered.len()));
+        answered.insert(filling.header_signature.clone(), node.client().decide(&filling));
+    }
     let (killed, client) = (AtomicBool::new(false), node.client().clone());
     let (sender, decided): (_, Receiver<(String, Outcome)>) = channel();
     std::thread::scope(|scope| {
@@ -96,8 +103,17 @@ fn check_answered(client: &Client, answered: &BTreeMap<String, Outcome>) {
 
 #[test]
 fn no_outcome_is_lost_by_kills_under_load() {
+    check_kills(Layout::OnePair);
+}
+
+#[test]
+fn no_outcome_is_lost_by_kills_with_files_that_close_at_every_mib() {
+    check_kills(Layout::PairPerMib);
+}
+
+fn check_kills(layout: Layout) {
     let mut random = Random::from_env();
-    let home = Home::new();
+    let home = layout.new_home();
     let mut loads: Vec<Load> = (0..CLIENTS)
         .map(|number| {
             let curve = if number % 2 == 0 { Curve::Ed25519 } else { Curve::Secp256k1 };
@@ -106,7 +122,7 @@ fn no_outcome_is_lost_by_kills_under_load() {
         .collect();
     let mut answered = BTreeMap::new();
     for _ in 0..kills() {
-        kill_under_load(&home, &mut loads, &mut random, &mut answered);
+        kill_under_load(&home, layout, &mut loads, &mut random, &mut answered);
         if random.once_in(3) {
             // Kill the node during recovery too.
             let starting = Start::new(&home).spawn();
@@ -121,6 +137,7 @@ fn no_outcome_is_lost_by_kills_under_load() {
         answered.len() - committed
     );
     assert!(committed > 0, "the load committed nothing");
+    assert!(layout == Layout::OnePair || u64::from(pairs::count(&home)) >= kills().min(256));
 
     let node = home.start();
     check_answered(node.client(), &answered);

@@ -11,7 +11,7 @@ use std::sync::Arc;
 use genesis::NetworkFile;
 use ledger::backup::{Summary, VerifyOptions, digest, verify};
 use ledger::reader::StateQuery;
-use ledger::store::{StoreError, pages};
+use ledger::store::{FileName, StoreError, pages};
 use ledger::{GenesisBlock, Ledger, LedgerError, OpenOptions};
 use ledger_types::Address;
 use ledger_types::signature::Curve;
@@ -19,7 +19,9 @@ use serde_json::Value;
 use tests::lmdb::{BLOCK, CONSENSUS, FILES, MERKLE, RECEIPTS};
 use tests::load::{dec, key, set};
 use tests::node::{Home, Start, copy_files};
+use tests::pairs::{self, Layout};
 use tests::random::Random;
+use tests::testnet::wait;
 use txfamilies::sign_batch;
 
 const PAGE: usize = 4_096;
@@ -32,16 +34,22 @@ fn flips() -> usize {
 struct Site {
     home: Home,
     genesis: GenesisBlock,
-    /// The intact files, in the order of [`FILES`].
-    files: [Vec<u8>; 4],
-    digests: [String; 4],
+    /// With one pair, these are [`FILES`].
+    names: Vec<String>,
+    /// The intact files, in the order of `names`.
+    files: Vec<Vec<u8>>,
+    digests: Vec<String>,
     truth: Vec<Vec<u8>>,
     directory: PathBuf,
 }
 
 impl Site {
     fn new() -> Self {
-        let home = Home::new();
+        Self::with(Layout::OnePair)
+    }
+
+    fn with(layout: Layout) -> Self {
+        let home = layout.new_home();
         let node = home.start();
         for number in 0..3 {
             let transactions: Vec<_> = (0..20).map(|index| set(&format!("{number}-{index}"), 1)).collect();
@@ -50,6 +58,9 @@ impl Site {
         }
         // After 64 more blocks the index of the earlier ones is complete.
         for number in 0..64 {
+            if layout == Layout::PairPerMib && number == 32 {
+                node.client().commit(&pairs::filling("full"));
+            }
             node.client()
                 .commit(&sign_batch(&key(Curve::Ed25519, "alice"), &[set(&format!("above-{number}"), 1)]));
         }
@@ -62,17 +73,19 @@ impl Site {
             time_ms: made.time_ms,
             batches: made.batches,
         };
-        let files = FILES.map(|name| std::fs::read(home.file(name)).unwrap());
-        let (directory, digests) = (home.scratch("harmed"), home.digests());
+        let names: Vec<_> = FileName::all_in(&home.data()).unwrap().iter().map(FileName::to_string).collect();
+        let files = names.iter().map(|name| std::fs::read(home.file(name)).unwrap()).collect();
+        let digests = names.iter().map(|name| digest(&home.file(name)).unwrap().sha256.to_string()).collect();
+        let directory = home.scratch("harmed");
         std::fs::create_dir(&directory).unwrap();
-        let mut site = Self { home, genesis, files, digests, truth: Vec::new(), directory };
+        let mut site = Self { home, genesis, names, files, digests, truth: Vec::new(), directory };
         site.restore();
         site.truth = read_all(&site.open().unwrap()).unwrap();
         site
     }
 
     fn restore(&self) {
-        for (name, bytes) in FILES.iter().zip(&self.files) {
+        for (name, bytes) in self.names.iter().zip(&self.files) {
             std::fs::write(self.directory.join(name), bytes).unwrap();
         }
     }
@@ -102,22 +115,23 @@ impl Site {
     /// Overwrites a file with `bytes`. Either the damage is reported with the file's name, or the file's records must
     /// be unchanged; whatever a node would read must equal the original. Returns whether the damage was reported.
     fn check(&self, file: usize, bytes: &[u8], what: &str) -> bool {
-        std::fs::write(self.directory.join(FILES[file]), bytes).unwrap();
+        let name = &self.names[file];
+        std::fs::write(self.directory.join(name), bytes).unwrap();
         let verified = self.verify();
         match &verified {
-            Err(error) => assert!(error.to_string().contains(FILES[file]), "{what}: {error}"),
+            Err(error) => assert!(error.to_string().contains(name), "{what}: {error}"),
             Ok(_) => {
-                let found = digest(&self.directory.join(FILES[file])).unwrap().sha256.to_string();
+                let found = digest(&self.directory.join(name)).unwrap().sha256.to_string();
                 assert_eq!(found, self.digests[file], "{what}: changed records were accepted");
             }
         }
         match self.open().map(|ledger| read_all(&ledger)) {
             Err(error) => {
                 assert!(verified.is_err(), "{what}: verified, but not opened: {error}");
-                assert!(error.to_string().contains(FILES[file]), "{what}: {error}");
+                assert!(error.to_string().contains(name), "{what}: {error}");
             }
             Ok(Err(Unread::Votes)) => {
-                assert_eq!(FILES[file], CONSENSUS, "{what}");
+                assert_eq!(name, CONSENSUS, "{what}");
                 assert!(verified.is_err(), "{what}: verified, but votes are damaged");
             }
             Ok(Err(Unread::Store(error))) => panic!("{what}: opened, but not readable: {error}"),
@@ -188,19 +202,37 @@ fn read_all(ledger: &Ledger) -> Result<Vec<Vec<u8>>, Unread> {
 
 #[test]
 fn a_changed_byte_is_reported_or_unused() {
-    let (site, mut random) = (Site::new(), Random::from_env());
+    check_changed_bytes(&Site::new(), flips());
+}
+
+#[test]
+fn a_changed_byte_in_several_pairs_is_reported_or_unused() {
+    let site = Site::with(Layout::PairPerMib);
+    assert_eq!(pairs::count(&site.home), 2);
+    check_changed_bytes(&site, flips().div_ceil(5));
+}
+
+fn check_changed_bytes(site: &Site, flips: usize) {
+    let mut random = Random::from_env();
     let mut all_named = 0;
     for (file, bytes) in site.files.iter().enumerate() {
         let mut named = 0;
-        for _ in 0..flips() {
+        for _ in 0..flips {
             let (at, change) = (random.index(bytes.len()), random.below(1..256) as u8);
             let mut changed = bytes.clone();
             changed[at] ^= change;
-            named +=
-                usize::from(site.check(file, &changed, &format!("{} byte {at} ^ {change}", FILES[file])));
+            named += usize::from(site.check(
+                file,
+                &changed,
+                &format!("{} byte {at} ^ {change}", site.names[file]),
+            ));
         }
-        let dead = flips() - named;
-        eprintln!("{}: {} bytes; {named} changes reported, {dead} in unused space", FILES[file], bytes.len());
+        let dead = flips - named;
+        eprintln!(
+            "{}: {} bytes; {named} changes reported, {dead} in unused space",
+            site.names[file],
+            bytes.len()
+        );
         all_named += named;
     }
     // Not every change need be reported: a small file consists mostly of free pages and unused space.
@@ -323,4 +355,21 @@ fn damage_found_in_the_background_stops_the_node_with_the_files_name() {
         std::fs::write(home.file(name), &site.files[file]).unwrap();
     }
     home.start().stop();
+}
+
+#[test]
+fn damage_in_a_closed_file_is_found_in_the_background() {
+    let home = Layout::PairPerMib.new_home();
+    let node = home.start();
+    ["closed", "open"].into_iter().for_each(|name| node.client().commit(&pairs::filling(name)));
+    let filter = home.file("txn-receipts-01.filter");
+    wait("the filter is stored", || filter.metadata().map_err(|error| error.to_string()));
+    node.stop();
+    let mut bytes = std::fs::read(home.file(RECEIPTS)).unwrap();
+    while let Some(at) = bytes.windows(8).position(|name| name == b"closed-7") {
+        bytes[at] ^= 1;
+    }
+    std::fs::write(home.file(RECEIPTS), bytes).unwrap();
+    std::fs::write(home.path().join("etc/dgt.toml"), "store.check_mib = 0\n").unwrap();
+    Start::new(&home).spawn().await_warning(&format!("{RECEIPTS}: record "));
 }

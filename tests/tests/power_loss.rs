@@ -13,6 +13,7 @@ use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
+use ledger::store::FileName;
 use ledger_types::BatchId;
 use ledger_types::proto::client as proto;
 use ledger_types::signature::Curve;
@@ -21,15 +22,14 @@ use tests::client::{Client, Outcome};
 use tests::faults::disk::{Disk, Found, Kept};
 use tests::faults::outcome::Network;
 use tests::faults::recorder;
-use tests::faults::recording::{self, Event, Place};
+use tests::faults::recording::{self, Event};
 use tests::load::{Load, key, set};
 use tests::node::{Home, Start};
+use tests::pairs::{self, Layout};
 use tests::random::Random;
 use tests::workspace;
 use txfamilies::sign_batch;
 
-/// The height at which the recorded run ends.
-const BLOCKS: u64 = 100;
 /// Several clients submit at the same time, so that blocks overlap.
 const CLIENTS: usize = 3;
 /// The number of resulting disk images on which the real binary is started.
@@ -54,10 +54,15 @@ impl Extent {
     }
 }
 
+/// The height at which the recorded run ends. The run in which a pair begins is short, because all its syncs are tried.
+fn blocks(layout: Layout) -> u64 {
+    if layout == Layout::OnePair { 100 } else { 4 }
+}
+
 /// Submits batches until the chain is long enough. Returns the ids of those reported as committed.
-fn submit(client: &Client, mut load: Load) -> BTreeSet<String> {
+fn submit(client: &Client, mut load: Load, blocks: u64) -> BTreeSet<String> {
     let mut committed = BTreeSet::new();
-    while client.head().height < BLOCKS {
+    while client.head().height < blocks {
         let batch: proto::Batch = load.next_batch();
         if client.decide(&batch) == Outcome::Committed {
             committed.insert(batch.header_signature);
@@ -68,10 +73,13 @@ fn submit(client: &Client, mut load: Load) -> BTreeSet<String> {
 
 /// Records a run of a node that already has a chain. Returns the disk before the run, the recorded events, and the
 /// node's folder afterwards.
-fn recorded_run(random: &mut Random) -> (Disk, Vec<Event>, Home) {
-    let home = Home::new();
+fn recorded_run(layout: Layout, random: &mut Random) -> (Disk, Vec<Event>, Home) {
+    let home = layout.new_home();
     let node = home.start();
     node.client().commit(&sign_batch(&key(Curve::Ed25519, "alice"), &[set("past", 1)]));
+    if layout == Layout::PairPerMib {
+        node.client().commit(&pairs::filling("full"));
+    }
     node.stop();
     let before = Disk::of(&home.path());
     let log = home.scratch("recording");
@@ -81,7 +89,7 @@ fn recorded_run(random: &mut Random) -> (Disk, Vec<Event>, Home) {
             .map(|number| {
                 let load = Load::new(Curve::Ed25519, &format!("client{number}"), random.fork());
                 let client = node.client().clone();
-                scope.spawn(move || submit(&client, load))
+                scope.spawn(move || submit(&client, load, blocks(layout)))
             })
             .collect();
         clients.into_iter().flat_map(|client| client.join().unwrap()).collect()
@@ -108,8 +116,12 @@ fn scratch() -> TempDir {
 }
 
 fn write_found(found: &Found, home: &Path) {
-    for (place, name) in Place::FILES {
-        std::fs::write(home.join("data").join(name), &found.files[&place]).unwrap();
+    let data = home.join("data");
+    for name in FileName::all_in(&data).unwrap() {
+        name.remove_from(&data).unwrap();
+    }
+    for (name, bytes) in &found.files {
+        std::fs::write(name.path_in(&data), bytes).unwrap();
     }
     std::fs::write(home.join("keys/vote-generation"), &found.generation).unwrap();
 }
@@ -153,9 +165,22 @@ fn check_start(home: &Home, reported: &BTreeSet<String>) {
 
 #[test]
 fn a_power_loss_at_any_sync_loses_no_committed_batch() {
-    let extent = Extent::from_env();
+    check_power_losses(Layout::OnePair);
+}
+
+#[test]
+fn a_power_loss_while_a_pair_begins_loses_no_committed_batch() {
+    check_power_losses(Layout::PairPerMib);
+}
+
+fn check_power_losses(layout: Layout) {
+    let mut extent = Extent::from_env();
+    if layout == Layout::PairPerMib {
+        extent.every = 1;
+    }
     let mut random = Random::from_env();
-    let (mut disk, events, home) = recorded_run(&mut random);
+    let (mut disk, events, home) = recorded_run(layout, &mut random);
+    assert_eq!(pairs::count(&home) > 1, layout == Layout::PairPerMib);
     let network = Network::of(&home.path());
     let folder = scratch();
     for name in ["data", "keys"] {
@@ -206,7 +231,7 @@ fn a_power_loss_at_any_sync_loses_no_committed_batch() {
     eprintln!(
         "{} blocks, {} batches reported as committed, {} writes, {syncs} syncs: \
          {outcomes} outcomes, {lossy} with a loss, in {:.0} s",
-        BLOCKS,
+        blocks(layout),
         reported.len(),
         events.iter().filter(|event| matches!(event, Event::Write { .. })).count(),
         started.elapsed().as_secs_f64()

@@ -17,6 +17,7 @@ use tests::binary::Ran;
 use tests::client::{Client, HeadBlock};
 use tests::load::{key, set};
 use tests::node::{Home, Start, copy_files};
+use tests::pairs::{self, Layout};
 use tests::random::Random;
 use tests::testnet::Testnet;
 use txfamilies::sign_batch;
@@ -182,10 +183,22 @@ fn kills() -> u64 {
 
 #[test]
 fn a_killed_rollback_has_no_effect_or_can_be_completed() {
+    check_killed_rollbacks(Layout::OnePair);
+}
+
+#[test]
+fn a_killed_rollback_across_pairs_has_no_effect_or_can_be_completed() {
+    check_killed_rollbacks(Layout::PairPerMib);
+}
+
+fn check_killed_rollbacks(layout: Layout) {
     let mut random = Random::from_env();
-    let home = Home::new();
+    let home = layout.new_home();
     let node = home.start();
     for number in 0..30 {
+        if layout == Layout::PairPerMib && number % 10 == 0 {
+            node.client().commit(&pairs::filling(&format!("full{number}")));
+        }
         let transactions: Vec<_> = (0..20).map(|index| set(&format!("{number}-{index}"), 1)).collect();
         node.client().commit(&sign_batch(&key(Curve::Ed25519, "alice"), &transactions));
     }
@@ -198,6 +211,7 @@ fn a_killed_rollback_has_no_effect_or_can_be_completed() {
     let began = Instant::now();
     roll_back(&home, 3, &block).ok();
     let (length, done) = (began.elapsed(), home.digests());
+    assert_eq!(pairs::count(&home), if layout == Layout::OnePair { 1 } else { 2 });
     let mut stages = [0; 3];
     for _ in 0..kills() {
         copy_files(&kept, &home.data());

@@ -8,6 +8,8 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use ledger::store::FileName;
+
 use super::recording::{Event, Place};
 use crate::random::Random;
 
@@ -46,6 +48,8 @@ impl Image {
 #[derive(Clone, Debug)]
 pub struct Disk {
     files: BTreeMap<Place, Image>,
+    /// The LMDB files that have their final name, and whether the name is durable.
+    names: BTreeMap<FileName, bool>,
     /// The synced content of `vote-generation`.
     generation: Vec<u8>,
     /// Its new content after a rename that is not durable yet.
@@ -55,8 +59,8 @@ pub struct Disk {
 /// The files after a power loss.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Found {
-    /// The four LMDB files.
-    pub files: BTreeMap<Place, Vec<u8>>,
+    /// The LMDB files.
+    pub files: BTreeMap<FileName, Vec<u8>>,
     /// The content of `vote-generation`.
     pub generation: Vec<u8>,
 }
@@ -86,11 +90,13 @@ impl Disk {
     pub fn of(home: &Path) -> Self {
         let read =
             |path: &Path| std::fs::read(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
-        let files = Place::FILES.map(|(place, name)| {
-            (place, Image { durable: read(&home.join("data").join(name)), pending: Vec::new() })
-        });
+        let data = home.join("data");
+        let names = FileName::all_in(&data).expect("listing the data folder");
+        let image = |name: &FileName| Image { durable: read(&name.path_in(&data)), pending: Vec::new() };
+        let files = names.iter().map(|name| (Place::File(*name), image(name))).collect();
+        let names = names.into_iter().map(|name| (name, true)).collect();
         let generation = read(&home.join("keys/vote-generation"));
-        Self { files: files.into(), generation, renamed: None }
+        Self { files, names, generation, renamed: None }
     }
 
     /// Applies one recorded event.
@@ -108,9 +114,11 @@ impl Disk {
                     self.generation = renamed;
                 }
             }
+            Event::Sync(Place::Data) => self.names.values_mut().for_each(|is_durable| *is_durable = true),
             Event::Sync(place) => self.files.entry(*place).or_default().sync(),
-            Event::GenerationRenamed => {
-                let new = self.files.remove(&Place::Generation).unwrap_or_default();
+            Event::Renamed(Place::File(name)) => _ = self.names.insert(*name, false),
+            Event::Renamed(place) => {
+                let new = self.files.remove(place).unwrap_or_default();
                 // A file that is renamed before it is synced may be empty after a power loss.
                 self.renamed = Some(if new.pending.is_empty() { new.durable } else { Vec::new() });
             }
@@ -124,14 +132,16 @@ impl Disk {
         if let Event::Write { place, offset, bytes, .. } = event {
             disk.files.entry(*place).or_default().pending.push((*offset, bytes.clone()));
         }
-        let files = Place::FILES.map(|(place, _)| (place, found(&disk.files[&place], kept, random)));
-        let is_renamed = match kept {
+        let mut is_renamed = || match kept {
             Kept::Nothing => false,
             Kept::Everything => true,
             Kept::Pieces(..) => random.once_in(2),
         };
-        let generation = disk.renamed.filter(|_| is_renamed).unwrap_or(disk.generation);
-        Found { files: files.into(), generation }
+        let generation = disk.renamed.filter(|_| is_renamed()).unwrap_or(disk.generation);
+        disk.names.retain(|_, is_durable| *is_durable || is_renamed());
+        let files =
+            disk.names.into_keys().map(|name| (name, found(&disk.files[&Place::File(name)], kept, random)));
+        Found { files: files.collect(), generation }
     }
 
     /// The files if nothing is lost.
@@ -180,13 +190,17 @@ fn put(file: &mut Vec<u8>, offset: usize, bytes: &[u8]) {
 
 #[cfg(test)]
 mod tests {
+    use ledger::store::{FileKind, FileName};
+
     use super::{Disk, Kept};
     use crate::faults::recording::{Event, Place};
     use crate::random::Random;
 
+    const BLOCK: FileName = FileName { kind: FileKind::Block, number: 1 };
+
     fn disk() -> Disk {
         let folder = tempfile::tempdir().unwrap();
-        for (_, name) in Place::FILES {
+        for name in crate::lmdb::FILES {
             std::fs::create_dir_all(folder.path().join("data")).unwrap();
             std::fs::write(folder.path().join("data").join(name), [0; 8]).unwrap();
         }
@@ -196,11 +210,11 @@ mod tests {
     }
 
     fn write(offset: usize, bytes: &[u8], is_through: bool) -> Event {
-        Event::Write { place: Place::Block, offset, bytes: bytes.to_vec(), is_through }
+        Event::Write { place: Place::File(BLOCK), offset, bytes: bytes.to_vec(), is_through }
     }
 
     fn block(disk: &Disk, kept: Kept, random: &mut Random) -> Vec<u8> {
-        disk.after_loss_during(&Event::Committed(Vec::new()), kept, random).files[&Place::Block].clone()
+        disk.after_loss_during(&Event::Committed(Vec::new()), kept, random).files[&BLOCK].clone()
     }
 
     #[test]
@@ -211,13 +225,13 @@ mod tests {
         assert_eq!(block(&disk, Kept::Nothing, &mut random), [0, 0, 0, 0, 2, 2, 2, 2, 2, 2, 2, 2]);
         // The older write does not replace the durable one.
         assert_eq!(block(&disk, Kept::Everything, &mut random), [1, 1, 1, 1, 2, 2, 2, 2, 2, 2, 2, 2]);
-        disk.apply(&Event::Sync(Place::Merkle));
+        disk.apply(&Event::Sync(Place::File(FileName::first(FileKind::Merkle))));
         assert_eq!(
             block(&disk, Kept::Nothing, &mut random)[0],
             0,
             "syncing another file does not sync this one"
         );
-        disk.apply(&Event::Sync(Place::Block));
+        disk.apply(&Event::Sync(Place::File(BLOCK)));
         assert_eq!(block(&disk, Kept::Nothing, &mut random), [1, 1, 1, 1, 2, 2, 2, 2, 2, 2, 2, 2]);
     }
 
@@ -248,13 +262,13 @@ mod tests {
         disk.apply(&Event::Write { place, offset: 0, bytes: b"new".to_vec(), is_through: false });
         let unsynced = disk.clone();
         disk.apply(&Event::Sync(Place::Generation));
-        disk.apply(&Event::GenerationRenamed);
+        disk.apply(&Event::Renamed(place));
         assert_eq!(generation(&disk, Kept::Nothing), b"old");
         assert_eq!(generation(&disk, Kept::Everything), b"new");
         disk.apply(&Event::Sync(Place::Keys));
         assert_eq!(generation(&disk, Kept::Nothing), b"new");
         let mut disk = unsynced;
-        disk.apply(&Event::GenerationRenamed);
+        disk.apply(&Event::Renamed(place));
         assert_eq!(generation(&disk, Kept::Everything), b"", "renamed before it was synced");
     }
 }

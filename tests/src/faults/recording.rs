@@ -2,17 +2,14 @@
 
 use std::path::Path;
 
+use ledger::store::{FileKind, FileName};
 use serde_json::Value;
 
-use crate::lmdb::{BLOCK, CONSENSUS, MERKLE, RECEIPTS};
-
-/// The file or folder of a recorded event. The order must match `NAMES` in `shim.c`.
+/// The file or folder of a recorded event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Place {
-    Block,
-    Merkle,
-    Receipts,
-    Consensus,
+    /// An LMDB file, under its final or its temporary name.
+    File(FileName),
     /// The new `vote-generation`, under its temporary name.
     Generation,
     /// The `keys` folder.
@@ -22,23 +19,13 @@ pub enum Place {
 }
 
 impl Place {
-    /// The four LMDB files with their names.
-    pub const FILES: [(Self, &'static str); 4] = [
-        (Self::Block, BLOCK),
-        (Self::Merkle, MERKLE),
-        (Self::Receipts, RECEIPTS),
-        (Self::Consensus, CONSENSUS),
-    ];
-
-    const ALL: [Self; 7] = [
-        Self::Block,
-        Self::Merkle,
-        Self::Receipts,
-        Self::Consensus,
-        Self::Generation,
-        Self::Keys,
-        Self::Data,
-    ];
+    /// `index` is a position in `NAMES` of `shim.c`.
+    fn of(index: usize, number: u16) -> Self {
+        match FileKind::ALL.get(index) {
+            Some(&kind) => Self::File(FileName { kind, number }),
+            None => [Self::Generation, Self::Keys, Self::Data][index - FileKind::ALL.len()],
+        }
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -52,8 +39,8 @@ pub enum Event {
     },
     /// A file's data, or a folder's entries, became durable.
     Sync(Place),
-    /// The new `vote-generation` replaced the old one.
-    GenerationRenamed,
+    /// A new file got its final name.
+    Renamed(Place),
     /// A client is told that these batches are committed.
     Committed(Vec<String>),
 }
@@ -76,11 +63,11 @@ pub fn read(path: &Path) -> Vec<Event> {
     let mut events = Vec::new();
     let mut rest = &log[..];
     while let Some((head, behind)) = rest.split_first_chunk::<HEAD_LEN>() {
-        let [kind, place, _, _, len @ .., _, _, _, _, _, _, _, _] = *head;
+        let [kind, place, number_0, number_1, len @ .., _, _, _, _, _, _, _, _] = *head;
         let offset = u64::from_ne_bytes(*head.last_chunk().expect("invariant: the head has 16 bytes"));
         let len = u32::from_ne_bytes(len) as usize;
         let (bytes, behind) = behind.split_at_checked(len).expect("the record is complete");
-        let place = || *Place::ALL.get(usize::from(place)).expect("a known file");
+        let place = || Place::of(place.into(), u16::from_ne_bytes([number_0, number_1]));
         events.push(match kind {
             1 | 2 => Event::Write {
                 place: place(),
@@ -89,7 +76,7 @@ pub fn read(path: &Path) -> Vec<Event> {
                 is_through: kind == 2,
             },
             3 => Event::Sync(place()),
-            4 => Event::GenerationRenamed,
+            4 => Event::Renamed(place()),
             5 => Event::Committed(committed(bytes)),
             _ => panic!("unknown record kind {kind}"),
         });

@@ -28,10 +28,10 @@
 
 enum kind { WRITE = 1, WRITE_THROUGH, SYNC, RENAME, ANSWER };
 
-/* The order must match `Place` in recording.rs. */
+/* The order must match `Place::of` in recording.rs. A file is identified by its index here, plus NAME_COUNT times its
+ * number if it is an LMDB file. The temporary name of an LMDB file stands for the file. */
 static const char *const NAMES[] = {
-    "block-01.lmdb", "merkle-01.lmdb", "txn-receipts-01.lmdb", "pbft_consensus-01.lmdb",
-    "vote-generation.new", "keys", "data",
+    "block-", "merkle-", "txn-receipts-", "pbft_consensus-", "vote-generation.new", "keys", "data",
 };
 enum { NAME_COUNT = 7, GENERATION = 4, FOLDERS = 5, NO_NAME = -1, ANY = 255 };
 
@@ -43,8 +43,15 @@ static const char *last_part(const char *path) {
 }
 
 static int number_of(const char *path) {
-    for (int i = 0; i < NAME_COUNT; i++)
-        if (strcmp(last_part(path), NAMES[i]) == 0) return i;
+    const char *name = last_part(path);
+    for (int i = 0; i < GENERATION; i++) {
+        if (strncmp(name, NAMES[i], strlen(NAMES[i]))) continue;
+        char *rest;
+        int number = (int)strtol(name + strlen(NAMES[i]), &rest, 10);
+        if (!strcmp(rest, ".lmdb") || !strcmp(rest, ".lmdb.tmp")) return i + NAME_COUNT * number;
+    }
+    for (int i = GENERATION; i < NAME_COUNT; i++)
+        if (strcmp(name, NAMES[i]) == 0) return i;
     return NO_NAME;
 }
 
@@ -125,7 +132,7 @@ static int fails(int file, const char *operation) {
 
 /* Recording. */
 
-struct head { uint8_t kind, file; uint16_t zero; uint32_t len; uint64_t offset; };
+struct head { uint8_t kind, file; uint16_t number; uint32_t len; uint64_t offset; };
 
 static void put(int fd, const void *bytes, size_t len) {
     for (const char *at = bytes; len > 0;) {
@@ -145,7 +152,7 @@ static void record(enum kind kind, int file, uint64_t offset, const struct iovec
     int saved = errno;
     if (log < 0) log = (int)syscall(SYS_openat, AT_FDCWD, path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600);
     if (log < 0) abort();
-    struct head head = { (uint8_t)kind, (uint8_t)file, 0, (uint32_t)len, offset };
+    struct head head = { (uint8_t)kind, (uint8_t)(file % NAME_COUNT), (uint16_t)(file / NAME_COUNT), (uint32_t)len, offset };
     put(log, &head, sizeof head);
     for (int i = 0; i < count && len > 0; i++) {
         size_t part = parts[i].iov_len < len ? parts[i].iov_len : len;
@@ -179,7 +186,7 @@ static ssize_t raw_write(int fd, const struct iovec *parts, int count, off_t at)
 /* Writes at an offset, or at the descriptor's position if the offset is negative. */
 static ssize_t write_at(int fd, const struct iovec *parts, int count, off_t at) {
     int file = number_of_fd(fd);
-    if (file == NO_NAME || file >= FOLDERS) {
+    if (file == NO_NAME || file % NAME_COUNT >= FOLDERS) {
         if (at < 0) record_answer(parts, count);
         return raw_write(fd, parts, count, at);
     }
@@ -229,7 +236,7 @@ ssize_t sendmsg(int fd, const struct msghdr *message, int flags) {
 /* A node changes the length of its files only by writing, and a recording cannot represent anything else. */
 int ftruncate(int fd, off_t len) {
     int file = number_of_fd(fd);
-    if (file != NO_NAME && file < FOLDERS && getenv("DGT_FAULT_LOG")) abort();
+    if (file != NO_NAME && file % NAME_COUNT < FOLDERS && getenv("DGT_FAULT_LOG")) abort();
     return (int)syscall(SYS_ftruncate, fd, len);
 }
 int ftruncate64(int fd, off64_t len) { return ftruncate(fd, len); }
@@ -252,7 +259,7 @@ int fsync(int fd) { return sync_by(SYS_fsync, fd); }
 int rename(const char *from, const char *to) {
     pthread_mutex_lock(&lock);
     int failed = syscall(SYS_renameat2, AT_FDCWD, from, AT_FDCWD, to, 0) != 0;
-    if (!failed && number_of(from) == GENERATION) record(RENAME, GENERATION, 0, NULL, 0, 0);
+    if (!failed && number_of(from) != NO_NAME) record(RENAME, number_of(from), 0, NULL, 0, 0);
     pthread_mutex_unlock(&lock);
     return failed ? -1 : 0;
 }

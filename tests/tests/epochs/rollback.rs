@@ -1,11 +1,12 @@
 //! `dgt rollback` across epochs (SPEC 3.16 E11).
 
 use tests::node::Home;
+use tests::pairs::{self, Layout};
 use tests::testnet::Testnet;
 
 use crate::common::{
-    assert_equal, assert_says, batch, boundary, certificate, check_offline, epoch, follow, in_epoch_3,
-    on_folder, propose, rotate, wait_epoch, wait_same_head,
+    assert_equal, assert_says, batch, boundary, certificate, change_quorum, check_offline, epoch, follow,
+    in_epoch_3, on_folder, propose, rotate, wait_epoch, wait_same_head,
 };
 
 #[test]
@@ -84,4 +85,32 @@ fn a_rollback_brings_removed_validators_back() {
     network.stop_all();
     network.check_votes();
     assert_equal(&[0, 1, 2, 3].map(|index| network.home(index)));
+}
+
+/// The format version is part of a digest, and depends on both boundaries and closed files.
+#[test]
+fn closed_files_and_epochs_give_the_digests_of_a_single_file() {
+    let (numbered, single) = (Layout::PairPerMib.new_home(), Home::new());
+    let node = numbered.start();
+    let heads = ["nodes", "clusters"].map(|quorum| {
+        node.client().commit(&pairs::filling(quorum));
+        let head = node.client().head();
+        change_quorum(&numbered, node.client(), quorum);
+        head
+    });
+    let replica = follow(&single, &numbered, node.client().url());
+    wait_same_head(&replica, &node);
+    replica.stop();
+    node.stop();
+    assert_eq!(pairs::count(&numbered), 3);
+    assert_equal(&[&numbered, &single]);
+    for (number, to) in heads.iter().enumerate().rev() {
+        for home in [&numbered, &single] {
+            on_folder(home, &format!("rollback --to-height {} --to-block {}", to.height, to.id)).ok();
+        }
+        assert_equal(&[&numbered, &single]);
+        let node = numbered.start();
+        assert_eq!(epoch(node.client()), number as u64);
+        node.stop();
+    }
 }

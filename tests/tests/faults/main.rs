@@ -13,11 +13,13 @@
 //! | wrong permissions, a stale lock, an interrupted first start | [`files`] |
 //! | a file in use by a stock LMDB tool or another process | `custody.rs` |
 //! | `kill -9` under load | `crash.rs` |
+//! | a kill or a full disk while a pair of files begins | [`pairs`] |
 //! | power loss | `power_loss.rs` |
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 mod broken;
 mod files;
+mod pairs;
 mod room;
 
 use std::time::{Duration, Instant};

@@ -1,0 +1,61 @@
+//! Kills and full disks at each step of beginning the next pair of files.
+
+use tests::faults::Operation::{Open, Sync, Through, Write};
+use tests::faults::{Action, Operation, Rule};
+use tests::lmdb::{BLOCK, RECEIPTS};
+use tests::node::Node;
+use tests::pairs;
+
+use crate::{Rig, check_only_reads};
+
+const NEXT_BLOCK: &str = "block-02.lmdb";
+const NEXT_RECEIPTS: &str = "txn-receipts-02.lmdb";
+
+/// A file, an operation on it, and how many such operations succeed first.
+type Step = (&'static str, Operation, u32);
+
+/// Injects a fault while the second pair begins. `check` waits for the node to end.
+fn interrupt((file, operation, skip): Step, action: Action, check: impl Fn(Node, &Rig)) {
+    let mut rig = Rig::new();
+    pairs::close_at_every_mib(&rig.home);
+    let (node, filling) = (rig.start(), pairs::filling("full"));
+    node.client().commit(&filling);
+    rig.committed.push(filling.header_signature);
+    let undecided = rig.break_under_batch(&node, &[Rule::new(file, operation, action).after(skip)], "amid");
+    check(node, &rig);
+    rig.home.dgt(["verify", "--quick", rig.home.data().to_str().unwrap()]).ok();
+    rig.check_recovered(&undecided, "after");
+    assert_eq!(pairs::count(&rig.home), 2);
+    for name in [NEXT_BLOCK, NEXT_RECEIPTS] {
+        assert!(rig.home.file(name).exists() && !rig.home.file(&format!("{name}.tmp")).exists(), "{name}");
+    }
+}
+
+#[test]
+fn a_kill_at_any_step_of_beginning_a_pair_loses_nothing() {
+    for step in [
+        // The new block file is empty; has its records; has its name.
+        (NEXT_BLOCK, Write, 0),
+        (NEXT_BLOCK, Sync, 1),
+        ("data", Sync, 0),
+        // The old one is being marked; is closed.
+        (BLOCK, Through, 0),
+        (NEXT_RECEIPTS, Open, 0),
+        // The new receipts file is incomplete; the old one is about to be marked.
+        (NEXT_RECEIPTS, Sync, 0),
+        (RECEIPTS, Write, 0),
+        // The first block of the new pair is being written; then its receipts.
+        (NEXT_BLOCK, Through, 1),
+        (NEXT_RECEIPTS, Sync, 2),
+    ] {
+        interrupt(step, Action::Kill, |node, _| assert_eq!(node.await_end().code, None, "{step:?}"));
+    }
+}
+
+#[test]
+fn a_disk_that_fills_up_while_a_pair_begins_stops_only_the_writes() {
+    for file in [NEXT_BLOCK, BLOCK, NEXT_RECEIPTS, RECEIPTS] {
+        let check = |node, rig: &Rig| check_only_reads(node, &rig.committed, &[file, "No space left"]);
+        interrupt((file, Write, 0), Action::Full, check);
+    }
+}
