@@ -14,6 +14,7 @@ mod error;
 mod history;
 mod journal;
 mod outbox;
+pub mod partition;
 mod run;
 mod schema;
 mod submission;

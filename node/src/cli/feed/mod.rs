@@ -5,6 +5,7 @@
 
 mod fetch;
 mod follow;
+mod partition;
 mod plan;
 mod post;
 mod report;
@@ -13,7 +14,7 @@ use std::io::Write;
 use std::path::PathBuf;
 
 use anyhow::{Context as _, Result, ensure};
-use clap::Args;
+use clap::{Args, Subcommand};
 use ledger_types::signature::Curve;
 use mirror::MirrorScope;
 use mirror::connect::Destination;
@@ -24,7 +25,14 @@ use crate::runs::ChainSource;
 use plan::FeedPlan;
 
 #[derive(Debug, Args)]
+#[command(
+    args_conflicts_with_subcommands = true,
+    subcommand_negates_reqs = true,
+    disable_help_subcommand = true
+)]
 pub(super) struct Feed {
+    #[command(subcommand)]
+    command: Option<Command>,
     /// The database, as for psql: a name, a URI, or parameters such as service=NAME [default: from the PG* variables].
     database: Option<String>,
     /// URLs of nodes or folders of archives, separated by commas.
@@ -46,8 +54,17 @@ pub(super) struct Feed {
     sql: bool,
 }
 
+#[derive(Debug, Subcommand)]
+enum Command {
+    /// Print the SQL that spreads a container's table over disks and servers.
+    Partition(partition::Partition),
+}
+
 impl Feed {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        if let Some(Command::Partition(partition)) = self.command {
+            return partition.run(out);
+        }
         if self.sql {
             return Ok(writeln!(out, "BEGIN;\n\n{}\nCOMMIT;", mirror::SCHEMA.join("\n"))?);
         }
