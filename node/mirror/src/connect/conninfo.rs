@@ -2,10 +2,10 @@
 
 use percent_encoding::percent_decode_str;
 
-use super::error::{ConnectError, Result};
+use super::error::{ConnectError, ConnectResult};
 use super::keywords::{KeywordValues, parameter};
 
-pub(super) fn parse(argument: &str) -> Result<KeywordValues> {
+pub(super) fn parse(argument: &str) -> ConnectResult<KeywordValues> {
     match ["postgresql://", "postgres://"].iter().find_map(|scheme| argument.strip_prefix(scheme)) {
         Some(rest) => parse_uri(rest),
         None if argument.split_once("://").is_some_and(|(scheme, _)| !scheme.contains('=')) => {
@@ -17,7 +17,7 @@ pub(super) fn parse(argument: &str) -> Result<KeywordValues> {
     }
 }
 
-fn parse_pairs(mut rest: &str) -> Result<KeywordValues> {
+fn parse_pairs(mut rest: &str) -> ConnectResult<KeywordValues> {
     let mut values = KeywordValues::new();
     while let Some(word) = rest.split_ascii_whitespace().next() {
         let (name, after) = rest.split_once('=').ok_or_else(|| missing_value(word))?;
@@ -29,7 +29,7 @@ fn parse_pairs(mut rest: &str) -> Result<KeywordValues> {
 }
 
 /// Splits a text into its first value, without quotes and escapes, and the rest.
-fn take_value(text: &str) -> Result<(String, &str)> {
+fn take_value(text: &str) -> ConnectResult<(String, &str)> {
     let is_quoted = text.starts_with('\'');
     let mut chars = text[usize::from(is_quoted)..].chars();
     let mut value = String::new();
@@ -49,12 +49,13 @@ fn take_value(text: &str) -> Result<(String, &str)> {
 }
 
 /// Parses `[user[:password]@][host[:port],...][/dbname][?keyword=value&...]`. URL parsers reject several hosts.
-fn parse_uri(uri: &str) -> Result<KeywordValues> {
+fn parse_uri(uri: &str) -> ConnectResult<KeywordValues> {
     let (login, rest) = uri.split_once('@').filter(|(login, _)| !login.contains('/')).unwrap_or(("", uri));
     let (user, password) = split(login, ':');
     let (rest, query) = split(rest, '?');
     let (servers, dbname) = split(rest, '/');
-    let (hosts, ports): (Vec<_>, Vec<_>) = servers.split(',').map(host_and_port).collect::<Result<_>>()?;
+    let (hosts, ports): (Vec<_>, Vec<_>) =
+        servers.split(',').map(host_and_port).collect::<ConnectResult<_>>()?;
     let (host, port) = (hosts.join(","), ports.join(","));
     let parts =
         [("user", user), ("password", password), ("host", &host), ("port", &port), ("dbname", dbname)];
@@ -67,7 +68,7 @@ fn parse_uri(uri: &str) -> Result<KeywordValues> {
         .collect()
 }
 
-fn host_and_port(server: &str) -> Result<(&str, &str)> {
+fn host_and_port(server: &str) -> ConnectResult<(&str, &str)> {
     let Some(rest) = server.strip_prefix('[') else { return Ok(split(server, ':')) };
     let parts = rest.split_once("]:").or_else(|| Some((rest.strip_suffix(']')?, "")));
     let parts = parts.filter(|(address, _)| !address.is_empty());
@@ -78,7 +79,7 @@ fn split(text: &str, separator: char) -> (&str, &str) {
     text.split_once(separator).unwrap_or((text, ""))
 }
 
-fn decode(text: &str) -> Result<String> {
+fn decode(text: &str) -> ConnectResult<String> {
     let begins_with_byte = |rest: &str| rest.bytes().take_while(u8::is_ascii_hexdigit).count() >= 2;
     match percent_decode_str(text).decode_utf8() {
         Ok(decoded) if text.split('%').skip(1).all(begins_with_byte) && !decoded.contains('\0') => {

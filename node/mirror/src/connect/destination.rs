@@ -6,7 +6,7 @@ use std::time::Duration;
 use tokio_postgres::config::{ChannelBinding, SslMode};
 use tokio_postgres::{Config, NoTls};
 
-use super::error::{ConnectError, Result};
+use super::error::{ConnectError, ConnectResult};
 use super::parameters::ConnectionParameters;
 use super::password_file::PasswordFile;
 use super::servers::DatabaseServer;
@@ -35,13 +35,13 @@ pub struct Destination {
 
 impl Destination {
     /// Finds the database that `psql ARGUMENT` would connect to, without connecting.
-    pub fn resolve(argument: Option<&str>) -> Result<Self> {
+    pub fn resolve(argument: Option<&str>) -> ConnectResult<Self> {
         let variable = |name: &str| std::env::var_os(name).map(|value| value.to_string_lossy().into_owned());
         let home = std::env::home_dir().unwrap_or_else(|| "/nonexistent".into());
         Self::new(&ConnectionParameters::gather(argument.unwrap_or_default(), &variable, home)?)
     }
 
-    fn new(parameters: &ConnectionParameters) -> Result<Self> {
+    fn new(parameters: &ConnectionParameters) -> ConnectResult<Self> {
         let user = parameters.text("user").map_or_else(system_user, |user| Ok(user.to_owned()))?;
         let password_file = parameters.path("passfile", ".pgpass");
         let ignored =
@@ -68,7 +68,7 @@ impl Destination {
 
     /// Connects to the first suitable server. The password file and the certificates are read each time, so they
     /// can be replaced while the feed runs.
-    pub async fn connect(&self) -> Result<DatabaseSession> {
+    pub async fn connect(&self) -> ConnectResult<DatabaseSession> {
         let mut attempts = Vec::new();
         for kind in self.kinds {
             attempts.extend(self.servers.iter().map(|server| self.try_server(server, *kind)));
@@ -77,13 +77,17 @@ impl Destination {
         connected.map_err(|error| error.context(format!("cannot connect to database {:?}", self.database)))
     }
 
-    async fn try_server(&self, server: &DatabaseServer, kind: SessionKind) -> Result<DatabaseSession> {
+    async fn try_server(&self, server: &DatabaseServer, kind: SessionKind) -> ConnectResult<DatabaseSession> {
         let addresses = server.look_up().await.map_err(|error| error.context(server))?;
         let attempts = addresses.iter().map(|address| self.try_address(address, kind)).collect();
         first_success(attempts, ConnectError::is_temporary).await.map_err(|error| error.context(server))
     }
 
-    async fn try_address(&self, server: &DatabaseServer, kind: SessionKind) -> Result<DatabaseSession> {
+    async fn try_address(
+        &self,
+        server: &DatabaseServer,
+        kind: SessionKind,
+    ) -> ConnectResult<DatabaseSession> {
         let encryptions = if server.is_socket() { &[Encryption::Off] } else { self.tls.attempts() };
         let attempts = encryptions.iter().map(|encryption| self.log_in(server, *encryption)).collect();
         // A server that is merely not ready is no reason to do without TLS.
@@ -93,7 +97,11 @@ impl Destination {
         tokio::time::timeout(self.timeout, session).await.map_err(timed_out)?
     }
 
-    async fn log_in(&self, server: &DatabaseServer, encryption: Encryption) -> Result<DatabaseSession> {
+    async fn log_in(
+        &self,
+        server: &DatabaseServer,
+        encryption: Encryption,
+    ) -> ConnectResult<DatabaseSession> {
         let mut config = self.config_for(server);
         let describe = |protection| format!("{} on {server} as {}, {protection}", self.database, self.user);
         match encryption {
@@ -124,9 +132,9 @@ impl Destination {
 
 /// Runs attempts one after another, until one succeeds or fails with an error that rules out the rest.
 async fn first_success(
-    attempts: Vec<impl Future<Output = Result<DatabaseSession>>>,
+    attempts: Vec<impl Future<Output = ConnectResult<DatabaseSession>>>,
     may_continue: fn(&ConnectError) -> bool,
-) -> Result<DatabaseSession> {
+) -> ConnectResult<DatabaseSession> {
     let mut errors = Vec::new();
     for attempt in attempts {
         match attempt.await {
@@ -140,12 +148,12 @@ async fn first_success(
     Err(ConnectError::of_attempts(errors))
 }
 
-fn system_user() -> Result<String> {
+fn system_user() -> ConnectResult<String> {
     whoami::username()
         .map_err(|error| ConnectError::permanent(format!("cannot find your user name ({error}); set PGUSER")))
 }
 
-fn shared_config(parameters: &ConnectionParameters) -> Result<Config> {
+fn shared_config(parameters: &ConnectionParameters) -> ConnectResult<Config> {
     use ChannelBinding::{Disable, Prefer, Require};
     // There is no GSSAPI here, so it must not be required.
     parameters.choice("gssencmode", &[("disable", ()), ("prefer", ())])?;
@@ -163,7 +171,7 @@ fn shared_config(parameters: &ConnectionParameters) -> Result<Config> {
     Ok(config)
 }
 
-fn tcp_config(parameters: &ConnectionParameters) -> Result<Config> {
+fn tcp_config(parameters: &ConnectionParameters) -> ConnectResult<Config> {
     let mut config = Config::new();
     config.keepalives(parameters.positive("keepalives", 1)?.is_some());
     if let Some(idle) = parameters.positive("keepalives_idle", KEEPALIVE_IDLE_SECONDS)? {

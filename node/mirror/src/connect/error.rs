@@ -4,7 +4,10 @@ use std::error::Error;
 use std::fmt::Display;
 use std::io::{self, ErrorKind};
 
-pub(super) type Result<T> = std::result::Result<T, ConnectError>;
+/// tokio-postgres identifies this error only by its text.
+const SERVER_LACKS_TLS: &str = "error performing TLS handshake: server does not support TLS";
+
+pub(super) type ConnectResult<T> = Result<T, ConnectError>;
 
 #[derive(Debug, thiserror::Error)]
 #[error("{message}")]
@@ -36,6 +39,10 @@ impl ConnectError {
         let is_temporary = errors.last().is_none_or(Self::is_temporary);
         let mut messages: Vec<String> = errors.into_iter().map(|error| error.message).collect();
         messages.dedup();
+        // If there was also an attempt without TLS, the server's lack of TLS is not the cause.
+        if messages.len() > 1 {
+            messages.retain(|message| message != SERVER_LACKS_TLS);
+        }
         Self { message: messages.join("; "), is_temporary }
     }
 }

@@ -5,12 +5,12 @@ use std::fs::File;
 use std::io::Read as _;
 use std::path::Path;
 
-use super::error::{ConnectError, Result};
+use super::error::{ConnectError, ConnectResult};
 
 const LARGEST_MIB: u64 = 64;
 
 /// Reads a file without its byte-order mark. It returns bytes because libpq does not require UTF-8.
-pub(super) fn read(path: &Path) -> Result<Vec<u8>> {
+pub(super) fn read(path: &Path) -> ConnectResult<Vec<u8>> {
     let mut bytes = Vec::new();
     let read = File::open(path).and_then(|file| file.take((LARGEST_MIB << 20) + 1).read_to_end(&mut bytes));
     if read.map_err(|error| unusable(path, error))? as u64 > LARGEST_MIB << 20 {

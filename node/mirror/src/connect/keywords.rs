@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::error::{ConnectError, Result};
+use super::error::{ConnectError, ConnectResult};
 
 pub(super) type KeywordValues = BTreeMap<&'static str, String>;
 type Keywords = &'static [(&'static str, Option<&'static str>)];
@@ -61,7 +61,7 @@ pub(super) fn all() -> impl Iterator<Item = (&'static str, Option<&'static str>)
 }
 
 /// Checks a parameter's name, and translates the spellings of JDBC and old versions of libpq.
-pub(super) fn parameter(name: &str, value: &str) -> Result<(&'static str, String)> {
+pub(super) fn parameter(name: &str, value: &str) -> ConnectResult<(&'static str, String)> {
     let (name, value) = match (name, value) {
         ("ssl", "true") | ("requiressl", "1") => ("sslmode", "require"),
         ("requiressl", "0") => ("sslmode", "prefer"),

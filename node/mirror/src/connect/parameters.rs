@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use super::error::{ConnectError, Result};
+use super::error::{ConnectError, ConnectResult};
 use super::keywords::{self, KeywordValues};
 use super::{conninfo, files, service_file};
 
@@ -18,7 +18,7 @@ pub(super) struct ConnectionParameters {
 }
 
 impl ConnectionParameters {
-    pub(super) fn gather(argument: &str, variable: VariableLookup<'_>, home: PathBuf) -> Result<Self> {
+    pub(super) fn gather(argument: &str, variable: VariableLookup<'_>, home: PathBuf) -> ConnectResult<Self> {
         let given = conninfo::parse(argument)?;
         if ["password", "sslpassword"].iter().filter_map(|name| given.get(name)).any(|text| !text.is_empty())
         {
@@ -55,14 +55,14 @@ impl ConnectionParameters {
     }
 
     /// A number, or `None` if it is zero or less, which turns its feature off.
-    pub(super) fn positive(&self, keyword: &str, default: i32) -> Result<Option<u32>> {
+    pub(super) fn positive(&self, keyword: &str, default: i32) -> ConnectResult<Option<u32>> {
         let parse =
             |text: &str| text.trim().parse().map_err(|_| invalid_value(keyword, text, "a whole number"));
         let number = self.text(keyword).map_or(Ok(default), parse)?;
         Ok((number > 0).then_some(number.unsigned_abs()))
     }
 
-    pub(super) fn choice<T: Copy>(&self, keyword: &str, choices: &[(&str, T)]) -> Result<Option<T>> {
+    pub(super) fn choice<T: Copy>(&self, keyword: &str, choices: &[(&str, T)]) -> ConnectResult<Option<T>> {
         let Some(text) = self.text(keyword) else { return Ok(None) };
         let chosen = choices.iter().find(|(name, _)| name.eq_ignore_ascii_case(text));
         chosen.map(|(_, value)| Some(*value)).ok_or_else(|| {
@@ -84,7 +84,7 @@ fn from_environment(variable: VariableLookup<'_>) -> KeywordValues {
 }
 
 /// The user's service file and the system's.
-fn service_files(variable: VariableLookup<'_>, home: &Path) -> Result<[PathBuf; 2]> {
+fn service_files(variable: VariableLookup<'_>, home: &Path) -> ConnectResult<[PathBuf; 2]> {
     let own = match variable("PGSERVICEFILE").map(PathBuf::from) {
         Some(path) if !path.exists() => {
             return Err(files::unusable(&path, "the service file does not exist"));

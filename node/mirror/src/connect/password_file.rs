@@ -3,7 +3,7 @@
 use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 
-use super::error::Result;
+use super::error::ConnectResult;
 use super::files;
 
 #[derive(Default)]
@@ -11,7 +11,7 @@ pub(super) struct PasswordFile(Vec<u8>);
 
 impl PasswordFile {
     /// A missing file counts as empty.
-    pub(super) fn read(path: &Path) -> Result<Self> {
+    pub(super) fn read(path: &Path) -> ConnectResult<Self> {
         match path.metadata() {
             Err(_) => Ok(Self::default()),
             Ok(file) if !file.is_file() => Err(files::unusable(path, "it is not a regular file")),

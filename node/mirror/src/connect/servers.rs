@@ -6,7 +6,7 @@ use std::num::NonZeroU16;
 
 use tokio_postgres::Config;
 
-use super::error::{ConnectError, Result};
+use super::error::{ConnectError, ConnectResult};
 use super::parameters::{ConnectionParameters, invalid_value};
 
 /// The socket folder of Debian's and Red Hat's packages.
@@ -24,7 +24,7 @@ pub(super) struct DatabaseServer {
 
 impl DatabaseServer {
     /// Returns at least one server.
-    pub(super) fn list(parameters: &ConnectionParameters) -> Result<Vec<Self>> {
+    pub(super) fn list(parameters: &ConnectionParameters) -> ConnectResult<Vec<Self>> {
         let [hosts, addresses, mut ports] =
             ["host", "hostaddr", "port"].map(|keyword| parameters.list(keyword));
         let count = if hosts.is_empty() { addresses.len().max(1) } else { hosts.len() };
@@ -46,7 +46,7 @@ impl DatabaseServer {
         (0..count).map(server).collect()
     }
 
-    fn new(host: Option<&str>, address: Option<&str>, port: Option<&str>) -> Result<Self> {
+    fn new(host: Option<&str>, address: Option<&str>, port: Option<&str>) -> ConnectResult<Self> {
         let parse_address =
             |text: &str| text.parse().map_err(|_| invalid_value("hostaddr", text, "an IP address"));
         let parse_port =
@@ -71,7 +71,7 @@ impl DatabaseServer {
     }
 
     /// One server for each address of this one.
-    pub(super) async fn look_up(&self) -> Result<Vec<Self>> {
+    pub(super) async fn look_up(&self) -> ConnectResult<Vec<Self>> {
         if self.address.is_some() || self.is_socket() {
             return Ok(vec![self.clone()]);
         }

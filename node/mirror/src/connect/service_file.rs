@@ -2,12 +2,12 @@
 
 use std::path::{Path, PathBuf};
 
-use super::error::{ConnectError, Result};
+use super::error::{ConnectError, ConnectResult};
 use super::files;
 use super::keywords::{KeywordValues, parameter};
 
 /// The parameters of a service, from the first file that defines it.
-pub(super) fn find(service: &str, paths: &[PathBuf]) -> Result<KeywordValues> {
+pub(super) fn find(service: &str, paths: &[PathBuf]) -> ConnectResult<KeywordValues> {
     for path in paths.iter().filter(|path| path.exists()) {
         if let Some(values) = read_section(service, path)? {
             return Ok(values);
@@ -17,7 +17,7 @@ pub(super) fn find(service: &str, paths: &[PathBuf]) -> Result<KeywordValues> {
     Err(ConnectError::permanent(format!("there is no service {service:?} in {}", paths.join(" or "))))
 }
 
-fn read_section(service: &str, path: &Path) -> Result<Option<KeywordValues>> {
+fn read_section(service: &str, path: &Path) -> ConnectResult<Option<KeywordValues>> {
     let bytes = files::read(path)?;
     let text = String::from_utf8_lossy(&bytes);
     let lines = text.lines().map(str::trim_ascii).zip(1..);
@@ -36,7 +36,7 @@ fn read_section(service: &str, path: &Path) -> Result<Option<KeywordValues>> {
     Ok(Some(values))
 }
 
-fn parse_line(line: &str) -> Result<(&'static str, String)> {
+fn parse_line(line: &str) -> ConnectResult<(&'static str, String)> {
     match line.split_once('=') {
         _ if line.starts_with("ldap") => Err(ConnectError::permanent("LDAP lookups are not supported")),
         Some(("service", _)) => Err(ConnectError::permanent("a service cannot refer to another service")),

@@ -7,7 +7,7 @@ use tokio::sync::Notify;
 use tokio_postgres::tls::MakeTlsConnect;
 use tokio_postgres::{AsyncMessage, Client, Config, SimpleQueryMessage, Socket};
 
-use super::error::{ConnectError, Result, explain};
+use super::error::{ConnectError, ConnectResult, explain};
 
 /// Dropping the client closes the connection.
 pub struct DatabaseSession {
@@ -45,7 +45,7 @@ impl DatabaseSession {
         config: &Config,
         tls: impl MakeTlsConnect<Socket, Stream: Send + 'static>,
         description: String,
-    ) -> Result<Self> {
+    ) -> ConnectResult<Self> {
         let (client, mut connection) = config.connect(tls).await?;
         let notifications = Arc::new(Notify::new());
         let listener = notifications.clone();
@@ -70,7 +70,7 @@ impl DatabaseSession {
         Ok(Self { client, notifications, description })
     }
 
-    pub(super) async fn require(self, kind: SessionKind) -> Result<Self> {
+    pub(super) async fn require(self, kind: SessionKind) -> ConnectResult<Self> {
         const READ_ONLY: &str = "SHOW transaction_read_only";
         const STANDBY: &str = "SELECT pg_catalog.pg_is_in_recovery()";
         let (query, expected, otherwise) = match kind {

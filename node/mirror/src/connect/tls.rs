@@ -11,7 +11,7 @@ use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use rustls::{ClientConfig, SupportedProtocolVersion, version};
 use tokio_postgres_rustls::MakeRustlsConnect;
 
-use super::error::{ConnectError, Result};
+use super::error::{ConnectError, ConnectResult};
 use super::files;
 use super::parameters::ConnectionParameters;
 use super::trust::{Authorities, ServerTrust};
@@ -56,7 +56,7 @@ pub(super) struct TlsPolicy {
 }
 
 impl TlsPolicy {
-    pub(super) fn new(parameters: &ConnectionParameters) -> Result<Self> {
+    pub(super) fn new(parameters: &ConnectionParameters) -> ConnectResult<Self> {
         let mode = match (parameters.text("sslrootcert"), parameters.choice("sslmode", &MODES)?) {
             (Some(SYSTEM_ROOTS), None | Some(TlsMode::VerifyFull)) => TlsMode::VerifyFull,
             // Anyone can get a certificate for some name from a public authority.
@@ -86,7 +86,7 @@ impl TlsPolicy {
     }
 
     /// Reads the files. Returns the client and a description of what it verifies.
-    pub(super) fn connector(&self) -> Result<(MakeRustlsConnect, &'static str)> {
+    pub(super) fn connector(&self) -> ConnectResult<(MakeRustlsConnect, &'static str)> {
         let trust = self.trust()?;
         let description = trust.description();
         let builder = ClientConfig::builder_with_provider(ring::default_provider().into())
@@ -102,7 +102,7 @@ impl TlsPolicy {
         Ok((MakeRustlsConnect::new(config), description))
     }
 
-    fn trust(&self) -> Result<ServerTrust> {
+    fn trust(&self) -> ConnectResult<ServerTrust> {
         match self.mode {
             TlsMode::VerifyFull => self.authorities().map(ServerTrust::IssuerAndName),
             // libpq checks the issuer in every mode if the file exists.
@@ -113,7 +113,7 @@ impl TlsPolicy {
         }
     }
 
-    fn authorities(&self) -> Result<Authorities> {
+    fn authorities(&self) -> ConnectResult<Authorities> {
         let roots = match self.roots.as_os_str() == SYSTEM_ROOTS {
             true => rustls_native_certs::load_native_certs().certs,
             false => read_pem("sslrootcert", &self.roots)?,
@@ -122,7 +122,7 @@ impl TlsPolicy {
         Authorities::new(&roots, revocations.transpose()?.unwrap_or_default())
     }
 
-    fn identity(&self) -> Result<SingleCertAndKey> {
+    fn identity(&self) -> ConnectResult<SingleCertAndKey> {
         let key = read_key(&self.key).map_err(|error| error.context("sslkey"))?;
         let key = ring::sign::any_supported_type(&key).map_err(|error| files::unusable(&self.key, error))?;
         // Unlike `with_client_auth_cert`, this accepts X.509 version 1.
@@ -130,7 +130,7 @@ impl TlsPolicy {
     }
 }
 
-fn versions(parameters: &ConnectionParameters) -> Result<Vec<&'static SupportedProtocolVersion>> {
+fn versions(parameters: &ConnectionParameters) -> ConnectResult<Vec<&'static SupportedProtocolVersion>> {
     const MINOR: [(&str, u8); 4] = [("TLSv1", 0), ("TLSv1.1", 1), ("TLSv1.2", 2), ("TLSv1.3", 3)];
     let lowest = parameters.choice("ssl_min_protocol_version", &MINOR)?.unwrap_or(2);
     let highest = parameters.choice("ssl_max_protocol_version", &MINOR)?.unwrap_or(3);
@@ -142,14 +142,14 @@ fn versions(parameters: &ConnectionParameters) -> Result<Vec<&'static SupportedP
     }
 }
 
-fn read_pem<T: PemObject>(keyword: &str, path: &Path) -> Result<Vec<T>> {
+fn read_pem<T: PemObject>(keyword: &str, path: &Path) -> ConnectResult<Vec<T>> {
     let bytes = files::read(path).map_err(|error| error.context(keyword))?;
-    let items: Option<Vec<T>> = T::pem_slice_iter(&bytes).map(std::result::Result::ok).collect();
+    let items: Option<Vec<T>> = T::pem_slice_iter(&bytes).map(Result::ok).collect();
     let items = items.filter(|items| !items.is_empty());
     items.ok_or_else(|| files::unusable(path, "it is not a PEM file of the right kind").context(keyword))
 }
 
-fn read_key(path: &Path) -> Result<PrivateKeyDer<'static>> {
+fn read_key(path: &Path) -> ConnectResult<PrivateKeyDer<'static>> {
     let file = path.metadata().map_err(|error| files::unusable(path, error))?;
     // Root may let a group read its key.
     let forbidden = if file.uid() == 0 { 0o037 } else { 0o077 };

@@ -5,7 +5,7 @@
 
 use std::cmp::Ordering;
 
-use super::sections::{PartitionError, PartitionSection, Result};
+use super::sections::{PartitionError, PartitionResult, PartitionSection};
 
 const DIGITS: &[u8; 36] = b"0123456789abcdefghijklmnopqrstuvwxyz";
 /// The most digits in base 36 that fit into a `u128`.
@@ -23,7 +23,7 @@ pub(super) enum KeySlice {
 
 impl KeySlice {
     /// The slice on which all sections must agree, since a table has one partition key.
-    pub(super) fn of(sections: &[PartitionSection<'_>]) -> Result<Self> {
+    pub(super) fn of(sections: &[PartitionSection<'_>]) -> PartitionResult<Self> {
         let start = common(sections, "LimitStartPos", |section| {
             Ok([section.parse("LimitStartPos", "0 to 65535", |text| text.parse().ok())?.unwrap_or(0)])
         })?;
@@ -83,7 +83,7 @@ impl KeySlice {
     }
 
     /// The lowest and the highest value in a partition.
-    fn limits(self, section: &PartitionSection<'_>) -> Result<(u128, u128)> {
+    fn limits(self, section: &PartitionSection<'_>) -> PartitionResult<(u128, u128)> {
         let [min, max] = LIMITS.map(|key| match self {
             Self::Text { .. } => {
                 section.parse(key, "letters and digits", |text| u128::from_str_radix(text, 36).ok())
@@ -100,11 +100,11 @@ impl KeySlice {
     pub(super) fn arrange<'a>(
         self,
         sections: &'a [PartitionSection<'a>],
-    ) -> Result<Vec<(u128, &'a PartitionSection<'a>)>> {
+    ) -> PartitionResult<Vec<(u128, &'a PartitionSection<'a>)>> {
         let mut ranges = sections
             .iter()
             .map(|section| Ok((self.limits(section)?, section)))
-            .collect::<Result<Vec<_>>>()?;
+            .collect::<PartitionResult<Vec<_>>>()?;
         ranges.sort_by_key(|(limits, _)| *limits);
         let gap = |place: String, value| {
             PartitionError(format!("gap {place}: no partition takes {:?}", self.spell(value)))
@@ -134,8 +134,8 @@ impl KeySlice {
 fn common<T: Copy + PartialEq, I: IntoIterator<Item = T>>(
     sections: &[PartitionSection<'_>],
     what: &str,
-    read: impl Fn(&PartitionSection<'_>) -> Result<I>,
-) -> Result<Option<T>> {
+    read: impl Fn(&PartitionSection<'_>) -> PartitionResult<I>,
+) -> PartitionResult<Option<T>> {
     let mut first = None;
     for section in sections {
         for value in read(section)? {

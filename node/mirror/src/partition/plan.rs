@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::limits::KeySlice;
-use super::sections::{PartitionFile, Result};
+use super::sections::{PartitionFile, PartitionResult};
 use super::storage;
 
 pub struct PartitionPlan {
@@ -20,13 +20,13 @@ struct PlannedPartition {
 }
 
 impl PartitionPlan {
-    pub fn parse(configuration: &str) -> Result<Self> {
+    pub fn parse(configuration: &str) -> PartitionResult<Self> {
         let PartitionFile { sections, warnings, .. } = PartitionFile::parse(configuration)?;
         let slice = KeySlice::of(&sections)?;
         let partitions = slice.arrange(&sections)?.into_iter().map(|(lowest, section)| {
             Ok(PlannedPartition { name: section.name.to_owned(), lowest, storage: storage::read(section)? })
         });
-        Ok(Self { slice, partitions: partitions.collect::<Result<_>>()?, warnings })
+        Ok(Self { slice, partitions: partitions.collect::<PartitionResult<_>>()?, warnings })
     }
 
     pub fn warnings(&self) -> &[String] {

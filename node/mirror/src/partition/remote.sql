@@ -57,22 +57,28 @@ BEGIN
     LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $body$
     DECLARE
         added record;
+        remote_name text;
     BEGIN
-        -- The number keeps the remote name apart from those of renamed and dropped columns.
         FOR added IN
-            SELECT ftrelid::regclass, srvname, option_value AS relation, attname, atttypid::regtype::text AS type,
-                left(attname, 58) || '#' || attnum AS name
+            SELECT ftrelid::regclass, srvname, option_value AS relation, attname, attnum, atttypid::regtype::text AS type
             FROM pg_inherits JOIN pg_class c ON c.oid = inhrelid JOIN pg_attribute ON attrelid = c.oid
             JOIN pg_foreign_table ON ftrelid = c.oid JOIN pg_foreign_server s ON s.oid = ftserver
             JOIN pg_options_to_table(ftoptions) ON option_name = 'table_name'
             WHERE inhparent IN (SELECT objid FROM pg_event_trigger_ddl_commands())
                 AND relnamespace = 'partitions'::regnamespace
                 AND attnum > 0 AND NOT attisdropped AND attfdwoptions IS NULL
+            ORDER BY attnum
         LOOP
+            -- Named by number and type, so that repeated blocks find the column again even if it has been renamed.
+            -- Its own number can be taken, because restoring a dump renumbers columns.
+            SELECT name INTO remote_name
+            FROM generate_series(added.attnum, 9999) number, left(format('#%s %s', number, added.type), 63) name
+            WHERE 'column_name=' || name NOT IN (SELECT unnest(attfdwoptions) FROM pg_attribute WHERE attrelid = added.ftrelid)
+            ORDER BY number LIMIT 1;
             EXECUTE format('INSERT INTO partitions.%I VALUES ($1, $2, $3)', 'new_columns_' || added.srvname)
-                USING added.relation, added.name, added.type;
+                USING added.relation, remote_name, added.type;
             EXECUTE format('ALTER FOREIGN TABLE %s ALTER %I OPTIONS (column_name %L)',
-                added.ftrelid, added.attname, added.name);
+                added.ftrelid, added.attname, remote_name);
         END LOOP;
     END $body$;
     DROP EVENT TRIGGER IF EXISTS dgt_forward_new_columns;

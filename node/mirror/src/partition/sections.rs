@@ -23,7 +23,7 @@ const KEYS: [&str; 12] = [
 /// The optional key that lists the sections.
 const LIST: &str = "Partitions";
 
-pub(super) type Result<T> = std::result::Result<T, PartitionError>;
+pub(super) type PartitionResult<T> = Result<T, PartitionError>;
 
 /// What is wrong with a configuration.
 #[derive(Debug, thiserror::Error)]
@@ -46,12 +46,12 @@ impl PartitionSection<'_> {
         key: &str,
         expected: &str,
         parse: impl Fn(&str) -> Option<T>,
-    ) -> Result<Option<T>> {
+    ) -> PartitionResult<Option<T>> {
         let invalid = |text| self.error(format!("{key} is {text:?}, but must be {expected}"));
         self.text(key).map(|text| parse(text).ok_or_else(|| invalid(text))).transpose()
     }
 
-    pub(super) fn flag(&self, key: &str) -> Result<Option<bool>> {
+    pub(super) fn flag(&self, key: &str) -> PartitionResult<Option<bool>> {
         self.parse(key, "Yes or No", |text| match text.to_ascii_lowercase().as_str() {
             "yes" | "true" | "1" => Some(true),
             "no" | "false" | "0" => Some(false),
@@ -73,7 +73,7 @@ pub(super) struct PartitionFile<'a> {
 }
 
 impl<'a> PartitionFile<'a> {
-    pub(super) fn parse(text: &'a str) -> Result<Self> {
+    pub(super) fn parse(text: &'a str) -> PartitionResult<Self> {
         let mut file = Self::default();
         // `trim` also removes the no-break spaces of text copied from a web page.
         for (line, number) in text.lines().flat_map(|line| line.split('\r')).map(str::trim).zip(1..) {
@@ -100,7 +100,7 @@ impl<'a> PartitionFile<'a> {
         Ok(file)
     }
 
-    fn add_section(&mut self, name: &'a str) -> std::result::Result<(), String> {
+    fn add_section(&mut self, name: &'a str) -> Result<(), String> {
         let is_allowed = |c: char| c.is_ascii_alphanumeric() || "_-.".contains(c);
         if !(1..=LONGEST_NAME).contains(&name.len()) || !name.chars().all(is_allowed) {
             return Err(format!(
@@ -120,7 +120,7 @@ impl<'a> PartitionFile<'a> {
         Ok(())
     }
 
-    fn add_value(&mut self, key: &str, value: &'a str, line: usize) -> std::result::Result<(), String> {
+    fn add_value(&mut self, key: &str, value: &'a str, line: usize) -> Result<(), String> {
         let mut known = KEYS.into_iter().chain(self.sections.is_empty().then_some(LIST));
         let Some(key) = known.find(|known| known.eq_ignore_ascii_case(key)) else {
             self.warnings.push(format!("line {line}: ignoring the unknown key {key:?}"));
@@ -136,7 +136,7 @@ impl<'a> PartitionFile<'a> {
         self.sections.iter().any(|section| section.name.eq_ignore_ascii_case(name))
     }
 
-    fn check_list(&self) -> Result<()> {
+    fn check_list(&self) -> PartitionResult<()> {
         let Some(list) = self.defaults.text(LIST) else { return Ok(()) };
         let listed = || list.split([';', ',']).map(str::trim).filter(|name| !name.is_empty());
         if let Some(name) = listed().find(|name| !self.has_section(name)) {

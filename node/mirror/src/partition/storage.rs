@@ -5,14 +5,14 @@ use std::path::{Component, Path, PathBuf};
 
 use serde_json::{Value, json};
 
-use super::sections::{PartitionSection, Result};
+use super::sections::{PartitionResult, PartitionSection};
 
 /// Pairs of keys that exclude each other. `Home` is a folder on the database's own server.
 const CONFLICTS: [(&str, &str); 4] =
     [("Home", "Tablespace"), ("Home", "Host"), ("Home", "Server"), ("Host", "Server")];
 
 /// Checks a section's keys for disk and server, and returns them as fields for `replace_table.sql`.
-pub(super) fn read(section: &PartitionSection<'_>) -> Result<Value> {
+pub(super) fn read(section: &PartitionSection<'_>) -> PartitionResult<Value> {
     check_combination(section)?;
     Ok(json!({
         "folder": section.parse("Home", "an absolute path", normal_path)?,
@@ -25,7 +25,7 @@ pub(super) fn read(section: &PartitionSection<'_>) -> Result<Value> {
     }))
 }
 
-fn check_combination(section: &PartitionSection<'_>) -> Result<()> {
+fn check_combination(section: &PartitionSection<'_>) -> PartitionResult<()> {
     let has = |key: &str| section.text(key).is_some();
     if let Some((one, other)) = CONFLICTS.iter().find(|(one, other)| has(one) && has(other)) {
         return Err(section.error(format!("{one} and {other} cannot be combined")));
