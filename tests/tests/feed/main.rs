@@ -1,0 +1,10 @@
+//! `dgt feed`, with real nodes and PostgreSQL servers.
+#![allow(clippy::unwrap_used, clippy::panic, reason = "tests fail by panicking")]
+
+mod faults;
+mod history;
+mod page;
+mod publishing;
+mod rollback;
+mod site;
+mod tables;
