@@ -89,7 +89,7 @@ fn membership_lines(node: &Value) -> impl Iterator<Item = (&'static str, String)
 }
 
 /// The state of the network in one word. Replicas and older nodes do not report it.
-fn network_state(node: &Value) -> Option<(&'static str, String)> {
+pub(super) fn network_state(node: &Value) -> Option<(&'static str, String)> {
     let may_fail = node["may_fail"].as_u64().map(|count| format!(", {count} more may fail"));
     Some(("state", format!("{}{}", node["network_state"].as_str()?, may_fail.unwrap_or_default())))
 }

@@ -50,3 +50,8 @@ fn a_terminal_shows_one_line_for_each_of_the_newest_items() {
     let csv = lines(&site, "block list -F csv").join("\n");
     assert_eq!(csv, site.ok(&["block", "list", "-F", "csv"]).trim_end());
 }
+
+#[test]
+fn a_terminal_shows_the_state_of_the_network_above_its_validators() {
+    assert_eq!(lines(&Site::new(), "topology show")[0], "STABLE, 0 more may fail; 1 of 1 validators heard");
+}

@@ -9,8 +9,11 @@ use serde_json::Value;
 use crate::cli::client::Connection;
 use crate::cli::item::{cell_at, text_at};
 use crate::cli::membership::{read_membership, words};
-use crate::cli::output::{Cell, Column, DocumentFormat, Format, List, ListStyle, Row, print_document};
+use crate::cli::output::{
+    Cell, Column, DocumentFormat, Format, List, ListStyle, Row, print_document, printable, terminal_width,
+};
 use crate::cli::proposal::open_changes;
+use crate::cli::status::network_state;
 use crate::clock;
 
 const COLUMNS: &[Column] = &[
@@ -31,10 +34,28 @@ pub(super) fn run(out: &mut dyn Write, connection: &Connection, style: ListStyle
         Format::Yaml => print_document(out, DocumentFormat::Yaml, network),
         Format::Csv => print_validators(out, Format::Csv, network),
         Format::Default => {
+            // Scripts expect the headings in the first line.
+            if terminal_width().is_some() {
+                print_state(out, connection)?;
+            }
             print_validators(out, Format::Default, network)?;
             print_changes(out, connection)
         }
     }
+}
+
+fn print_state(out: &mut dyn Write, connection: &Connection) -> Result<()> {
+    let node = &connection.get("/status", &[])?["data"]["node"];
+    if let Some((_, state)) = network_state(node) {
+        writeln!(
+            out,
+            "{}; {} of {} validators heard\n",
+            printable(&state),
+            node["heard"],
+            node["validators"]
+        )?;
+    }
+    Ok(())
 }
 
 fn print_validators(out: &mut dyn Write, format: Format, network: &Value) -> Result<()> {
