@@ -1,19 +1,20 @@
 //! `etc/operators.toml`: the operators of a node, with their roles and the hashes of their tokens.
 
-use std::fs::File;
-use std::io::ErrorKind;
+use std::fs::{File, Permissions};
+use std::io::{ErrorKind, Write as _};
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::PathBuf;
 
 use anyhow::{Context as _, Result, anyhow, ensure};
 use api::{AdminError, Authentication, OperatorAccount, OperatorRole, OperatorStore, SafeName};
 use data_encoding::HEXLOWER;
+use ledger::durable::TempFile;
 use ledger_types::Hash;
 use ledger_types::hash::sha256;
 use serde::{Deserialize, Serialize};
 
 use super::admin_error;
 use crate::home::Home;
-use crate::network_file::write_whole;
 use crate::text_file::read_text_file;
 
 const HEADING: &str =
@@ -83,8 +84,16 @@ impl OperatorFile {
         let _lock = lock.with_context(|| format!("locking {}", folder.display()))?;
         let mut list = OperatorList { operator: self.read()?.unwrap_or_default() };
         let result = change(&mut list.operator)?;
-        write_whole(&self.0, &format!("{HEADING}\n{}", toml::to_string(&list)?))?;
+        self.write(&list).with_context(|| format!("writing {}", self.0.display()))?;
         Ok(result)
+    }
+
+    fn write(&self, list: &OperatorList) -> Result<()> {
+        let mut file = TempFile::create(&self.0, 0o600)?;
+        write!(file, "{HEADING}\n{}", toml::to_string(list)?)?;
+        // The file holds no secret, and the node must be able to read it even if root wrote it with a strict umask.
+        std::fs::set_permissions(file.path(), Permissions::from_mode(0o644))?;
+        Ok(file.publish()?)
     }
 }
 
