@@ -134,6 +134,11 @@ impl Home {
         self.keys().join("vote.lock")
     }
 
+    /// The folder in which a running node creates backup sets.
+    pub(crate) fn backup(&self) -> PathBuf {
+        self.root.join("backup")
+    }
+
     pub(crate) fn logs(&self) -> PathBuf {
         self.root.join("logs")
     }

@@ -6,6 +6,7 @@
 )]
 
 mod admin;
+mod backup;
 mod batches;
 mod cli;
 mod clock;

@@ -43,6 +43,19 @@ pub(crate) fn detach(name: &str, run: impl FnOnce() + Send + 'static) -> io::Res
     Builder::new().name(name.to_owned()).spawn(run).map(drop)
 }
 
+/// Runs `work` on a thread that gets a tenth of a busy core, and waits for it. A panic becomes an error. It takes a new
+/// thread because a thread cannot raise its priority again.
+pub(crate) fn at_low_priority<T: Send>(name: &str, work: impl FnOnce() -> T + Send) -> anyhow::Result<T> {
+    std::thread::scope(|scope| {
+        let thread = Builder::new().name(name.to_owned()).spawn_scoped(scope, || {
+            // If this fails, the thread keeps the normal priority.
+            let _ = rustix::process::nice(10);
+            work()
+        })?;
+        thread.join().map_err(|panic| anyhow::anyhow!("the thread {name} panicked: {}", message(&*panic)))
+    })
+}
+
 /// The message of a panic.
 pub(crate) fn message(panic: &(dyn Any + Send)) -> &str {
     let text = panic.downcast_ref::<String>().map(String::as_str);

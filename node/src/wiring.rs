@@ -18,7 +18,7 @@ use tokio::net::TcpListener;
 use tokio::runtime::Runtime;
 use tokio::sync::watch;
 
-use crate::admin::{self, OperatorFile};
+use crate::admin::{self, LiveBackups, OperatorFile};
 use crate::coin::DecRecords;
 use crate::config::Settings;
 use crate::containers::{ContainerRecords, Sweeper};
@@ -292,6 +292,7 @@ impl RunningNode {
         let services = AdminServices {
             levels: Arc::new(log_level),
             operators: Arc::new(OperatorFile::of(&service.home)),
+            backups: Arc::new(LiveBackups::new(service.home, self.ledger.clone(), service.genesis.lineage)),
         };
         let place = status.seat.place.map(|place| place.to_string());
         let node = place.unwrap_or_else(|| service.state.description.endpoint.clone());

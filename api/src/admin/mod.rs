@@ -1,6 +1,7 @@
 //! The admin port: probes that are open to everyone, and the operators' routes, each of which requires a role.
 
 mod access;
+mod backups;
 mod context;
 mod log;
 mod name;
@@ -34,10 +35,14 @@ const BODY_BYTES: usize = 4096;
 
 /// The routes of the admin port.
 pub fn admin_router(state: ApiState, services: AdminServices) -> Router {
-    use OperatorRole::{Admin, View};
+    use OperatorRole::{Admin, Backup, View};
     let routes = [
         (View, "/log", get(log::show)),
         (View, "/operators", get(operators::list)),
+        (View, "/backups", get(backups::list)),
+        (View, "/backup_progress", get(backups::progress)),
+        (Backup, "/backups", post(backups::create)),
+        (Backup, "/backups/{name}", delete(backups::delete)),
         (Admin, "/log", put(log::replace)),
         (Admin, "/operators", post(operators::add)),
         (Admin, "/operators/{name}", delete(operators::remove)),

@@ -3,6 +3,7 @@
 use std::num::NonZeroUsize;
 use std::sync::Arc;
 
+use ledger::backup::Manifest;
 use ledger_types::NetworkId;
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
@@ -15,6 +16,7 @@ use super::role::OperatorRole;
 pub struct AdminServices {
     pub levels: Arc<dyn LogLevels>,
     pub operators: Arc<dyn OperatorStore>,
+    pub backups: Arc<dyn BackupStore>,
 }
 
 #[derive(Debug, Error)]
@@ -109,8 +111,7 @@ pub struct CreatedBackup {
     pub folder: String,
     /// The size of the files shared with an earlier set.
     pub linked_bytes: u64,
-    /// The contents of `manifest.json`.
-    pub manifest: serde_json::Value,
+    pub manifest: Manifest,
     pub written_bytes: u64,
 }
 

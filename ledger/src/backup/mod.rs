@@ -12,5 +12,8 @@ pub use dump::{
     open_dump, write_held_dump,
 };
 pub use rollback::{Rollbacks, Undone, Votes};
-pub use set::{Manifest, NewSet, Restoring, SetError, SetFile, Staged, check_set, create_set};
+pub use set::{
+    CreatedSet, Increment, IncrementalSet, Manifest, NewSet, OnProgress, Restoring, SetError, SetFile,
+    SetProgress, SetRunFile, Staged, StoredSet, check_set,
+};
 pub use verify::{CertificateCheck, CheckedChain, Finalized, Summary, VerifyOptions, VerifyStep, verify};

@@ -1,10 +1,13 @@
 //! The node's side of the admin port: its operators, and backups while it runs.
 
+mod backups;
 mod operators;
 
+pub(crate) use backups::LiveBackups;
 pub(crate) use operators::OperatorFile;
 
 use api::AdminError;
+use ledger::backup::SetError;
 
 use crate::config::Settings;
 use crate::home::Home;
@@ -24,7 +27,13 @@ pub(crate) fn exposure(home: &Home, settings: &Settings) -> anyhow::Result<Optio
     Ok(Some(format!("admin.address is {}: {problem}", settings.admin)))
 }
 
-/// Any error that is not already an [`AdminError`] counts as a failure of the node.
-fn admin_error(error: anyhow::Error) -> AdminError {
-    error.downcast().unwrap_or_else(|error| AdminError::Failed(reason(&error)))
+/// Tells the client's mistakes from failures of the node.
+fn admin_error(error: impl Into<anyhow::Error>) -> AdminError {
+    let error = error.into();
+    match error.downcast_ref() {
+        Some(SetError::Exists { .. } | SetError::NoSet { .. } | SetError::OtherNetwork { .. }) => {
+            AdminError::Conflict(reason(&error))
+        }
+        _ => error.downcast().unwrap_or_else(|error| AdminError::Failed(reason(&error))),
+    }
 }

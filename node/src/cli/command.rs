@@ -97,7 +97,7 @@ enum Command {
     Dump(dumps::Dump),
     /// Create an LMDB file from a dump, completely or not at all.
     Load(dumps::Load),
-    /// Create, verify and restore backup sets of a stopped node's four files.
+    /// Create, verify and restore backups of a running or stopped node.
     #[command(subcommand)]
     Backup(backup::Backup),
     /// Copy verified blocks into files, from which a replica can follow the chain without a connection.

@@ -10,18 +10,18 @@ const EVERY: Duration = Duration::from_millis(200);
 #[derive(Default)]
 pub(super) struct Progress {
     /// The current task and its start.
-    task: Option<(&'static str, Instant)>,
+    task: Option<(String, Instant)>,
     shown: Option<Instant>,
 }
 
 impl Progress {
     /// Updates the line: `done` of `all` units, if the total is known.
-    pub(super) fn show(&mut self, task: &'static str, unit: &str, done: u64, all: Option<u64>) {
-        let start = match self.task {
-            Some((known, start)) if known == task => start,
+    pub(super) fn show(&mut self, task: &str, unit: &str, done: u64, all: Option<u64>) {
+        let start = match &self.task {
+            Some((known, start)) if known == task => *start,
             _ => Instant::now(),
         };
-        self.task = Some((task, start));
+        self.task = Some((task.to_owned(), start));
         if self.shown.is_some_and(|shown| shown.elapsed() < EVERY) || !std::io::stderr().is_terminal() {
             return;
         }

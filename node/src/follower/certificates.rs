@@ -12,7 +12,7 @@ use ledger_types::Rollback;
 use crate::runs::VerifiedRun;
 use crate::votes::{LiveVotes, finalization};
 
-pub(super) struct CertificateWriter {
+pub(crate) struct CertificateWriter {
     votes: LiveVotes,
     /// The block that the network last rolled back to.
     origin: Option<Rollback>,
@@ -23,7 +23,7 @@ pub(super) struct CertificateWriter {
 }
 
 impl CertificateWriter {
-    pub(super) fn open(ledger: Arc<Ledger>, origin: Option<Rollback>) -> Result<Self, StoreError> {
+    pub(crate) fn open(ledger: Arc<Ledger>, origin: Option<Rollback>) -> Result<Self, StoreError> {
         let mut votes = LiveVotes(ledger);
         let records = votes.load()?.records;
         if !records.iter().any(|record| matches!(record, Record::Incarnation(_))) {
@@ -41,7 +41,7 @@ impl CertificateWriter {
     }
 
     /// Durably stores the proof of a run that continues the ledger, and raises the floor.
-    pub(super) fn write(&mut self, run: &VerifiedRun) -> Result<(), StoreError> {
+    pub(crate) fn write(&mut self, run: &VerifiedRun) -> Result<(), StoreError> {
         let ledger = &self.votes.0;
         let proof = run.certificate().and_then(|it| Some((it, it.certified().candidate()?)));
         let mut changes = Vec::new();

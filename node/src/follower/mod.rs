@@ -9,6 +9,8 @@ mod forward;
 mod pending;
 mod status;
 
+pub(crate) use certificates::CertificateWriter;
+
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::sync_channel;
@@ -55,7 +57,7 @@ impl Follower {
         let stopped = Arc::new(AtomicBool::new(false));
         let applier = apply::Applier {
             ledger: ledger.clone(),
-            certificates: certificates::CertificateWriter::open(ledger.clone(), lineage.origin())?,
+            certificates: CertificateWriter::open(ledger.clone(), lineage.origin())?,
             pending: pending.clone(),
             pool,
             status: status.clone(),

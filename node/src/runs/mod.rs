@@ -5,6 +5,7 @@
 //! those that are verified and continue its chain.
 
 mod archive;
+mod export;
 mod file;
 mod folder;
 mod format;
@@ -19,6 +20,7 @@ mod tests;
 mod verify;
 
 pub(crate) use archive::Archive;
+pub(crate) use export::export_runs;
 pub(crate) use linked::{FollowerFrame, LinkAnswer, LinkedSource};
 pub(crate) use reader::{Fetched, RunReader};
 pub(crate) use remote::{RemoteNode, error_message};

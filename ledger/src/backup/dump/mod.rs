@@ -32,4 +32,3 @@ pub use text::Encoding;
 pub use write::{dump, write_held_dump};
 
 pub(super) use text::{DATA_END, push_hex_line};
-pub(super) use write::write_dump;

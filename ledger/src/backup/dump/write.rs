@@ -27,7 +27,7 @@ pub fn dump(
 }
 
 /// Like [`dump`], for an open file.
-pub(in crate::backup) fn write_dump(
+fn write_dump(
     file: &File,
     encoding: Encoding,
     out: &mut dyn Write,

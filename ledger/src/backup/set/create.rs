@@ -1,20 +1,28 @@
-//! Creates backup sets.
+//! Creates full sets, of a stopped or a running node.
 
+use std::cell::Cell;
 use std::fs;
-use std::io::Write as _;
+use std::io::{self, Write};
 use std::path::Path;
 
-use super::{Manifest, SetError, SetFile, digest_of_dump, moment};
-use crate::backup::dump::{Encoding, write_dump};
+use ledger_types::Hash;
+
+use super::catalog::StoredSet;
+use super::check::{check_dump, digest_of_dump};
+use super::draft::{CreatedSet, SetDraft};
+use super::error::SetError;
+use super::manifest::{FORMAT, Manifest, SetFile};
+use super::moment;
+use super::progress::{OnProgress, SetProgress};
+use crate::backup::FileDigest;
+use crate::backup::dump::{Encoding, write_held_dump};
 use crate::backup::verify::{Files, check_presence};
-use crate::durable::{TempFolder, temp_path};
-use crate::store::{File, FileKind, FileLock, pages, schema};
+use crate::store::{FileKind, FileLock, FileName, pages};
+use crate::{Ledger, Moment, MomentFile};
 
 /// A backup set to create.
 #[derive(Clone, Debug)]
 pub struct NewSet<'a> {
-    /// The data directory of a stopped node.
-    pub data: &'a Path,
     /// The folder of the set. It must be empty or not exist.
     pub folder: &'a Path,
     pub compress: bool,
@@ -22,68 +30,151 @@ pub struct NewSet<'a> {
     pub time: String,
 }
 
-/// Dumps the four files of a stopped node into a backup set. The set is written as `FOLDER.tmp`, read back, synced and
-/// renamed. Calls `progress` with the file being dumped and the number of records processed.
-///
-/// # Errors
-/// After an error, no set is left.
-pub fn create_set(new: &NewSet<'_>, progress: &mut dyn FnMut(FileKind, u64)) -> Result<Manifest, SetError> {
-    check_is_free(new.folder)?;
-    let lock = FileLock::take_to_read(&new.data.join("node.lock"))?;
-    check_presence(new.data)?;
-    for kind in FileKind::ALL {
-        // A damaged file must not be backed up, and a damaged page could crash LMDB.
-        pages::check(&new.data.join(kind.file_name()), &mut |_| {})?;
+impl NewSet<'_> {
+    /// Backs up the data directory of a stopped node.
+    pub fn of_stopped(&self, data: &Path, progress: &mut OnProgress<'_>) -> Result<CreatedSet, SetError> {
+        let lock = FileLock::take_to_read(&data.join("node.lock"))?;
+        check_presence(data)?;
+        let draft = SetDraft::begin(self.folder)?;
+        // A damaged page could crash LMDB. Closed files are checked while they are dumped.
+        for kind in FileKind::ALL {
+            pages::check(&FileName::newest_in(data, kind).path_in(data), &mut |_| {})?;
+        }
+        let files = Files::open(lock, data, None)?;
+        moment::head_of(&files)?;
+        SetWriter { new: self, draft, vote_record: None, progress }.write(files.hold()?)
     }
-    let files = Files::open(lock, new.data, None)?;
-    let head = moment::head_of(&files)?;
-    let folder = TempFolder::create(&temp_path(new.folder)).map_err(SetError::io(new.folder, "making"))?;
-    let mut set = Vec::new();
-    for kind in FileKind::ALL {
-        let file = files.of(kind);
-        let dump = format!("{}.dump{}", kind.file_name(), if new.compress { ".gz" } else { "" });
-        let path = folder.path().join(&dump);
-        write(file, &path, new.compress, &mut |records| progress(kind, records))?;
-        // Read the dump back: the digest must describe what is on the disk.
-        let digest = digest_of_dump(&path, &mut |records| progress(kind, records))?;
-        set.push(SetFile { kind, dump, digest });
-    }
-    let manifest = Manifest {
-        time: new.time.clone(),
-        network_id: files.lineage.current(),
-        height: head.height,
-        block_id: head.id,
-        state_root: head.state_root,
-        record_format: schema::format_of(&files.of(FileKind::Block).read()?)?,
-        files: set,
-    };
-    write_manifest(&manifest, folder.path())?;
-    folder.publish(new.folder).map_err(SetError::io(new.folder, "naming the set"))?;
-    Ok(manifest)
-}
 
-fn check_is_free(folder: &Path) -> Result<(), SetError> {
-    let mut entries = match fs::read_dir(folder) {
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(()),
-        entries => entries.map_err(SetError::io(folder, "reading"))?,
-    };
-    match entries.next() {
-        None => Ok(()),
-        Some(_) => Err(SetError::Exists { path: folder.to_owned(), advice: "; choose a new folder" }),
+    /// Backs up a ledger that keeps committing. `vote_record` is a key of the vote store and the value to save in place
+    /// of its current one.
+    pub fn of_running(
+        &self,
+        ledger: &Ledger,
+        vote_record: Option<(&[u8], &[u8])>,
+        progress: &mut OnProgress<'_>,
+    ) -> Result<CreatedSet, SetError> {
+        let draft = SetDraft::begin(self.folder)?;
+        SetWriter { new: self, draft, vote_record, progress }.write(ledger.hold()?)
+    }
+
+    fn dump_name(&self, file: FileName) -> String {
+        format!("{file}.dump{}", if self.compress { ".gz" } else { "" })
     }
 }
 
-fn write(file: &File, path: &Path, compress: bool, progress: &mut dyn FnMut(u64)) -> Result<(), SetError> {
-    let encoding = if compress { Encoding::Gzip } else { Encoding::Hex };
-    let mut dump = fs::File::create_new(path).map_err(SetError::io(path, "making"))?;
-    write_dump(file, encoding, &mut dump, &mut |records, _| progress(records))?;
-    dump.sync_all().map_err(SetError::io(path, "syncing"))
+struct SetWriter<'a, 'p> {
+    new: &'a NewSet<'a>,
+    draft: SetDraft,
+    vote_record: Option<(&'a [u8], &'a [u8])>,
+    progress: &'a mut OnProgress<'p>,
 }
 
-fn write_manifest(manifest: &Manifest, folder: &Path) -> Result<(), SetError> {
-    let path = Manifest::path(folder);
-    let text = manifest.to_json()?;
-    fs::File::create_new(&path)
-        .and_then(|mut file| file.write_all(text.as_bytes()).and_then(|()| file.sync_all()))
-        .map_err(SetError::io(&path, "writing"))
+/// A dump that has not been read back yet.
+struct WrittenDump {
+    file: FileName,
+    closed: Option<Hash>,
+    records: u64,
+}
+
+impl SetWriter<'_, '_> {
+    fn write(mut self, moment: Moment<'_>) -> Result<CreatedSet, SetError> {
+        let manifest = Manifest {
+            format: FORMAT.to_owned(),
+            time: self.new.time.clone(),
+            network_id: moment.network_id,
+            height: moment.head.height,
+            block_id: moment.head.id,
+            state_root: moment.head.state_root,
+            record_format: moment.format,
+            files: self.save_all(moment.files)?,
+            increment: None,
+        };
+        self.draft.publish(manifest)
+    }
+
+    fn save_all(&mut self, mut held: Vec<MomentFile<'_>>) -> Result<Vec<SetFile>, SetError> {
+        // A file grows while it is held, because LMDB cannot reuse its pages. So the files that free the most pages go
+        // first, and nothing is read back until all are released.
+        let order = [FileKind::Consensus, FileKind::Merkle, FileKind::Block, FileKind::Receipts];
+        held.sort_by_key(|file| {
+            (file.closed.is_some(), order.iter().position(|kind| *kind == file.name.kind))
+        });
+        let earlier = StoredSet::beside(self.new.folder).unwrap_or_default();
+        let mut saved = Vec::new();
+        let mut written = Vec::new();
+        for file in held {
+            match self.link(&file, &earlier)? {
+                Some(linked) => saved.push(linked),
+                None => written.push(self.dump(&file)?),
+            }
+        }
+        for WrittenDump { file, closed, records } in written {
+            let dump = self.new.dump_name(file);
+            let FileDigest { sha256, records } =
+                digest_of_dump(self.draft.path(), &dump, records, self.progress)?;
+            saved.push(SetFile { file, dump, records, sha256, closed });
+        }
+        saved.sort_by_key(|saved| saved.file);
+        Ok(saved)
+    }
+
+    /// Links the dump of a closed file from the newest set that has one. The dump is checked first, or its damage would
+    /// spread to all later sets. Returns `None` if the file must be dumped.
+    fn link(&mut self, file: &MomentFile<'_>, earlier: &[StoredSet]) -> Result<Option<SetFile>, SetError> {
+        let dump = self.new.dump_name(file.name);
+        let is_same = |old: &&SetFile| file.closed.is_some() && old.closed == file.closed && old.dump == dump;
+        let found =
+            earlier.iter().find_map(|set| Some((&set.folder, set.manifest.files.iter().find(is_same)?)));
+        let Some((folder, old)) = found else { return Ok(None) };
+        match check_dump(folder, old, self.progress) {
+            Ok(()) => Ok(self.draft.link(folder, &dump).is_ok().then(|| old.clone())),
+            Err(aborted @ SetError::Aborted(_)) => Err(aborted),
+            Err(error) => {
+                tracing::warn!(%error, "an earlier backup set is damaged");
+                Ok(None)
+            }
+        }
+    }
+
+    fn dump(&mut self, file: &MomentFile<'_>) -> Result<WrittenDump, SetError> {
+        let name = self.new.dump_name(file.name);
+        let path = self.draft.path().join(&name);
+        let encoding = if self.new.compress { Encoding::Gzip } else { Encoding::Hex };
+        let replaced = self.vote_record.filter(|_| file.name.kind == FileKind::Consensus);
+        let latest = Cell::new(SetProgress::records("writing", &name, 0, 0));
+        let mut count = |done, total| latest.set(SetProgress { done, total, ..latest.get() });
+        let mut output = DumpOutput {
+            file: fs::File::create_new(&path).map_err(SetError::io(&path, "making"))?,
+            unsynced_bytes: 0,
+            report: || (self.progress)(latest.get()),
+        };
+        let records = write_held_dump(&file.records, replaced, encoding, &mut output, &mut count)?;
+        output.file.sync_all().map_err(SetError::io(&path, "syncing"))?;
+        Ok(WrittenDump { file: file.name, closed: file.closed, records })
+    }
+}
+
+/// A dump is synced in parts of this size. One huge sync would hold up the votes of a node on the same disk.
+const SYNC_BYTES: usize = 32 << 20;
+
+/// Reports progress before each write, which fails if the caller has cancelled.
+struct DumpOutput<F> {
+    file: fs::File,
+    unsynced_bytes: usize,
+    report: F,
+}
+
+impl<F: FnMut() -> Result<(), SetError>> Write for DumpOutput<F> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        (self.report)().map_err(io::Error::other)?;
+        if self.unsynced_bytes >= SYNC_BYTES {
+            self.file.sync_data()?;
+            self.unsynced_bytes = 0;
+        }
+        self.file.write(bytes).inspect(|written| self.unsynced_bytes += written)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.file.flush()
+    }
 }

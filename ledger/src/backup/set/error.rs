@@ -31,12 +31,18 @@ pub enum SetError {
         path.display(), found.records, found.sha256, expected.records, expected.sha256
     )]
     Differs { path: PathBuf, expected: FileDigest, found: FileDigest },
+    #[error("{}: does not match the manifest: the file is damaged or from another set", path.display())]
+    RunsDiffer { path: PathBuf },
+    #[error("{}: both sets must be on one file system that has hard links: {source}", path.display())]
+    NoLink { path: PathBuf, source: std::io::Error },
+    #[error("the backup was aborted: {0}")]
+    Aborted(String),
     #[error(
-        "{file} is at height {height} with block {found}, but block-01.lmdb {blocks}: the files are not \
+        "{file} is at height {height} with block {found}, but the block store {blocks}: the files are not \
          from the same moment"
     )]
     Mixed {
-        file: &'static str,
+        file: String,
         height: u64,
         found: Box<BlockId>,
         /// What the block store has at that height.

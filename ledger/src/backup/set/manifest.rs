@@ -1,23 +1,26 @@
 //! The manifest of a backup set, `manifest.json`.
 
-use std::path::Path;
+use std::collections::BTreeSet;
+use std::io::Write as _;
+use std::path::{Path, PathBuf};
 
 use ledger_types::{BlockId, Hash, NetworkId};
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use super::SetError;
+use super::error::SetError;
 use crate::backup::FileDigest;
-use crate::store::{FileKind, schema};
+use crate::store::{FileKind, FileName, schema};
 
 const NAME: &str = "manifest.json";
-/// The value of `format` in the manifest.
-const FORMAT: &str = "dgt-backup-1";
-/// The size limit for a manifest. A real one is about a kilobyte.
-const MAX_BYTES: u64 = 64 << 10;
+pub(super) const FORMAT: &str = "dgt-backup-1";
+/// The size limit for a manifest, enough for 100,000 files.
+const MAX_BYTES: u64 = 16 << 20;
 
-/// The contents of a backup set.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// The contents of a backup set. Unknown fields are refused, so that no program restores only a part of a newer set.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct Manifest {
+    pub(super) format: String,
     /// When the set was created, UTC, in the format of RFC 3339.
     pub time: String,
     pub network_id: NetworkId,
@@ -29,47 +32,55 @@ pub struct Manifest {
     pub state_root: Hash,
     /// The format version of the block store (`ledger/FORMAT.md`).
     pub record_format: u32,
-    /// The dumps, in the order of [`FileKind::ALL`].
     pub files: Vec<SetFile>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub increment: Option<Increment>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// The dump of one LMDB file.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct SetFile {
-    /// The file that was dumped.
-    pub kind: FileKind,
+    #[serde(serialize_with = "write_name", deserialize_with = "read_name")]
+    pub file: FileName,
     /// The name of the dump in the set.
     pub dump: String,
-    pub digest: FileDigest,
-}
-
-/// The manifest as JSON.
-#[derive(Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Document {
-    format: String,
-    time: String,
-    network_id: NetworkId,
-    height: u64,
-    block_id: BlockId,
-    state_root: Hash,
-    record_format: u32,
-    files: Vec<ManifestFile>,
-}
-
-#[derive(Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-struct ManifestFile {
-    file: String,
-    dump: String,
-    records: u64,
+    pub records: u64,
     /// SHA-256 of the output of `mdb_dump -n FILE | sed '1,/HEADER=END/d'`.
-    sha256: Hash,
+    pub sha256: Hash,
+    /// The identity of a closed file. Files with the same identity have the same records.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub closed: Option<Hash>,
+}
+
+/// The blocks that follow the dumps.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Increment {
+    /// The height of the newest block in the dumps.
+    pub base_height: u64,
+    pub base_block_id: BlockId,
+    pub runs: Vec<SetRunFile>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct SetRunFile {
+    pub file: String,
+    /// SHA-256 of the whole file.
+    pub sha256: Hash,
+}
+
+impl SetFile {
+    pub(super) fn digest(&self) -> FileDigest {
+        FileDigest { sha256: self.sha256, records: self.records }
+    }
 }
 
 impl Manifest {
-    /// Reads the manifest of a set. Does not check the dumps.
+    /// Reads the manifest of a set. Does not check the set's other files.
     pub fn read(folder: &Path) -> Result<Self, SetError> {
-        let path = folder.join(NAME);
+        let path = Self::path(folder);
         let invalid = |reason: String| SetError::Manifest { path: path.clone(), reason };
         match std::fs::metadata(&path) {
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
@@ -80,62 +91,68 @@ impl Manifest {
             Ok(_) => {}
         }
         let text = std::fs::read(&path).map_err(SetError::io(&path, "reading"))?;
-        let document: Document = serde_json::from_slice(&text).map_err(|error| invalid(error.to_string()))?;
-        document.check().map_err(invalid)
+        let manifest: Self = serde_json::from_slice(&text).map_err(|error| invalid(error.to_string()))?;
+        manifest.check().map_err(invalid)?;
+        Ok(manifest)
     }
 
-    pub(super) fn to_json(&self) -> Result<String, SetError> {
-        let entry = |file: &SetFile| ManifestFile {
-            file: file.kind.file_name().to_owned(),
-            dump: file.dump.clone(),
-            records: file.digest.records,
-            sha256: file.digest.sha256,
+    pub(super) fn write(&self, folder: &Path) -> Result<(), SetError> {
+        let path = Self::path(folder);
+        let write = || {
+            let mut file = std::fs::File::create_new(&path)?;
+            writeln!(file, "{}", serde_json::to_string_pretty(self)?)?;
+            file.sync_all()
         };
-        let document = Document {
-            format: FORMAT.to_owned(),
-            time: self.time.clone(),
-            network_id: self.network_id,
-            height: self.height,
-            block_id: self.block_id,
-            state_root: self.state_root,
-            record_format: self.record_format,
-            files: self.files.iter().map(entry).collect(),
-        };
-        let text = serde_json::to_string_pretty(&document);
-        text.map(|text| text + "\n")
-            .map_err(|error| SetError::Manifest { path: NAME.into(), reason: error.to_string() })
+        write().map_err(SetError::io(&path, "writing"))
     }
 
-    pub(super) fn path(folder: &Path) -> std::path::PathBuf {
+    pub(super) fn path(folder: &Path) -> PathBuf {
         folder.join(NAME)
     }
-}
 
-impl Document {
-    fn check(self) -> Result<Manifest, String> {
+    /// The height and id of the newest block in the dumps.
+    pub(super) fn dumped_head(&self) -> (u64, BlockId) {
+        self.increment.as_ref().map_or((self.height, self.block_id), |it| (it.base_height, it.base_block_id))
+    }
+
+    pub fn runs(&self) -> &[SetRunFile] {
+        self.increment.as_ref().map_or(&[], |increment| &increment.runs)
+    }
+
+    /// The names of all files in the set, except the manifest.
+    pub(super) fn names(&self) -> impl Iterator<Item = &String> {
+        self.files.iter().map(|file| &file.dump).chain(self.runs().iter().map(|runs| &runs.file))
+    }
+
+    fn check(&self) -> Result<(), String> {
         if self.format != FORMAT {
             return Err(format!("format {:?} is not supported; this dgt supports {FORMAT:?}", self.format));
         }
         if !schema::is_known_format(self.record_format) {
-            let found = self.record_format;
-            let known = schema::EPOCHS_FORMAT_VERSION;
-            return Err(format!("record format {found} is not supported; this dgt supports {known}"));
+            return Err(format!("record format {} is not supported by this dgt", self.record_format));
         }
-        let mut files = Vec::new();
-        for kind in FileKind::ALL {
-            let entry = self.files.iter().find(|entry| entry.file == kind.file_name());
-            let entry = entry.ok_or_else(|| format!("{} is not in the set", kind.file_name()))?;
-            // All dumps are in the set's folder, so a name must not point outside it.
-            if Path::new(&entry.dump).file_name() != Some(entry.dump.as_ref()) {
-                return Err(format!("{:?} is not the name of a dump", entry.dump));
-            }
-            let digest = FileDigest { sha256: entry.sha256, records: entry.records };
-            files.push(SetFile { kind, dump: entry.dump.clone(), digest });
+        // All files are in the set's folder, so a name must not point outside it.
+        if let Some(name) = self.names().find(|name| Path::new(name).file_name() != Some(name.as_ref())) {
+            return Err(format!("{name:?} is not the name of a dump"));
         }
-        if self.files.len() != files.len() {
-            return Err("a file is listed twice or is not a dgt file".to_owned());
+        let listed: BTreeSet<FileName> = self.files.iter().map(|entry| entry.file).collect();
+        if listed.len() != self.files.len() {
+            return Err("a file is listed twice".to_owned());
         }
-        let Self { time, network_id, height, block_id, state_root, record_format, .. } = self;
-        Ok(Manifest { time, network_id, height, block_id, state_root, record_format, files })
+        let later = listed.iter().filter(|name| name.number > 1);
+        let previous = later.map(|name| FileName { number: name.number - 1, ..*name });
+        let mut required = FileKind::ALL.into_iter().map(FileName::first).chain(previous);
+        required
+            .find(|name| !listed.contains(name))
+            .map_or(Ok(()), |name| Err(format!("{name} is not in the set")))
     }
+}
+
+fn write_name<S: Serializer>(name: &FileName, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.collect_str(name)
+}
+
+fn read_name<'de, D: Deserializer<'de>>(deserializer: D) -> Result<FileName, D::Error> {
+    let name = String::deserialize(deserializer)?;
+    FileName::parse(&name).ok_or_else(|| serde::de::Error::custom(format!("{name:?} is not a dgt file")))
 }

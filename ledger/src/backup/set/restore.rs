@@ -5,12 +5,16 @@ use std::path::{Path, PathBuf};
 
 use ledger_types::NetworkId;
 
-use super::{Manifest, SetError, check_set, moment};
+use super::check::check_set;
+use super::error::SetError;
+use super::manifest::Manifest;
+use super::moment;
+use super::progress::{OnProgress, SetProgress};
 use crate::backup::dump::{Replace, load, open_dump};
 use crate::backup::verify::Files;
 use crate::chain::LedgerError;
-use crate::durable::{TempFolder, rename, sync_folder, unless_missing};
-use crate::store::{FileKind, FileLock, StoreError, is_open_somewhere};
+use crate::durable::{TempFolder, rename};
+use crate::store::{FileKind, FileLock, FileName, StoreError, is_open_somewhere};
 
 /// The folder in the data directory that holds the new files until all of them are checked.
 const STAGING: &str = "restore.tmp";
@@ -37,12 +41,11 @@ pub struct Staged {
 }
 
 impl Restoring<'_> {
-    /// Checks the set and creates its four files in a staging folder. Calls `progress` with the file being read or
-    /// written and the number of records processed.
+    /// Checks the set and loads its dumps into a staging folder. The caller executes the runs of an incremental set.
     ///
     /// # Errors
     /// After an error, the existing files are unchanged.
-    pub fn stage(&self, progress: &mut dyn FnMut(FileKind, u64)) -> Result<Staged, SetError> {
+    pub fn stage(&self, progress: &mut OnProgress<'_>) -> Result<Staged, SetError> {
         let manifest = check_set(self.set, progress)?;
         if let Some(expected) = self.network_id.filter(|expected| *expected != manifest.network_id) {
             let path = self.set.to_owned();
@@ -57,15 +60,16 @@ impl Restoring<'_> {
         let staged = Staged { manifest, data: self.data.to_owned(), folder, _lock: lock };
         for file in &staged.manifest.files {
             let dump = open_dump(Some(&self.set.join(&file.dump)))?;
-            let target = staged.folder().join(file.kind.file_name());
-            load(dump, &target, Replace::No, &mut |records| progress(file.kind, records))?;
+            let mut report =
+                |done| _ = progress(SetProgress::records("loading", &file.dump, done, file.records));
+            load(dump, &file.file.path_in(staged.folder()), Replace::No, &mut report)?;
         }
         staged.check()?;
         Ok(staged)
     }
 
     fn check_target(&self) -> Result<(), SetError> {
-        for path in FileKind::ALL.map(|kind| self.data.join(kind.file_name())) {
+        for path in names_in(self.data)?.iter().map(|name| name.path_in(self.data)) {
             if !path.exists() {
                 continue;
             }
@@ -81,25 +85,26 @@ impl Restoring<'_> {
 }
 
 impl Staged {
-    pub fn manifest(&self) -> &Manifest {
-        &self.manifest
-    }
-
     /// The folder of the new files, where they can be checked before they are published.
     pub fn folder(&self) -> &Path {
         self.folder.path()
     }
 
-    /// Moves the new files into place. The old block store is removed first and the new one is moved last, so a node
+    /// Moves the new files into place. `block-01.lmdb` is removed first and put back last, so a node
     /// refuses to start on an incomplete set.
     pub fn publish(self) -> Result<Manifest, SetError> {
-        let old = self.data.join(FileKind::Block.file_name());
-        unless_missing(fs::remove_file(&old))
-            .and_then(|()| sync_folder(&self.data))
-            .map_err(SetError::io(&old, "removing"))?;
-        for kind in [FileKind::Consensus, FileKind::Receipts, FileKind::Merkle, FileKind::Block] {
-            let from = self.folder().join(kind.file_name());
-            let to = self.data.join(kind.file_name());
+        let first = FileName::first(FileKind::Block);
+        let mut new = names_in(self.folder())?;
+        new.sort_by_key(|name| (*name == first, name.kind != FileKind::Consensus));
+        // The new names are removed, too, because a lost file may have left its filter behind. State and votes stay
+        // until they are replaced: without any file, the folder would look like that of a new node.
+        let stale = [vec![first], names_in(&self.data)?, new.clone()].concat();
+        for name in stale.iter().filter(|name| matches!(name.kind, FileKind::Block | FileKind::Receipts)) {
+            name.remove_from(&self.data).map_err(SetError::io(&name.path_in(&self.data), "removing"))?;
+        }
+        for name in new {
+            let from = name.path_in(self.folder());
+            let to = name.path_in(&self.data);
             // Sync each rename before the next, so that they reach the disk in order.
             rename(&from, &to).map_err(SetError::io(&to, "putting the new file in place"))?;
         }
@@ -117,12 +122,17 @@ impl Staged {
             return Err(LedgerError::Store(StoreError::OtherNetwork { file, found, expected }).into());
         }
         let head = moment::head_of(&files)?;
-        if (head.height, head.id) != (self.manifest.height, self.manifest.block_id) {
+        let (height, id) = self.manifest.dumped_head();
+        if (head.height, head.id) != (height, id) {
             let path = Manifest::path(self.folder());
             let found = head.height;
-            let reason = format!("says height {}, but the block store is at {found}", self.manifest.height);
+            let reason = format!("says height {height}, but the block store is at {found}");
             return Err(SetError::Manifest { path, reason });
         }
         Ok(())
     }
+}
+
+fn names_in(folder: &Path) -> Result<Vec<FileName>, SetError> {
+    FileName::all_in(folder).map_err(SetError::io(folder, "reading"))
 }

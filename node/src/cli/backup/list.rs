@@ -4,30 +4,33 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result};
-use ledger::backup::{Manifest, SetError};
+use api::BackupSummary;
+use ledger::backup::{SetError, StoredSet};
+
+use crate::backup::summary;
+use crate::cli::output::printable;
 
 /// How many characters of the network id are shown.
 const SHORT: usize = 12;
 
-/// Prints a line for each backup set. Skips other folders next to the sets.
-pub(super) fn run(out: &mut dyn Write, folders: &[PathBuf]) -> Result<()> {
-    writeln!(out, "{:<20}  {:<SHORT$}  {:>8}  {:>10}  SET", "CREATED", "NETWORK", "HEIGHT", "BYTES")?;
+/// The sets that are, or are in, these folders. Skips other folders next to the sets.
+pub(super) fn find(folders: &[PathBuf]) -> Result<Vec<BackupSummary>> {
+    let mut sets = Vec::new();
     for folder in folders {
-        match Manifest::read(folder) {
-            Ok(manifest) => print(out, folder, &manifest)?,
+        match StoredSet::open(folder) {
             Err(SetError::NoSet { .. }) if folder.is_dir() => {
-                for set in folders_in(folder)? {
-                    match Manifest::read(&set) {
-                        Ok(manifest) => print(out, &set, &manifest)?,
+                for inner in folders_in(folder)? {
+                    match StoredSet::open(&inner) {
+                        Ok(set) => sets.push(set),
                         Err(SetError::NoSet { .. }) => {}
                         Err(error) => eprintln!("warning: {error}"),
                     }
                 }
             }
-            Err(error) => return Err(error.into()),
+            set => sets.push(set?),
         }
     }
-    Ok(())
+    Ok(sets.iter().map(|set| summary(set, &set.folder)).collect())
 }
 
 fn folders_in(folder: &Path) -> Result<Vec<PathBuf>> {
@@ -43,17 +46,11 @@ fn folders_in(folder: &Path) -> Result<Vec<PathBuf>> {
     Ok(folders)
 }
 
-fn print(out: &mut dyn Write, folder: &Path, manifest: &Manifest) -> Result<()> {
-    let sizes = manifest.files.iter().map(|file| std::fs::metadata(folder.join(&file.dump)));
-    let bytes: u64 = sizes.map(|size| size.map_or(0, |size| size.len())).sum();
-    let network = manifest.network_id.to_string();
-    writeln!(
-        out,
-        "{:<20}  {}  {:>8}  {bytes:>10}  {}",
-        manifest.time,
-        &network[..SHORT],
-        manifest.height,
-        folder.display()
-    )?;
+pub(super) fn print(out: &mut dyn Write, sets: Vec<BackupSummary>) -> Result<()> {
+    writeln!(out, "{:<20}  {:<SHORT$}  {:>8}  {:>10}  SET", "CREATED", "NETWORK", "HEIGHT", "BYTES")?;
+    for BackupSummary { bytes, height, name, network_id, time } in sets {
+        let network = &network_id.to_string()[..SHORT];
+        writeln!(out, "{:<20}  {network}  {height:>8}  {bytes:>10}  {}", printable(&time), printable(&name))?;
+    }
     Ok(())
 }

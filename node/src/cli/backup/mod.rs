@@ -1,61 +1,47 @@
-//! `dgt backup`: backup sets, each with all four files of a stopped node.
+//! `dgt backup`: backup sets, each with all files of a node's ledger.
 
+mod create;
 mod list;
+mod remote;
+mod report;
+mod restore;
 
 use std::io::Write;
 use std::path::PathBuf;
 
-use anyhow::{Context as _, Result};
-use clap::{Args, Subcommand};
-use ledger::backup::{Manifest, NewSet, Restoring, check_set, create_set};
+use anyhow::Result;
+use clap::Subcommand;
+use ledger::backup::{StoredSet, check_set};
 
-use crate::cli::place::{Place, next_start, read_network};
-use crate::cli::progress::Progress;
-use crate::cli::verify::Verify;
-use crate::clock;
+use crate::cli::admin_client::OptionalAdmin;
+use report::{print_manifest, with_progress};
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Backup {
-    /// Back up the four files of a stopped node to a new folder. Keys are never included.
-    Create(Create),
+    /// Back up a stopped node, or with --url a running one. Keys are never included.
+    Create(create::Create),
     /// Check that a backup set is complete and unchanged.
     Verify {
         /// The folder of the backup set.
         set: PathBuf,
     },
-    /// Verify a backup set like `dgt verify`, then restore the four files of a stopped node from it.
-    Restore(Restore),
+    /// Verify a backup set like `dgt verify`, then restore the files of a stopped node from it.
+    Restore(restore::Restore),
     /// List backup sets and the networks and heights in their manifests.
     List {
         /// Backup sets, or folders that contain them.
-        #[arg(required = true)]
+        #[arg(required_unless_present = "url", conflicts_with = "url")]
         folders: Vec<PathBuf>,
+        #[command(flatten)]
+        admin: OptionalAdmin,
     },
-}
-
-#[derive(Debug, Args)]
-pub(super) struct Create {
-    /// The folder for the backup set, which must not exist yet.
-    set: PathBuf,
-    #[command(flatten)]
-    place: Place,
-    /// Compress the dumps with gzip.
-    #[arg(long)]
-    compress: bool,
-}
-
-#[derive(Debug, Args)]
-pub(super) struct Restore {
-    /// The folder of the backup set.
-    set: PathBuf,
-    #[command(flatten)]
-    place: Place,
-    /// Replace existing files.
-    #[arg(long)]
-    replace: bool,
-    /// Do not verify the chain, only the digests of the backup set.
-    #[arg(long)]
-    no_verify: bool,
+    /// Delete a backup set. No other set depends on it.
+    Delete {
+        /// The folder of the backup set; with --url, its name.
+        set: PathBuf,
+        #[command(flatten)]
+        admin: OptionalAdmin,
+    },
 }
 
 impl Backup {
@@ -63,75 +49,22 @@ impl Backup {
         match self {
             Self::Create(create) => create.run(out),
             Self::Verify { set } => {
-                let mut progress = Progress::default();
-                let manifest =
-                    check_set(&set, &mut |kind, done| progress.show(kind.file_name(), "records", done, None));
-                progress.clear();
-                let manifest = manifest?;
+                let manifest = with_progress(|progress| check_set(&set, progress))?;
                 writeln!(out, "{}: complete and unchanged", set.display())?;
-                print(out, &manifest)
+                print_manifest(out, &manifest)
             }
             Self::Restore(restore) => restore.run(out),
-            Self::List { folders } => list::run(out, &folders),
+            Self::List { folders, admin } => match admin.client()? {
+                Some(client) => list::print(out, client.get("/backups")?),
+                None => list::print(out, list::find(&folders)?),
+            },
+            Self::Delete { set, admin } => {
+                match admin.client()? {
+                    Some(client) => client.delete(&format!("/backups/{}", remote::name_of(&set)?))?,
+                    None => StoredSet::open(&set)?.delete()?,
+                }
+                Ok(writeln!(out, "{}: deleted", set.display())?)
+            }
         }
     }
-}
-
-impl Create {
-    fn run(self, out: &mut dyn Write) -> Result<()> {
-        let data = self.place.data()?;
-        let time = clock::utc(clock::wall_ms());
-        let new = NewSet { data: &data, folder: &self.set, compress: self.compress, time };
-        let mut progress = Progress::default();
-        let manifest =
-            create_set(&new, &mut |kind, done| progress.show(kind.file_name(), "records", done, None));
-        progress.clear();
-        let manifest = manifest?;
-        writeln!(out, "{}: created", self.set.display())?;
-        print(out, &manifest)
-    }
-}
-
-impl Restore {
-    fn run(self, out: &mut dyn Write) -> Result<()> {
-        let data = self.place.data()?;
-        let network_file = self.place.network_file()?;
-        let network = network_file.as_deref().map(read_network).transpose()?;
-        let network_id = network.as_ref().map(|genesis| genesis.lineage.current());
-        let restoring = Restoring { set: &self.set, data: &data, network_id, replace: self.replace };
-        let mut progress = Progress::default();
-        let staged =
-            restoring.stage(&mut |kind, done| progress.show(kind.file_name(), "records", done, None));
-        progress.clear();
-        let staged = staged?;
-        if !self.no_verify {
-            // Verify before replacing any file, so that an invalid set changes nothing.
-            let verify = Verify::of(staged.folder().to_owned(), network_file);
-            verify.run(out).with_context(|| format!("{}: nothing was restored", self.set.display()))?;
-        }
-        let manifest = staged.publish()?;
-        writeln!(out, "{}: restored", data.display())?;
-        print(out, &manifest)?;
-        if let Some(advice) = network.map(|genesis| next_start(&data, &genesis)).transpose()?.flatten() {
-            writeln!(out, "Before you start the node: {advice}")?;
-        }
-        Ok(())
-    }
-}
-
-fn print(out: &mut dyn Write, manifest: &Manifest) -> Result<()> {
-    writeln!(out, "  created  {}", manifest.time)?;
-    writeln!(out, "  network  {}", manifest.network_id)?;
-    writeln!(out, "  head     {} {}", manifest.height, manifest.block_id)?;
-    writeln!(out, "  state    {}", manifest.state_root)?;
-    for file in &manifest.files {
-        writeln!(
-            out,
-            "  {}  {}  {} records",
-            file.digest.sha256,
-            file.kind.file_name(),
-            file.digest.records
-        )?;
-    }
-    Ok(())
 }

@@ -1,0 +1,40 @@
+//! `/backups`: lists, creates and deletes backup sets.
+
+use axum::extract::{Path, Request, State};
+use axum::response::Response;
+use tokio::sync::oneshot;
+
+use super::context::{AdminContext, invalid};
+use super::services::BackupRequest;
+use crate::audit::AuditNote;
+use crate::envelope::Envelope;
+use crate::error::ApiResult;
+
+/// `GET /backups`.
+pub(super) async fn list(State(admin): State<AdminContext>) -> ApiResult {
+    Ok(Envelope::data(admin.call(|node| node.backups.list()).await?).ok())
+}
+
+/// `GET /backup_progress`.
+pub(super) async fn progress(State(admin): State<AdminContext>) -> Response {
+    Envelope::data(admin.services.backups.progress()).ok()
+}
+
+/// `POST /backups`. Responds when the set is complete, so that the status tells whether the backup succeeded.
+pub(super) async fn create(State(admin): State<AdminContext>, request: Request) -> ApiResult {
+    let note = AuditNote::of(request.extensions());
+    let request: BackupRequest = admin.read_json(request).await?;
+    let keep = request.keep.map(|keep| format!(", keep {keep}")).unwrap_or_default();
+    note.detail(&format!("{}{keep}", request.name));
+    // If the client disconnects or the node stops, this future is dropped, which closes the channel.
+    let (client, _waiting) = oneshot::channel::<()>();
+    let created = admin.call(move |node| node.backups.create(&request, &|| client.is_closed())).await?;
+    Ok(Envelope::data(created).ok())
+}
+
+/// `DELETE /backups/{name}`.
+pub(super) async fn delete(State(admin): State<AdminContext>, Path(name): Path<String>) -> ApiResult {
+    let name = name.parse().map_err(invalid)?;
+    admin.call(move |node| node.backups.delete(&name)).await?;
+    Ok(Envelope::data(()).ok())
+}

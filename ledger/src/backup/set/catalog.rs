@@ -1,0 +1,82 @@
+//! Finds and deletes the sets in a folder.
+
+use std::fs;
+use std::io::ErrorKind;
+use std::num::NonZeroUsize;
+use std::path::{Path, PathBuf};
+
+use super::error::SetError;
+use super::manifest::Manifest;
+use crate::durable::unless_missing;
+
+/// A set on the disk. Only its manifest has been read.
+#[derive(Clone, Debug)]
+pub struct StoredSet {
+    pub folder: PathBuf,
+    pub manifest: Manifest,
+}
+
+impl StoredSet {
+    pub fn open(folder: &Path) -> Result<Self, SetError> {
+        Ok(Self { folder: folder.to_owned(), manifest: Manifest::read(folder)? })
+    }
+
+    /// The finished sets in a folder, oldest first. Skips unreadable ones, and symbolic links such as `latest`, which
+    /// would count a set twice.
+    pub fn all_in(parent: &Path) -> Result<Vec<Self>, SetError> {
+        let entries = match fs::read_dir(parent) {
+            Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
+            entries => entries.map_err(SetError::io(parent, "reading"))?,
+        };
+        let paths = entries.flatten().map(|entry| entry.path());
+        let folders = paths.filter(|path| !path.is_symlink() && !Self::is_temporary(path));
+        let mut sets: Vec<Self> = folders.flat_map(|folder| Self::open(&folder)).collect();
+        // The manifest's time has only whole seconds.
+        let modified =
+            |set: &Self| Manifest::path(&set.folder).metadata().and_then(|file| file.modified()).ok();
+        sets.sort_by_cached_key(|set| (set.manifest.time.clone(), modified(set)));
+        Ok(sets)
+    }
+
+    /// Whether a folder has the name of an unfinished set.
+    pub fn is_temporary(folder: &Path) -> bool {
+        folder.extension().is_some_and(|extension| extension == "tmp")
+    }
+
+    /// The other sets in the parent of `folder`, newest first.
+    pub(super) fn beside(folder: &Path) -> Result<Vec<Self>, SetError> {
+        let parent = folder.parent().filter(|parent| !parent.as_os_str().is_empty());
+        let all = Self::all_in(parent.unwrap_or(Path::new(".")))?;
+        Ok(all.into_iter().rev().filter(|set| set.folder.file_name() != folder.file_name()).collect())
+    }
+
+    /// The size of the set's files, including those that it shares with other sets.
+    pub fn bytes(&self) -> u64 {
+        self.manifest.names().flat_map(|name| self.folder.join(name).metadata()).map(|file| file.len()).sum()
+    }
+
+    /// Deletes the set's files, and the folder unless somebody has put other files there. The manifest goes last, so
+    /// an interrupted deletion can be repeated.
+    pub fn delete(self) -> Result<(), SetError> {
+        let folder = self.folder.canonicalize().map_err(SetError::io(&self.folder, "reading"))?;
+        for path in self.manifest.names().map(|name| folder.join(name)).chain([Manifest::path(&folder)]) {
+            unless_missing(fs::remove_file(&path)).map_err(SetError::io(&path, "deleting"))?;
+        }
+        match fs::remove_dir(&folder) {
+            Err(error) if error.kind() == ErrorKind::DirectoryNotEmpty => Ok(()),
+            removed => removed.map_err(SetError::io(&folder, "deleting")),
+        }
+    }
+
+    /// Deletes the oldest sets of the same network beside this one, until `keep` are left, this one included. Returns
+    /// their folders.
+    pub fn delete_older(&self, keep: NonZeroUsize) -> Result<Vec<PathBuf>, SetError> {
+        let mut others = Self::beside(&self.folder)?;
+        others.retain(|set| set.manifest.network_id == self.manifest.network_id);
+        let delete = |set: Self| {
+            let folder = set.folder.clone();
+            set.delete().map(|()| folder)
+        };
+        others.into_iter().skip(keep.get() - 1).rev().map(delete).collect()
+    }
+}

@@ -1,0 +1,59 @@
+//! The folder of an unfinished set.
+
+use std::path::{Path, PathBuf};
+use std::{fs, io};
+
+use super::catalog::StoredSet;
+use super::error::SetError;
+use super::manifest::Manifest;
+use crate::durable::{TempFolder, temp_path};
+
+#[derive(Clone, Debug)]
+pub struct CreatedSet {
+    pub set: StoredSet,
+    /// The size of the files that the set shares with earlier sets.
+    pub linked_bytes: u64,
+}
+
+/// `FOLDER.tmp`. Dropping it removes it, so an error leaves no set.
+pub(super) struct SetDraft {
+    folder: TempFolder,
+    target: PathBuf,
+    linked_bytes: u64,
+}
+
+impl SetDraft {
+    /// `target` must be an empty folder or not exist.
+    pub(super) fn begin(target: &Path) -> Result<Self, SetError> {
+        let is_free = match fs::read_dir(target) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => true,
+            entries => entries.map_err(SetError::io(target, "reading"))?.next().is_none(),
+        };
+        if !is_free {
+            return Err(SetError::Exists { path: target.to_owned(), advice: "; choose a new folder" });
+        }
+        let folder = TempFolder::create(&temp_path(target)).map_err(SetError::io(target, "making"))?;
+        Ok(Self { folder, target: target.to_owned(), linked_bytes: 0 })
+    }
+
+    pub(super) fn path(&self) -> &Path {
+        self.folder.path()
+    }
+
+    /// Adds a hard link to a file of another set.
+    pub(super) fn link(&mut self, set: &Path, name: &str) -> io::Result<()> {
+        // Linking a symbolic link would make this set depend on its target.
+        let original = set.join(name).canonicalize()?;
+        let bytes = original.metadata()?.len();
+        fs::hard_link(original, self.path().join(name))?;
+        self.linked_bytes += bytes;
+        Ok(())
+    }
+
+    /// The files must already be synced.
+    pub(super) fn publish(self, manifest: Manifest) -> Result<CreatedSet, SetError> {
+        manifest.write(self.path())?;
+        self.folder.publish(&self.target).map_err(SetError::io(&self.target, "naming the set"))?;
+        Ok(CreatedSet { set: StoredSet { folder: self.target, manifest }, linked_bytes: self.linked_bytes })
+    }
+}

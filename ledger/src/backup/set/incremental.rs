@@ -1,0 +1,55 @@
+//! Creates incremental sets: links to the files of an earlier set, plus runs with the blocks since then.
+
+use std::path::Path;
+
+use super::check::{check_set, hash_of_file};
+use super::create::NewSet;
+use super::draft::{CreatedSet, SetDraft};
+use super::error::SetError;
+use super::manifest::{Increment, Manifest, SetRunFile};
+use super::progress::OnProgress;
+use crate::place::Head;
+
+/// An unfinished incremental set. The caller writes the runs, whose format this crate does not know.
+pub struct IncrementalSet {
+    draft: SetDraft,
+    manifest: Manifest,
+}
+
+impl IncrementalSet {
+    /// Checks the set `base` and links its files.
+    pub fn begin(new: &NewSet<'_>, base: &Path, progress: &mut OnProgress<'_>) -> Result<Self, SetError> {
+        let mut draft = SetDraft::begin(new.folder)?;
+        let manifest = Manifest { time: new.time.clone(), ..check_set(base, progress)? };
+        for name in manifest.names() {
+            draft.link(base, name).map_err(|source| SetError::NoLink { path: base.join(name), source })?;
+        }
+        Ok(Self { draft, manifest })
+    }
+
+    pub fn folder(&self) -> &Path {
+        self.draft.path()
+    }
+
+    /// Adds a synced file in [`Self::folder`], whose runs continue the set up to `head`.
+    pub fn add_runs(
+        &mut self,
+        file: String,
+        head: Head,
+        progress: &mut OnProgress<'_>,
+    ) -> Result<(), SetError> {
+        let sha256 = hash_of_file(self.folder(), &file, progress)?;
+        let manifest = &mut self.manifest;
+        let first =
+            Increment { base_height: manifest.height, base_block_id: manifest.block_id, runs: Vec::new() };
+        manifest.increment.get_or_insert(first).runs.push(SetRunFile { file, sha256 });
+        manifest.height = head.height;
+        manifest.block_id = head.id;
+        manifest.state_root = head.state_root;
+        Ok(())
+    }
+
+    pub fn publish(self) -> Result<CreatedSet, SetError> {
+        self.draft.publish(self.manifest)
+    }
+}

@@ -1,0 +1,27 @@
+//! Progress reports, through which the caller can also cancel the work.
+
+use super::error::SetError;
+
+/// How far the work on one file has come.
+#[derive(Clone, Copy, Debug)]
+pub struct SetProgress<'a> {
+    /// For example `writing`.
+    pub action: &'static str,
+    pub file: &'a str,
+    pub unit: &'static str,
+    pub done: u64,
+    pub total: u64,
+}
+
+/// Receives progress reports. An error stops the creation or the check of a set.
+pub type OnProgress<'a> = dyn FnMut(SetProgress<'_>) -> Result<(), SetError> + 'a;
+
+impl<'a> SetProgress<'a> {
+    pub(super) fn records(action: &'static str, file: &'a str, done: u64, total: u64) -> Self {
+        Self { action, file, unit: "records", done, total }
+    }
+
+    pub fn task(&self) -> String {
+        format!("{} {}", self.action, self.file)
+    }
+}

@@ -1,0 +1,112 @@
+//! The sets in the `backup` folder of a running node.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use anyhow::{Result, ensure};
+use api::{AdminError, BackupProgress, BackupRequest, BackupStore, BackupSummary, CreatedBackup, SafeName};
+use ledger::Ledger;
+use ledger::backup::{NewSet, OnProgress, SetError, SetProgress, StoredSet};
+use ledger::store::free_bytes;
+use ledger_types::Lineage;
+use parking_lot::{Mutex, MutexGuard};
+
+use super::admin_error;
+use crate::home::Home;
+use crate::{backup, clock, thread};
+
+/// A backup is aborted when the node's disk has less free space, well before the node would have to stop voting.
+const MIN_FREE_MIB: u64 = 256;
+
+pub(crate) struct LiveBackups {
+    home: Home,
+    ledger: Arc<Ledger>,
+    lineage: Lineage,
+    /// Held while a set is created or deleted.
+    changing: Mutex<()>,
+    progress: Mutex<Option<BackupProgress>>,
+}
+
+impl LiveBackups {
+    pub(crate) fn new(home: Home, ledger: Arc<Ledger>, lineage: Lineage) -> Self {
+        Self { home, ledger, lineage, changing: Mutex::default(), progress: Mutex::default() }
+    }
+
+    fn lock(&self) -> Result<MutexGuard<'_, ()>, AdminError> {
+        let busy = || AdminError::Conflict("another backup is being created or deleted".to_owned());
+        self.changing.try_lock().ok_or_else(busy)
+    }
+
+    fn folder(&self, name: &SafeName) -> PathBuf {
+        self.home.backup().join(name.as_str())
+    }
+
+    fn write(&self, request: &BackupRequest, progress: &mut OnProgress<'_>) -> Result<CreatedBackup> {
+        let folder = self.folder(&request.name);
+        ensure!(
+            !StoredSet::is_temporary(&folder),
+            AdminError::Conflict("names that end with .tmp are reserved for unfinished sets".to_owned())
+        );
+        let new = NewSet { folder: &folder, compress: request.compress, time: clock::utc(clock::wall_ms()) };
+        let created = match &request.since {
+            Some(base) => {
+                backup::create_incremental(&new, &self.folder(base), &self.ledger, &self.lineage, progress)?
+            }
+            None => backup::create_live(&new, &self.ledger, progress)?,
+        };
+        backup::finish(created, request.keep)
+    }
+
+    /// Publishes the progress, or aborts the backup.
+    fn report(&self, progress: SetProgress<'_>, is_cancelled: bool) -> Result<(), SetError> {
+        if is_cancelled {
+            return Err(SetError::Aborted("the client disconnected, or the node is stopping".to_owned()));
+        }
+        if free_bytes(&self.home.data()).is_ok_and(|free| free >> 20 < MIN_FREE_MIB) {
+            return Err(SetError::Aborted(format!(
+                "less than {MIN_FREE_MIB} MiB are free on the node's disk"
+            )));
+        }
+        let SetProgress { done, total, unit, .. } = progress;
+        *self.progress.lock() =
+            Some(BackupProgress { done, task: progress.task(), total, unit: unit.to_owned() });
+        Ok(())
+    }
+}
+
+impl BackupStore for LiveBackups {
+    fn list(&self) -> Result<Vec<BackupSummary>, AdminError> {
+        let sets = StoredSet::all_in(&self.home.backup()).map_err(admin_error)?;
+        Ok(sets
+            .iter()
+            .map(|set| backup::summary(set, set.folder.file_name().unwrap_or_default().as_ref()))
+            .collect())
+    }
+
+    fn create(
+        &self,
+        request: &BackupRequest,
+        is_cancelled: &(dyn Fn() -> bool + Sync),
+    ) -> Result<CreatedBackup, AdminError> {
+        let _changing = self.lock()?;
+        let write = || self.write(request, &mut |progress| self.report(progress, is_cancelled()));
+        let created = thread::at_low_priority("backup", write).flatten().map_err(admin_error);
+        *self.progress.lock() = None;
+        match &created {
+            Ok(created) => {
+                tracing::info!(set = %request.name, height = created.manifest.height, "backup created")
+            }
+            Err(error) => tracing::warn!(set = %request.name, %error, "backup failed"),
+        }
+        created
+    }
+
+    fn progress(&self) -> Option<BackupProgress> {
+        self.progress.lock().clone()
+    }
+
+    fn delete(&self, name: &SafeName) -> Result<(), AdminError> {
+        let _changing = self.lock()?;
+        StoredSet::open(&self.folder(name)).and_then(StoredSet::delete).map_err(admin_error)
+    }
+}

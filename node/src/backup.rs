@@ -1,0 +1,145 @@
+//! The parts of backup and restore that involve consensus: the votes of a running node, and the runs of incremental
+//! sets. `ledger::backup` does the rest.
+
+use std::num::NonZeroUsize;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, anyhow, ensure};
+use api::{AdminError, BackupSummary, CreatedBackup};
+use consensus::guard::Incarnation;
+use consensus::{Change, Record, RecordKey};
+use genesis::Genesis;
+use ledger::Ledger;
+use ledger::backup::{
+    CreatedSet, IncrementalSet, Manifest, NewSet, OnProgress, SetError, SetProgress, StoredSet,
+};
+use ledger::reader::Head;
+use ledger_types::Lineage;
+
+use crate::follower::CertificateWriter;
+use crate::runs::{ChainSource, Cursor, RunReader, RunVerifier, export_runs};
+use crate::votes::finalization;
+
+/// Creates a full set of a running node.
+pub(crate) fn create_live(
+    new: &NewSet<'_>,
+    ledger: &Ledger,
+    progress: &mut OnProgress<'_>,
+) -> Result<CreatedSet> {
+    let key = RecordKey::Incarnation.encode();
+    // A node trusts a vote store whose incarnation equals `keys/vote-generation`. This node keeps voting under its
+    // incarnation after the backup, so the copy must get a different one: otherwise a restored node could vote twice.
+    let value = match ledger.consensus().get(&key)?.map(|value| Record::decode(&key, value)).transpose()? {
+        Some(Record::Incarnation(current)) => {
+            Change::Put(Record::Incarnation(Incarnation { nonce: [0; 16], ..current })).value()
+        }
+        _ => None,
+    };
+    Ok(new.of_running(ledger, value.as_deref().map(|value| (&key[..], value)), progress)?)
+}
+
+/// Creates a set from the set `base` and the blocks above it.
+pub(crate) fn create_incremental(
+    new: &NewSet<'_>,
+    base: &Path,
+    ledger: &Ledger,
+    lineage: &Lineage,
+    progress: &mut OnProgress<'_>,
+) -> Result<CreatedSet> {
+    let first = base_height(base, ledger, lineage)?;
+    let mut set = IncrementalSet::begin(new, base, progress)?;
+    let target = ledger.head().height;
+    let mut height = first;
+    while height < target {
+        progress(blocks("writing", height - first, target - first))?;
+        let Some((file, last)) = export_runs(ledger, lineage, set.folder(), height, target)? else {
+            // The newest blocks may be proven by a descendant that is not committed yet. The next set will have them.
+            let is_pending = finalization(ledger.consensus(), height + 1)?.is_some();
+            ensure!(is_pending, "the node has no certificate for block {}; create a full set", height + 1);
+            break;
+        };
+        height = last;
+        let header = ledger.reader().header(height)?.context("a committed block has no header")?;
+        set.add_runs(file, Head { height, id: header.id(), state_root: header.state_root }, progress)?;
+    }
+    Ok(set.publish()?)
+}
+
+/// The height of a set, whose newest block must be on this node's chain.
+fn base_height(base: &Path, ledger: &Ledger, lineage: &Lineage) -> Result<u64> {
+    let Manifest { network_id: found, height, block_id, .. } = Manifest::read(base)?;
+    let expected = lineage.current();
+    ensure!(found == expected, SetError::OtherNetwork { path: base.to_owned(), found, expected });
+    ensure!(
+        ledger.reader().height_of(&block_id)? == Some(height),
+        AdminError::Conflict(format!("{}: its block {height} is not on this node's chain", base.display()))
+    );
+    Ok(height)
+}
+
+/// Verifies and executes the runs of an incremental set, on the ledger that was loaded from its dumps.
+pub(crate) fn apply_runs(
+    set: &StoredSet,
+    ledger: Ledger,
+    genesis: &Genesis,
+    progress: &mut OnProgress<'_>,
+) -> Result<()> {
+    let ledger = Arc::new(ledger);
+    let base = ledger.head();
+    let epochs = ledger.reader().epochs(genesis.topology.clone())?;
+    let verifier = RunVerifier::new(&genesis.lineage, &epochs.current());
+    let cursor = Cursor { height: base.height, block: base.id };
+    let mut reader = RunReader::new(&[ChainSource::Folder(set.folder.clone())], verifier, cursor)?;
+    let mut certificates = CertificateWriter::open(ledger.clone(), genesis.lineage.origin())?;
+    while ledger.head().height < set.manifest.height {
+        progress(blocks("executing", ledger.head().height - base.height, set.manifest.height - base.height))?;
+        let Some(run) = reader.fetch(Duration::ZERO).result.map_err(|reason| anyhow!(reason))?.run else {
+            break;
+        };
+        let executed =
+            run.blocks().iter().map(|block| ledger.replay(block)).collect::<Result<Vec<_>, _>>()?;
+        certificates.write(&run)?;
+        ledger.commit(&executed)?;
+    }
+    let height = ledger.sync()?;
+    ensure!(
+        ledger.head().id == set.manifest.block_id,
+        "the runs end at block {height}, not at the manifest's head"
+    );
+    Ok(())
+}
+
+fn blocks(action: &'static str, done: u64, total: u64) -> SetProgress<'static> {
+    SetProgress { action, file: "runs", unit: "blocks", done, total }
+}
+
+/// Deletes the sets that exceed `keep`, and describes the outcome.
+pub(crate) fn finish(
+    CreatedSet { set, linked_bytes }: CreatedSet,
+    keep: Option<NonZeroUsize>,
+) -> Result<CreatedBackup> {
+    let folder = set.folder.display().to_string();
+    let deleted = keep.map(|keep| set.delete_older(keep)).transpose();
+    let deleted =
+        deleted.with_context(|| format!("{folder} was created, but an older set was not deleted"))?;
+    Ok(CreatedBackup {
+        deleted: deleted.iter().flatten().map(|folder| folder.display().to_string()).collect(),
+        folder,
+        linked_bytes,
+        written_bytes: set.bytes().saturating_sub(linked_bytes),
+        manifest: set.manifest,
+    })
+}
+
+pub(crate) fn summary(set: &StoredSet, name: &Path) -> BackupSummary {
+    let Manifest { height, network_id, ref time, .. } = set.manifest;
+    BackupSummary {
+        bytes: set.bytes(),
+        height,
+        name: name.display().to_string(),
+        network_id,
+        time: time.clone(),
+    }
+}
