@@ -1,4 +1,4 @@
-//! The REST interface over TLS, with a self-signed certificate.
+//! The REST interface and the admin port over TLS, with a self-signed certificate.
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use std::path::PathBuf;
@@ -7,7 +7,7 @@ use std::process::Command;
 use tests::binary::{Ran, run};
 use tests::node::{Home, Start};
 use tests::packages;
-use tests::testnet::{Testnet, wait};
+use tests::testnet::{Testnet, free_ports, wait};
 
 /// A self-signed certificate for 127.0.0.1 and its key.
 fn certificate(home: &Home, name: &str) -> (PathBuf, PathBuf) {
@@ -104,4 +104,24 @@ fn commands_and_replicas_use_https_only_with_a_trusted_certificate() {
         0 => Err(replica.client().get("/status").to_string()),
         _ => Ok(()),
     });
+}
+
+#[test]
+fn operators_reach_the_admin_port_over_tls() {
+    let home = Home::new();
+    let (chain, key) = certificate(&home, "admin");
+    let address = format!("127.0.0.1:{}", free_ports(1));
+    let url = format!("https://{address}");
+    let local = |words: &str| run(home.command().args(words.split(' ')).env("DGT_HOME", home.path())).ok();
+    local("init");
+    let settings =
+        format!("[admin]\naddress = {address:?}\ntls_certificate = {chain:?}\ntls_key = {key:?}\n");
+    std::fs::write(home.path().join("etc/dgt.toml"), settings).unwrap();
+    let token = local("operator add root --role admin");
+    let _node = home.start();
+    let mut log = home.command();
+    log.args(["log", "warn", "--url", &url]).env("DGT_TOKEN", token);
+    assert!(run(&mut log).failed(1).contains("invalid peer certificate"));
+    assert_eq!(run(log.env("SSL_CERT_FILE", &chain)).ok(), "warn\n");
+    assert_eq!(local("healthcheck"), "ready\n", "it needs neither a token nor the certificate");
 }

@@ -1,0 +1,9 @@
+//! The admin port: roles, the audit log, and backups of running nodes and of numbered files.
+#![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
+
+mod audit;
+mod common;
+mod live;
+mod numbered;
+mod pages;
+mod roles;
