@@ -40,7 +40,7 @@ pub enum AuditedPort {
 
 /// The audit log. The node implements this trait; its methods must not block.
 pub trait AuditSink: Send + Sync + 'static {
-    /// Called before a request is handled, so a request that turns logging off is still recorded.
+    /// Called before a request is handled.
     fn is_enabled(&self, category: AuditCategory) -> bool;
 
     fn record(&self, event: &AuditEvent);
@@ -58,6 +58,12 @@ pub struct AuditEvent {
     ms: u128,
     #[serde(flatten)]
     fields: HandlerFields,
+}
+
+impl AuditEvent {
+    pub fn has_operator(&self) -> bool {
+        self.fields.operator.is_some()
+    }
 }
 
 /// The parts of an event that only the request's handler knows.

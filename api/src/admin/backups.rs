@@ -25,10 +25,14 @@ pub(super) async fn create(State(admin): State<AdminContext>, request: Request) 
     let note = AuditNote::of(request.extensions());
     let request: BackupRequest = admin.read_json(request).await?;
     let keep = request.keep.map(|keep| format!(", keep {keep}")).unwrap_or_default();
-    note.detail(&format!("{}{keep}", request.name));
+    let since = request.since.as_ref().map(|base| format!(", since {base}")).unwrap_or_default();
+    let detail = format!("{}{since}{keep}", request.name);
+    note.detail(&detail);
     // If the client disconnects or the node stops, this future is dropped, which closes the channel.
     let (client, _waiting) = oneshot::channel::<()>();
     let created = admin.call(move |node| node.backups.create(&request, &|| client.is_closed())).await?;
+    let deleted = created.deleted.iter().filter_map(|folder| folder.rsplit('/').next());
+    note.detail(&deleted.fold(detail, |detail, name| format!("{detail}, deleted {name}")));
     Ok(Envelope::data(created).ok())
 }
 

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use anyhow::{Result, ensure};
+use anyhow::Result;
 use api::{AdminError, BackupProgress, BackupRequest, BackupStore, BackupSummary, CreatedBackup, SafeName};
 use ledger::Ledger;
 use ledger::backup::{NewSet, OnProgress, SetError, SetProgress, StoredSet};
@@ -43,10 +43,6 @@ impl LiveBackups {
 
     fn write(&self, request: &BackupRequest, progress: &mut OnProgress<'_>) -> Result<CreatedBackup> {
         let folder = self.folder(&request.name);
-        ensure!(
-            !StoredSet::is_temporary(&folder),
-            AdminError::Conflict("names that end with .tmp are reserved for unfinished sets".to_owned())
-        );
         let new = NewSet { folder: &folder, compress: request.compress, time: clock::utc(clock::wall_ms()) };
         let created = match &request.since {
             Some(base) => {
@@ -94,7 +90,7 @@ impl BackupStore for LiveBackups {
         *self.progress.lock() = None;
         match &created {
             Ok(created) => {
-                tracing::info!(set = %request.name, height = created.manifest.height, "backup created")
+                tracing::info!(set = %request.name, height = created.manifest.height, "backup created");
             }
             Err(error) => tracing::warn!(set = %request.name, %error, "backup failed"),
         }

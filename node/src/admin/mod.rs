@@ -31,9 +31,13 @@ pub(crate) fn exposure(home: &Home, settings: &Settings) -> anyhow::Result<Optio
 fn admin_error(error: impl Into<anyhow::Error>) -> AdminError {
     let error = error.into();
     match error.downcast_ref() {
-        Some(SetError::Exists { .. } | SetError::NoSet { .. } | SetError::OtherNetwork { .. }) => {
-            AdminError::Conflict(reason(&error))
-        }
+        Some(
+            SetError::Exists { .. }
+            | SetError::NoSet { .. }
+            | SetError::ReservedName { .. }
+            | SetError::Symlink { .. }
+            | SetError::OtherNetwork { .. },
+        ) => AdminError::Conflict(reason(&error)),
         _ => error.downcast().unwrap_or_else(|error| AdminError::Failed(reason(&error))),
     }
 }

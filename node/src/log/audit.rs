@@ -65,10 +65,8 @@ struct AuditLine<'a> {
 impl AuditSink for AuditLog {
     fn is_enabled(&self, category: AuditCategory) -> bool {
         match category {
-            // An operator must not be able to hide from the audit files by changing the filter.
-            AuditCategory::Admin => {
-                AUDIT_LINES.get().is_some() || enabled!(target: "audit::admin", Level::INFO)
-            }
+            // An operator must not be able to hide from the audit log by changing the filter.
+            AuditCategory::Admin => true,
             AuditCategory::Connect => enabled!(target: "audit::connect", Level::DEBUG),
             AuditCategory::Write => enabled!(target: "audit::write", Level::DEBUG),
             AuditCategory::Query => enabled!(target: "audit::query", Level::DEBUG),
@@ -80,6 +78,7 @@ impl AuditSink for AuditLog {
         let line = AuditLine { time: time.to_string(), target: "audit", node: &self.node, event };
         let mut line = serde_json::to_vec(&line).expect("invariant: an event has only text and numbers");
         line.push(b'\n');
-        AUDIT_LINES.get().or(LINES.get()).into_iter().for_each(|log| log.put(&line));
+        let put = if event.has_operator() { LogQueue::put_important } else { LogQueue::put };
+        AUDIT_LINES.get().or(LINES.get()).into_iter().for_each(|log| put(log, &line));
     }
 }

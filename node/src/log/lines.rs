@@ -57,6 +57,12 @@ impl LogQueue {
         self.0.changed.notify_all();
     }
 
+    /// Like [`Self::put`], with a reserve that a flood of other lines cannot use up.
+    pub(super) fn put_important(&self, line: &[u8]) {
+        self.0.queue.lock().waiting.put_within(2 * WAITING_BYTES, line);
+        self.0.changed.notify_all();
+    }
+
     /// Waits until all lines are written, but at most [`PATIENCE`].
     pub(super) fn flush(&self) {
         let is_busy = |queue: &mut Queue| queue.is_writing || !queue.waiting.is_empty();
@@ -116,11 +122,29 @@ impl Piece {
 
     fn put(&mut self, line: &[u8]) {
         // After the first dropped line, all further ones are dropped, too: this leaves a single gap.
-        if self.dropped > 0 || self.bytes.len() + line.len() > WAITING_BYTES {
+        self.put_within(if self.dropped > 0 { 0 } else { WAITING_BYTES }, line);
+    }
+
+    fn put_within(&mut self, limit: usize, line: &[u8]) {
+        if self.bytes.len() + line.len() > limit {
             self.dropped += 1;
         } else {
             self.bytes.extend_from_slice(line);
             self.lines += 1;
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{LogQueue, WAITING_BYTES};
+
+    #[test]
+    fn a_full_queue_still_takes_important_lines() {
+        let queue = LogQueue::default();
+        queue.put(&vec![b'.'; WAITING_BYTES]);
+        queue.put(b"ordinary");
+        queue.put_important(b"important");
+        assert_eq!(&queue.0.next().bytes[WAITING_BYTES..], b"important");
     }
 }

@@ -83,5 +83,5 @@ fn without_a_folder_the_lines_go_to_standard_error() {
     site.dgt("", "log").ok();
     let log = site.node.stop();
     assert_says(&log, r#""detail":"off""#);
-    assert_eq!(log.matches(r#""target":"audit""#).count(), 1, "{log}");
+    assert_eq!(log.matches(r#""target":"audit""#).count(), 2, "{log}");
 }

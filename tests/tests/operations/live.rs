@@ -122,11 +122,28 @@ fn keep_deletes_only_the_oldest_sets_of_the_same_network() {
     assert_eq!(names(&path("")), ["foreign", "latest", "w", "x", "y"]);
     assert_eq!(names(&path("y")), ["notes"]);
     assert_says(&site.dgt("", "backup delete y").failed(1), "not a backup set");
+    site.audited(&json!({"detail": "w, keep 2, deleted z, deleted y"}));
+    assert_says(&site.dgt("", "backup delete latest").failed(1), "is a symbolic link");
     let list = site.dgt("", "backup list").ok();
     assert!(
         list.lines().filter_map(|line| line.rsplit(' ').next()).eq(["SET", "foreign", "x", "w"]),
         "{list}"
     );
+}
+
+#[test]
+fn keep_spares_sets_with_more_blocks_and_does_not_count_incomplete_ones() {
+    let site = Site::start();
+    site.dgt("", "backup create intact").ok();
+    site.dgt("", "backup create broken").ok();
+    stopped::fill(&site.node, "");
+    site.dgt("", "backup create ahead").ok();
+    site.node.stop();
+    let home = site.home;
+    fs::remove_file(set_in(&home, "broken/block-01.lmdb.dump")).unwrap();
+    restore(&set_in(&home, "intact"), &home).ok();
+    on_folder(&home, "backup create c1/dgt1/backup/new --keep 2").ok();
+    assert_eq!(names(&set_in(&home, "")), ["ahead", "broken", "intact", "new"]);
 }
 
 #[test]
@@ -146,7 +163,7 @@ fn one_backup_runs_at_a_time_and_ends_when_its_client_disconnects() {
     stopped::fill(&site.node, "");
     client.kill().unwrap();
     client.wait().unwrap();
-    site.audited(&json!({"detail": "slow", "status": null}));
+    site.audited(&json!({"detail": "slow, since base", "status": null}));
     pipe.write_all(&fs::read(&manifest).unwrap()).unwrap();
     drop(pipe);
     assert_says(&site.node.stop(), "the backup was aborted");

@@ -39,7 +39,7 @@ impl StoredSet {
     }
 
     /// Whether a folder has the name of an unfinished set.
-    pub fn is_temporary(folder: &Path) -> bool {
+    pub(super) fn is_temporary(folder: &Path) -> bool {
         folder.extension().is_some_and(|extension| extension == "tmp")
     }
 
@@ -58,6 +58,10 @@ impl StoredSet {
     /// Deletes the set's files, and the folder unless somebody has put other files there. The manifest goes last, so
     /// an interrupted deletion can be repeated.
     pub fn delete(self) -> Result<(), SetError> {
+        // A slash at the end would hide a link.
+        if self.folder.components().as_path().is_symlink() {
+            return Err(SetError::Symlink { path: self.folder });
+        }
         let folder = self.folder.canonicalize().map_err(SetError::io(&self.folder, "reading"))?;
         for path in self.manifest.names().map(|name| folder.join(name)).chain([Manifest::path(&folder)]) {
             unless_missing(fs::remove_file(&path)).map_err(SetError::io(&path, "deleting"))?;
@@ -69,10 +73,14 @@ impl StoredSet {
     }
 
     /// Deletes the oldest sets of the same network beside this one, until `keep` are left, this one included. Returns
-    /// their folders.
+    /// their folders. Incomplete sets do not count. Sets with more blocks stay, because the node may have lost those.
     pub fn delete_older(&self, keep: NonZeroUsize) -> Result<Vec<PathBuf>, SetError> {
         let mut others = Self::beside(&self.folder)?;
-        others.retain(|set| set.manifest.network_id == self.manifest.network_id);
+        others.retain(|set| {
+            set.manifest.network_id == self.manifest.network_id
+                && set.manifest.height <= self.manifest.height
+                && set.manifest.names().all(|name| set.folder.join(name).is_file())
+        });
         let delete = |set: Self| {
             let folder = set.folder.clone();
             set.delete().map(|()| folder)

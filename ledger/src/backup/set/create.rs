@@ -122,7 +122,10 @@ impl SetWriter<'_, '_> {
     /// spread to all later sets. Returns `None` if the file must be dumped.
     fn link(&mut self, file: &MomentFile<'_>, earlier: &[StoredSet]) -> Result<Option<SetFile>, SetError> {
         let dump = self.new.dump_name(file.name);
-        let is_same = |old: &&SetFile| file.closed.is_some() && old.closed == file.closed && old.dump == dump;
+        let records = file.records.stats().entries as u64;
+        let is_same = |old: &&SetFile| {
+            file.closed.is_some() && old.closed == file.closed && old.dump == dump && old.records == records
+        };
         let found =
             earlier.iter().find_map(|set| Some((&set.folder, set.manifest.files.iter().find(is_same)?)));
         let Some((folder, old)) = found else { return Ok(None) };

@@ -25,6 +25,9 @@ pub(super) struct SetDraft {
 impl SetDraft {
     /// `target` must be an empty folder or not exist.
     pub(super) fn begin(target: &Path) -> Result<Self, SetError> {
+        if StoredSet::is_temporary(target) {
+            return Err(SetError::ReservedName { path: target.to_owned() });
+        }
         let is_free = match fs::read_dir(target) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => true,
             entries => entries.map_err(SetError::io(target, "reading"))?.next().is_none(),

@@ -35,6 +35,10 @@ pub enum SetError {
     RunsDiffer { path: PathBuf },
     #[error("{}: both sets must be on one file system that has hard links: {source}", path.display())]
     NoLink { path: PathBuf, source: std::io::Error },
+    #[error("{}: names that end with .tmp are reserved for unfinished sets", path.display())]
+    ReservedName { path: PathBuf },
+    #[error("{}: is a symbolic link; name the set itself", path.display())]
+    Symlink { path: PathBuf },
     #[error("the backup was aborted: {0}")]
     Aborted(String),
     #[error(
