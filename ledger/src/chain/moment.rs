@@ -1,6 +1,7 @@
 //! All files of a ledger at one point in time, for backups.
 
 use ledger_types::{Hash, NetworkId};
+use parking_lot::MutexGuard;
 
 use super::Ledger;
 use crate::place::Head;
@@ -26,27 +27,44 @@ pub struct MomentFile<'a> {
 impl Ledger {
     /// Holds all files as they are between two commits. Commits continue as soon as this returns.
     pub fn hold(&self) -> Result<Moment<'_>, StoreError> {
-        let _writing = self.writing.lock();
-        Moment::of(&self.committed, &self.consensus)
+        let writing = self.writing.lock();
+        Moment::releasing(&self.committed, &self.consensus, Some(writing))
     }
 }
 
 impl<'a> Moment<'a> {
     /// No block may be committed meanwhile.
     pub(crate) fn of(stores: &'a CommittedStores, votes: &'a ConsensusFile) -> Result<Self, StoreError> {
+        Self::releasing(stores, votes, None)
+    }
+
+    /// Lets commits continue before it turns to the closed files, which may be on a slow disk.
+    fn releasing(
+        stores: &'a CommittedStores,
+        votes: &'a ConsensusFile,
+        writing: Option<MutexGuard<'_, ()>>,
+    ) -> Result<Self, StoreError> {
         let mut files = Vec::new();
-        for store in [&stores.block, &stores.receipts] {
-            for numbered in store.iter() {
-                let closed = (numbered.name < store.last().name).then(|| numbered.identity()).transpose()?;
-                files.push(MomentFile { name: numbered.name, closed, records: numbered.file.hold()? });
-            }
+        for newest in [stores.block.last(), stores.receipts.last()] {
+            files.push(MomentFile { name: newest.name, closed: None, records: newest.file.hold()? });
         }
         for (kind, file) in [(FileKind::Merkle, &stores.merkle), (FileKind::Consensus, votes.file())] {
             files.push(MomentFile { name: FileName::first(kind), closed: None, records: file.hold()? });
         }
-        files.sort_by_key(|file| file.name);
-        let format = schema::format_of(&stores.block.at(0).read()?)?;
+        let head = stores.block.last().head()?;
         let network_id = schema::network_of(stores.block.newest(), FileKind::Block)?;
-        Ok(Self { head: stores.block.last().head()?, network_id, format, files })
+        let mut format = schema::format_of(&stores.block.newest().read()?)?;
+        let closed_files: Vec<_> = stores.block.closed().chain(stores.receipts.closed()).collect();
+        drop(writing);
+        for closed in closed_files {
+            format = schema::CLOSED_FORMAT_VERSION;
+            files.push(MomentFile {
+                name: closed.name,
+                closed: Some(closed.identity()?),
+                records: closed.file.hold()?,
+            });
+        }
+        files.sort_by_key(|file| file.name);
+        Ok(Self { head, network_id, format, files })
     }
 }

@@ -123,6 +123,8 @@ impl Rollbacks {
                 to.id()
             )));
         }
+        check_reopening(&self.block, height)?;
+        check_reopening(&self.receipts, height)?;
         state::check_root(&self.merkle, &to.header)?;
         let after = self.stored.clone().then(*rollback);
         for (file, kind) in [
@@ -150,7 +152,6 @@ impl Rollbacks {
         let after = self.stored.clone().then(*rollback);
         let network_id = after.current();
         let has_receipts_to_undo = !self.is_done(self.receipts.newest(), FileKind::Receipts, &after)?;
-        // Fail before any store changes if a closed file cannot be written.
         self.block = self.block.reopen_at(to.height, self.options)?;
         self.receipts = self.receipts.reopen_at(to.height, self.options)?;
         if !self.is_done(self.consensus.file(), FileKind::Consensus, &after)? {
@@ -181,6 +182,20 @@ impl Rollbacks {
             }
         }
     }
+}
+
+/// Refuses to write to a closed file that the operator has archived or protected.
+fn check_reopening(store: &NumberedStore, height: u64) -> Result<(), LedgerError> {
+    let Some(closed) = store.closed().nth(store.index_at(height)) else { return Ok(()) };
+    let path = closed.file.path();
+    if path.is_symlink() || rustix::fs::access(path, rustix::fs::Access::WRITE_OK).is_err() {
+        return Err(LedgerError::Rollback(format!(
+            "{} has block {height} and will be written again, but it is a symbolic link or read-only: replace it \
+             with a writable copy first",
+            closed.name
+        )));
+    }
+    Ok(())
 }
 
 /// Completes the rollback of a store in its transaction: writes the new network id, and makes `to` the head unless the

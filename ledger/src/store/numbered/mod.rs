@@ -8,6 +8,7 @@
 //! rolling back into an earlier one therefore each take effect with a single LMDB transaction, the one that changes
 //! this mark. Files behind the end are leftovers, which readers ignore and the next start removes.
 
+mod complete;
 mod ids;
 mod merge;
 mod open;
@@ -104,9 +105,17 @@ impl NumberedFile {
     }
 
     /// Identifies the records of a closed file. They follow from its heights, the chain, and the network's rollbacks.
+    /// Their number tells an incomplete copy from the original.
     pub(crate) fn identity(&self) -> Result<Hash, StoreError> {
         let kind = self.name.kind;
         let network_id = schema::network_of(&self.file, kind)?;
-        Ok(sha256(&[&[kind as u8], &network_id.0, &self.first_height.to_be_bytes(), &self.head()?.id.0]))
+        let records = self.file.read()?.len()?.to_be_bytes();
+        Ok(sha256(&[
+            &[kind as u8],
+            &network_id.0,
+            &self.first_height.to_be_bytes(),
+            &self.head()?.id.0,
+            &records,
+        ]))
     }
 }

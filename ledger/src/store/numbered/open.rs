@@ -10,7 +10,7 @@ use super::{NumberedFile, NumberedStore};
 use crate::place::Head;
 use crate::store::blocks::first_header;
 use crate::store::filter::FileIds;
-use crate::store::{File, FileKind, FileName, StoreError, existing_files, lineage, schema};
+use crate::store::{File, FileKind, FileName, StoreError, existing_files, lineage, pages, schema};
 
 /// Opens the file of a store that is not closed.
 type OpenNewest<'a> = &'a dyn Fn(&Path) -> Result<File, StoreError>;
@@ -18,7 +18,7 @@ type OpenNewest<'a> = &'a dyn Fn(&Path) -> Result<File, StoreError>;
 impl NumberedStore {
     pub(crate) fn open_blocks(directory: &Path, open: OpenNewest<'_>) -> Result<Self, StoreError> {
         let last_height = |missing: FileName| {
-            let next = File::open_closed(&missing.next().path_in(directory)).ok()?;
+            let next = open_closed(&missing.next().path_in(directory)).ok()?;
             match first_header(&next).ok()? {
                 Some(first) => first.height.checked_sub(1),
                 None => Some(Head::of(&next).ok()??.height),
@@ -107,7 +107,7 @@ impl NumberedStore {
 
     /// A file behind the end of the store may be dropped only if it was never used, or if a rollback undid it.
     fn check_leftover(&self, name: FileName, earlier_ids: &[NetworkId]) -> Result<(), StoreError> {
-        let file = File::open_closed(&name.path_in(&self.directory))?;
+        let file = open_closed(&name.path_in(&self.directory))?;
         let is_unused = name == self.last().name.next() && self.is_unused(&file)?;
         if is_unused || earlier_ids.contains(&schema::network_of(&file, self.kind)?) {
             return Ok(());
@@ -149,7 +149,7 @@ impl NumberedStore {
 /// A closed file needs neither a lock nor permission to write.
 fn open_file(path: &Path, has_successor: bool, open: OpenNewest<'_>) -> Result<File, StoreError> {
     if has_successor {
-        let file = File::open_closed(path)?;
+        let file = open_closed(path)?;
         if schema::is_closed(&file)? {
             return Ok(file);
         }
@@ -157,8 +157,18 @@ fn open_file(path: &Path, has_successor: bool, open: OpenNewest<'_>) -> Result<F
     open(path)
 }
 
+/// Operators copy closed files, and a copy may be cut short.
+fn open_closed(path: &Path) -> Result<File, StoreError> {
+    pages::check_length(path)?;
+    File::open_closed(path)
+}
+
 fn check_continues(closed: &NumberedFile, next: &NumberedFile) -> Result<(), StoreError> {
     let end = closed.head()?;
+    if closed.file.read()?.get(&schema::height_by_block(&end.id))?.is_none() {
+        let record = format!("height of block {}", end.id);
+        return Err(StoreError::damaged(closed.file.name(), record, "missing; was a truncated dump loaded?"));
+    }
     let parent = match first_header(&next.file)? {
         Some(first) => first.parent,
         None => next.head()?.id,

@@ -6,7 +6,7 @@ use ledger_types::TransactionId;
 use crate::backup::{Encoding, Summary, VerifyOptions, verify, write_held_dump};
 use crate::index::{Id as _, IdPrefix};
 use crate::store::filter::FilterWriter;
-use crate::store::{FileKind, FileName, StoreError, schema};
+use crate::store::{File, FileKind, FileName, StoreError, schema};
 use crate::testing::{batches_at, build, chain_of, commit, digests, options, put};
 use crate::{Ledger, LedgerError, OpenOptions};
 
@@ -238,4 +238,26 @@ fn a_rebuild_closes_receipts_with_their_blocks_and_can_be_resumed() {
     assert_eq!(verified(folder.path()).unwrap().receipts_height, Some(2));
     open(folder.path(), 0).unwrap();
     assert_eq!(contents(), before);
+}
+
+#[test]
+fn an_incomplete_copy_of_a_closed_file_is_refused() {
+    let folder = chain_of(30, SMALL);
+    let path = folder.path().join("block-01.lmdb");
+    let failure = || {
+        let opened = Ledger::open(&OpenOptions { check_bytes: 0, ..options(folder.path()) });
+        opened.and_then(|ledger| Ok(ledger.store_filters(&|| true)?)).unwrap_err().to_string()
+    };
+    for (first_lost, words) in [(schema::CONTENT_PLACE, "index of transactions"), (0x03, "height of block")] {
+        let cut = File::open_existing(&path).unwrap().change(|writer| {
+            while let Some(key) = writer.at_or_after(&[first_lost])?.map(|(key, _)| key.to_vec()) {
+                writer.delete(&key)?;
+            }
+            Ok(())
+        });
+        cut.unwrap();
+        assert!(failure().starts_with(&format!("block-01.lmdb: record {words}")), "{}", failure());
+    }
+    fs::File::options().write(true).open(&path).unwrap().set_len(3 * 4096).unwrap();
+    assert!(failure().starts_with("block-01.lmdb: page"), "{}", failure());
 }

@@ -5,7 +5,7 @@ use std::path::Path;
 use super::{NumberedFile, NumberedStore};
 use crate::durable::{TempFile, unless_missing};
 use crate::store::filter::{FileIds, Fingerprint};
-use crate::store::{File, FileKind, FileOptions, StoreError, Writer, schema};
+use crate::store::{File, FileKind, FileOptions, StoreError, Writer, free_space, schema};
 
 /// A write transaction that also keeps the file's filter up to date.
 pub(crate) struct StoreWriter<'w, 'a> {
@@ -91,6 +91,8 @@ impl NumberedStore {
 
 /// Creates the next file with the records that it inherits. It gets its name only when it is durable.
 fn create_successor(previous: &File, path: &Path) -> Result<File, StoreError> {
+    // LMDB maps its new lock file, which on a full disk would kill the process.
+    free_space::check(previous)?;
     let failed = || StoreError::io(path.display(), "creating");
     let unfinished = TempFile::create(path, 0o600).map_err(failed())?;
     previous.open_alike(unfinished.path())?.change(|writer| {

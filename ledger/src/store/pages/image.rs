@@ -64,7 +64,7 @@ impl<'a> Image<'a> {
     }
 
     /// The number of whole pages.
-    fn pages(&self) -> u64 {
+    pub(super) fn pages(&self) -> u64 {
         self.bytes / self.page_size as u64
     }
 

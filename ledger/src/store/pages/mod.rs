@@ -65,6 +65,17 @@ pub fn check_structure(path: &Path) -> Result<PageCount, StoreError> {
     Pages::of(&name, &file, None)?.walk(&mut |_, _, _| Ok(()))
 }
 
+/// Checks that a file is not truncated: reading a mapped page beyond its end would kill the process.
+pub(super) fn check_length(path: &Path) -> Result<(), StoreError> {
+    let (name, file) = open(path)?;
+    let pages = Pages::of(&name, &file, None)?;
+    // Only the full check can tell whether the pages beyond the end are all free.
+    if pages.snapshot.meta.last_page >= pages.image.pages() {
+        pages.walk(&mut |_, _, _| Ok(()))?;
+    }
+    Ok(())
+}
+
 /// Like [`check_structure`], for all files of these stores.
 pub(crate) fn check_stores(directory: &Path, kinds: &[FileKind]) -> Result<(), StoreError> {
     for kind in kinds {

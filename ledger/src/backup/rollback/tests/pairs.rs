@@ -82,3 +82,19 @@ fn a_file_that_is_closed_again_has_a_new_identity() {
     assert_eq!(before[..2], after[..2]);
     assert_ne!(before[2], after[2]);
 }
+
+#[test]
+fn a_rollback_does_not_write_to_an_archived_file() {
+    let ((folder, ids), archive) = (stopped_with(5, 1), tempfile::tempdir().unwrap());
+    let [link, target] = [&folder, &archive].map(|place| place.path().join("block-03.lmdb"));
+    fs::rename(&link, &target).unwrap();
+    std::os::unix::fs::symlink(&target, &link).unwrap();
+    let before = fs::read(&target).unwrap();
+    let roll = |height: usize| {
+        roll_back(folder.path(), &NETWORK.into(), &Rollback { height: height as u64, block: ids[height] })
+    };
+    assert!(roll(2).unwrap_err().to_string().contains("symbolic link"));
+    check_clean(folder.path(), &NETWORK.into(), 5);
+    roll(1).unwrap();
+    assert!(!link.is_symlink() && fs::read(&target).unwrap() == before);
+}
