@@ -119,6 +119,7 @@ impl Node {
         identity.settle(&home)?;
         let beginning = identity.beginning();
         let Identity { genesis, seat, .. } = identity;
+        raise_limit_of_open_files();
         let ledger = Ledger::open(&OpenOptions {
             map_bytes: settings.own.map_gib << 30,
             file_bytes: (settings.own.file_mib as u64) << 20,
@@ -353,6 +354,14 @@ fn end_soon() {
     if let Err(error) = thread::detach("deadline", end) {
         tracing::error!(%error, "cannot enforce the time limit on stopping");
     }
+}
+
+/// Closed files stay open, and the usual soft limit of 1,024 does not suffice for all pairs.
+fn raise_limit_of_open_files() {
+    use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+    let maximum = getrlimit(Resource::Nofile).maximum;
+    // If this fails, `dgt doctor` reports the low limit.
+    let _ = setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum });
 }
 
 /// The options for a ledger without size limits, with the transaction families of this program.
