@@ -20,6 +20,8 @@ use tests::random::Random;
 const SAMPLE: &str = "sample.txt";
 /// The disk space of a generated transaction.
 const TRANSACTION_BYTES: u64 = 850;
+/// The part of it that is in a receipts file.
+const RECEIPT_BYTES: u64 = 160;
 /// Generation leaves this much of the disk free. The measurements add about a GiB to each chain.
 const SPARE_BYTES: u64 = 4 << 30;
 const READERS: u64 = 8;
@@ -36,6 +38,9 @@ struct Arguments {
     /// Generate the chains without measuring
     #[arg(long)]
     generate: bool,
+    /// A folder on another file system for closed receipts files, if the disk is too small
+    #[arg(long, value_name = "FOLDER")]
+    spill: Option<PathBuf>,
     /// The longest wait for a node to finish checking its files, in seconds
     #[arg(long, default_value_t = 600)]
     settle: u64,
@@ -62,7 +67,8 @@ impl FromStr for Chain {
 
 fn main() -> Result<()> {
     let arguments = Arguments::parse_from(words());
-    let homes = arguments.chains.iter().map(|chain| prepare(&arguments.folder, chain));
+    let homes =
+        arguments.chains.iter().map(|chain| prepare(&arguments.folder, arguments.spill.as_deref(), chain));
     let homes = homes.collect::<Result<Vec<_>>>()?;
     if arguments.generate {
         return Ok(());
@@ -96,7 +102,7 @@ fn report(arguments: &Arguments, runs: &[Vec<Figures>]) {
     }
 }
 
-fn prepare(within: &Path, chain: &Chain) -> Result<Home> {
+fn prepare(within: &Path, spill: Option<&Path>, chain: &Chain) -> Result<Home> {
     let home = Home::within(&folder(), std::path::absolute(within)?.join(&chain.name));
     if home.path().join(SAMPLE).exists() {
         return Ok(home);
@@ -104,16 +110,23 @@ fn prepare(within: &Path, chain: &Chain) -> Result<Home> {
     ensure!(!home.path().exists(), "{} is incomplete; remove it", home.path().display());
     let began = Instant::now();
     std::fs::create_dir_all(within)?;
-    let transactions =
-        chain.transactions.min(free_bytes(within)?.saturating_sub(SPARE_BYTES) / TRANSACTION_BYTES);
+    let mut room = free_bytes(within)?.saturating_sub(SPARE_BYTES);
+    let spill = spill.map(|spill| std::path::absolute(spill.join(&chain.name))).transpose()?;
+    if let Some(spill) = &spill {
+        std::fs::create_dir_all(spill)?;
+        let file_bytes = (chain.transactions * RECEIPT_BYTES / chain.pairs.max(1)).max(1);
+        room += (free_bytes(spill)? / file_bytes).min(chain.pairs.saturating_sub(1)) * file_bytes;
+    }
+    let transactions = chain.transactions.min(room / TRANSACTION_BYTES);
     if transactions < chain.transactions {
         println!("  {}: the disk has room for only {transactions} transactions", chain.name);
     }
-    let sample = generate(&home, transactions / TRANSACTIONS_PER_BLOCK, chain.pairs)?;
+    let sample = generate(&home, transactions / TRANSACTIONS_PER_BLOCK, chain.pairs, spill.as_deref())?;
     std::fs::write(home.path().join("etc/dgt.toml"), "store.file_mib = 0\n")?;
     std::fs::write(home.path().join(SAMPLE), sample.iter().map(|id| format!("{id}\n")).collect::<String>())?;
-    let bytes =
-        std::fs::read_dir(home.data())?.map(|file| Ok(file?.metadata()?.len())).sum::<Result<u64>>()?;
+    let bytes = std::fs::read_dir(home.data())?
+        .map(|file| Ok(file?.path().metadata()?.len()))
+        .sum::<Result<u64>>()?;
     println!(
         "  {}: generated in {:.0?}, {} bytes per transaction",
         chain.name,

@@ -166,7 +166,9 @@ fn a_closed_file_is_dumped_and_moved_under_load() {
 #[test]
 fn a_generated_chain_is_valid_and_a_node_continues_it() {
     let home = Home::new();
-    let sample = long_chain::generate(&home, 3, 3).unwrap();
+    let spill = tempfile::tempdir().unwrap();
+    let sample = long_chain::generate(&home, 3, 3, Some(spill.path())).unwrap();
+    assert!(home.file(lmdb::RECEIPTS).is_symlink());
     assert_eq!(pairs::count(&home), 3);
     assert_says(&on_folder(&home, "verify").ok(), "executed again yes");
     let node = home.start();
@@ -178,4 +180,14 @@ fn a_generated_chain_is_valid_and_a_node_continues_it() {
     let block = Reader::of_stopped(&home.data(), network_id).unwrap().block(4).unwrap().unwrap();
     assert_eq!(block.batches().cloned().flat_map(Batch::verify).count(), 10, "all signatures are valid");
     on_folder(&home, "verify --quick").ok();
+}
+
+#[test]
+fn the_doctor_warns_before_the_numbers_run_out() {
+    let home = Home::new();
+    home.start().stop();
+    for (number, warns) in [(225, false), (226, true)] {
+        std::fs::copy(home.file(BLOCK), home.file(&format!("block-{number}.lmdb"))).unwrap();
+        assert_eq!(on_folder(&home, "doctor").stdout.contains("of at most 256 pairs"), warns, "{number}");
+    }
 }

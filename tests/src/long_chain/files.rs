@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Result;
 use ledger::state::tree;
 use ledger::state_file::{self, StateView};
-use ledger::store::{Durability, File, FileKind, FileName, StoreError, Writer};
+use ledger::store::{Durability, File, FileKind, FileName, StoreError, Writer, free_bytes};
 use ledger_types::{Block, BlockHeader};
 
 use super::contents::{BatchIds, Changes, Contents};
@@ -49,7 +49,9 @@ impl ChainFiles {
             content_hashes: Table::default(),
         };
         // Their index records would be in the way of appending blocks.
-        files.block.change(|writer| writer.clear())?;
+        let mut writer = files.block.write()?;
+        writer.clear()?;
+        writer.commit()?;
         for block in blocks {
             files.head = block.header.clone();
             files.append_block(&block.encode(), &block.batches().map(BatchIds::of).collect::<Vec<_>>())?;
@@ -97,8 +99,18 @@ impl ChainFiles {
         self.block.change(|writer| append(writer, BLOCK_TAG, &height.to_be_bytes(), &[&id.0, body].concat()))
     }
 
-    pub(super) fn begin_next_pair(&mut self) -> Result<(), StoreError> {
+    /// Moves the closed receipts file to `spill` if it fits there.
+    pub(super) fn begin_next_pair(&mut self, spill: Option<&Path>) -> Result<()> {
         self.complete_pair(CLOSED_FORMAT)?;
+        let closed = self.receipts.path();
+        if let Some(spill) = spill
+            && free_bytes(spill)? > closed.metadata()?.len()
+        {
+            let target = spill.join(self.receipts.name());
+            std::fs::copy(closed, &target)?;
+            std::fs::remove_file(closed)?;
+            std::os::unix::fs::symlink(target, closed)?;
+        }
         self.number += 1;
         self.block = open(&self.directory, FileKind::Block, self.number)?;
         self.receipts = open(&self.directory, FileKind::Receipts, self.number)?;

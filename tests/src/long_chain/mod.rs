@@ -8,6 +8,7 @@ mod files;
 mod signer;
 
 use std::collections::BTreeMap;
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::mpsc::sync_channel;
 
@@ -27,8 +28,8 @@ use crate::node::Home;
 pub use contents::{BATCH_SIZE, TRANSACTIONS_PER_BLOCK};
 
 /// Creates a single-node network with `blocks` generated blocks in `pairs` pairs of equal size. Returns the id of one
-/// transaction of each batch.
-pub fn generate(home: &Home, blocks: u64, pairs: u64) -> Result<Vec<TransactionId>> {
+/// transaction of each batch. Closed receipts files go to the absolute path `spill` while it has room.
+pub fn generate(home: &Home, blocks: u64, pairs: u64, spill: Option<&Path>) -> Result<Vec<TransactionId>> {
     ensure!((1..=blocks.min(256)).contains(&pairs), "{blocks} blocks cannot fill {pairs} pairs");
     let node = home.start();
     node.client().commit(&sign_batch(&key(Curve::Ed25519, "alice"), &[set(NAME, 0)]));
@@ -42,7 +43,7 @@ pub fn generate(home: &Home, blocks: u64, pairs: u64) -> Result<Vec<TransactionI
 
     let maker = BlockMaker::new(&changes, blocks);
     let files = ChainFiles::open(&home.data(), &first_blocks, changes)?;
-    let (head, sample) = write_blocks(files, &maker, blocks, pairs)?;
+    let (head, sample) = write_blocks(files, &maker, blocks, pairs, spill)?;
 
     let ledger = open(home)?;
     // Without this floor, the vote store would look like an older copy.
@@ -58,6 +59,7 @@ fn write_blocks(
     maker: &BlockMaker,
     blocks: u64,
     pairs: u64,
+    spill: Option<&Path>,
 ) -> Result<(BlockHeader, Vec<TransactionId>)> {
     let threads = std::thread::available_parallelism()?.get();
     std::thread::scope(|scope| {
@@ -72,7 +74,7 @@ fn write_blocks(
         let mut sample = Vec::new();
         for (number, queue) in (0..blocks).zip(queues.iter().cycle()) {
             if number * pairs / blocks > number.saturating_sub(1) * pairs / blocks {
-                files.begin_next_pair()?;
+                files.begin_next_pair(spill)?;
             }
             let contents = queue.recv()?;
             sample.extend(contents.batches.iter().map(|batch| batch.transactions[0].0));
