@@ -7,7 +7,7 @@
 use std::iter::Peekable;
 use std::ops::RangeInclusive;
 
-use api::{ContainerError, JsonPage, PageBounds, StateAtHeight};
+use api::{ContainerError, JsonPage, PageBounds};
 use bytes::Bytes;
 use ledger::reader::ReadError;
 use ledger_types::Address;
@@ -15,7 +15,7 @@ use txfamilies::container::{Definition, StoredRow, Value};
 
 use super::json;
 use super::page::{EXAMINED_VALUES, PageBuilder};
-use super::scan::{ALL_ADDRESSES, ScannedValue, ascending, damaged, descending};
+use super::scan::{ALL_ADDRESSES, ScannedState, ScannedValue, ascending, damaged, descending};
 
 pub(super) struct RowRange<'a> {
     pub(super) definition: &'a Definition,
@@ -29,7 +29,7 @@ pub(super) struct RowRange<'a> {
 impl RowRange<'_> {
     pub(super) fn page(
         &self,
-        state: StateAtHeight<'_>,
+        state: ScannedState<'_>,
         bounds: PageBounds<'_>,
     ) -> Result<JsonPage, ContainerError> {
         let (prefix, addresses) = (self.definition.rows_prefix(), self.addresses());

@@ -10,7 +10,7 @@ use super::claim::{RowLookup, find_definition, find_row, row_claim};
 use super::json;
 use super::page::{EXAMINED_VALUES, PageBuilder};
 use super::range::RowRange;
-use super::scan::slots;
+use super::scan::{ScannedState, slots};
 
 pub(crate) struct ContainerRecords;
 
@@ -19,7 +19,8 @@ impl ContainerSource for ContainerRecords {
         let start =
             bounds.start.map(json::parse_name).transpose().map_err(|_| ContainerError::InvalidStart)?;
         let mut page = PageBuilder::new(bounds);
-        for (examined, slot) in slots(state, start.map_or(Address::ZERO, |name| name.address())).enumerate() {
+        let slots = slots(ScannedState::Pinned(state), start.map_or(Address::ZERO, |name| name.address()));
+        for (examined, slot) in slots.enumerate() {
             let slot = slot?;
             let ends_page = match &slot {
                 _ if examined == EXAMINED_VALUES => true,
@@ -57,7 +58,8 @@ impl ContainerSource for ContainerRecords {
             RowSelection::Range { from, to, reverse } => {
                 let parse = |text| json::parse_value(&schema.columns()[schema.key()[0]], text);
                 let (from, to) = (from.map(parse).transpose()?, to.map(parse).transpose()?);
-                RowRange { definition, block_time_ms, from, to, reverse }.page(state, bounds)
+                RowRange { definition, block_time_ms, from, to, reverse }
+                    .page(ScannedState::Pinned(state), bounds)
             }
         }
     }

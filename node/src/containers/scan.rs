@@ -5,6 +5,7 @@ use std::ops::RangeInclusive;
 
 use api::StateAtHeight;
 use bytes::Bytes;
+use ledger::Reader;
 use ledger::reader::{ReadError, StateQuery};
 use ledger_types::{Address, AddressPrefix};
 use txfamilies::container::{DefinitionSlot, NAMESPACE, next_definition_address};
@@ -13,9 +14,25 @@ pub(super) const ALL_ADDRESSES: RangeInclusive<Address> = Address::ZERO..=Addres
 
 pub(super) type ScannedValue = Result<(Address, Bytes), ReadError>;
 
+#[derive(Clone, Copy)]
+pub(super) enum ScannedState<'a> {
+    Pinned(StateAtHeight<'a>),
+    /// Each value is read at the head, so a slow scan does not fail when old states are pruned.
+    Newest(&'a Reader),
+}
+
+impl<'a> ScannedState<'a> {
+    pub(super) fn current(self) -> StateAtHeight<'a> {
+        match self {
+            Self::Pinned(state) => state,
+            Self::Newest(reader) => StateAtHeight { reader, height: reader.head().height },
+        }
+    }
+}
+
 /// The definitions from an address on, including those of dropped containers. No rows are read.
 pub(super) fn slots(
-    state: StateAtHeight<'_>,
+    state: ScannedState<'_>,
     start: Address,
 ) -> impl Iterator<Item = Result<DefinitionSlot, ReadError>> {
     let namespace = NAMESPACE.parse().expect("invariant: a namespace is a prefix");
@@ -25,7 +42,7 @@ pub(super) fn slots(
 
 /// The values that are both under a prefix and in a range.
 pub(super) fn ascending(
-    state: StateAtHeight<'_>,
+    state: ScannedState<'_>,
     prefix: AddressPrefix,
     range: RangeInclusive<Address>,
 ) -> impl Iterator<Item = ScannedValue> {
@@ -36,7 +53,7 @@ pub(super) fn ascending(
 /// Like [`ascending`], in reverse. It finds the lowest value first and stops there, because a seek below it would have
 /// to skip every row that was ever swept from a time series.
 pub(super) fn descending(
-    state: StateAtHeight<'_>,
+    state: ScannedState<'_>,
     prefix: AddressPrefix,
     range: RangeInclusive<Address>,
 ) -> Result<impl Iterator<Item = ScannedValue>, ReadError> {
@@ -49,16 +66,16 @@ pub(super) fn descending(
 
 /// Seeks one value at a time. `step` says where to continue after each. Ends after an error.
 fn walk(
-    state: StateAtHeight<'_>,
+    state: ScannedState<'_>,
     prefix: AddressPrefix,
     mut start: Option<Address>,
     reverse: bool,
     step: impl Fn(&Address) -> Option<Address>,
 ) -> impl Iterator<Item = ScannedValue> {
     from_fn(move || {
-        let query =
-            StateQuery { prefix, height: state.height, start: Some(start.take()?), reverse, limit: 1 };
-        let found = state.reader.state_range(&query).map(|mut values| values.pop()).transpose()?;
+        let StateAtHeight { reader, height } = state.current();
+        let query = StateQuery { prefix, height, start: Some(start.take()?), reverse, limit: 1 };
+        let found = reader.state_range(&query).map(|mut values| values.pop()).transpose()?;
         Some(found.inspect(|(address, _)| start = step(address)))
     })
 }

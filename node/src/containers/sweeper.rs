@@ -5,7 +5,7 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail};
-use api::{ApiState, StateAtHeight};
+use api::ApiState;
 use ledger::permissions::HeadPermissions;
 use ledger_types::signature::Curve;
 use ledger_types::{Address, Batch, PrivateKey};
@@ -16,7 +16,7 @@ use txfamilies::container::limits::ROWS_PER_TRANSACTION;
 use txfamilies::container::{DefinitionSlot, Identifier, Payload, RowSuffix, Value, Verb};
 use txfamilies::sign_batch;
 
-use super::scan::{ALL_ADDRESSES, ascending, slots};
+use super::scan::{ALL_ADDRESSES, ScannedState, ascending, slots};
 use super::sweepable::sweepable;
 use crate::clock::wall_ms;
 use crate::home::Home;
@@ -93,12 +93,11 @@ impl SweepWorker {
 
     fn round(&mut self) -> Result<()> {
         self.advance_block_time()?;
-        let reader = self.node.reader.clone();
-        let state = StateAtHeight { reader: &reader, height: reader.head().height };
-        let time_ms = state.block_time_ms()?;
+        let state = ScannedState::Newest(&self.node.reader);
+        let time_ms = state.current().block_time_ms()?;
         for slot in slots(state, Address::ZERO) {
             let slot = slot?;
-            self.sweep(slot.name(), self.due(state, &slot, time_ms))?;
+            self.sweep(slot.name(), self.due(&slot, time_ms))?;
             self.swept.insert(slot.name().clone(), SweepMark::of(&slot, time_ms));
         }
         Ok(())
@@ -107,26 +106,22 @@ impl SweepWorker {
     /// Rows expire by block time, which stands still on an idle network. If rows are due by the clock, an empty sweep
     /// makes a block. Naming those rows would get the batch rejected whenever this node's clock is ahead.
     fn advance_block_time(&self) -> Result<()> {
-        let state = StateAtHeight { reader: &self.node.reader, height: self.node.reader.head().height };
+        let state = ScannedState::Newest(&self.node.reader);
         let now_ms = wall_ms();
-        if Duration::from_millis(now_ms.saturating_sub(state.block_time_ms()?)) < INTERVAL / 2 {
+        if Duration::from_millis(now_ms.saturating_sub(state.current().block_time_ms()?)) < INTERVAL / 2 {
             return Ok(());
         }
         for slot in slots(state, Address::ZERO) {
             let slot = slot?;
-            if self.due(state, &slot, now_ms).next().transpose()?.is_some() {
+            if self.due(&slot, now_ms).next().transpose()?.is_some() {
                 return self.commit(slot.name(), Vec::new());
             }
         }
         Ok(())
     }
 
-    fn due(
-        &self,
-        state: StateAtHeight<'_>,
-        slot: &DefinitionSlot,
-        time_ms: u64,
-    ) -> impl Iterator<Item = Result<Address>> {
+    fn due(&self, slot: &DefinitionSlot, time_ms: u64) -> impl Iterator<Item = Result<Address>> {
+        let state = ScannedState::Newest(&self.node.reader);
         sweepable(slot, time_ms, move |prefix| {
             let values = self
                 .unswept(slot, time_ms)
