@@ -10,7 +10,7 @@ import { fill, period } from '../words/format.js';
 
 // These keep the page small, although a container can have 1,000 columns.
 const SHOWN_ROWS = 25;
-const SHOWN_COLUMNS = 20;
+const SHOWN_COLUMNS = 16;
 const NUMERIC = ['BYTE', 'SHORT', 'INTEGER', 'LONG', 'FLOAT', 'DOUBLE'];
 
 /** @type {(it: Rest.Container) => string} */

@@ -75,11 +75,11 @@ fn check_hostile_text(browser: &mut Browser, lone: &Lone) {
         &name,
         [
             create(columns.map(|it| (it, ColumnType::String)), None),
-            Verb::Put(others.chain([row.into()]).collect()),
+            Verb::Put(std::iter::once(row.into()).chain(others).collect()),
         ],
     );
     browser.search(&name.to_lowercase()).see(&format!(r"{MARKUP}\u{{202e}}\u{{1b}}"));
-    browser.see("The first 20 of 1,000 columns");
+    browser.see("The first 16 of 1,000 columns");
     assert!(browser.count("*") <= 1_500);
     browser.screenshots("container-hostile");
     browser.eval("[...document.querySelectorAll('button')].findLast(it => it.textContent === 'CSV').click()");
