@@ -1,0 +1,44 @@
+//! Files in, values or errors out.
+#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
+
+mod griddb;
+mod layout;
+mod values;
+
+use std::io::Cursor;
+
+use import::{CsvOptions, CsvTable, ImportError, SourceRow};
+use txfamilies::container::{Column, ColumnType, TableSchema};
+
+/// The key `id`, and `the_value` of this type.
+fn schema(kind: ColumnType) -> TableSchema {
+    let columns = [("id", ColumnType::Long), ("the_value", kind)]
+        .map(|(name, kind)| Column::new(name.parse().unwrap(), kind));
+    TableSchema::new(columns.into(), &["id".parse().unwrap()]).unwrap()
+}
+
+/// The values separated by `|`, or the error.
+fn describe(schema: &TableSchema, row: SourceRow) -> String {
+    match row.values {
+        Ok(values) => {
+            let texts =
+                schema.columns().iter().zip(&values).map(|(column, value)| column.kind.to_text(value));
+            texts.map(|text| text.unwrap_or("NULL".to_owned())).collect::<Vec<_>>().join("|")
+        }
+        Err(error) => error.at(format_args!("line {}", row.line)),
+    }
+}
+
+/// A line for each row, or the error of the whole file.
+fn read(kind: ColumnType, file: impl AsRef<[u8]>, options: &CsvOptions) -> String {
+    let (schema, mut file) = (schema(kind), Cursor::new(file));
+    let lines = CsvTable::survey(&mut file, &schema, options).and_then(|table| {
+        table.rows(&mut file)?.map(|row| Ok(describe(&schema, row?))).collect::<Result<Vec<_>, ImportError>>()
+    });
+    lines.map_or_else(|error| error.to_string(), |lines| lines.join("\n"))
+}
+
+#[track_caller]
+fn assert_says(text: &str, words: &str) {
+    assert!(text.contains(words), "{words:?} is missing in {text:?}");
+}

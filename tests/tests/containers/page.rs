@@ -1,0 +1,42 @@
+//! Runs docs/containers.md: each `sh` block is a script, and a `text` block is the end of its output.
+
+use tests::{packages, workspace};
+
+use crate::common::{User, assert_says, four_nodes};
+
+const ANY_NODE: &str = "http://127.0.0.1:8111";
+
+#[test]
+fn every_recipe_prints_what_the_page_says() {
+    packages::require("rsync", "rsync");
+    let page = std::fs::read_to_string(workspace::root().join("docs/containers.md")).unwrap();
+    let mut blocks = page.split("```").skip(1).step_by(2).map(|block| block.split_once('\n').unwrap());
+    // The harness creates the same network on free ports, and stops it whatever happens.
+    assert_eq!(
+        blocks.next().unwrap().1,
+        "dgt testnet create --clusters 1 --nodes 4 --out net\ndgt testnet up net\n"
+    );
+    let mut network = four_nodes();
+    let user = User::of(&network, 0);
+    user.save_griddb_export();
+    let (mut script, mut outputs) = ("", Vec::<String>::new());
+    for (language, block) in blocks {
+        if language == "text" {
+            assert!(outputs.iter().all(|output| output.ends_with(block)), "{script}printed {outputs:#?}");
+            continue;
+        }
+        script = block;
+        network.wait_same_head();
+        let nodes = if script.contains(ANY_NODE) { 0..4 } else { 0..1 };
+        outputs =
+            nodes.map(|node| user.run(&script.replace(ANY_NODE, network.client(node).url())).ok()).collect();
+    }
+
+    assert_says(&outputs[0], ": OK");
+    user.run("echo forged | tee -a blobs/*").ok();
+    assert_says(&user.run(script).failed(1), "did NOT match");
+
+    network.stop_all();
+    assert_says(&user.run("dgt verify-proof row.json --network net/network.toml").ok(), "20.5");
+    user.run(r"sed 's/20\.5/30.5/' row.json | dgt verify-proof --network net/network.toml").failed(1);
+}
