@@ -28,6 +28,7 @@ use prost::Message as _;
 use txfamilies::{MemoryContext, UnsignedTransaction, bgt, intkey, registry, settings, sign_batch};
 
 pub(super) use super::container::{valid_payloads as container_payload, valid_values as container_state};
+pub(super) use super::imports::{valid_csv_files as csv_file, valid_griddb_properties as griddb_properties};
 pub(super) use super::topology::{valid_changes as topology_change, valid_payloads as topology_payload};
 use crate::load::{inc, key, set};
 
