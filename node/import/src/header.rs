@@ -29,7 +29,7 @@ pub(crate) struct CsvHeader {
     pub(crate) record: Option<CsvRecord>,
     /// Ends with the last heading that is not empty.
     pub(crate) uses: Vec<CellUse>,
-    /// Whether there are spaces around the headings, and so presumably around all cells.
+    /// Whether a space follows each separator in the header, and so presumably in all lines.
     pub(crate) is_padded: bool,
 }
 
@@ -50,13 +50,19 @@ impl CsvHeader {
             let uses = record.cells.iter().map(|cell| use_of(&cell.text, schema, options));
             uses.filter(|it| matches!(it, Some(CellUse::Column(_)))).count()
         };
-        let (dialect, record) = best_record(file, encoding, known)?;
+        // Nothing below a line that has only names of columns can be a better header.
+        let score = |record: &CsvRecord| match known(record) {
+            count @ 2.. if count == record.cells.len() => usize::MAX,
+            count => count,
+        };
+        let (dialect, record) = best_record(file, encoding, score)?;
         if known(&record) == 0 {
             let flags = "add --map HEADING=COLUMN, or --columns if the file has no header";
             return Err(format!("found no header with any of the columns {}; {flags}", names(schema)).into());
         }
         let uses = uses(record.cells.iter().map(|cell| &cell.text), schema, options)?;
-        let is_padded = record.cells.iter().any(|cell| cell.text.trim() != cell.text);
+        let is_padded =
+            uses.len() > 1 && record.cells[1..uses.len()].iter().all(|cell| cell.text.starts_with(' '));
         Ok(Self { dialect, record: Some(record), uses, is_padded })
     }
 

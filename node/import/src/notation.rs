@@ -53,11 +53,31 @@ impl Notation {
                 ms.map(Value::Integer).map_err(|problem| format!("{} {problem}", quoted(text)))
             }
             _ => match options.decimal.unwrap_or(self.decimal()).normalize(text) {
-                Some(number) => kind.parse(&number),
+                Some(number) => parse_number(kind, &number),
                 None => Err(format!("{} is not a valid {kind}", quoted(text))),
             },
         }
     }
+}
+
+/// Fractions are rounded to the nearest float, but never to zero, and whole numbers must keep their digits.
+fn parse_number(kind: ColumnType, number: &str) -> Result<Value, String> {
+    let value = kind.parse(number)?;
+    let (float, shortest): (f64, &dyn ToString) = match &value {
+        Value::Float(float) => (f64::from(*float), float),
+        Value::Double(double) => (*double, double),
+        _ => return Ok(value),
+    };
+    let digits = number.trim_start_matches(['-', '0', '.']);
+    let is_kept = match float == 0.0 {
+        true => !digits.starts_with(|it: char| it.is_ascii_digit()),
+        false => {
+            number.contains(['.', 'e', 'E'])
+                || shortest.to_string().trim_start_matches('-') == digits
+                || format!("{:.0}", float.abs()) == digits
+        }
+    };
+    if is_kept { Ok(value) } else { Err(format!("{} would lose digits as a {kind}", quoted(number))) }
 }
 
 /// What the cells of a column reveal about its notation. Each field describes the first cell of its kind.
@@ -73,8 +93,8 @@ impl Clues {
         &mut self,
         kind: ColumnType,
         text: &str,
-        line: u64,
-        separator: u8,
+        place: impl std::fmt::Display,
+        point_is_decimal: bool,
         options: &CsvOptions,
     ) {
         let clue = match kind {
@@ -85,13 +105,14 @@ impl Clues {
             }
             _ if options.decimal.is_some() => None,
             _ => match Notation::BOTH.map(|it| it.decimal().normalize(text)) {
-                // Where commas separate the cells, 1.234 has a decimal point.
-                [Some(_), _] if separator == b',' && text.contains('.') => Some(&mut self.only_american),
+                // A bad cell must not decide how the good ones are read.
+                readings if readings.iter().flatten().all(|number| kind.parse(number).is_err()) => None,
+                [Some(_), _] if point_is_decimal && text.contains('.') => Some(&mut self.only_american),
                 readings => self.classify(readings),
             },
         };
         if let Some(clue) = clue {
-            clue.get_or_insert_with(|| format!("{} in line {line}", quoted(text)));
+            clue.get_or_insert_with(|| format!("{} in {place}", quoted(text)));
         }
     }
 

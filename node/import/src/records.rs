@@ -42,7 +42,7 @@ pub(crate) struct CsvRecord {
     pub(crate) flaw: Option<String>,
 }
 
-/// Yields the records that have any content. Lines end with LF, CR LF or CR.
+/// Skips empty lines. Lines end with LF, CR LF or CR.
 pub(crate) struct CsvRecords<'a> {
     bytes: Bytes<BufReader<Box<dyn Read + 'a>>>,
     dialect: Dialect,
@@ -81,7 +81,7 @@ impl Iterator for CsvRecords<'_> {
     fn next(&mut self) -> Option<Self::Item> {
         loop {
             match self.read() {
-                Ok(Some(record)) if record.cells.iter().all(CsvCell::is_null) => {}
+                Ok(Some(record)) if record.text.is_empty() => {}
                 other => return other.transpose(),
             }
         }

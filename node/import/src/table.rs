@@ -2,13 +2,13 @@
 
 use std::io::{Read, Seek};
 
-use txfamilies::container::{Column, Row, RowError, TableSchema, Value};
+use txfamilies::container::{Column, ColumnType, Row, RowError, TableSchema, Value};
 
 use crate::encoding::TextEncoding;
 use crate::header::{CellUse, CsvHeader};
 use crate::notation::{Clues, Notation};
 use crate::options::CsvOptions;
-use crate::records::CsvRecord;
+use crate::records::{CsvCell, CsvRecord};
 use crate::source::{ImportError, SourceRow, quoted};
 
 /// How a CSV file maps to the columns of a container.
@@ -20,6 +20,8 @@ pub struct CsvTable<'a> {
     notations: Vec<Notation>,
     /// The start of every row: the constants, and otherwise NULL.
     template: Row,
+    /// Where the first record with a line break begins. Two stray quotes also make such a record.
+    first_multiline: Option<u64>,
 }
 
 impl<'a> CsvTable<'a> {
@@ -31,11 +33,11 @@ impl<'a> CsvTable<'a> {
     ) -> Result<Self, ImportError> {
         let header = CsvHeader::find(file, schema, options)?;
         let template = template(schema, &header, options)?;
-        let table = Self { schema, options, header, notations: Vec::new(), template };
+        let table = Self { schema, options, header, notations: Vec::new(), template, first_multiline: None };
         if let Some(Column { name, .. }) = table.missing_columns().find(|column| column.not_null) {
             return Err(format!("the file has no column {name}; add --set {name}=VALUE").into());
         }
-        Ok(Self { notations: table.detect_notations(file)?, ..table })
+        table.survey_records(file)
     }
 
     pub fn header_text(&self) -> Option<&str> {
@@ -53,7 +55,9 @@ impl<'a> CsvTable<'a> {
         let missing = self
             .missing_columns()
             .map(|it| format!("the file has no column {}, so it will be NULL", it.name));
-        encoding.into_iter().chain(title).chain(missing).collect()
+        let multiline =
+            self.first_multiline.map(|line| format!("a quoted cell in line {line} spans several lines"));
+        encoding.into_iter().chain(title).chain(multiline).chain(missing).collect()
     }
 
     /// Reads the surveyed file from its start.
@@ -69,12 +73,15 @@ impl<'a> CsvTable<'a> {
         Ok(self.records(file)?.map(move |record| record.map(row)))
     }
 
-    /// Skips lines of spaces, except where spaces could be the only cell.
+    /// Skips empty rows, and lines of spaces unless these could be the only cell.
     fn records(
         &self,
         file: &mut (impl Read + Seek),
     ) -> Result<impl Iterator<Item = Result<CsvRecord, ImportError>>, ImportError> {
-        let is_blank = |record: &CsvRecord| self.header.uses.len() > 1 && record.text.trim().is_empty();
+        let is_blank = |record: &CsvRecord| {
+            record.cells.iter().all(CsvCell::is_null)
+                || (self.header.uses.len() > 1 && record.text.trim().is_empty())
+        };
         Ok(self.header.records(file)?.filter(move |record| !record.as_ref().is_ok_and(is_blank)))
     }
 
@@ -88,13 +95,22 @@ impl<'a> CsvTable<'a> {
             .filter_map(move |(at, column)| is_missing(at).then_some(column))
     }
 
-    fn detect_notations(&self, file: &mut (impl Read + Seek)) -> Result<Vec<Notation>, ImportError> {
-        let (columns, separator) = (self.schema.columns(), self.header.dialect.separator);
+    fn survey_records(self, file: &mut (impl Read + Seek)) -> Result<Self, ImportError> {
+        let mut first_multiline = None;
+        let columns = self.schema.columns();
+        let point_is_decimal = self.header.dialect.separator == b',' && self.header.uses.len() > 1;
         let mut clues = vec![Clues::default(); columns.len()];
         for record in self.records(file)? {
             let record = record?;
+            first_multiline = first_multiline.or(record.text.contains(['\r', '\n']).then_some(record.line));
             for (at, text) in self.cells(&record).unwrap_or_default() {
-                clues[at].add(columns[at].kind, text.trim(), record.line, separator, self.options);
+                clues[at].add(
+                    columns[at].kind,
+                    text.trim(),
+                    format_args!("line {}", record.line),
+                    point_is_decimal,
+                    self.options,
+                );
             }
         }
         let conclude = |(clues, column): (Clues, &Column)| {
@@ -102,7 +118,8 @@ impl<'a> CsvTable<'a> {
                 .conclude(column.kind)
                 .map_err(|question| format!("column {}: {question}", column.name).into())
         };
-        clues.into_iter().zip(columns).map(conclude).collect()
+        let notations = clues.into_iter().zip(columns).map(conclude).collect::<Result<_, ImportError>>()?;
+        Ok(Self { notations, first_multiline, ..self })
     }
 
     /// The cells that are not NULL, each with the position of its column.
@@ -111,6 +128,9 @@ impl<'a> CsvTable<'a> {
         if let Some(flaw) = &record.flaw {
             return Err(flaw.clone());
         }
+        if uses.len() > 1 && self.header_text() == Some(&record.text) {
+            return Err("the header is repeated".to_owned());
+        }
         if record.cells.len() < uses.len() {
             return Err(format!("expected {} cells, found {}", uses.len(), record.cells.len()));
         }
@@ -118,7 +138,7 @@ impl<'a> CsvTable<'a> {
         for (index, cell) in record.cells.iter().enumerate() {
             let text = if self.header.is_padded && !cell.is_quoted { cell.text.trim() } else { &cell.text };
             let is_null =
-                (text.is_empty() && !cell.is_quoted) || self.options.nulls.iter().any(|it| it == text);
+                (text.is_empty() && !cell.is_quoted) || self.is_null_marker(index, cell.is_quoted, text);
             match uses.get(index).unwrap_or(&CellUse::Unnamed) {
                 CellUse::Column(position) if !is_null => cells.push((*position, text)),
                 CellUse::Unnamed if !text.trim().is_empty() => {
@@ -134,6 +154,12 @@ impl<'a> CsvTable<'a> {
             }
             _ => Ok(cells),
         }
+    }
+
+    /// Quotes protect a STRING such as `"NA"`.
+    fn is_null_marker(&self, index: usize, is_quoted: bool, text: &str) -> bool {
+        let is_string = matches!(self.header.uses.get(index), Some(CellUse::Column(at)) if self.schema.columns()[*at].kind == ColumnType::String);
+        !(is_quoted && is_string) && self.options.nulls.iter().any(|marker| marker == text)
     }
 
     fn values(&self, record: &CsvRecord) -> Result<Row, RowError> {
@@ -155,8 +181,15 @@ fn template(schema: &TableSchema, header: &CsvHeader, options: &CsvOptions) -> R
         if header.uses.contains(&CellUse::Column(at)) {
             return Err(format!("--set: the file has the column {name}; add --ignore {name} to override it"));
         }
-        row[at] =
-            schema.columns()[at].kind.parse(text).map_err(|reason| format!("--set {name}: {reason}"))?;
+        row[at] = constant(schema.columns()[at].kind, text, options)
+            .map_err(|reason| format!("--set {name}: {reason}"))?;
     }
     Ok(row)
+}
+
+/// Reads a value like a column of one cell.
+fn constant(kind: ColumnType, text: &str, options: &CsvOptions) -> Result<Value, String> {
+    let mut clues = Clues::default();
+    clues.add(kind, text.trim(), "the command", true, options);
+    clues.conclude(kind)?.parse(kind, text, options)
 }

@@ -53,6 +53,12 @@ fn a_griddb_export_is_imported_as_it_is() {
     assert_eq!(user.container("export t001"), expected);
     assert_says(&user.container("show t001"), "Level DOUBLE, indexed");
     assert_eq!(user.container("import ~/public.t001_properties.json"), "t001: 0 rows written, 2 unchanged\n");
+
+    user.run("sed '/rowKeySet/d; s/TIME_SERIES/COLLECTION/' *.json > keyless && mv keyless keyless.json")
+        .ok();
+    user.container("import keyless keyless.json");
+    user.save("public.t001_0_5.blob", "other");
+    user.refused("import keyless keyless.json", "holds another export without a key");
 }
 
 #[test]
@@ -65,12 +71,13 @@ fn nothing_is_sent_before_the_last_line_is_checked() {
         "import t t.csv",
         "t.csv: line 1503: line 3 has the same key and other values\nt.csv: line 1504, n: \"abc\"",
     );
-    user.refused("import t t.csv --rejects t.csv", "File exists");
+    user.refused("import t t.csv --rejects t.csv", "exists with other content");
     assert_eq!(node.client().head(), head);
     assert_eq!(
         user.container("import t t.csv --rejects bad.csv"),
         "t: 1500 rows written, 1 repeated in the file, 2 bad\n"
     );
+    assert_says(&user.container("import t t.csv --rejects bad.csv"), "1500 unchanged");
     assert_eq!(user.run("cat bad.csv").ok(), "id,n\n2,2\n0,abc\n");
 
     user.refused(r"import t <(printf 'id,n\n-1,1\n900,2')", "line 3 would change a row");

@@ -6,3 +6,4 @@ mod expiry;
 mod files;
 mod kills;
 mod page;
+mod rows;

@@ -43,15 +43,14 @@ impl GridDbTable {
         let schema = properties.schema(&mut notes)?;
         let options = TableOptions { keep_ms: properties.keep_ms(&mut notes)?, ..TableOptions::default() };
         options.check(&schema)?;
-        Ok(Self {
-            name: properties.name(),
-            schema,
-            options,
-            notes,
-            files: properties.files()?,
-            properties,
-            export,
-        })
+        let files = properties.files()?;
+        notes.extend(files.is_empty().then(|| "the export names no file with rows".to_owned()));
+        Ok(Self { name: properties.name(), schema, options, notes, files, properties, export })
+    }
+
+    /// Whether the key is only the position of a row in this export.
+    pub fn numbers_rows(&self) -> bool {
+        self.schema.columns().len() > self.properties.types().len()
     }
 
     /// Passes each row to `visit`, with the name of its file in `folder`.
@@ -103,7 +102,7 @@ impl GridDbTable {
 
     /// The first value of a row may begin with `#`, too.
     fn is_comment(&self, record: &CsvRecord) -> bool {
-        record.cells[0].text.starts_with('#') && !self.has_width_of_row(record)
+        matches!(&record.cells[..], [only] if only.text.starts_with('#')) && !self.has_width_of_row(record)
     }
 
     fn has_width_of_row(&self, record: &CsvRecord) -> bool {

@@ -27,8 +27,7 @@ fn rows(folder: &Path, properties: &Value) -> Result<Vec<String>, ImportError> {
 #[test]
 fn containers_share_a_file_and_rows_may_look_like_headers() {
     let folder = tempfile::tempdir().unwrap();
-    let csv =
-        "$,public.signs\n#a comment\n#,hash\n$,dollar\n%,@STRING:long\n$,plant.signs\nx,@STRING_ARRAY:list\n";
+    let csv = "$,public.signs\n#a comment\n#,hash\n$,dollar\n%,@STRING:long\n$,plant.signs\nx,@STRING_ARRAY:list\n,\n";
     for (name, text) in [("all.csv", csv), ("long", "per\r\ncent"), ("list", "\"a,b\",\"c\"\n")] {
         write(folder.path().join(name), text).unwrap();
     }
@@ -36,7 +35,13 @@ fn containers_share_a_file_and_rows_may_look_like_headers() {
     (keyless["database"], keyless["rowKeyAssigned"]) = ("plant".into(), false.into());
     assert_eq!(
         rows(folder.path(), &json!([collection("signs", "string"), keyless])).unwrap(),
-        ["signs #|hash", "signs $|dollar", "signs %|per\r\ncent", r#"plant.signs x|["a,b","c"]|1"#]
+        [
+            "signs #|hash",
+            "signs $|dollar",
+            "signs %|per\r\ncent",
+            r#"plant.signs x|["a,b","c"]|1"#,
+            "plant.signs NULL|NULL|2"
+        ]
     );
     assert_says(&rows(folder.path(), &collection("sign", "string")).unwrap_err().to_string(), "no line with");
 }

@@ -48,6 +48,8 @@ fn errors_name_their_cause() {
         (b"PK\x03\x04", "save the sheet as CSV"),
         (b"1,a\n", "--columns"),
         (b"id,\x1b[2J\n", r#"the heading "\u{1b}[2J" is not one of the columns id, the_value; add --map"#),
+        (b"id,the_value\nid,the_value\n", "line 2: the header is repeated"),
+        (b"id,the_value\n1,a\nid,the_value,id\n", "1|a\nline 3"),
         (b"id,ID\n", "the column id twice"),
         (b"the_value\na\n", "add --set id=VALUE"),
         (b"id,the_value\n1,\xc3\xa4\n2,\xe4\n", "--encoding"),
@@ -78,7 +80,10 @@ fn options_describe_other_files() {
         nulls: vec!["N/A".into()],
         ..CsvOptions::default()
     };
-    assert_eq!(read(ColumnType::String, b"Plze\xf2;x\nN/A;y\n\"\";z", &options), "7|Plzeň\n7\n7|");
+    assert_eq!(
+        read(ColumnType::String, b"Plze\xf2;x\nN/A;y\n\"\";z\n\"N/A\";", &options),
+        "7|Plzeň\n7\n7|\n7|N/A"
+    );
 }
 
 proptest! {

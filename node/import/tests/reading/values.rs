@@ -1,7 +1,7 @@
 //! Numbers, times and other values: read correctly, or not at all.
 
 use import::{CsvOptions, TimeOptions};
-use txfamilies::container::ColumnType::{self, Blob, Bool, Byte, Double, Long, Timestamp};
+use txfamilies::container::ColumnType::{self, Blob, Bool, Byte, Double, Float, Long, Timestamp};
 
 use crate::{assert_says, read};
 
@@ -25,6 +25,9 @@ fn the_column_decides_how_a_cell_is_read() {
         (Long, "9.223.372.036.854.775.807,00", "9223372036854775807"),
         (Bool, "WAHR", "true"),
         (Bool, "0", "false"),
+        (Float, "-12345679000.0", "-12345679000.0"),
+        (Float, "4294967296", "4294967300.0"),
+        (Float, "0.00E+00", "0.0"),
         (Blob, "\\x00FF", "00ff"),
         (Timestamp, "01/02/2024&13/02/2024", "2024-02-01T00:00:00.000Z"),
         (Timestamp, "1/2/2024 12:05 AM&2/13/2024", "2024-01-02T00:05:00.000Z"),
@@ -42,6 +45,10 @@ fn nothing_is_guessed_or_rounded() {
     for (kind, cells, words) in [
         (Double, "1.234&5", "\"1.234\" in line 2 can be read in two ways; add --decimal"),
         (Long, "1,000", "--decimal"),
+        (Long, "1.000&2.5", "two ways"),
+        (Double, "9007199254740993", "lose digits"),
+        (Float, "16777217", "lose digits"),
+        (Float, "1e-60", "lose digits"),
         (Double, "1.5&2,5", "line 3 use different formats"),
         (Double, "1.23.4", "line 2, the_value: \"1.23.4\" is not a valid DOUBLE"),
         (Double, "NaN", "is not"),
@@ -64,6 +71,7 @@ fn nothing_is_guessed_or_rounded() {
 
 #[test]
 fn between_commas_only_a_point_is_certain() {
+    assert_says(&read(Double, "id\n2.000", &CsvOptions::default()), "--decimal");
     assert_eq!(read(Double, "id,the_value\n1,1.234", &CsvOptions::default()), "1|1.234");
     assert_says(&read(Double, "id,the_value\n1,\"1,234\"", &CsvOptions::default()), "--decimal");
 }
@@ -87,4 +95,6 @@ fn options_answer_the_questions() {
     }
     options.times.zone = "-05:00".parse().ok();
     assert_eq!(first(Timestamp, "2024-01-01", &options), "2024-01-01T05:00:00.000Z");
+    options.constants.push(("the_value".parse().unwrap(), "2.1.2024".into()));
+    assert_eq!(read(Timestamp, "id\n1", &options), "1|2024-01-02T05:00:00.000Z");
 }

@@ -1,42 +1,18 @@
 //! The first half of an import: decides which rows to send. Nothing here writes to the ledger.
 
-use std::fs::File;
-use std::io::Write as _;
-use std::path::PathBuf;
-
-use anyhow::{Context as _, Error, Result, bail, ensure};
+use anyhow::{Error, Result, bail, ensure};
 use import::{Comparison, SourceRow, StagedRows};
 use ledger_types::Address;
 use txfamilies::container::{Definition, Row, RowError, StoredRow};
 
 use super::failover::Failover;
+use super::rejects::RejectsFile;
 use super::remote;
 use crate::cli::output::printable;
 use crate::cli::progress::Progress;
 
 /// How many bad lines are explained when they stop the import.
 const EXPLAINED: u64 = 20;
-
-/// The file that collects bad lines. It is created for the first one, and never replaces another file.
-pub(super) struct RejectsFile {
-    path: PathBuf,
-    header: Option<String>,
-    file: Option<File>,
-}
-
-impl RejectsFile {
-    pub(super) fn new(path: PathBuf, header: Option<&str>) -> Self {
-        Self { path, header: header.map(str::to_owned), file: None }
-    }
-
-    fn add(&mut self, text: &str) -> std::io::Result<()> {
-        let file = match &mut self.file {
-            Some(file) => file,
-            None => self.file.insert(File::create_new(&self.path)?),
-        };
-        self.header.take().as_deref().into_iter().chain([text]).try_for_each(|line| writeln!(file, "{line}"))
-    }
-}
 
 /// The numbers of rows that an import does not write.
 #[derive(Default)]
@@ -59,6 +35,8 @@ pub(super) struct RowChecker<'a> {
     staged: StagedRows,
     skipped: SkippedRows,
     progress: Progress,
+    /// Why existing rows must not change, if that is so.
+    protection: Option<&'static str>,
 }
 
 impl<'a> RowChecker<'a> {
@@ -68,7 +46,12 @@ impl<'a> RowChecker<'a> {
         rejects: Option<&'a mut RejectsFile>,
     ) -> Result<Self> {
         let (skipped, progress) = Default::default();
-        Ok(Self { definition, now_ms, rejects, staged: StagedRows::new()?, skipped, progress })
+        let protection = definition.options.insert_only.then_some("is insert-only");
+        Ok(Self { definition, protection, now_ms, rejects, staged: StagedRows::new()?, skipped, progress })
+    }
+
+    pub(super) fn protect_existing_rows(&mut self, reason: &'static str) {
+        self.protection = Some(reason);
     }
 
     pub(super) fn check(&mut self, file: &str, row: SourceRow) -> Result<()> {
@@ -86,7 +69,7 @@ impl<'a> RowChecker<'a> {
             eprintln!("{}: {}", printable(file), problem.at(format_args!("line {}", row.line)));
         }
         let Some(rejects) = &mut self.rejects else { return Ok(()) };
-        rejects.add(&row.text).with_context(|| format!("writing the new file {}", rejects.path.display()))
+        rejects.add(&row.text)
     }
 
     /// Returns the row's problem, if it has one.
@@ -147,13 +130,13 @@ impl<'a> RowChecker<'a> {
     }
 
     fn compare(&mut self, address: &Address, value: &[u8]) -> Result<Comparison> {
-        let Definition { name, options, drops, .. } = self.definition;
+        let Definition { name, drops, .. } = self.definition;
         let row = StoredRow::decode(value).map_err(Error::msg)?;
-        match self.staged.remove_if_equal(address, &row)? {
-            Comparison::Differs { line } if options.insert_only && row.drops == *drops => {
-                bail!("line {line} would change a row of {name}, which is insert-only; nothing was imported")
+        match (self.staged.remove_if_equal(address, &row)?, self.protection) {
+            (Comparison::Differs { line }, Some(reason)) if row.drops == *drops => {
+                bail!("line {line} would change a row of {name}, which {reason}; nothing was imported")
             }
-            comparison => Ok(comparison),
+            (comparison, _) => Ok(comparison),
         }
     }
 }

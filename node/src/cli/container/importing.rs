@@ -10,10 +10,11 @@ use import::{CsvTable, GridDbTable};
 use ledger_types::TransactionId;
 use txfamilies::container::{Column, Definition, DefinitionSlot, Identifier, TableSchema, Verb};
 
-use super::checking::{CheckedRows, RejectsFile, RowChecker};
+use super::checking::{CheckedRows, RowChecker};
 use super::failover::BulkSigning;
 use super::file_format::{CsvFlags, TimeFlags};
 use super::pipeline::BatchPipeline;
+use super::rejects::RejectsFile;
 use super::remote;
 use super::upload::upload;
 use super::writer::ContainerWriter;
@@ -94,6 +95,9 @@ impl ImportRows {
         let mut rejects = self.rejects.clone().map(|path| RejectsFile::new(path, None));
         let mut check = |table: &GridDbTable, definition: &Definition| -> Result<CheckedRows> {
             let mut checker = RowChecker::new(definition, writer.now_ms(), rejects.as_mut())?;
+            if table.numbers_rows() {
+                checker.protect_existing_rows("holds another export without a key");
+            }
             table.read(&path.with_file_name(""), &self.times.clone().into(), |file, row| {
                 checker.check(file, row)
             })?;

@@ -8,6 +8,7 @@ mod file_format;
 mod importing;
 mod pipeline;
 mod read;
+mod rejects;
 mod remote;
 mod sweep;
 mod upload;

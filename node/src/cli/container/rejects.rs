@@ -1,0 +1,40 @@
+//! The file that collects the bad lines of an import.
+
+use std::fs::File;
+use std::io::{Read as _, Write as _};
+use std::path::PathBuf;
+
+use anyhow::{Context as _, Result, ensure};
+
+/// Created for the first bad line. Nothing is ever overwritten: an existing file must have the same lines, as it does
+/// when an import is repeated.
+pub(super) struct RejectsFile {
+    path: PathBuf,
+    header: Option<String>,
+    file: Option<File>,
+}
+
+impl RejectsFile {
+    pub(super) fn new(path: PathBuf, header: Option<&str>) -> Self {
+        Self { path, header: header.map(str::to_owned), file: None }
+    }
+
+    pub(super) fn add(&mut self, line: &str) -> Result<()> {
+        let header = self.header.take().map(|header| header + "\n").unwrap_or_default();
+        self.write(format!("{header}{line}\n").as_bytes())
+            .with_context(|| format!("writing {}", self.path.display()))
+    }
+
+    fn write(&mut self, bytes: &[u8]) -> Result<()> {
+        let file = match &mut self.file {
+            Some(file) => file,
+            None => self.file.insert(File::options().read(true).append(true).create(true).open(&self.path)?),
+        };
+        let mut present = Vec::new();
+        if file.metadata()?.is_file() {
+            file.take(bytes.len() as u64).read_to_end(&mut present)?;
+        }
+        ensure!(bytes.starts_with(&present), "the file exists with other content");
+        Ok(file.write_all(&bytes[present.len()..])?)
+    }
+}
