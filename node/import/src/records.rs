@@ -121,7 +121,7 @@ impl PartialRecord {
             (Quoting::Open, b'"') => self.quoting = Quoting::AfterQuote,
             (Quoting::Open, b'\\') if dialect.has_escapes => self.quoting = Quoting::AfterBackslash,
             (Quoting::Open | Quoting::AfterBackslash, _) | (Quoting::AfterQuote, b'"') => {
-                self.keep(byte, Quoting::Open)
+                self.keep(byte, Quoting::Open);
             }
             _ if byte == dialect.separator => self.end_cell(),
             (Quoting::AfterQuote | Quoting::Closed, _) => {

@@ -71,7 +71,7 @@ impl<'a> BatchPipeline<'a> {
         match self.writer.nodes.retry(|node| self.poll(node, &batch)) {
             Ok(()) => self.committed_rows += rows as u64,
             Err(error) if error.is::<BatchRejected>() => {
-                self.push(&self.without_expired_rows(&batch)?.ok_or(error)?)?
+                self.push(&self.without_expired_rows(&batch)?.ok_or(error)?)?;
             }
             Err(error) => return Err(error),
         }
