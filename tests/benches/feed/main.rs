@@ -15,28 +15,37 @@ use tests::postgres::Postgres;
 
 use profile::Profile;
 
-const SHAPE: Shape = Shape { clusters: 1, nodes: 4 };
 const MIRROR: &str = "mirror";
 
 #[derive(Debug, Parser)]
 #[command(name = "feed")]
 struct Arguments {
+    /// The network, as CLUSTERSxNODES
+    #[arg(long, default_value = "1x4")]
+    shape: Shape,
+    /// Batches in flight while the peak is measured
+    #[arg(long, default_value_t = 64)]
+    window: u32,
     /// Append every set of figures to this file, as a line of JSON
     #[arg(long, value_name = "FILE")]
     json: Option<PathBuf>,
 }
 
 fn main() {
-    let mut output = Output::new("feed", Arguments::parse_from(words()).json.as_deref());
+    let Arguments { shape, window, json } = Arguments::parse_from(words());
+    let mut output = Output::new("feed", json.as_deref());
     let calibration = Calibration::measure();
     output.show("calibration", &[], &[calibration.figures()]);
     let mut show = |part: &str, runs: &[Figures]| output.show(part, &[("part", part.to_owned())], runs);
     let postgres = Postgres::start_durable();
-    let mut stand = Stand::new(SHAPE, None);
+    let mut stand = Stand::new(shape, None);
     stand.fill(number_from_env("DGT_BENCH_ACCOUNTS", 20_000));
-    let nodes = SHAPE.all_nodes();
+    let nodes = shape.all_nodes();
     let supply = at_most(ceiling(calibration.verifications(Curve::Ed25519), nodes, 100), nodes, 100);
-    let peak = figure(&stand.measure("--batch-size 100 --window 64", supply), "committed_per_second");
+    let peak = figure(
+        &stand.measure(&format!("--batch-size 100 --window {window}"), supply),
+        "committed_per_second",
+    );
 
     let catching_up = show("catching up", &[catch_up::transactions(&postgres, &mut stand)]);
     let half = format!("--batch-size 100 --rate {:.0}", peak / 2.0);
