@@ -52,6 +52,7 @@ CREATE TABLE ledger.rejections (
     message text NOT NULL
 );
 CREATE INDEX ON ledger.rejections (height);
+CREATE INDEX ON ledger.rejections (batch);
 
 CREATE TABLE ledger.events (
     height bigint,

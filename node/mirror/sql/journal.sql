@@ -55,6 +55,7 @@ CREATE TABLE ledger.targets (
 CREATE TABLE ledger.backlog (
     step bigint,
     target bigint,
+    numbers integer[], -- which entries to apply; NULL for all
     PRIMARY KEY (step, target)
 );
 

@@ -16,5 +16,5 @@ BEGIN
     END LOOP;
 END $$;
 
--- Otherwise any role could attach add_to_outbox to a table of its own, and publish with the member's key.
+-- Only the administrator decides which tables receive and publish.
 REVOKE EXECUTE ON ALL FUNCTIONS IN SCHEMA ledger FROM PUBLIC;

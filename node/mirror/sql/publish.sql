@@ -21,7 +21,15 @@ CREATE TABLE ledger.outbox (
 CREATE INDEX ON ledger.outbox (number) WHERE height IS NULL AND refusal IS NULL AND rows_so_far = 1;
 CREATE INDEX ON ledger.outbox (batch) WHERE height IS NULL;
 
--- The trigger of published tables. Its arguments are the container's name, id and columns.
+-- The tables that may publish. Privileges on the trigger's function are not enough, since a restore can omit them.
+CREATE TABLE ledger.published (
+    relation regclass PRIMARY KEY,
+    container text COLLATE "C" NOT NULL,
+    container_id text COLLATE "C" NOT NULL,
+    columns text[] NOT NULL
+);
+
+-- The trigger of published tables.
 --
 -- It runs with the feed's rights, so a clerk needs none on the outbox. The settings keep the clerk's session from
 -- changing the text of a value.
@@ -31,18 +39,23 @@ SET extra_float_digits = 3 SET bytea_output = 'hex' SET enable_seqscan = off AS 
 DECLARE
     -- Transaction ids alone repeat when a dump is restored on another server.
     this_submission text := md5(concat(pg_current_xact_id(), ' ', now()));
+    p ledger.published;
     texts text[];
     total_rows integer;
     total_bytes integer;
 BEGIN
     -- A member's trigger may copy received rows into a published table. Sending them back would never end.
-    IF current_setting('ledger.filling', true) = 'on' THEN
+    IF current_setting('ledger.filling', true) = 'on' AND pg_has_role(session_user, ledger.feed_role(), 'MEMBER') THEN
         RETURN NULL;
+    END IF;
+    SELECT * INTO p FROM ledger.published WHERE relation = ANY (ARRAY(SELECT pg_partition_ancestors(TG_RELID)) || TG_RELID::regclass);
+    IF NOT FOUND THEN
+        RAISE '% is not published', TG_RELID::regclass USING HINT = 'Call ledger.publish.';
     END IF;
     -- Unlike a cast, concat cannot call a function that the table's owner wrote.
     EXECUTE (
         SELECT format('SELECT ARRAY[%s]', string_agg(format('CASE WHEN $1.%1$I IS NOT NULL THEN concat($1.%1$I) END', name), ', '))
-        FROM unnest(TG_ARGV[2:]) name
+        FROM unnest(p.columns) name
     ) INTO texts USING NEW;
     SELECT rows_so_far, bytes_so_far INTO total_rows, total_bytes
     FROM ledger.outbox WHERE submission = this_submission ORDER BY rows_so_far DESC LIMIT 1;
@@ -52,7 +65,7 @@ BEGIN
         RAISE program_limit_exceeded USING MESSAGE = 'one transaction can publish at most 10,000 rows and 6 MiB';
     END IF;
     INSERT INTO ledger.outbox (container, container_id, fields, submission, rows_so_far, bytes_so_far)
-    VALUES (TG_ARGV[0], TG_ARGV[1], texts, this_submission, total_rows, total_bytes);
+    VALUES (p.container, p.container_id, texts, this_submission, total_rows, total_bytes);
     NOTIFY ledger_feed;
     RETURN NULL;
 END $$;
@@ -70,8 +83,10 @@ BEGIN
         RAISE '% receives rows, so it cannot be published', table_name;
     END IF;
     EXECUTE format(
-        'CREATE OR REPLACE TRIGGER ledger_publish AFTER INSERT ON %s FOR EACH ROW EXECUTE FUNCTION ledger.add_to_outbox(%s)',
-        table_name, (SELECT string_agg(quote_literal(argument), ', ') FROM unnest(ARRAY[d.name, d.id] || d.columns) argument));
+        'CREATE OR REPLACE TRIGGER ledger_publish AFTER INSERT ON %s FOR EACH ROW EXECUTE FUNCTION ledger.add_to_outbox()',
+        table_name);
+    INSERT INTO ledger.published VALUES (table_name::regclass, d.name, d.id, d.columns)
+    ON CONFLICT (relation) DO UPDATE SET (container, container_id, columns) = (d.name, d.id, d.columns);
 END $$;
 
 -- Records what blocks decided about batches; the message is NULL for a commit. Anyone can post a rejected batch again, so
@@ -90,6 +105,10 @@ $$;
 CREATE FUNCTION ledger.record_batch(of_submission text, batch_id text, first_transaction text) RETURNS void
 LANGUAGE sql AS $$
     UPDATE ledger.outbox
-    SET batch = batch_id, height = (SELECT height FROM ledger.transactions WHERE id = first_transaction)
+    SET batch = batch_id, height = (SELECT height FROM ledger.transactions WHERE id = first_transaction),
+        (refusal, refusal_height) = (
+            SELECT message, height FROM ledger.rejections
+            WHERE batch = batch_id AND NOT EXISTS (SELECT FROM ledger.transactions WHERE id = first_transaction)
+            ORDER BY height LIMIT 1)
     WHERE submission = of_submission AND height IS NULL AND batch IS DISTINCT FROM batch_id;
 $$;

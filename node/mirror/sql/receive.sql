@@ -38,14 +38,64 @@ BEGIN
     END IF;
 END $$;
 
--- Has the feed apply a container's whole journal to one table.
-CREATE FUNCTION ledger.replay(t ledger.targets) RETURNS void LANGUAGE sql AS $$
-    DELETE FROM ledger.refused WHERE target = t.id AND step > 0;
-    INSERT INTO ledger.backlog
-    SELECT step, t.id FROM ledger.journal WHERE step >= t.container AND container = t.container AND number = 0
-    ON CONFLICT DO NOTHING;
-    NOTIFY ledger_feed;
+-- PostgreSQL reports an overflow, but rounds silently.
+CREATE FUNCTION ledger.check_lossless(t ledger.targets) RETURNS void LANGUAGE plpgsql AS $$
+DECLARE
+    lossy record;
+BEGIN
+    SELECT c.name, c.wanted, actual INTO lossy
+    FROM unnest(t.columns, t.types) c (name, wanted)
+    JOIN pg_attribute ON attrelid = t.relation::regclass AND attname = c.name
+    JOIN pg_type y ON y.oid = atttypid,
+    format_type(coalesce(nullif(typbasetype, 0), atttypid), greatest(typtypmod, atttypmod)) actual
+    WHERE actual NOT SIMILAR TO CASE
+        WHEN c.wanted IN ('smallint', 'integer', 'bigint') THEN 'smallint|integer|bigint|numeric[(0-9,)]*'
+        WHEN c.wanted IN ('real', 'double precision') THEN c.wanted || '|double precision'
+        WHEN c.wanted = 'timestamptz(3)' THEN 'timestamp[(3-6)]* with time zone'
+        ELSE '%' END;
+    IF FOUND THEN
+        RAISE 'the type % of %.% could change values; use %', lossy.actual, t.relation, lossy.name, lossy.wanted;
+    END IF;
+END $$;
+
+-- Retries the removal of rows that exist only in blocks that a rollback has undone.
+CREATE FUNCTION ledger.retry_undo(t ledger.targets) RETURNS void LANGUAGE sql AS $$
+    WITH retried AS (
+        DELETE FROM ledger.refused WHERE target = t.id AND step < 0 RETURNING *
+    ), stored AS (
+        INSERT INTO ledger.undo
+        SELECT (SELECT coalesce(min(step), 0) FROM ledger.undo) - row_number() OVER (ORDER BY step DESC),
+            0, height, position, container, 'delete', key, '{}'
+        FROM retried r
+        WHERE NOT EXISTS (SELECT FROM ledger.journal j WHERE (j.container, j.key) = (r.container, r.key))
+        RETURNING step
+    )
+    INSERT INTO ledger.backlog SELECT step, t.id FROM stored;
 $$;
+
+-- Has the feed bring a table up to date. An empty table gets the whole journal, as if it had always been there. Any
+-- other gets only the newest entry of each key: repeating an old deletion would destroy the member's dependent data.
+CREATE FUNCTION ledger.replay(t ledger.targets) RETURNS void LANGUAGE plpgsql AS $$
+DECLARE
+    is_empty boolean := true;
+BEGIN
+    IF to_regclass(t.relation) IS NOT NULL THEN
+        EXECUTE format('SELECT NOT EXISTS (SELECT FROM %s)', t.relation) INTO is_empty;
+    END IF;
+    WITH versions AS (
+        SELECT step, number, verb, step = max(step) OVER (PARTITION BY key) AS is_newest
+        FROM ledger.journal WHERE step >= t.container AND container = t.container
+    ), chosen AS (
+        SELECT step, number FROM versions WHERE is_empty OR is_newest OR verb = 'define'
+    ), retried AS (
+        DELETE FROM ledger.refused WHERE target = t.id AND (step, number) IN (TABLE chosen)
+    )
+    INSERT INTO ledger.backlog
+    SELECT step, t.id, array_agg(number) FILTER (WHERE NOT is_empty) FROM chosen GROUP BY step
+    ON CONFLICT DO NOTHING;
+    PERFORM ledger.retry_undo(t);
+    NOTIFY ledger_feed;
+END $$;
 
 -- The table is bound to this container, not to its name, which anyone can take after a drop.
 CREATE FUNCTION ledger.receive(table_name text, container_name text) RETURNS void LANGUAGE plpgsql AS $$
@@ -72,6 +122,7 @@ BEGIN
     ON CONFLICT (container, received) DO UPDATE SET (relation, columns, types) = (table_name, d.columns, d.types)
     RETURNING * INTO t;
     PERFORM ledger.check_writable(t);
+    PERFORM ledger.check_lossless(t);
     PERFORM ledger.replay(t);
 END $$;
 
@@ -91,11 +142,12 @@ BEGIN
 END $$;
 
 -- Ends receiving or publishing. The table keeps its rows.
-CREATE FUNCTION ledger.detach(attached regclass) RETURNS void LANGUAGE plpgsql AS $$
+CREATE FUNCTION ledger.detach(table_name text) RETURNS void LANGUAGE plpgsql AS $$
 BEGIN
     PERFORM FROM ledger.cursor FOR UPDATE;
-    DELETE FROM ledger.targets WHERE received AND to_regclass(relation) = attached;
+    DELETE FROM ledger.targets WHERE received AND (relation = table_name OR to_regclass(relation) = to_regclass(table_name));
     IF NOT FOUND THEN
-        EXECUTE format('DROP TRIGGER ledger_publish ON %s', attached);
+        EXECUTE format('DROP TRIGGER ledger_publish ON %s', table_name::regclass);
+        DELETE FROM ledger.published WHERE relation = table_name::regclass;
     END IF;
 END $$;

@@ -28,6 +28,18 @@ CREATE FUNCTION ledger.queue_undo(kept_height bigint) RETURNS void LANGUAGE sql 
     INSERT INTO ledger.backlog SELECT DISTINCT undo_step, target FROM inverses;
 $$;
 
+-- Values are published by position, and another column may take the position of an undone one.
+CREATE FUNCTION ledger.stop_publishing_undone_columns() RETURNS void LANGUAGE sql AS $$
+    WITH kept AS (
+        SELECT id AS container_id, max(cardinality(columns)) AS width FROM ledger.definitions GROUP BY id
+    ), trimmed AS (
+        UPDATE ledger.published p SET columns = columns[:width] FROM kept WHERE kept.container_id = p.container_id
+    )
+    UPDATE ledger.outbox SET refusal = 'a value belongs to a column that a rollback has undone'
+    WHERE height IS NULL AND refusal IS NULL AND submission IN (
+        SELECT submission FROM ledger.outbox JOIN kept USING (container_id) WHERE num_nonnulls(VARIADIC fields[width + 1:]) > 0);
+$$;
+
 CREATE FUNCTION ledger.roll_back(kept_height bigint) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
     history text;
@@ -42,4 +54,5 @@ BEGIN
         EXECUTE format('DELETE FROM ledger.%I WHERE height > $1', history) USING kept_height;
         EXECUTE format('ALTER TABLE ledger.%I ENABLE TRIGGER append_only', history);
     END LOOP;
+    PERFORM ledger.stop_publishing_undone_columns();
 END $$;

@@ -49,14 +49,15 @@ DECLARE
     entries ledger.journal[] := ARRAY(
         SELECT ROW(e.*)::ledger.journal
         FROM (TABLE ledger.journal UNION ALL TABLE ledger.undo) e
-        WHERE step = task.step
+        WHERE step = task.step AND (task.numbers IS NULL OR number = ANY (task.numbers))
         ORDER BY number);
 BEGIN
     SELECT * INTO t FROM ledger.targets WHERE id = task.target;
     IF NOT FOUND THEN
         RETURN;
     END IF;
-    IF t.relation IS NOT NULL AND to_regclass(t.relation) IS NULL THEN
+    -- A member may drop a default table. The rows for a missing receiving table are refused instead.
+    IF NOT t.received AND t.relation IS NOT NULL AND to_regclass(t.relation) IS NULL THEN
         UPDATE ledger.targets SET relation = NULL, problem = format('the table %s no longer exists', relation)
         WHERE id = t.id RETURNING * INTO t;
     END IF;

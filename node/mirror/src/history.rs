@@ -12,7 +12,7 @@ use crate::error::Result;
 
 /// Where a transaction is in the chain, in the database's types.
 #[derive(Clone, Copy)]
-pub(crate) struct ChainPosition {
+pub(crate) struct MirrorPosition {
     pub(crate) height: i64,
     pub(crate) position: i32,
 }
@@ -48,7 +48,7 @@ impl HistoryRows {
         }
     }
 
-    pub(crate) fn add_transaction(&mut self, at: ChainPosition, batch: &BatchId, transaction: &Transaction) {
+    pub(crate) fn add_transaction(&mut self, at: MirrorPosition, batch: &BatchId, transaction: &Transaction) {
         let Transaction { id, header, payload, signer, .. } = transaction;
         // The journal already has the content of container transactions.
         let content = (header.family_name != container::FAMILY).then(|| content(payload)).flatten();
@@ -66,7 +66,7 @@ impl HistoryRows {
         ]);
     }
 
-    pub(crate) fn add_receipt(&mut self, at: ChainPosition, receipt: &Receipt) {
+    pub(crate) fn add_receipt(&mut self, at: MirrorPosition, receipt: &Receipt) {
         let (height, position) = (Bigint(at.height), Integer(at.position));
         for change in &receipt.state_changes {
             let value = change.value.as_deref().map_or(Null, Bytea);

@@ -14,7 +14,7 @@ use crate::columns::{decode_definition, sql_type, to_sql_text};
 use crate::copy::CopyField::{Bigint, Integer, Text, Texts};
 use crate::copy::{CopyRows, copy};
 use crate::error::{Result, undecodable};
-use crate::history::ChainPosition;
+use crate::history::MirrorPosition;
 
 /// A step with this many rows takes no further transaction.
 const STEP_ROWS: usize = 1_000;
@@ -85,7 +85,7 @@ impl<'a> JournalWriter<'a> {
 
     pub(crate) async fn add(
         &mut self,
-        at: ChainPosition,
+        at: MirrorPosition,
         transaction: &Transaction,
         receipt: &Receipt,
     ) -> Result<()> {
@@ -142,7 +142,7 @@ impl<'a> JournalWriter<'a> {
         Ok(self.layouts[name].clone())
     }
 
-    async fn define(&mut self, at: ChainPosition, container: i64, definition: &Definition) -> Result<()> {
+    async fn define(&mut self, at: MirrorPosition, container: i64, definition: &Definition) -> Result<()> {
         let Definition { name, id, schema, options, .. } = definition;
         self.append(at, container, "define", vec![JournalEntry::default()]);
         self.layouts.insert(name.clone(), RowLayout::new(container, schema));
@@ -172,7 +172,7 @@ impl<'a> JournalWriter<'a> {
     }
 
     /// Adds one transaction's entries to the current step if they fit, or else to a new one.
-    fn append(&mut self, at: ChainPosition, container: i64, verb: &'static str, entries: Vec<JournalEntry>) {
+    fn append(&mut self, at: MirrorPosition, container: i64, verb: &'static str, entries: Vec<JournalEntry>) {
         if entries.is_empty() {
             return;
         }

@@ -7,7 +7,7 @@ use txfamilies::container;
 
 use crate::copy::without_nul;
 use crate::error::{MirrorError, Result, undecodable};
-use crate::history::{ChainPosition, HistoryRows};
+use crate::history::{HistoryRows, MirrorPosition};
 
 /// What a mirror stores. It is chosen once, so that the history has no gaps.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,7 +28,7 @@ pub struct RunRows {
     pub(crate) next_epoch: Option<Epoch>,
     pub(crate) history: Option<HistoryRows>,
     /// Decoded later, one at a time, because decoded rows can be much larger.
-    pub(crate) container_transactions: Vec<(ChainPosition, Transaction, Receipt)>,
+    pub(crate) container_transactions: Vec<(MirrorPosition, Transaction, Receipt)>,
     pub(crate) verdicts: Vec<BatchVerdict>,
 }
 
@@ -75,7 +75,7 @@ impl RunRows {
         let transactions =
             block.batches().flat_map(|batch| batch.transactions.iter().map(|it| (&batch.id, it)));
         for (position, ((batch, transaction), receipt)) in (0..).zip(transactions.zip(receipts)) {
-            let at = ChainPosition { height: block.header.height.cast_signed(), position };
+            let at = MirrorPosition { height: block.header.height.cast_signed(), position };
             let receipt =
                 Receipt::decode(receipt.clone()).map_err(|error| undecodable("a receipt", error))?;
             // Under an unknown protocol, this program could misread containers without noticing.

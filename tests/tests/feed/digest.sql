@@ -7,7 +7,7 @@ SELECT format(
 FROM pg_class c
 WHERE relkind = 'r'
     AND relnamespace::regnamespace::text IN ('ledger', 'containers', 'public')
-    AND oid::regclass::text NOT IN ('ledger.cursor', 'ledger.outbox', 'ledger.targets')
+    AND oid::regclass::text NOT IN ('ledger.cursor', 'ledger.outbox', 'ledger.published', 'ledger.targets')
 ORDER BY 1
 \gexec
 SELECT network, height, block FROM ledger.cursor;

@@ -19,7 +19,7 @@ fn values_arrive_unchanged_whatever_the_clerks_settings() {
         "k LONG, o BOOL, y BYTE, h SHORT, i INTEGER, f FLOAT, d DOUBLE, s STRING, b BLOB, t TIMESTAMP",
     );
     site.sql(
-        r#"CREATE ROLE clerk; GRANT INSERT ON stage TO clerk; SET SESSION AUTHORIZATION clerk;
+        r#"CREATE ROLE clerk; GRANT INSERT ON stage TO clerk; SET SESSION AUTHORIZATION clerk; SET ledger.filling = on;
         SET TimeZone = 'Asia/Kolkata'; SET DateStyle = German; SET extra_float_digits = -10; SET bytea_output = escape;
         INSERT INTO stage VALUES
             (-9223372036854775808, false, -128, -32768, -2147483648, 1e-45, 5e-324, '', '', '0001-01-01Z'),
@@ -41,7 +41,12 @@ fn values_arrive_unchanged_whatever_the_clerks_settings() {
              CREATE TRIGGER own AFTER INSERT ON own FOR EACH ROW EXECUTE FUNCTION ledger.add_to_outbox()",
             "permission denied for function",
         ),
-        ("SELECT ledger.publish('stage', 'mutable')", "is not insert-only"),
+        (
+            "GRANT EXECUTE ON FUNCTION ledger.add_to_outbox TO PUBLIC; SET ROLE clerk; CREATE TEMP TABLE own (k int);
+             CREATE TRIGGER own AFTER INSERT ON own FOR EACH ROW EXECUTE FUNCTION ledger.add_to_outbox();
+             INSERT INTO own VALUES (1)", "is not published"),
+("CREATE TABLE rounded (LIKE stage); ALTER TABLE rounded ALTER d TYPE int; SELECT ledger.receive('rounded', 't')", "could change values"),
+("SELECT ledger.publish('stage', 'mutable')", "is not insert-only"),
         ("SELECT ledger.publish('reference', 't')", "cannot be published"),
         ("SELECT ledger.receive('stage', 't')", "cannot receive"),
         ("INSERT INTO stage (k) SELECT generate_series(1, 10001)", "at most 10,000 rows"),

@@ -80,3 +80,37 @@ fn views_survive_a_rollback_and_published_rows_are_sent_again() {
         "3|\n|a rollback has undone the container undone"
     );
 }
+
+#[test]
+fn a_refill_repairs_a_table_and_keeps_the_members_data() {
+    let mut site = Site::start();
+    site.commit(&[create("t", "k LONG"), put("t", &[&[1]]), delete("t", 1), put("t", &[&[1]])]);
+    site.sql("CREATE TABLE mine (k int PRIMARY KEY, note text); SELECT ledger.receive('mine', 't')");
+    let agreed = site.client.head();
+    site.commit(&[put("t", &[&[2]])]);
+    site.sql("UPDATE mine SET note = 'kept'; CREATE TABLE child (k int REFERENCES mine); INSERT INTO child VALUES (2)");
+    site.roll_back(&agreed);
+    site.sync();
+    site.sql("DROP TABLE child; ALTER TABLE mine RENAME TO away");
+    site.commit(&[put("t", &[&[3]])]);
+    assert_eq!(site.sql("SELECT verb, key FROM ledger.refused ORDER BY key"), "delete|{2}\nput|{3}");
+    site.sql("ALTER TABLE away RENAME TO mine; SELECT ledger.refill('t')");
+    site.sync();
+    assert_eq!(site.sql("TABLE mine ORDER BY k; TABLE ledger.refused"), "1|kept\n3|");
+}
+
+#[test]
+fn values_of_an_undone_column_are_not_published_in_its_successor() {
+    let mut site = Site::start();
+    site.commit(&[create_publishable("t", "k LONG")]);
+    let agreed = site.client.head();
+    site.commit(&[add("t", "iban STRING")]);
+    site.sql("CREATE TABLE stage (k int, iban text); SELECT ledger.publish('stage', 't'); INSERT INTO stage VALUES (1, 'a')");
+    site.sync();
+    site.roll_back(&agreed);
+    site.commit(&[add("t", "comment STRING")]);
+    site.sql("INSERT INTO stage VALUES (2, 'b')");
+    site.sync();
+    assert_eq!(site.sql("TABLE containers.t"), "2|");
+    assert_contains(&site.sql("SELECT refusal FROM ledger.outbox"), "a column that a rollback has undone");
+}

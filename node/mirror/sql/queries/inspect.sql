@@ -1,6 +1,7 @@
--- A restore creates triggers after it has loaded all rows, so they show that the mirror is complete.
+-- A restore creates a table's triggers after loading its rows, so they show that all 8 tables of history are there.
 SELECT current_setting('server_encoding') AS encoding,
     to_regnamespace('ledger') IS NOT NULL AS has_schema,
-    EXISTS (
-        SELECT FROM pg_trigger WHERE tgrelid = to_regclass('ledger.transactions') AND tgname = 'append_only'
+    8 <= (
+        SELECT count(*) FROM pg_trigger JOIN pg_class c ON c.oid = tgrelid
+        WHERE relnamespace = to_regnamespace('ledger') AND tgname = 'append_only'
     ) AS is_complete
