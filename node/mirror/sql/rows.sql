@@ -4,26 +4,30 @@
 -- can be repeated, because a foreign partition commits separately.
 CREATE FUNCTION ledger.write_sql(t ledger.targets, verb text) RETURNS text[] LANGUAGE plpgsql AS $$
 DECLARE
+    entries text;
     same_key text;
     list record;
 BEGIN
-    SELECT string_agg(format('t.%I = e.key[%s]::%s', t.columns[i], n, t.types[i]), ' AND ') INTO same_key
-    FROM unnest(t.key) WITH ORDINALITY k (i, n);
+    -- OFFSET 0 keeps the subscripts out of the join, where postgres_fdw would turn them into invalid SQL.
+    SELECT format('(SELECT %s FROM unnest($1) OFFSET 0) e', string_agg(format('%s::%s AS c%s',
+        coalesce('key[' || array_position(t.key, i) || ']', 'fields[' || i || ']'), t.types[i], i), ', '))
+    INTO entries FROM generate_subscripts(t.columns, 1) i;
+    SELECT string_agg(format('t.%I = e.c%s', t.columns[i], i), ' AND ') INTO same_key FROM unnest(t.key) i;
     IF verb = 'delete' THEN
-        RETURN ARRAY[format('DELETE FROM %s t USING unnest($1) e WHERE %s', t.relation, same_key)];
+        RETURN ARRAY[format('DELETE FROM %s t USING %s WHERE %s', t.relation, entries, same_key)];
     END IF;
     SELECT string_agg(name, ', ') AS names,
         string_agg(field, ', ') AS fields,
         string_agg(format('%s = %s', name, field), ', ') FILTER (WHERE i <> ALL (t.key)) AS assignments,
         string_agg(format('t.%s IS DISTINCT FROM %s', name, field), ' OR ') AS differs
     INTO list
-    FROM generate_subscripts(t.columns, 1) i, quote_ident(t.columns[i]) name, format('e.fields[%s]::%s', i, t.types[i]) field;
+    FROM generate_subscripts(t.columns, 1) i, quote_ident(t.columns[i]) name, format('e.c%s', i) field;
     RETURN ARRAY(
-        SELECT format('UPDATE %s t SET %s FROM unnest($1) e WHERE %s AND (%s)',
-            t.relation, list.assignments, same_key, list.differs)
+        SELECT format('UPDATE %s t SET %s FROM %s WHERE %s AND (%s)',
+            t.relation, list.assignments, entries, same_key, list.differs)
         WHERE list.assignments IS NOT NULL
-    ) || format('INSERT INTO %1$s (%2$s) SELECT %3$s FROM unnest($1) e WHERE NOT EXISTS (SELECT FROM %1$s t WHERE %4$s)',
-        t.relation, list.names, list.fields, same_key);
+    ) || format('INSERT INTO %1$s (%2$s) SELECT %3$s FROM %5$s WHERE NOT EXISTS (SELECT FROM %1$s t WHERE %4$s)',
+        t.relation, list.names, list.fields, same_key, entries);
 END $$;
 
 -- Writes the entries, and bisects to find those that the table refuses.
