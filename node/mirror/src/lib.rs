@@ -3,6 +3,7 @@
 //! Verified blocks become [`RunRows`], which a [`Mirror`] stores as history and as a journal of container changes. The
 //! functions in the folder `sql` fill the containers' tables from that journal. In the other direction, a
 //! [`PublishQueue`] turns the rows that the member inserts into signed batches.
+#![forbid(unsafe_code)]
 
 pub mod connect;
 

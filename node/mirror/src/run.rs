@@ -16,7 +16,7 @@ pub enum MirrorScope {
     ContainersOnly,
 }
 
-pub(crate) struct BatchVerdict {
+pub(crate) struct BatchDecision {
     pub(crate) batch: BatchId,
     pub(crate) height: i64,
     pub(crate) rejection: Option<String>,
@@ -29,7 +29,7 @@ pub struct RunRows {
     pub(crate) history: Option<HistoryRows>,
     /// Decoded later, one at a time, because decoded rows can be much larger.
     pub(crate) container_transactions: Vec<(MirrorPosition, Transaction, Receipt)>,
-    pub(crate) verdicts: Vec<BatchVerdict>,
+    pub(crate) verdicts: Vec<BatchDecision>,
 }
 
 impl RunRows {
@@ -60,7 +60,7 @@ impl RunRows {
         if let Some(history) = &mut self.history {
             history.add_block(block);
         }
-        self.verdicts.extend(block.entries.iter().map(|entry| BatchVerdict {
+        self.verdicts.extend(block.entries.iter().map(|entry| BatchDecision {
             batch: entry.batch_id(),
             height: block.header.height.cast_signed(),
             rejection: match entry {

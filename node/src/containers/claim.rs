@@ -38,7 +38,7 @@ pub(crate) fn row_claim<E: From<ContainerError>>(
     })
 }
 
-pub(super) fn find_definition<E: From<ContainerError>>(
+pub(crate) fn find_definition<E: From<ContainerError>>(
     name: &str,
     read: impl FnOnce(Address) -> Result<Option<Bytes>, E>,
 ) -> Result<Option<Definition>, E> {

@@ -9,7 +9,7 @@ mod scan;
 mod sweepable;
 mod sweeper;
 
-pub(crate) use claim::row_claim;
+pub(crate) use claim::{find_definition, row_claim};
 pub(crate) use rest::ContainerRecords;
 pub(crate) use sweepable::sweepable;
 pub(crate) use sweeper::Sweeper;

@@ -36,7 +36,7 @@ impl VerifyProof {
         if !document[RECEIPT].is_null() {
             let receipt = proven(&mut anchor, &document[RECEIPT]).context("invalid proof of the receipt")?;
             ensure!(
-                receipt["transaction_id"] == claim["transaction_id"],
+                receipt["transaction_id"].is_string() && receipt["transaction_id"] == claim["transaction_id"],
                 "the receipt belongs to another transaction"
             );
             claim["changes"] = receipt["summary"].clone();

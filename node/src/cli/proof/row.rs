@@ -8,7 +8,7 @@ use ledger_types::{Address, BlockHeader};
 use serde_json::{Value, json};
 
 use super::super::item::text_at;
-use crate::containers::row_claim;
+use crate::containers::{find_definition, row_claim};
 
 /// Repeats the node's lookup in the proven state values. People also read the answer itself, so everything that it says
 /// about the row must agree with the result.
@@ -26,7 +26,11 @@ pub(super) fn check_row(
     }
     let columns = found["columns"].as_array().into_iter().flatten().filter_map(Value::as_str);
     let row = found["values"].as_array().map(|values| columns.zip(values.iter().cloned()).collect::<Value>());
-    Ok(json!({"container": name, "key": key, "kind": "row", "row": row, "status": found["status"]}))
+    // Anyone can create a container under the name of a dropped one, so the name alone says little.
+    let owner = find_definition(name, read)?.map(|definition| definition.owner.to_string());
+    Ok(
+        json!({"container": name, "key": key, "kind": "row", "owner": owner, "row": row, "status": found["status"]}),
+    )
 }
 
 /// Equality, except that a float may have lost its `.0`, as it does in a browser or in `jq`.
