@@ -100,7 +100,7 @@ impl AuditNote {
         self.update(|fields| fields.sql = Some(truncated(sql)));
     }
 
-    /// Says what a request to the admin port changes, if its path does not.
+    /// Records what an admin request changes, in cases where the path does not show it.
     pub(crate) fn detail(&self, detail: &str) {
         self.update(|fields| fields.detail = Some(truncated(detail)));
     }

@@ -15,7 +15,7 @@ pub trait SqlSource: Send + Sync + 'static {
     /// Runs a query on data that includes the block at `height`. Dropping the future aborts the query.
     fn select(&self, request: SqlRequest, format: SqlFormat, height: u64) -> SqlFuture<'_, SqlAnswer>;
 
-    /// Builds the indexes that wait for the operator, and returns their names.
+    /// Builds the indexes that were too large to build automatically, and returns their names.
     fn reindex(&self) -> SqlFuture<'_, Vec<String>>;
 
     /// The height of the SQL file, if there is one.

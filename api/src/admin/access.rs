@@ -71,7 +71,7 @@ fn check_anonymous(request: &Request) -> Result<(), String> {
     let reason = match request.uri().path() {
         // Browsers send this header with every method except GET and HEAD, and pages cannot remove it.
         _ if request.headers().contains_key(ORIGIN) => "web pages may not use the admin port",
-        // For compatibility with version 0.1.0, which serves this route wherever admin.address says.
+        // For compatibility with version 0.1.0, which serves this route on any admin.address.
         "/log" => return Ok(()),
         // Otherwise any user of the machine could lock out the node's owner.
         "/operators" if !request.method().is_safe() => {

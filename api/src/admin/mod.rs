@@ -33,7 +33,6 @@ use context::AdminContext;
 /// The size limit of a request body.
 const BODY_BYTES: usize = 4096;
 
-/// The routes of the admin port.
 pub fn admin_router(state: ApiState, services: AdminServices) -> Router {
     use OperatorRole::{Admin, Backup, View};
     let routes = [

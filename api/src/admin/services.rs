@@ -90,7 +90,7 @@ pub struct BackupRequest {
     pub compress: bool,
     /// Write only the blocks above this set.
     pub since: Option<SafeName>,
-    /// Afterwards, delete all but this many sets.
+    /// After the backup, keep only this many sets.
     pub keep: Option<NonZeroUsize>,
 }
 

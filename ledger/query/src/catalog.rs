@@ -35,7 +35,7 @@ impl FilePosition {
     }
 }
 
-/// A container as the file knows it.
+/// A container's entry in the SQL file.
 pub(crate) struct CatalogEntry {
     pub(crate) definition: Definition,
     /// The number of its table, if it has one.

@@ -25,7 +25,7 @@ pub struct MomentFile<'a> {
 }
 
 impl Ledger {
-    /// Holds all files as they are between two commits. Commits continue as soon as this returns.
+    /// Takes a consistent snapshot of all files between two commits. Commits are not blocked once this returns.
     pub fn hold(&self) -> Result<Moment<'_>, StoreError> {
         let writing = self.writing.lock();
         Moment::releasing(&self.committed, &self.consensus, Some(writing))
@@ -38,7 +38,7 @@ impl<'a> Moment<'a> {
         Self::releasing(stores, votes, None)
     }
 
-    /// Lets commits continue before it turns to the closed files, which may be on a slow disk.
+    /// Unblocks commits before reading the closed files, which may be on a slow disk.
     fn releasing(
         stores: &'a CommittedStores,
         votes: &'a ConsensusFile,

@@ -1,4 +1,4 @@
-//! What opening a ledger needs.
+//! The parameters for opening a ledger.
 
 use std::path::PathBuf;
 use std::sync::Arc;

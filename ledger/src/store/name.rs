@@ -22,7 +22,7 @@ impl FileKind {
     /// All four, in the order in which they are opened.
     pub const ALL: [Self; 4] = [Self::Block, Self::Merkle, Self::Receipts, Self::Consensus];
 
-    /// Whether the store continues in further files.
+    /// Whether the store can span several numbered files.
     pub fn is_numbered(self) -> bool {
         matches!(self, Self::Block | Self::Receipts)
     }
@@ -42,7 +42,7 @@ impl FileKind {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct FileName {
     pub kind: FileKind,
-    /// From 1. Only block and receipts files have higher numbers.
+    /// Starts at 1. Only block and receipts files can have a higher number.
     pub number: u16,
 }
 
@@ -93,8 +93,8 @@ impl FileName {
         Self::all_in(directory).is_ok_and(|names| names.iter().any(|name| name.number > 1))
     }
 
-    /// The stores that have no file in a directory. If there are several pairs, their stores are left out: opening
-    /// them reports a missing file with its heights.
+    /// The stores that have no file in a directory. If there are several pairs, the block and receipt stores are
+    /// omitted, because opening them gives a better error, with the heights of the missing file.
     pub fn missing_stores(directory: &Path) -> Vec<FileKind> {
         let has_later_pairs = Self::has_later_pairs(directory);
         let kinds = FileKind::ALL.into_iter().filter(|kind| !(has_later_pairs && kind.is_numbered()));

@@ -36,7 +36,7 @@ impl TextEncoding {
         }
     }
 
-    /// Reads the whole file, because its only umlaut may be in the last line.
+    /// Reads the whole file, because its only non-ASCII character may be in the last line.
     fn by_content(mut file: impl BufRead) -> Result<Self, ImportError> {
         let (mut has_utf8, mut has_other) = (false, false);
         let mut part = Vec::new();

@@ -50,7 +50,7 @@ impl CsvHeader {
             let uses = record.cells.iter().map(|cell| use_of(&cell.text, schema, options));
             uses.filter(|it| matches!(it, Some(CellUse::Column(_)))).count()
         };
-        // Nothing below a line that has only names of columns can be a better header.
+        // A line that consists only of column names gets the top score, so no later line can beat it.
         let score = |record: &CsvRecord| match known(record) {
             count @ 2.. if count == record.cells.len() => usize::MAX,
             count => count,

@@ -3,7 +3,7 @@
 //! [`CsvTable`] reads CSV as spreadsheets and other programs save it, and [`GridDbTable`] reads GridDB's exports. Both
 //! yield [`SourceRow`]s. [`StagedRows`] keeps them until the whole input has been checked.
 //!
-//! Where a date or a number has two readings, the error names the flag of `dgt container import` that decides it.
+//! If a date or a number is ambiguous, the error names the flag of `dgt container import` that resolves it.
 #![forbid(unsafe_code)]
 
 mod encoding;

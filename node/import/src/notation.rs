@@ -1,5 +1,5 @@
-//! How a column writes its values. `01/02/2024` and `1.234` have two readings each, so the column's other cells must
-//! rule one out.
+//! Detects a column's date and number format. Values such as `01/02/2024` and `1.234` are ambiguous, so the format is
+//! inferred from the column's other cells.
 
 use txfamilies::container::{ColumnType, Value};
 
@@ -8,7 +8,7 @@ use crate::options::CsvOptions;
 use crate::source::quoted;
 use crate::time::DateOrder;
 
-/// Each column has its own, so a file can combine British dates with decimal points.
+/// Detected per column, so a file can combine British dates with decimal points.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Notation {
     /// Decimal point; month before day.
@@ -80,7 +80,7 @@ fn parse_number(kind: ColumnType, number: &str) -> Result<Value, String> {
     if is_kept { Ok(value) } else { Err(format!("{} would lose digits as a {kind}", quoted(number))) }
 }
 
-/// What the cells of a column reveal about its notation. Each field describes the first cell of its kind.
+/// Evidence for a column's notation. Each field describes the first cell found in that category.
 #[derive(Clone, Default)]
 pub(crate) struct Clues {
     only_american: Option<String>,

@@ -9,8 +9,8 @@ pub enum DecimalSign {
 }
 
 impl DecimalSign {
-    /// Rewrites a number as Rust parses it, without zeros at the end of its fraction: `1.234,50` becomes `1234.5`.
-    /// Returns `None` if the text is not a number with this decimal sign.
+    /// Converts a number to Rust's syntax, without trailing zeros in the fraction: `1.234,50` becomes `1234.5`. Returns
+    /// `None` if the text is not a number with this decimal sign.
     pub(crate) fn normalize(self, text: &str) -> Option<String> {
         let (decimal, thousands) = if self == Self::Point { ('.', ',') } else { (',', '.') };
         let (sign, text) = match text.strip_prefix(['-', '\u{2212}']) {

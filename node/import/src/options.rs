@@ -1,4 +1,4 @@
-//! What the user says about a CSV file.
+//! The user's options for reading a CSV file.
 
 use txfamilies::container::Identifier;
 
@@ -6,7 +6,7 @@ use crate::encoding::TextEncoding;
 use crate::number::DecimalSign;
 use crate::time::TimeOptions;
 
-/// Whatever is left open is detected from the file.
+/// Options that are not set are detected from the file.
 #[derive(Clone, Debug, Default)]
 pub struct CsvOptions {
     pub encoding: Option<TextEncoding>,

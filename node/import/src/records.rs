@@ -96,7 +96,7 @@ enum Quoting {
     Unquoted,
     Open,
     AfterBackslash,
-    /// A second quote would make this one a part of the text.
+    /// Just after a quote, which ends the quoted text unless a second quote follows.
     AfterQuote,
     Closed,
 }

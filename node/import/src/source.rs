@@ -13,7 +13,7 @@ pub struct SourceRow {
     pub values: Result<Row, RowError>,
 }
 
-/// A problem that ends an import, unlike that of a single row.
+/// An error that aborts the whole import, as opposed to an error in one row.
 #[derive(Debug, thiserror::Error)]
 pub enum ImportError {
     #[error(transparent)]

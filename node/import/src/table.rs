@@ -18,9 +18,9 @@ pub struct CsvTable<'a> {
     header: CsvHeader,
     /// One for each column.
     notations: Vec<Notation>,
-    /// The start of every row: the constants, and otherwise NULL.
+    /// The initial values of every row: the user's constants, and NULL in the other columns.
     template: Row,
-    /// Where the first record with a line break begins. Two stray quotes also make such a record.
+    /// The line on which the first multi-line record begins. Such a record may be caused by two stray quotes.
     first_multiline: Option<u64>,
 }
 
@@ -73,7 +73,7 @@ impl<'a> CsvTable<'a> {
         Ok(self.records(file)?.map(move |record| record.map(row)))
     }
 
-    /// Skips empty rows, and lines of spaces unless these could be the only cell.
+    /// Skips empty rows. Also skips lines that contain only spaces, unless they could be values of a one-column file.
     fn records(
         &self,
         file: &mut (impl Read + Seek),
@@ -156,7 +156,7 @@ impl<'a> CsvTable<'a> {
         }
     }
 
-    /// Quotes protect a STRING such as `"NA"`.
+    /// A quoted STRING such as `"NA"` is never treated as NULL.
     fn is_null_marker(&self, index: usize, is_quoted: bool, text: &str) -> bool {
         let is_string = matches!(self.header.uses.get(index), Some(CellUse::Column(at)) if self.schema.columns()[*at].kind == ColumnType::String);
         !(is_quoted && is_string) && self.options.nulls.iter().any(|marker| marker == text)
@@ -187,7 +187,7 @@ fn template(schema: &TableSchema, header: &CsvHeader, options: &CsvOptions) -> R
     Ok(row)
 }
 
-/// Reads a value like a column of one cell.
+/// Parses a constant as if it were the only cell in its column.
 fn constant(kind: ColumnType, text: &str, options: &CsvOptions) -> Result<Value, String> {
     let mut clues = Clues::default();
     clues.add(kind, text.trim(), "the command", true, options);

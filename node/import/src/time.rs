@@ -22,16 +22,16 @@ pub struct LocalZone(TimeZone);
 
 #[derive(Clone, Debug, Default)]
 pub struct TimeOptions {
-    /// Years of two digits are accepted only with this, because any part of `10/11/12` could be the year.
+    /// Two-digit years are accepted only if this is set, because any part of `10/11/12` could be the year.
     pub order: Option<DateOrder>,
-    /// The zone of times that name none; by default UTC.
+    /// The time zone for times that do not specify one. The default is UTC.
     pub zone: Option<LocalZone>,
     /// Whether to drop digits beyond the millisecond instead of refusing them.
     pub truncates: bool,
 }
 
 impl TimeOptions {
-    /// Returns milliseconds since 1970, or the rest of a sentence that begins with the text.
+    /// Returns milliseconds since 1970. The error is a phrase that the caller appends to the invalid text.
     pub(crate) fn parse(&self, text: &str, detected: DateOrder) -> Result<i64, &'static str> {
         if text.ends_with('Z')
             && let Some(ms) = timestamp::parse(text)

@@ -1,7 +1,7 @@
 -- The journal records everything that happens to containers, and has no constraint that a container could violate.
 -- Tables are filled from it through the backlog: for new blocks, for a member who opts in later, and after a rollback.
 
--- A step is what one statement can apply: one container, one verb, distinct keys.
+-- A step is a group of entries that one statement can apply: they share a container and a verb, and have distinct keys.
 CREATE TABLE ledger.journal (
     step bigint,
     number integer, -- from 0 in each step
@@ -14,7 +14,7 @@ CREATE TABLE ledger.journal (
     PRIMARY KEY (step, number)
 );
 
--- Steps that revert what a rollback removed from the journal. They are negative, so they are applied first.
+-- Steps that revert what a rollback removed from the journal. Their numbers are negative, so they are applied first.
 CREATE TABLE ledger.undo (LIKE ledger.journal INCLUDING INDEXES);
 
 -- A container after each create, alter and drop. Columns keep their position and type, so the newest definition also

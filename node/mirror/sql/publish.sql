@@ -31,8 +31,8 @@ CREATE TABLE ledger.published (
 
 -- The trigger of published tables.
 --
--- It runs with the feed's rights, so a clerk needs none on the outbox. The settings keep the clerk's session from
--- changing the text of a value.
+-- It runs with the feed's privileges, so the inserting user needs none on the outbox. The SET clauses keep that user's
+-- session settings from changing how values are formatted.
 CREATE FUNCTION ledger.add_to_outbox() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp SET TimeZone = 'UTC' SET DateStyle = 'ISO' SET IntervalStyle = 'iso_8601'
 SET extra_float_digits = 3 SET bytea_output = 'hex' SET enable_seqscan = off AS $$
@@ -44,7 +44,7 @@ DECLARE
     total_rows integer;
     total_bytes integer;
 BEGIN
-    -- A member's trigger may copy received rows into a published table. Sending them back would never end.
+    -- A member's trigger may copy received rows into a published table. Publishing them would cause an endless loop.
     IF current_setting('ledger.filling', true) = 'on' AND pg_has_role(session_user, ledger.feed_role(), 'MEMBER') THEN
         RETURN NULL;
     END IF;
@@ -101,7 +101,8 @@ CREATE FUNCTION ledger.record_verdicts(batches text[], heights bigint[], message
     WHERE o.batch = v.batch AND o.height IS NULL AND o.refusal IS NULL AND v.message IS NOT NULL;
 $$;
 
--- Records a submission's batch before it is posted. After a restore, a feed without the key may have passed its block.
+-- Records a submission's batch before it is posted. Also looks for an existing verdict: after a restore, a feed running
+-- without the signing key may already have mirrored the block that decided the batch.
 CREATE FUNCTION ledger.record_batch(of_submission text, batch_id text, first_transaction text) RETURNS void
 LANGUAGE sql AS $$
     UPDATE ledger.outbox

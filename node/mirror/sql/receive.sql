@@ -73,8 +73,8 @@ CREATE FUNCTION ledger.retry_undo(t ledger.targets) RETURNS void LANGUAGE sql AS
     INSERT INTO ledger.backlog SELECT step, t.id FROM stored;
 $$;
 
--- Has the feed bring a table up to date. An empty table gets the whole journal, as if it had always been there. Any
--- other gets only the newest entry of each key: repeating an old deletion would destroy the member's dependent data.
+-- Queues the journal entries that bring a table up to date. An empty table gets the whole journal. A table with rows
+-- gets only the newest entry of each key, because replaying an old deletion would destroy the member's dependent data.
 CREATE FUNCTION ledger.replay(t ledger.targets) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
     is_empty boolean := true;

@@ -19,7 +19,7 @@ CREATE FUNCTION ledger.queue_undo(kept_height bigint) RETURNS void LANGUAGE sql 
     ), inverses AS (
         SELECT *, -dense_rank() OVER (ORDER BY step, target, old_verb DESC) AS undo_step
         FROM versions
-        -- A table is aligned only once, after the rows that needed its newer shape are gone.
+        -- Revert a table's definition only once, after removing the rows that needed a newer definition.
         WHERE height > kept_height AND (verb <> 'define' OR old_height <= kept_height)
     ), stored AS (
         INSERT INTO ledger.undo

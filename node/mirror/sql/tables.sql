@@ -36,7 +36,8 @@ CREATE FUNCTION ledger.create_sql(relation text, d ledger.definitions) RETURNS t
         (SELECT string_agg(quote_ident(d.columns[i]), ', ') FROM unnest(d.key) i))
 $$;
 
--- The table gets its real name later, so that its key's index is not named NAME_pkey, which a container could be.
+-- Creates the table under a temporary name. Otherwise its primary key index would be called NAME_pkey, which could
+-- clash with a container's name.
 CREATE FUNCTION ledger.create_table(INOUT t ledger.targets, d ledger.definitions) LANGUAGE plpgsql AS $$
 DECLARE
     relation text := 'containers._table_' || t.id;
@@ -89,7 +90,8 @@ BEGIN
     END IF;
 END $$;
 
--- A row that is older than its index can have values too long for a B-tree. SP-GiST and hash indexes have no such limit.
+-- Rows written before an index was added can have values too long for a B-tree. SP-GiST and hash indexes have no such
+-- limit.
 CREATE FUNCTION ledger.align_indexes(INOUT t ledger.targets, d ledger.definitions) LANGUAGE plpgsql AS $$
 DECLARE
     wanted integer[] := ARRAY(SELECT i FROM unnest(d.indexed) i WHERE i <= cardinality(t.columns));

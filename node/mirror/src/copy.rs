@@ -1,5 +1,5 @@
-//! Rows in the binary format of COPY. They are encoded without a connection, so that one thread can prepare the next
-//! rows while the server stores the last.
+//! Rows in the binary format of COPY. Encoding needs no connection, so a thread can prepare the next rows while the
+//! server stores the previous ones.
 
 use std::borrow::Cow;
 use std::pin::pin;

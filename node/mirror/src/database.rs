@@ -1,4 +1,4 @@
-//! Moves a mirror along the chain. Rows and cursor always change in one transaction.
+//! Applies blocks and rollbacks to a mirror. The rows and the cursor always change in the same transaction.
 
 use std::sync::Arc;
 
@@ -99,7 +99,7 @@ impl Mirror {
         PublishQueue(&mut self.session.client)
     }
 
-    /// Stores runs that continue the cursor.
+    /// Stores runs that start right after the cursor.
     pub async fn apply(&mut self, runs: &[RunRows]) -> Result<()> {
         if runs.is_empty() {
             return Ok(());

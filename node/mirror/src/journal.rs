@@ -16,7 +16,7 @@ use crate::copy::{CopyRows, copy};
 use crate::error::{Result, undecodable};
 use crate::history::MirrorPosition;
 
-/// A step with this many rows takes no further transaction.
+/// Once a step has this many rows, the next transaction starts a new step.
 const STEP_ROWS: usize = 1_000;
 
 type SqlTexts = Vec<Option<String>>;

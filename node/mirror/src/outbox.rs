@@ -1,5 +1,5 @@
-//! Reads and updates `ledger.outbox` (sql/publish.sql). A batch's id is stored before the batch is posted, so the block
-//! that decides it always finds its rows.
+//! Reads and updates `ledger.outbox` (sql/publish.sql). A batch's id is stored before the batch is posted, so its
+//! verdict can always be matched to its rows.
 
 use ledger_types::limits::BLOCK_BYTES;
 use ledger_types::{Batch, BatchId, PrivateKey};

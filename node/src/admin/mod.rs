@@ -27,7 +27,7 @@ pub(crate) fn exposure(home: &Home, settings: &Settings) -> anyhow::Result<Optio
     Ok(Some(format!("admin.address is {}: {problem}", settings.admin)))
 }
 
-/// Tells the client's mistakes from failures of the node.
+/// Classifies an error as the client's mistake or the node's failure.
 fn admin_error(error: impl Into<anyhow::Error>) -> AdminError {
     let error = error.into();
     match error.downcast_ref() {

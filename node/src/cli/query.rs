@@ -111,7 +111,7 @@ fn headings(columns: Vec<String>) -> Vec<String> {
     if short.iter().collect::<HashSet<_>>().len() == short.len() { short } else { columns }
 }
 
-/// Numbers repeated names, because an object would keep only one of their values.
+/// Adds a number to duplicate column names, because a JSON object would keep only one of their values.
 fn distinct(mut columns: Vec<String>) -> Vec<String> {
     let mut seen = HashSet::new();
     for (number, name) in (1..).zip(&mut columns) {

@@ -68,8 +68,8 @@ impl SourceTracker {
         Some(run)
     }
 
-    /// Whether no source has more blocks. A busy network always has another, so a block created after tracking began
-    /// also counts as the end.
+    /// Whether no source has more blocks. On a busy network that may never happen, so reaching a block created after
+    /// tracking began also counts.
     pub(super) fn has_reached_end(&self) -> bool {
         self.requests_without_blocks >= self.sources.len() || self.newest_block_ms > self.began_ms
     }

@@ -80,8 +80,8 @@ impl RowRange<'_> {
         Ok(page.finish(None))
     }
 
-    /// The rows of the next group that are in the range, sorted. Returns `None` if the group has to wait for the full
-    /// budget of the next request.
+    /// The sorted rows of the next group that are in the range. Returns `None` if the group exceeds the remaining
+    /// budget and is left for the next request.
     fn read_group(
         &self,
         values: &mut Peekable<impl Iterator<Item = ScannedValue>>,
@@ -160,7 +160,7 @@ impl ScanBudget {
     }
 }
 
-/// A position is the address at which a group begins. Inside a group, `-` and the address of the next row follow.
+/// Parses `GROUP` or `GROUP-ROW`: the address at which a group begins and, to resume inside it, that of the next row.
 fn parse_position(text: &str) -> Result<(Address, Option<Address>), ContainerError> {
     let parse = |text: &str| text.parse().map_err(|_| ContainerError::InvalidStart);
     match text.split_once('-') {

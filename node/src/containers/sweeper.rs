@@ -103,8 +103,9 @@ impl SweepWorker {
         Ok(())
     }
 
-    /// Rows expire by block time, which stands still on an idle network. If rows are due by the clock, an empty sweep
-    /// makes a block. Naming those rows would get the batch rejected whenever this node's clock is ahead.
+    /// Rows expire by block time, which does not advance on an idle network. If rows have expired by the local clock,
+    /// this submits an empty sweep to force a new block. A sweep listing those rows would be rejected if that clock is
+    /// ahead.
     fn advance_block_time(&self) -> Result<()> {
         let state = ScannedState::Newest(&self.node.reader);
         let now_ms = wall_ms();
@@ -155,7 +156,7 @@ impl SweepWorker {
 
     fn commit(&self, name: &Identifier, rows: Vec<RowSuffix>) -> Result<()> {
         let sweep = Payload::new(name.clone(), Verb::Sweep(rows)).transaction();
-        // While the chain stands still, a retry is the same batch, so retries do not pile up in the pool.
+        // Until the head changes, a retry produces the same batch, so retries do not pile up in the pool.
         let nonce = self.node.reader.head().id.to_string();
         let batch = Batch::from_proto(sign_batch(&self.key, &[sweep.with_nonce(nonce)]))?;
         if let Some(denial) = HeadPermissions::new(self.node.reader.clone()).denial(&batch)? {

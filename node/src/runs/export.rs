@@ -35,7 +35,7 @@ pub(crate) fn export_runs(
         file.write_all(&run).with_context(writing)?;
         height = *RunPrefix::read(&mut &run[..])?.heights.end();
         bytes += run.len();
-        // Otherwise a restored node would know of final blocks that it does not have.
+        // Stop at a block with its own finalization, or a restored node would know of final blocks that it lacks.
         if (height >= target || bytes >= FILE_BYTES) && has_own_finalization(ledger, height)? {
             break;
         }

@@ -61,7 +61,7 @@ impl SqlWriter {
     }
 
     pub(super) fn rebuild(&self) {
-        // If the queue is full, the next query that meets the damage asks again.
+        // If the queue is full, the next query that hits the corruption requests the rebuild again.
         let _ = self.tasks.try_send(WriterTask::Rebuild);
     }
 

@@ -57,8 +57,8 @@ fn longest_delay(network: &Testnet, is_load_over: impl Fn() -> bool) -> Duration
     }
 }
 
-/// The commit p99 with two endless queries at the client's node, divided by that without. The quiet load runs before
-/// and after, because the machine's speed drifts.
+/// The ratio of p99 commit latency with and without two endless queries on the client's node. The baseline is measured
+/// both before and after, because the machine's speed drifts.
 pub(crate) fn slowdown_by_queries(network: &Testnet, span: Duration) -> f64 {
     let mut quiet = commit_times(network, "before", span / 2);
     let busy = scope(|threads| {

@@ -24,7 +24,8 @@ pub(crate) fn sample(source: &Client, database: &str, load: impl FnOnce()) -> Ve
     })
 }
 
-/// Sends each new height with the start of the last request that did not show it, so that no delay is underestimated.
+/// Reports each new height. Its timestamp is the start of the last poll that did not see it yet, so delays are never
+/// underestimated.
 fn watch_source(source: &Client, stop: &Receiver<()>, commits: &mpsc::Sender<(i64, Instant)>) {
     let look = || {
         let asked = Instant::now();

@@ -9,7 +9,7 @@ const BACKEND: &str = "SELECT pid FROM pg_stat_activity WHERE datname = 'mirror'
                        ORDER BY backend_start DESC LIMIT 1";
 
 pub(crate) struct Profile {
-    /// Of the nodes, the feed and its backend.
+    /// The process ids of the nodes, the feed and its PostgreSQL backend.
     pids: [Vec<i32>; 3],
     before: [CpuTimes; 3],
 }
@@ -21,7 +21,7 @@ impl Profile {
         Self { before: pids.each_ref().map(|pids| CpuTimes::of_all(pids)), pids }
     }
 
-    /// Counts from before the feed started, when the nodes had these times.
+    /// Moves the baseline to before the feed started. `nodes` holds the nodes' CPU times at that point.
     pub(crate) fn backdated(self, nodes: CpuTimes) -> Self {
         Self { before: [nodes, CpuTimes::default(), CpuTimes::default()], ..self }
     }

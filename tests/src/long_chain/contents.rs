@@ -32,7 +32,7 @@ pub(super) struct Contents {
     pub(super) batches: Vec<BatchIds>,
 }
 
-/// What the index has of a batch.
+/// The ids under which a batch and its transactions are indexed.
 pub(super) struct BatchIds {
     pub(super) id: BatchId,
     /// Ids and content hashes.
@@ -59,7 +59,7 @@ pub(super) struct BlockMaker {
 
 impl BlockMaker {
     pub(super) fn new(changes: &Changes, blocks: u64) -> Self {
-        // Within a pair, few enough ids share their first half that new ids land on all pages of the index.
+        // The nonce determines the first half of an id. Use enough nonces to spread new ids over all index pages.
         let signer = CheapSigner::new((blocks * TRANSACTIONS_PER_BLOCK / 8).min(1 << 21) as usize);
         let transaction = inc(NAME, 0);
         let header = proto::TransactionHeader {

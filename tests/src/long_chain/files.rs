@@ -48,7 +48,7 @@ impl ChainFiles {
             transaction_ids: Table::default(),
             content_hashes: Table::default(),
         };
-        // Their index records would be in the way of appending blocks.
+        // Clear the file and rewrite both blocks, because their index records would prevent appending in key order.
         let mut writer = files.block.write()?;
         writer.clear()?;
         writer.commit()?;
@@ -147,13 +147,13 @@ impl ChainFiles {
     }
 }
 
-/// The index records of a table that are not written yet. Ids have `ID` bytes; values are the first `VALUE` bytes of a
-/// place.
+/// A table's pending index records. Each maps an id of `ID` bytes to the first `VALUE` bytes of its position in the
+/// chain.
 #[derive(Default)]
 struct Table<const TAG: u8, const ID: usize, const VALUE: usize>(Vec<([u8; ID], [u8; 16])>);
 
 impl<const TAG: u8, const ID: usize, const VALUE: usize> Table<TAG, ID, VALUE> {
-    /// Writes the records whose slice has had its turn at `head`.
+    /// Writes the records that a node would have written by height `head`. Each block flushes one of 64 id ranges.
     fn write_due(&mut self, file: &File, head: u64) -> Result<(), StoreError> {
         let is_due = |(id, place): &([u8; ID], [u8; 16])| {
             let height = (u128::from_be_bytes(*place) >> 64) as u64;

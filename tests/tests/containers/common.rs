@@ -9,7 +9,7 @@ use tests::node::Home;
 use tests::testnet::Testnet;
 use tests::workspace;
 
-/// Queries on this network are patient enough for a loaded machine.
+/// A network whose query timeouts are long enough for a busy machine.
 pub(crate) fn four_nodes() -> Testnet {
     let mut network = Testnet::create(1, 4);
     let patient = ["env", "DGT_QUERY_WAIT_MS=60000", "DGT_QUERY_TIMEOUT_MS=120000"];

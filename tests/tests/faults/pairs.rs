@@ -34,17 +34,17 @@ fn interrupt((file, operation, skip): Step, action: Action, check: impl Fn(Node,
 #[test]
 fn a_kill_at_any_step_of_beginning_a_pair_loses_nothing() {
     for step in [
-        // The new block file is empty; has its records; has its name.
+        // While the new block file is empty, after its records are written, and after it is renamed.
         (NEXT_BLOCK, Write, 0),
         (NEXT_BLOCK, Sync, 1),
         ("data", Sync, 0),
-        // The old one is being marked; is closed.
+        // While the old block file is being marked as closed, and afterwards.
         (BLOCK, Through, 0),
         (NEXT_RECEIPTS, Open, 0),
-        // The new receipts file is incomplete; the old one is about to be marked.
+        // While the new receipts file is incomplete, and just before the old one is marked as closed.
         (NEXT_RECEIPTS, Sync, 0),
         (RECEIPTS, Write, 0),
-        // The first block of the new pair is being written; then its receipts.
+        // While the new pair's first block is being written, and while its receipts are.
         (NEXT_BLOCK, Through, 1),
         (NEXT_RECEIPTS, Sync, 2),
     ] {

@@ -93,7 +93,7 @@ fn a_transaction_arrives_whole_or_the_outbox_says_why_not() {
 #[test]
 fn nothing_is_sent_twice_after_a_kill_or_a_restore() {
     let site = publishing("k LONG");
-    // Keeps the feed from recording anything after it has signed, so that the kill always comes in between.
+    // The constraint ensures that the feed is killed after signing the batch but before recording it as sent.
     site.sql(
         "INSERT INTO stage VALUES (1), (2);
          ALTER TABLE ledger.outbox ADD CONSTRAINT hold CHECK (sent_at IS NULL AND height IS NULL)",

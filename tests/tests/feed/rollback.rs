@@ -16,7 +16,7 @@ fn a_rollback_undoes_rows_and_definitions() {
         create("b", "k LONG, v LONG"),
         put("a", &[&[1, 1, 2], &[2, 3, 4]]),
         put("b", &[&[1, 2], &[2, 1]]),
-        // The foreign key refuses these, so the rollback must not return to them.
+        // These rows violate the foreign key, so the rollback must not restore them.
         put("b", &[&[2, 99], &[3, 99]]),
     ]);
     site.sql(SETUP);

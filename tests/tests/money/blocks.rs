@@ -1,4 +1,4 @@
-//! Commands in blocks that a ledger executes, at times that the test chooses.
+//! Executes commands on a real ledger, with block times chosen by the test.
 
 use std::collections::HashSet;
 use std::sync::Arc;

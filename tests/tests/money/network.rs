@@ -16,7 +16,7 @@ const PAYMENTS: usize = 10_000;
 /// A node of the second cluster.
 const FAR: usize = 6;
 
-/// Runs a line in the folder above the network's, against one node.
+/// Runs a shell command against one node, in the parent of the network's folder.
 fn shell(net: &Testnet, node: usize, line: &str) -> Ran {
     let path = format!("{}:{}", binary::dgt().parent().unwrap().display(), std::env::var("PATH").unwrap());
     let mut shell = net.home(0).at_home("sh");
@@ -27,8 +27,8 @@ fn shell(net: &Testnet, node: usize, line: &str) -> Ran {
         .env("no_proxy", "*"))
 }
 
-/// Runs each `$` line of a transcript. The lines after it must occur in its output, with `...` for any text. It must
-/// fail exactly if they show an error.
+/// Runs each `$` command of a transcript. The lines below a command must appear in its output; `...` matches any text.
+/// The command must fail if and only if those lines show an error.
 fn follow(net: &Testnet, transcript: &str) {
     for example in transcript.split("\n$ ").skip(1) {
         let (line, shown) = example.split_once('\n').unwrap_or((example, ""));
@@ -44,7 +44,7 @@ fn follow(net: &Testnet, transcript: &str) {
     }
 }
 
-/// The commands that the page only lists.
+/// The commands that docs/money.md lists without an example.
 const OTHER_COMMANDS: &str = "
 $ dgt dec hold second alice.pub 1 --until 1d --key bob.priv; dgt dec refund second --payer bob.pub --key alice.priv
 $ dgt dec hold third alice.pub 1 --until 1d --key bob.priv; dgt dec account show bob.pub
@@ -136,7 +136,7 @@ fn cents(amount: &str) -> i64 {
     if amount.starts_with('-') { -size } else { size }
 }
 
-/// The number and the sum of the changes. From the oldest on, each must lead to the balance beside it.
+/// Checks the running balance of each history entry. Returns the number of changes and their sum.
 fn add_up(history: &Value) -> (usize, i64) {
     let sum = list(history).iter().rev().fold(0, |before, entry| {
         assert_eq!(before + cents(text(&entry["change"])), cents(text(&entry["balance"])), "{entry}");

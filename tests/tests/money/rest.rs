@@ -33,7 +33,8 @@ fn signed_now(step: &Step) -> proto::Batch {
     sign_batch(&step.key(), &[UnsignedTransaction { payload: payload.into(), ..transaction }])
 }
 
-/// Steps that the vectors have within a spend period are posted together. Other payments wait for the period's end.
+/// Replays test vectors. Steps recorded less than a spend period apart are posted together; other payments wait until
+/// the period has passed.
 fn play(client: &Client, steps: &[Step]) {
     let (mut played, mut paid_ms) = (0, BTreeMap::new());
     for group in steps.chunk_by(|first, next| next.time_ms() < first.time_ms() + PERIOD_MS) {

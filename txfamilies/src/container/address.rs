@@ -1,7 +1,8 @@
 //! Addresses: namespace (3 bytes), hash of the name (8), part (1), order (8), hash of the key (15).
 //!
-//! Part 0, followed by zeros, holds the definition. Rows use the parts 1 to 255, the next one after each drop, so that a
-//! scan does not have to skip the rows of a dropped container. The order is taken from the key's first column.
+//! The definition is stored at part 0, followed by zeros. Rows use one of the parts 1 to 255. Each drop advances to the
+//! next part, so that scans need not skip the rows of a dropped container. The order is taken from the key's first
+//! column.
 
 use ledger_types::hash::sha256;
 use ledger_types::{Address, AddressPrefix};

@@ -69,7 +69,7 @@ struct ContainerAccess<'a> {
 #[derive(PartialEq)]
 enum Privilege {
     Owner,
-    /// Not bound by insert-only, so that no stranger can leave a table on the ledger forever.
+    /// Exempt from insert-only, so that nobody can create a table that is impossible to remove.
     Admin,
 }
 
@@ -147,7 +147,7 @@ impl ContainerAccess<'_> {
         self.set(name.address(), &DefinitionSlot::Dropped { name, drops: drops + 1 }.encode())
     }
 
-    /// The client names the rows. A search by the family would have to skip all rows that were ever deleted.
+    /// The client lists the rows to remove, because searching for them here would have to skip every row ever deleted.
     fn sweep(&mut self, rows: &[RowSuffix]) -> Result<(), ApplyError> {
         let slot = self.slot()?.ok_or_else(|| self.unknown())?;
         for (number, suffix) in (1..).zip(rows) {

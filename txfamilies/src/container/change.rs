@@ -15,7 +15,7 @@ pub enum ContainerChange {
     Defined(Box<Definition>),
     /// Whole rows as they are stored, with distinct keys, in the order of their addresses.
     Put(Identifier, Vec<Row>),
-    /// Keys, which may have no row.
+    /// The deleted keys. Some may not have had a row.
     Deleted(Identifier, Vec<Row>),
     Dropped(Identifier),
 }

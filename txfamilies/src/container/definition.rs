@@ -101,7 +101,7 @@ impl Definition {
             .is_some_and(|(time, limit)| time <= limit)
     }
 
-    /// Checks that a new row has neither expired nor lies too far in the future.
+    /// Checks that a new row has not expired and is not too far in the future.
     pub fn check_time(&self, row: &[Value], block_time_ms: u64) -> Result<(), RowError> {
         let Some(time) = self.schema.time_of(row) else { return Ok(()) };
         let is_ahead = u64::try_from(time).is_ok_and(|time| time > block_time_ms.saturating_add(AHEAD_MS));

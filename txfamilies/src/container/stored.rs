@@ -37,7 +37,7 @@ impl DefinitionSlot {
         }
     }
 
-    /// Whether a row under this slot's prefix exists for readers. Any other row can be swept.
+    /// Whether a row under this slot's prefix is visible to readers. Rows that are not can be swept.
     pub fn holds(&self, row: &StoredRow, block_time_ms: u64) -> bool {
         matches!(self, Self::Live(definition) if definition.holds(row, block_time_ms))
     }

@@ -1,4 +1,5 @@
-//! Addresses of records in state: the namespace, then 1, 11 and 20 bytes of the SHA-256 of group, scope and name.
+//! State addresses of records. An address is the namespace followed by truncated SHA-256 hashes of the record's group
+//! (1 byte), scope (11 bytes) and name (20 bytes).
 
 use ledger_types::hash::sha256;
 use ledger_types::{Address, AddressPrefix};
@@ -68,17 +69,16 @@ fn prefix(address: Address, bytes: usize) -> AddressPrefix {
     address.to_string()[..2 * bytes].parse().expect("invariant: whole bytes of an address are a prefix")
 }
 
-/// Identifies a record.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum RecordName {
     Coin,
     CoinVotes,
-    /// By transfer id.
+    /// Keyed by transfer id.
     PayoutApprovals(Label),
     Account(AccountId),
     Alias(AccountId),
     Target(AccountId),
-    /// By payer and name.
+    /// Keyed by the payer and the hold's name.
     Hold(AccountId, Label),
     Token(TokenId),
     Holding(AccountId, TokenId),
@@ -95,7 +95,7 @@ impl RecordName {
         }
     }
 
-    /// The record's group, and its name there.
+    /// The record's group, and its name within that group.
     pub(super) fn in_group(&self) -> (RecordGroup, String) {
         match self {
             Self::Coin => (RecordGroup::Emissions, COIN_NAME.to_owned()),

@@ -1,4 +1,4 @@
-//! Approvals by m of n signers, and transfer ids. A single owner is 1 of 1, so every payer follows the same rules.
+//! M-of-n approvals and transfer ids. A single owner is treated as 1-of-1, so every payer follows the same rules.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,15 +9,15 @@ use super::names::{AccountId, Label};
 use super::violation::{Violation, require};
 
 pub(super) const DAY_MS: u64 = 86_400_000;
-/// How long approvals and votes count, and how long a transfer id stays used.
+/// How long approvals and votes stay valid, and how long a used transfer id cannot be reused.
 pub(super) const WEEK_MS: u64 = 7 * DAY_MS;
-/// The longest validity of a command.
+/// The maximum time for which a command can be valid.
 pub(super) const MAX_VALID_MS: u64 = DAY_MS;
 const MAX_SIGNERS: usize = 16;
 const PENDING_PER_SIGNER: usize = 100;
 const TIDS_PER_WEEK: usize = 1_000;
 
-/// Keys, named by their accounts, of which `needed` must approve.
+/// An m-of-n group: `needed` of the members must approve. Each member is a key, identified by its account id.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Signers {
     pub needed: usize,
@@ -37,8 +37,9 @@ impl Signers {
     }
 }
 
-/// Signers, each with the number of the appointment that began its term. An approval counts only during the term in
-/// which it was given, so appointing a replaced key again does not revive its approvals.
+/// The current signers and their terms of office. A term is identified by the number of the appointment that began it.
+/// An approval counts only during the term in which it was given, so reappointing a key does not revive its old
+/// approvals.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Board {
     pub needed: usize,
@@ -93,10 +94,10 @@ pub(super) fn digest(content: &impl BorshSerialize) -> [u8; 32] {
 pub struct PendingCommand {
     pub(super) digest: [u8; 32],
     begun_by: AccountId,
-    /// The transaction of the first approval, which has the command.
+    /// The transaction of the first approval. Its payload contains the command.
     pub transaction: [u8; 64],
     pub lapses_ms: u64,
-    /// The signers with their terms.
+    /// The signers who have approved, each with the term of office in which they did so.
     pub approved_by: BTreeMap<AccountId, u64>,
 }
 
@@ -112,13 +113,15 @@ impl PendingCommand {
     }
 }
 
-/// The transfer ids of one payer.
+/// One payer's pending commands, used transfer ids and cancellations.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Approvals {
     pub pending: BTreeMap<Label, PendingCommand>,
-    /// When each used transfer id becomes free. The keys are short hashes, because every payment rewrites them all.
+    /// When each used transfer id can be reused. Ids are stored as short hashes, because every payment rewrites the
+    /// map.
     used: BTreeMap<[u8; 12], u64>,
-    /// The timestamp of each signer's latest `cancel`. It covers all transfer ids, so that cancelling needs no limit.
+    /// The timestamp of each signer's latest `cancel`. One timestamp applies to all transfer ids, so repeated
+    /// cancellations take no extra space and need no limit.
     cancelled_ms: BTreeMap<AccountId, u64>,
 }
 
@@ -152,8 +155,8 @@ impl Approvals {
         Ok(tally)
     }
 
-    /// Withdraws an approval, and voids the signer's earlier approvals that have not been counted: anyone could post a
-    /// rejected one again. A signer who can act alone uses up the transfer id instead.
+    /// Withdraws an approval. Also voids any approval that the signer signed earlier but that has not been counted,
+    /// because anyone could replay a rejected one. If one signature is enough, marks the transfer id as used instead.
     pub(super) fn cancel(&mut self, board: &Board, by: &Approver, tid: &Label) -> Result<(), Violation> {
         self.admit(board, by)?;
         self.check_unused(tid, by)?;
@@ -183,14 +186,14 @@ impl Approvals {
         self.used.get(&short_hash(tid)).is_some_and(|free_ms| time_ms < *free_ms)
     }
 
-    /// Returns the signer's term.
+    /// Prunes stale entries, checks that the signer is on the board, and returns the signer's term of office.
     fn admit(&mut self, board: &Board, by: &Approver) -> Result<u64, Violation> {
         self.prune(board, by.now_ms);
         board.terms.get(&by.signer).copied().ok_or(Violation::NotASigner)
     }
 
-    /// The id must also have been free when the command was signed. Otherwise anyone could take a repetition that was
-    /// rejected just before the week's end, and post it again just after.
+    /// Checks that the id is unused now, and was unused when the command was signed. Otherwise a duplicate that was
+    /// rejected just before the id became reusable could be replayed just afterwards.
     fn check_unused(&self, tid: &Label, by: &Approver) -> Result<(), Violation> {
         require!(!self.is_used(tid, by.now_ms.min(by.signed_ms)), TidUsed { tid: tid.clone() });
         Ok(())

@@ -1,5 +1,5 @@
-//! The draft of one transaction's changes. The rules read and write records only here, so none of them can put an
-//! unbalanced change into state.
+//! Buffers the changes of one transaction. The rules read and write records only through this buffer, which checks that
+//! the changes balance before it writes them to state.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -119,7 +119,7 @@ impl<'a> Book<'a> {
                 unread.insert(BookSlot { record, is_changed: false })
             }
         };
-        // An address has only 88 bits of its scope, so two names with one address can be found.
+        // An address contains only 88 bits of the scope's hash, so an attacker could find two names that collide.
         require!(slot.record.as_ref().is_none_or(|record| record.name() == *name), Unreadable);
         Ok(slot)
     }

@@ -79,7 +79,7 @@ pub enum Order {
         until_ms: u64,
         arbiter: Option<AccountId>,
     },
-    /// Ends a hold. `made_by` restricts the order to the hold that this transaction made.
+    /// Releases or refunds a hold. If `made_by` is set, the hold must have been created by that transaction.
     Settle {
         how: Settlement,
         name: Label,
@@ -154,15 +154,15 @@ pub struct Charter {
     pub foundation_share: Decimal,
     /// In percent of the total.
     pub minting_share: Decimal,
-    /// How often coins can be burnt.
+    /// How many times coins may be burnt.
     pub burns: u64,
     pub admin: AccountId,
-    /// They pay from the pools.
+    /// The signers who approve payouts from the pools.
     pub issuers: Signers,
     pub consortium: AccountId,
-    /// They own the consortium's account.
+    /// The owners of the consortium's account.
     pub signers: Signers,
-    /// The highest limit that owners may set; 0 allows any.
+    /// The highest payment limit that an account's owners may set; 0 means no maximum.
     pub limit: Decimal,
     /// The shortest spend period that owners may set, in seconds.
     pub spend_period: u64,
@@ -179,7 +179,7 @@ pub struct CoinDetails {
     pub fee: Option<Decimal>,
     pub tips: BTreeMap<Label, Decimal>,
     pub mint_param: BTreeMap<Label, Decimal>,
-    /// The public keys of those issuers that the emission named by their key.
+    /// The public keys of the issuers that the emission listed by public key rather than by account.
     pub issuer_keys: BTreeMap<AccountId, String>,
 }
 
@@ -230,7 +230,7 @@ impl FromStr for CoinPool {
     }
 }
 
-/// Describes a target. A buyer pays the price of its invoice, not this one.
+/// Describes a target (a thing for sale). `price` is informational: a buyer pays the price in the target's invoice.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Listing {
     pub name: Label,

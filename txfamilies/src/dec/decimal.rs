@@ -1,5 +1,5 @@
-//! Exact decimal numbers. Commands have them because the size of a unit is known only from state. The rules convert
-//! them to whole units before they compute.
+//! Exact decimal numbers. Commands carry amounts in this form, because the size of a unit is stored in state and is
+//! unknown while decoding. The rules convert amounts to whole units before doing arithmetic.
 
 use std::fmt;
 use std::str::FromStr;
@@ -20,12 +20,12 @@ const TEXT_BYTES: usize = 400;
 pub struct Decimal {
     digits: u64,
     scale: u16,
-    /// The number came as a double with so many digits that the user may have typed a different one.
+    /// The number was decoded from a double and has so many digits that it may differ from what the user typed.
     is_imprecise: bool,
 }
 
 impl Decimal {
-    /// The value of `units` of 10^-`decimals` each.
+    /// The number `units` * 10^-`decimals`.
     pub fn of(units: u64, decimals: u8) -> Self {
         let (mut digits, mut scale) = (units, u16::from(decimals));
         while scale > 0 && digits.is_multiple_of(10) {
@@ -58,7 +58,7 @@ impl Decimal {
         (units <= MAX_UNITS).then_some(units)
     }
 
-    /// The nearest integer. A half goes to the even one, as in Python.
+    /// Rounds to the nearest integer, with ties to even, as Python does.
     pub(super) fn rounded(self) -> u64 {
         let Some(one) = 10_u64.checked_pow(self.scale.into()) else { return 0 };
         let (whole, rest) = (self.digits / one, self.digits % one);
@@ -76,7 +76,7 @@ impl Decimal {
 
 #[allow(clippy::disallowed_types, reason = "doubles are only converted to and from text")]
 impl Decimal {
-    /// Reads the bits of a double as its shortest decimal text.
+    /// Converts a double, given as its bits, to the shortest decimal that round-trips.
     pub fn from_double(bits: u64) -> Result<Self, Violation> {
         let number: Self = f64::from_bits(bits).to_string().parse()?;
         let significant = number.digits.to_string().trim_end_matches('0').len();

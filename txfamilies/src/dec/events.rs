@@ -6,12 +6,13 @@ use ledger_types::receipt::{Event, Receipt};
 use super::approvals::Tally;
 use super::names::AccountId;
 
-/// The command was only counted, not executed. The attributes are `approvals` and `needed`.
+/// Emitted when an approval is recorded but more are needed. The attributes are `approvals` and `needed`.
 pub const APPROVAL_EVENT: &str = "dec/approval";
 const BALANCE_EVENT: &str = "dec/balance";
 
-/// A change of an account's balance. A transaction has at most one for each account. The account's record names the
-/// latest such transaction and each change the one before, so the history needs no index.
+/// A change of an account's balance. A transaction emits at most one per account. The changes form a linked list, so
+/// the history needs no index: the account's record points to the latest transaction, and each change to the previous
+/// one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BalanceChange {
     pub account: AccountId,

@@ -2,7 +2,7 @@
 //! parties sign:
 //! - Both transactions name the seller as batcher, so the buyer cannot post the transfer without the payment.
 //! - The payment depends on the transfer, so the seller cannot post it alone.
-//! - Both say `now`, so neither can be a mere approval.
+//! - Both set `now`, so each is either executed or rejected, and never left waiting for more approvals.
 //! - The payment's transfer id is derived from the transfer, so the buyer pays at most once for it.
 
 use ledger_types::{NetworkId, Transaction};
@@ -14,7 +14,8 @@ use super::payload::Payload;
 use super::rules::CLOCK_SKEW_MS;
 use crate::client::UnsignedTransaction;
 
-/// Far less than the week for which a transfer id stays used, so that an old offer cannot be paid a second time.
+/// The maximum age of an offer. It is far below the week after which a transfer id can be reused, so an old offer
+/// cannot be paid twice.
 const OLDEST_MS: u64 = 3_600_000;
 
 /// A seller's signed transfer of tokens, with the price.
@@ -57,7 +58,7 @@ impl Offer {
         self.payment_payload().transaction(self.buyer).after(self.transfer.id.to_string())
     }
 
-    /// Until when the seller can post the payment.
+    /// The last time at which the seller can post the payment.
     pub fn payment_expires_ms(&self) -> u64 {
         self.payment_payload().expires_ms()
     }
@@ -94,7 +95,8 @@ impl Offer {
 
 /// The payload and the acting account of either transaction.
 fn part(transaction: &Transaction) -> Result<(Payload, AccountId), &'static str> {
-    // Otherwise the id could be that of another transaction, which would then satisfy the payment's dependency.
+    // The signature is also the id. Unless it is verified, it could be copied from another transaction, which would
+    // then satisfy the payment's dependency.
     check(transaction.verify_signature().is_ok(), "its signature is invalid")?;
     let header = &transaction.header;
     check(header.family_name == "dec" && header.family_version == "1.0", "it is not of the family dec")?;

@@ -59,9 +59,9 @@ impl DecRecord {
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Coin {
     pub charter: Charter,
-    /// The charter's issuers with their terms.
+    /// The charter's issuers with their terms of office.
     pub issuers: Board,
-    /// The charter's signers with their terms.
+    /// The charter's signers with their terms of office.
     pub signers: Board,
     pub issued_ms: u64,
     pub total: u64,
@@ -71,7 +71,7 @@ pub struct Coin {
     pub pools: [u64; 3],
     pub burnt: u64,
     pub burns_left: u64,
-    /// The bounds of new accounts.
+    /// The loosest limits that the owners of a new account may set.
     pub bounds: SpendLimits,
 }
 
@@ -108,13 +108,14 @@ pub struct Account {
     pub bounds: SpendLimits,
     pub is_on: bool,
     pub is_frozen: bool,
-    /// Whether the account was opened or has acted. Until then its key can choose the owners.
+    /// Whether the account has been opened, explicitly or by its first order. Until then, its key can choose the
+    /// owners.
     pub is_opened: bool,
     pub created_ms: u64,
     pub last_payment_ms: Option<u64>,
-    /// The time and amount of the latest income.
+    /// The time and amount of the latest incoming payment.
     pub last_income: Option<(u64, u64)>,
-    /// The latest transaction that changed the balance: the start of the account's history.
+    /// The latest transaction that changed the balance. The account's history is read backwards from here.
     pub last_transaction: Option<[u8; 64]>,
     pub approvals: Approvals,
 }
@@ -170,9 +171,9 @@ pub enum Owners {
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct SpendLimits {
-    /// The largest payment; 0 allows any.
+    /// The maximum amount of one payment; 0 means no limit.
     pub limit: u64,
-    /// The seconds between two payments.
+    /// The minimum time between two payments, in seconds.
     pub spend_period: u64,
 }
 

@@ -11,7 +11,8 @@ use super::violation::Violation;
 use crate::cbor::{Item, read_state};
 use crate::cbor_writer::{encode, map};
 
-/// The legacy client's message, extended by `record`. The other fields are derived from it, and never read back.
+/// The legacy client's message, plus the field `record`. The other fields are derived from `record` and never read
+/// back.
 #[derive(Message)]
 struct DecTokenInfo {
     #[prost(string, tag = "1")]

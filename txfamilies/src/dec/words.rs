@@ -1,5 +1,5 @@
-//! Commands and records in one line of plain text. Owners read it before they approve an order, so it has everything
-//! that the order will do.
+//! One-line descriptions of commands and records. Owners read an order's description before they approve it, so it must
+//! mention everything that the order will do.
 
 use std::fmt::{self, Display, Formatter};
 

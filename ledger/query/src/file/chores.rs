@@ -1,4 +1,4 @@
-//! Work that can take long, done in portions between blocks so that queries stay current.
+//! Long-running maintenance, done in small steps between blocks so that query results stay current.
 //!
 //! Definitions and rows are copied from the state at the file's own height. Blocks are applied to incomplete tables,
 //! too, so whatever has been copied stays correct, and no old state has to be kept for a long copy.
@@ -58,7 +58,7 @@ impl FileUpdate<'_> {
         Ok(true)
     }
 
-    /// Takes the table from the youngest container, so that new containers can never displace an older one.
+    /// Evicts the newest container's table to make room for an older container. A newer one never evicts an older one.
     fn make_room_for(&self, older: &Definition) -> rusqlite::Result<bool> {
         let condition = "number NOT NULL AND (created_ms, name) > (?, ?)
                          AND NOT EXISTS (SELECT 1 FROM _tables WHERE discarded)
@@ -103,7 +103,7 @@ impl FileUpdate<'_> {
         )
     }
 
-    /// The state does not count rows, so this assumes that their addresses are evenly spread.
+    /// Estimates the progress of a copy. The state has no row counts, so this assumes evenly distributed addresses.
     fn percent_before(&self, definition: &Definition, next: Address) -> Result<u8, FileError> {
         let first = self.range(definition.rows_prefix(), self.start_of_rows(definition), 1);
         let last = StateQuery { start: None, reverse: true, ..first };

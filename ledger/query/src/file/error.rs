@@ -2,7 +2,7 @@ use ledger::reader::ReadError;
 use rusqlite::ErrorCode;
 use thiserror::Error;
 
-/// Why the file cannot follow the ledger. Nothing is half-written.
+/// Why the SQL file could not be updated. A failed update leaves no partial changes.
 #[derive(Debug, Error)]
 pub enum FileError {
     #[error(transparent)]

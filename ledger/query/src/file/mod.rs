@@ -1,5 +1,5 @@
-//! The writer of the file. Each of its transactions holds whole blocks together with the position that they lead to, so
-//! readers and restarts always find the file at one height.
+//! Writes the SQL file. Each transaction applies whole blocks and stores the new position, so the file is always
+//! consistent at one height, both for readers and after a restart.
 
 mod chores;
 mod error;
@@ -28,7 +28,7 @@ pub const FILE_NAME: &str = "query.sqlite";
 
 /// "dgt" and a version. Raise the version when the tables or the collation change; the file is then rebuilt.
 const LAYOUT: i32 = i32::from_be_bytes(*b"dgt\x01");
-/// The ledger gets the last free space on the disk.
+/// The free disk space that the SQL file must leave for the ledger.
 const FREE_BYTES: u64 = 8 * RESERVE_BYTES;
 /// Overlapping queries keep SQLite from reusing its write-ahead log. At this size, writing waits for them to end.
 const LOG_BYTES: u64 = 512 << 20;

@@ -63,13 +63,13 @@ impl<'a> RowTable<'a> {
         Ok(())
     }
 
-    /// Deletes up to `most` rows with a time up to `limit`, and returns their number.
+    /// Deletes at most `most` rows whose time is `limit` or earlier. Returns how many it deleted.
     pub(super) fn delete_expired(&self, limit: i64, most: usize) -> Result<usize> {
         let condition = format!("c{} <= '{}'", self.definition.schema.key()[0], timestamp::format(limit));
         delete_some(self.db, self.number, &key_of(self.definition), &condition, most)
     }
 
-    /// Counts up to `most` rows, and the bytes that they have in one column.
+    /// Returns the row count, capped at `most`, and the total size of one column in those rows.
     pub(super) fn measure(&self, position: usize, most: usize) -> Result<(usize, usize)> {
         let sizes = format!("SELECT octet_length(c{position}) AS bytes FROM _{} LIMIT {most}", self.number);
         let sql = format!("SELECT count(*), ifnull(sum(bytes), 0) FROM ({sizes})");
@@ -77,7 +77,7 @@ impl<'a> RowTable<'a> {
         Ok((rows as usize, bytes as usize))
     }
 
-    /// Drops the indexes that the definition no longer has. Returns the columns that still lack theirs.
+    /// Drops the indexes that are no longer in the definition. Returns the columns whose indexes are still missing.
     pub(super) fn prune_indexes(&self) -> Result<Vec<usize>> {
         let mut missing: Vec<usize> = self.wanted_indexes().collect();
         let mut names = self.db.prepare("SELECT name FROM pragma_index_list('_' || ?) WHERE origin = 'c'")?;

@@ -10,10 +10,11 @@ use super::error::FileError;
 use super::table::RowTable;
 use crate::catalog::{CatalogEntry, FilePosition};
 
-/// SQLite parses its whole schema for each added column. If one update adds more, the tables are copied anew.
+/// SQLite reparses its whole schema for each added column. If an update adds more columns than this, the tables are
+/// rebuilt instead.
 const ADDED_COLUMNS: usize = 8;
 
-/// Bounds the time that one container can take from the queries of all others.
+/// Limits how long the work on one container can delay queries on the others.
 #[derive(Clone, Copy, Debug)]
 pub struct TableLimits {
     /// Containers get their tables in the order of their creation, as long as there is room.
@@ -22,7 +23,7 @@ pub struct TableLimits {
     pub columns: usize,
     /// How many rows are copied or deleted at a time.
     pub portion: usize,
-    /// A new index on more rows waits for the operator.
+    /// On a table with more rows than this, a new index is built only when the operator requests it.
     pub index_rows: usize,
 }
 
@@ -32,7 +33,7 @@ impl Default for TableLimits {
     }
 }
 
-/// A larger row counts as several, so that limits on rows also limit time and disk space.
+/// A row larger than this counts as several rows, so that row limits also bound time and disk space.
 pub(super) const BYTES_PER_ROW: usize = 1024;
 
 pub(super) fn weight(value: &[u8]) -> usize {
@@ -49,7 +50,7 @@ pub(super) struct FileUpdate<'a> {
 }
 
 impl FileUpdate<'_> {
-    /// Applies whole blocks, until the ledger's head or until they amount to a portion.
+    /// Applies whole blocks until it reaches the ledger's head or has done `limits.portion` of work.
     pub(super) fn apply_blocks(&mut self) -> Result<(), FileError> {
         let mut work = 0;
         while work < self.limits.portion
@@ -62,7 +63,7 @@ impl FileUpdate<'_> {
         Ok(())
     }
 
-    /// Returns the weight of the changes to containers.
+    /// Returns the number of changes to containers, weighted by their size.
     fn apply_block(&mut self, header: &BlockHeader) -> Result<usize, FileError> {
         let receipts = self.receipts_in(&namespace(), header.height)?;
         if receipts.is_empty() {

@@ -11,11 +11,11 @@ use super::error::SelectError;
 use crate::catalog::FilePosition;
 use crate::sqlite::BOOL;
 
-/// A larger result is an error, so that nobody mistakes a part for the whole.
+/// A result beyond these limits is an error, because a truncated result could be mistaken for a complete one.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct AnswerLimits {
     pub rows: usize,
-    /// The limit on all values as JSON.
+    /// The maximum total size of the values, encoded as JSON.
     pub bytes: usize,
 }
 

@@ -10,14 +10,14 @@ use super::error::SelectError;
 use crate::catalog::CatalogEntry;
 use crate::lexer::Lexeme;
 
-/// Creates a view for each name in the query that is a container. Returns the containers that cannot be read yet, with
-/// the reason. They are not an error so far, because the query may use the same name for a column.
+/// Creates a view for each container name in the query. Returns the containers that cannot be read yet, with the
+/// reasons. This is not an error by itself, because the name may refer to a column instead.
 pub(super) fn create(
     db: &Connection,
     query: &[Lexeme<'_>],
     block_time_ms: u64,
 ) -> Result<BTreeMap<Identifier, String>, SelectError> {
-    // Skipping calls keeps a container named json_each from hiding that function.
+    // Skip function calls, so that a container named json_each does not shadow that function.
     let is_call = |index: usize| query.get(index + 1).is_some_and(|next| next.is("("));
     let names = query.iter().enumerate().filter(|(index, _)| !is_call(*index));
     let names: BTreeSet<Identifier> = names.filter_map(|(_, lexeme)| lexeme.name()?.parse().ok()).collect();
@@ -46,7 +46,8 @@ fn view(definition: &Definition, number: i64, block_time_ms: u64) -> String {
     let mut sql =
         format!("CREATE TEMP VIEW \"{}\" AS SELECT {} FROM _{number}", definition.name, columns.join(", "));
     if let Some(limit) = definition.expiry_limit(block_time_ms) {
-        // With another collation than the key's, the planner cannot prefer this bound to a tighter one of the query.
+        // Use a collation that differs from the key's. Otherwise the planner might seek to this bound instead of a
+        // tighter one in the user's query.
         sql += &format!(
             " WHERE c{} > '{}' COLLATE BINARY",
             definition.schema.key()[0],

@@ -58,7 +58,7 @@ impl StoredSet {
     /// Deletes the set's files, and the folder unless somebody has put other files there. The manifest goes last, so
     /// an interrupted deletion can be repeated.
     pub fn delete(self) -> Result<(), SetError> {
-        // A slash at the end would hide a link.
+        // Strip any trailing slash, which would make the check follow a symbolic link.
         if self.folder.components().as_path().is_symlink() {
             return Err(SetError::Symlink { path: self.folder });
         }
@@ -72,8 +72,9 @@ impl StoredSet {
         }
     }
 
-    /// Deletes the oldest sets of the same network beside this one, until `keep` are left, this one included. Returns
-    /// their folders. Incomplete sets do not count. Sets with more blocks stay, because the node may have lost those.
+    /// Deletes this network's oldest sets in the same parent folder until `keep` remain, including this one. Returns
+    /// the deleted folders. Incomplete sets are not counted. Sets with more blocks than this one are kept, because the
+    /// node may have lost those blocks.
     pub fn delete_older(&self, keep: NonZeroUsize) -> Result<Vec<PathBuf>, SetError> {
         let mut others = Self::beside(&self.folder)?;
         others.retain(|set| {

@@ -12,7 +12,7 @@ pub(super) const BLOCK_BITS: usize = 256;
 const MULTIPLIERS: BloomBlock =
     [0x47b6_137b, 0x4497_4d91, 0x8824_ad5b, 0xa2b7_289d, 0x7054_95c7, 0x2df1_424b, 0x9efc_4947, 0x5c6b_fb31];
 
-/// The hash of a record's key. It is computed once, however many filters are asked.
+/// The hash of a record's key. It is computed once and reused for all filters.
 #[derive(Clone, Copy)]
 pub(in crate::store) struct Fingerprint(u64);
 
@@ -22,7 +22,7 @@ impl Fingerprint {
     }
 }
 
-/// A random number of each filter, so that clients cannot choose ids that fill one block.
+/// A random seed per filter, so that clients cannot craft ids that saturate one of its blocks.
 #[derive(Clone, Copy)]
 pub(super) struct FilterSeed(pub(super) u64);
 

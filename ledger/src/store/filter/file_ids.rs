@@ -5,11 +5,11 @@ use std::sync::Arc;
 use super::{Fingerprint, GrowingFilter, StoredFilter};
 
 pub(in crate::store) enum FileIds {
-    /// Of the newest file, and of a closed one until its filter is stored.
+    /// Used for the newest file, and for a closed file until its filter is stored.
     InMemory {
         /// The ids written since the file was opened.
         added: GrowingFilter,
-        /// The ids that it had then. `None` until they are loaded.
+        /// The ids that the file contained when it was opened. `None` until they are loaded.
         older: Option<GrowingFilter>,
     },
     Stored(Arc<StoredFilter>),

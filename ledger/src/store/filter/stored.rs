@@ -16,7 +16,8 @@ use ledger_types::Hash;
 use super::bloom::{BLOCK_BITS, BloomBlock, BloomHash, FilterSeed, Fingerprint};
 use crate::durable::TempFile;
 
-/// Bits per id. About one of 5,000 unknown ids is reported as present, since the errors of up to 255 filters add up.
+/// Bits per id, for a false positive rate of about 1 in 5,000. It must be low because a lookup checks up to 255
+/// filters.
 const BITS: usize = 24;
 const MAGIC: &[u8; 8] = b"dgt-ids1";
 const HEADER_BYTES: usize = MAGIC.len() + 32 + 8 + 8;
@@ -63,7 +64,7 @@ fn offset_of(page: usize) -> u64 {
 pub(in crate::store) struct StoredFilter {
     file: fs::File,
     header: FilterHeader,
-    /// These first pages stay in memory once they are read. The others are read each time.
+    /// Caches the filter's first pages once they have been read. Later pages are read from the file each time.
     cache: Vec<OnceLock<Box<FilterPage>>>,
     is_damaged: AtomicBool,
 }

@@ -39,7 +39,7 @@ impl NumberedStore {
         Ok(ids)
     }
 
-    /// How many index records of the transactions below a height are written at that height or later.
+    /// Counts the index records that belong to transactions below height `next`, but are deferred to `next` or later.
     fn unwritten_before(&self, next: u64) -> Result<u64, StoreError> {
         let mut count = 0;
         for height in next.saturating_sub(SLICES)..next {

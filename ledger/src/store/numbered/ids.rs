@@ -16,7 +16,7 @@ use crate::store::{File, RESERVE_BYTES, StoreError, free_bytes};
 static CACHE_BYTES: LazyLock<usize> = LazyLock::new(|| memory::limit_bytes().unwrap_or(1 << 30) as usize / 4);
 
 impl NumberedStore {
-    /// The newest record with a key that is an id, and the file that has it.
+    /// Looks up an id. Returns its newest record and the file that contains it.
     pub(crate) fn find(&self, key: &[u8]) -> Result<Option<(&File, Bytes)>, StoreError> {
         for file in self.candidates(key) {
             if let Some(value) = file.read()?.get_copy(key)? {
@@ -67,7 +67,8 @@ impl NumberedStore {
         Ok(())
     }
 
-    /// Checks that no stored filter lacks an id. Only a filter with forged seals can.
+    /// Checks that each stored filter contains all ids of its file. Only a filter with forged seals can fail this
+    /// check.
     pub(crate) fn check_filters(&self) -> Result<(), StoreError> {
         for (index, closed) in self.closed().enumerate() {
             let Some(filter) = self.stored_filter(index) else { continue };
@@ -110,7 +111,7 @@ impl NumberedStore {
     }
 
     fn write_filter(&self, closed: &NumberedFile, go_on: &dyn Fn() -> bool) -> Result<(), StoreError> {
-        // Damage could hide ids from the filter, even after the file is restored.
+        // Check the file first: a filter built from a damaged file could lack ids, even after the file is restored.
         let ids = self.check_closed(closed, go_on)?;
         let failed = |source| StoreError::NoFilter { name: closed.name, source };
         let path = closed.name.filter_in(&self.directory);

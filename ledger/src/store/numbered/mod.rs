@@ -4,9 +4,9 @@
 //! closed. The store's content is the union of its files, in which the newest record of a key wins. This is exactly
 //! what a single file would contain.
 //!
-//! One rule decides every crash: **a store ends with its first file that is not closed.** Beginning the next file and
-//! rolling back into an earlier one therefore each take effect with a single LMDB transaction, the one that changes
-//! this mark. Files behind the end are leftovers, which readers ignore and the next start removes.
+//! Crash recovery follows one rule: **a store ends with its first file that is not marked as closed.** Starting the
+//! next file and rolling back into an earlier one are therefore atomic: each takes effect with the LMDB transaction
+//! that changes this mark. Any later files are leftovers, which readers ignore and the next start removes.
 
 mod complete;
 mod ids;
@@ -104,8 +104,8 @@ impl NumberedFile {
         Head::of(&self.file)?.ok_or_else(|| StoreError::damaged(self.file.name(), "head", "missing"))
     }
 
-    /// Identifies the records of a closed file. They follow from its heights, the chain, and the network's rollbacks.
-    /// Their number tells an incomplete copy from the original.
+    /// A hash that identifies a closed file's contents, which are determined by its heights, the chain and the
+    /// network's rollbacks. The record count is included to distinguish an incomplete copy from the original.
     pub(crate) fn identity(&self) -> Result<Hash, StoreError> {
         let kind = self.name.kind;
         let network_id = schema::network_of(&self.file, kind)?;

@@ -12,7 +12,7 @@ use crate::store::blocks::first_header;
 use crate::store::filter::FileIds;
 use crate::store::{File, FileKind, FileName, StoreError, existing_files, lineage, pages, schema};
 
-/// Opens the file of a store that is not closed.
+/// Opens a store's newest file, the one that is not closed.
 type OpenNewest<'a> = &'a dyn Fn(&Path) -> Result<File, StoreError>;
 
 impl NumberedStore {
@@ -84,7 +84,7 @@ impl NumberedStore {
         }
     }
 
-    /// Checks the network ids of all files but the newest. A closed file keeps the id that the network had then.
+    /// Checks the network ids of all files but the newest. Each has the id that the network had when it was closed.
     fn check_networks(&self, blocks: &Self) -> Result<(), StoreError> {
         if self.count() == 1 && self.leftovers.is_empty() {
             return Ok(());
@@ -105,7 +105,7 @@ impl NumberedStore {
         self.leftovers.iter().try_for_each(|name| self.check_leftover(*name, &earlier))
     }
 
-    /// A file behind the end of the store may be dropped only if it was never used, or if a rollback undid it.
+    /// A file past the end of the store may be deleted only if it was never used, or if a rollback undid it.
     fn check_leftover(&self, name: FileName, earlier_ids: &[NetworkId]) -> Result<(), StoreError> {
         let file = open_closed(&name.path_in(&self.directory))?;
         let is_unused = name == self.last().name.next() && self.is_unused(&file)?;
@@ -127,7 +127,7 @@ impl NumberedStore {
         Ok(view.len()? == inherited && height(file)? <= height(self.newest())?)
     }
 
-    /// Checks that a receipts file ends where its block file ends, or can still do so.
+    /// Checks that a receipts file ends at the same height as its block file, or can still catch up with it.
     fn check_pair(&self, blocks: &Self, index: usize) -> Result<(), StoreError> {
         let (receipts, partner) = (self.get(index), blocks.get(index));
         let is_closed = |store: &Self| index + 1 < store.count();

@@ -38,7 +38,7 @@ impl NumberedStore {
         })
     }
 
-    /// Closes the newest file and continues in the next. Its time does not depend on the size of the file.
+    /// Closes the newest file and starts the next. The time this takes does not depend on the file's size.
     pub(crate) fn begin_next(&self) -> Result<(), StoreError> {
         let last = self.last();
         let name = last.name.next();
@@ -54,8 +54,8 @@ impl NumberedStore {
         Ok(())
     }
 
-    /// Opens the file of a height for writing, and treats it as the newest. Nothing changes on disk until the caller
-    /// removes the file's mark, which turns the later files into leftovers.
+    /// Opens the file that contains `height` for writing, and treats it as the newest. Nothing changes on disk until
+    /// the caller clears the file's closed mark, which turns the later files into leftovers.
     pub(crate) fn reopen_at(mut self, height: u64, options: FileOptions) -> Result<Self, StoreError> {
         let index = self.index_at(height);
         let NumberedFile { name, first_height, .. } = *self.get(index);
@@ -79,7 +79,7 @@ impl NumberedStore {
         self.remove_leftovers()
     }
 
-    /// Removes the files behind the end of the store, and the filter of a file that is no longer closed.
+    /// Removes the files past the end of the store, and the filter of a file that is no longer closed.
     pub(crate) fn remove_leftovers(&mut self) -> Result<(), StoreError> {
         while let Some(name) = self.leftovers.pop() {
             name.remove_from(&self.directory).map_err(StoreError::io(name, "removing"))?;

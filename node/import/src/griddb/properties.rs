@@ -100,7 +100,7 @@ impl GridDbProperties {
     pub(super) fn has_label(&self, label: &str) -> bool {
         let (label, name) = (label.trim().to_ascii_lowercase(), self.name().to_ascii_lowercase());
         let rest = label.strip_prefix("public.").unwrap_or(&label).strip_prefix(&name);
-        // An export by intervals appends their dates.
+        // An export that is split into time intervals appends each interval's dates to the label.
         let is_interval = |rest: &str| rest.replace(|it: char| it.is_ascii_digit(), "") == "_--_--";
         rest.is_some_and(|rest| rest.is_empty() || is_interval(rest))
     }
@@ -123,7 +123,7 @@ impl GridDbProperties {
         self.column_set.iter().map(|column| column.r#type)
     }
 
-    /// Adds to `notes` where the result differs from GridDB's container.
+    /// Builds the schema, and adds a note for each difference from GridDB's container.
     pub(super) fn schema(&self, notes: &mut Vec<String>) -> Result<TableSchema, String> {
         let mut columns = Vec::new();
         for ColumnProperties { column_name, r#type, not_null } in &self.column_set {

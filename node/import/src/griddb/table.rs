@@ -121,7 +121,7 @@ impl GridDbTable {
             folder.value(kind, cell).map_err(|reason| RowError { column: Some(column.name.clone()), reason })
         });
         let mut row = values.collect::<Result<Row, _>>()?;
-        // Only a collection without a key has one more column.
+        // Append the row number if the collection has no key of its own. For other containers this does nothing.
         row.resize(columns.len(), Value::Integer(number));
         self.schema.check_row(row)
     }

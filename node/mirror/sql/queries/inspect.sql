@@ -1,4 +1,4 @@
--- A restore creates a table's triggers after loading its rows, so they show that all 8 tables of history are there.
+-- A restore creates triggers after loading rows, so the triggers show that all 8 history tables are fully restored.
 SELECT current_setting('server_encoding') AS encoding,
     to_regnamespace('ledger') IS NOT NULL AS has_schema,
     8 <= (

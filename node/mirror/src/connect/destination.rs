@@ -1,4 +1,4 @@
-//! A database, and the order in which the ways to reach it are tried.
+//! Connects to a database by trying its servers, addresses and TLS modes in order.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -90,7 +90,7 @@ impl Destination {
     ) -> ConnectResult<DatabaseSession> {
         let encryptions = if server.is_socket() { &[Encryption::Off] } else { self.tls.attempts() };
         let attempts = encryptions.iter().map(|encryption| self.log_in(server, *encryption)).collect();
-        // A server that is merely not ready is no reason to do without TLS.
+        // Do not fall back to an unencrypted connection just because the server is not ready.
         let session =
             async { first_success(attempts, |error| !error.is_temporary()).await?.require(kind).await };
         let timed_out = |_| ConnectError::temporary(format!("no answer within {} s", self.timeout.as_secs()));

@@ -31,7 +31,7 @@ impl ConnectionParameters {
             values.extend(service_file::find(service, &service_files(variable, &home)?)?);
         }
         values.extend(given);
-        // An empty value overrides others, too, and then stands for the default.
+        // An empty value still overrides lower-priority sources, and selects the default.
         values.retain(|_, value| !value.is_empty());
         match keywords::UNSUPPORTED.iter().find(|(keyword, _)| values.contains_key(keyword)) {
             Some((keyword, _)) => {

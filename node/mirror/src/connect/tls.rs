@@ -151,7 +151,7 @@ fn read_pem<T: PemObject>(keyword: &str, path: &Path) -> ConnectResult<Vec<T>> {
 
 fn read_key(path: &Path) -> ConnectResult<PrivateKeyDer<'static>> {
     let file = path.metadata().map_err(|error| files::unusable(path, error))?;
-    // Root may let a group read its key.
+    // A key file owned by root may be group-readable.
     let forbidden = if file.uid() == 0 { 0o037 } else { 0o077 };
     if file.mode() & forbidden != 0 {
         return Err(files::not_private(path));

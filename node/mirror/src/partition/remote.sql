@@ -1,5 +1,5 @@
--- Returns a partition's foreign server. One given by its address is created, with a login for the feed, the
--- table's owner and the current user.
+-- Returns a partition's foreign server. If the configuration gives an address, creates the server, with logins for the
+-- feed, the table's owner and the current user.
 CREATE FUNCTION pg_temp.foreign_server(part planned, owner regrole) RETURNS text LANGUAGE plpgsql AS $$
 DECLARE
     address text := format('host %L, port %L, dbname %L',
@@ -69,8 +69,8 @@ BEGIN
                 AND attnum > 0 AND NOT attisdropped AND attfdwoptions IS NULL
             ORDER BY attnum
         LOOP
-            -- Named by number and type, so that repeated blocks find the column again even if it has been renamed.
-            -- Its own number can be taken, because restoring a dump renumbers columns.
+            -- Name the remote column by number and type, so that replayed blocks find it even after a rename. Use the
+            -- next free number if this one is taken, which can happen because restoring a dump renumbers columns.
             SELECT name INTO remote_name
             FROM generate_series(added.attnum, 9999) number, left(format('#%s %s', number, added.type), 63) name
             WHERE 'column_name=' || name NOT IN (SELECT unnest(attfdwoptions) FROM pg_attribute WHERE attrelid = added.ftrelid)

@@ -12,7 +12,8 @@ BEGIN
         RAISE 'the mirror has no table for the container %', container_name;
     END IF;
     EXECUTE format('LOCK TABLE %s', old);
-    -- Then rows never move between partitions, and a key that is unique in its partition is unique in the table.
+    -- The column must be part of the key, so that rows never move between partitions, and a key that is unique in its
+    -- partition is unique in the table.
     PERFORM FROM ledger.containers, pg_attribute JOIN pg_type t ON t.oid = atttypid
     WHERE name = container_name AND by_column = ANY (key) AND (attrelid, attname, typcategory) = (old, by_column, 'S');
     IF NOT FOUND THEN

@@ -71,7 +71,7 @@ impl Create {
     }
 }
 
-/// Opens a ledger as a start does, but never creates one.
+/// Opens a ledger as a starting node would, but never creates one.
 pub(super) fn open_existing(data: &Path, genesis: &Genesis) -> Result<Ledger> {
     ensure!(data.join(FileKind::Block.file_name()).exists(), "there is no ledger in {}", data.display());
     Ok(Ledger::open(&wiring::ledger_options(data, genesis))?)

@@ -11,7 +11,7 @@ use super::remote;
 use crate::cli::output::printable;
 use crate::cli::progress::Progress;
 
-/// How many bad lines are explained when they stop the import.
+/// The maximum number of bad lines to report when the import fails.
 const EXPLAINED: u64 = 20;
 
 /// The numbers of rows that an import does not write.
@@ -35,7 +35,7 @@ pub(super) struct RowChecker<'a> {
     staged: StagedRows,
     skipped: SkippedRows,
     progress: Progress,
-    /// Why existing rows must not change, if that is so.
+    /// If existing rows must not be changed, the reason.
     protection: Option<&'static str>,
 }
 
@@ -119,7 +119,7 @@ impl<'a> RowChecker<'a> {
             for (address, value) in &page.values {
                 shared += usize::from(self.compare(address, value)? != Comparison::Absent);
             }
-            // Pages stay small where the file has few of the container's rows.
+            // Request small pages while few of the fetched rows are also in the file.
             limit = (shared * 10).clamp(10, remote::LARGEST_PAGE);
             compared += shared as u64;
             self.progress.show("compare", "rows", compared, Some(all));

@@ -58,7 +58,7 @@ impl DeleteRow {
         let writer = ContainerWriter::connect(&self.signing, &[])?;
         let definition = writer.definition(&self.name)?;
         let key = key(&definition.schema, &self.row)?;
-        // The family accepts a key that has no row, which would hide a typing error.
+        // Check that the row exists. Deleting a missing row succeeds, which would hide a mistyped key.
         let path = format!("/state/{}", definition.row_address(&key));
         writer.nodes.retry(|node| node.find(&path, &[]))?.with_context(|| no_row(&self.name, &self.row))?;
         writer.send(out, &writer.payload_for(&definition, Verb::Delete(vec![key])))

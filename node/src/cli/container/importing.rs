@@ -103,7 +103,7 @@ impl ImportRows {
             })?;
             checker.finish(&writer.nodes)
         };
-        // Only one container is staged at a time, so the later ones are read twice.
+        // Check all containers before writing any. Only one is staged at a time, so all but the first are read twice.
         if self.rejects.is_none() {
             targets[1..].iter().try_for_each(|(table, target)| check(table, &target.definition).map(drop))?;
         }
@@ -118,7 +118,7 @@ impl ImportRows {
     }
 }
 
-/// The container for an exported one, as it is or as it will be created.
+/// The destination of an exported container. It may not exist on the ledger yet.
 struct ImportTarget {
     definition: Definition,
     exists: bool,

@@ -1,4 +1,4 @@
-//! Keeps several batches on their way, and sees each one through to its commit.
+//! Keeps several batches in flight, and tracks each until it is committed.
 //!
 //! A batch commits once, however often it is posted, so after a failure the same signed batches are simply posted again.
 //! They may commit in any order, and therefore must not share a row.
@@ -85,7 +85,7 @@ impl<'a> BatchPipeline<'a> {
             Some("COMMITTED") => return Ok(()),
             Some("INVALID") => bail!(BatchRejected(submit::reason(status).to_owned())),
             Some("PENDING") => {}
-            // The node has lost its pool, or it is another node.
+            // The node has lost its pool, or the client has failed over to another node.
             _ => {
                 let mut all = std::iter::once(batch).chain(self.pending.iter().map(|(batch, _)| batch));
                 all.try_for_each(|batch| submit::submit(node, vec![batch.clone()]))?;
@@ -94,7 +94,8 @@ impl<'a> BatchPipeline<'a> {
         bail!(StillPending(id.clone()))
     }
 
-    /// One row that expires on its way gets a whole put rejected. Returns `None` if that cannot have been the cause.
+    /// Rebuilds a rejected put without the rows that have expired or are about to, since one expired row fails the
+    /// whole put. Returns `None` if there are no such rows.
     fn without_expired_rows(&self, batch: &proto::Batch) -> Result<Option<Payload>> {
         let payload = Payload::decode(&batch.transactions[0].payload).map_err(Error::msg)?;
         let (Some(definition), Verb::Put(mut rows)) = (self.target, payload.verb) else { return Ok(None) };

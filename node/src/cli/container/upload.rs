@@ -14,7 +14,7 @@ use super::pipeline::BatchPipeline;
 use super::writer::ContainerWriter;
 use crate::cli::progress::Progress;
 
-/// A put ends with the row that reaches this size.
+/// No more rows are added to a put once it reaches this size.
 const PUT_BYTES: usize = PAYLOAD_BYTES / 4;
 
 /// Returns when all rows are committed, and prints what became of them.

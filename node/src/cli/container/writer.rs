@@ -22,7 +22,7 @@ pub(super) struct ContainerWriter {
     pub(super) nodes: Failover,
     key: PrivateKey,
     wait: Duration,
-    /// The node's clock at an instant. The local clock may be wrong, and must not decide which rows have expired.
+    /// The node's time, and when it was read. Expiry is judged by the node's clock, because the local one may be wrong.
     clock: (u64, Instant),
 }
 
@@ -50,7 +50,7 @@ impl ContainerWriter {
         Payload { until_ms: Some(self.now_ms().saturating_add(VALID_MS)), ..Payload::new(name.clone(), verb) }
     }
 
-    /// A payload that no other container of this name accepts.
+    /// A payload bound to this container's id, so that it cannot apply to another container with the same name.
     pub(super) fn payload_for(&self, definition: &Definition, verb: Verb) -> Payload {
         let cannot_overwrite = definition.options.insert_only && matches!(verb, Verb::Put(_));
         let payload = self.payload(&definition.name, verb);
@@ -67,7 +67,7 @@ impl ContainerWriter {
 
     /// Submits one transaction and prints its status.
     pub(super) fn send(&self, out: &mut dyn Write, payload: &Payload) -> Result<()> {
-        // A payload beyond the family's limits need not leave a rejection on the ledger.
+        // Check the family's limits locally, to avoid leaving a rejection on the ledger.
         Payload::decode(&payload.encode()).map_err(Error::msg)?;
         let batch = self.sign(payload)?;
         self.nodes.retry(|node| {

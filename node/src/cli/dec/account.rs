@@ -21,9 +21,9 @@ const COLUMNS: &[Column] = &[
 
 #[derive(Debug, Subcommand)]
 pub(in crate::cli) enum Accounts {
-    /// Open the key's account. Only accounts with other owners need this.
+    /// Open the key's account. This is needed only to give it owners other than the key.
     Open {
-        /// How many owners must sign, then all of them. They cannot be changed later.
+        /// The number of owners who must sign, followed by all owners. They cannot be changed later.
         #[arg(long, num_args = 2.., value_names = ["M", "ACCOUNT"])]
         owners: Vec<String>,
         #[command(flatten)]

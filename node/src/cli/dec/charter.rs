@@ -1,4 +1,5 @@
-//! The file with the terms of an emission. They are final, so no term that a rule reads has a default.
+//! Parses the file with the coin's terms. An emission cannot be undone, so terms that affect the rules have no
+//! defaults.
 
 use std::path::Path;
 

@@ -66,7 +66,8 @@ pub(in crate::cli) enum Exchange {
     },
 }
 
-/// What a party has agreed to. The file comes from the other party, who could pass any other valid offer.
+/// The terms that the user agreed to. The file is checked against them, because the other party could have substituted
+/// a different valid offer.
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Deal {
     #[command(flatten)]
@@ -151,7 +152,7 @@ fn checked(node: Lookup<'_>, transfer: &proto::Transaction) -> Result<Offer> {
     Ok(offer)
 }
 
-/// Anyone can define a token with any free id, so only its issuer tells what it is worth.
+/// Describes an offer. Includes the issuer, because anyone can define a token under any unused id.
 fn terms(node: Lookup<'_>, offer: &Offer) -> Result<String> {
     let Offer { seller, buyer, token, quantity, price, .. } = offer;
     let issuer = node.token(token)?.issuer;

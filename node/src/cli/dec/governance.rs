@@ -29,7 +29,7 @@ pub(in crate::cli) enum Governance {
         pool: CoinPool,
         /// The amount.
         amount: Decimal,
-        /// The account that receives [default for the foundation pool: the consortium's].
+        /// The recipient [default for the foundation pool: the consortium's account].
         #[arg(long, value_name = "ACCOUNT")]
         to: Option<String>,
         #[command(flatten)]
@@ -52,7 +52,7 @@ pub(in crate::cli) enum Governance {
         /// The account.
         #[arg(required_unless_present = "disable")]
         account: Option<String>,
-        /// End the alias for good.
+        /// Disable the alias permanently.
         #[arg(long, conflicts_with = "account")]
         disable: bool,
         #[command(flatten)]
@@ -66,10 +66,10 @@ pub(in crate::cli) struct Appoint {
     /// The new admin.
     #[arg(long, group = "change", value_name = "ACCOUNT")]
     admin: Option<String>,
-    /// How many issuers must sign, then all of them.
+    /// The number of issuers who must sign, followed by all issuers.
     #[arg(long, group = "change", num_args = 2.., value_names = ["M", "ACCOUNT"])]
     issuers: Vec<String>,
-    /// How many must sign for the consortium's account, then all signers.
+    /// The number of signatures that the consortium's account needs, followed by all its signers.
     #[arg(long, group = "change", num_args = 2.., value_names = ["M", "ACCOUNT"])]
     signers: Vec<String>,
     #[command(flatten)]
@@ -81,13 +81,13 @@ pub(in crate::cli) struct Appoint {
 pub(in crate::cli) struct Govern {
     /// The account.
     account: String,
-    /// Its largest payment, and the highest limit that its owners may set; 0 for no limit.
+    /// The account's payment limit, which its owners cannot exceed or raise; 0 for no limit.
     #[arg(long, group = "change", value_name = "AMOUNT")]
     limit: Option<Decimal>,
-    /// Keep it from acting.
+    /// Block the account's commands.
     #[arg(long, group = "change")]
     freeze: bool,
-    /// Let it act again.
+    /// Allow the account's commands again.
     #[arg(long, group = "change", conflicts_with = "freeze")]
     unfreeze: bool,
     #[command(flatten)]

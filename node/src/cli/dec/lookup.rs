@@ -1,4 +1,4 @@
-//! Reads the family's records from a node, and finds the accounts that users name.
+//! Reads the family's records from a node, and resolves account names.
 
 use std::path::Path;
 
@@ -47,7 +47,7 @@ impl Lookup<'_> {
         Ok(text_at(&self.0.get("/status", &[])?, "/data/node/network_id")?.parse()?)
     }
 
-    /// The account that is given as 0x..., a public key, a `.pub` file or an alias.
+    /// Resolves an account id (0x...), a public key, a `.pub` file or an alias.
     pub(super) fn account(self, name: &str) -> Result<AccountId> {
         if let Some(account) = direct_account(name, Path::new("")) {
             return account;
@@ -60,8 +60,8 @@ impl Lookup<'_> {
         Ok(account)
     }
 
-    /// An account that is to receive coins or tokens. The ids of targets and aliases look like accounts, but have no key,
-    /// so whatever they receive is lost.
+    /// Resolves the recipient of coins or tokens. Refuses the ids of targets and aliases: they look like accounts but
+    /// have no key, so anything sent to them is lost.
     pub(super) fn payee(self, name: &str) -> Result<AccountId> {
         let id = self.account(name)?;
         ensure!(
@@ -92,8 +92,8 @@ impl Lookup<'_> {
     }
 }
 
-/// The account of a name that has the form of an account, a public key, or a `.pub` file relative to `folder`. The form
-/// alone decides, so that neither a typing error nor a missing file can lead to an alias.
+/// Resolves an account id, a public key, or a `.pub` file relative to `folder`. Returns `None` only if the name looks
+/// like none of these, so that a mistyped id or a missing file is never looked up as an alias.
 pub(super) fn direct_account(name: &str, folder: &Path) -> Option<Result<AccountId>> {
     let lower = name.to_ascii_lowercase();
     if lower.ends_with(".pub") {

@@ -12,7 +12,7 @@ use super::wallet::{AsKey, AsOwner, Wallet, deadline};
 pub(in crate::cli) enum Payments {
     /// Pay coins to an account.
     Send {
-        /// The account that receives.
+        /// The recipient's account.
         to: String,
         /// The amount, such as 10.25.
         amount: Decimal,
@@ -55,7 +55,7 @@ pub(in crate::cli) enum Payments {
     },
     /// Get coins in a test network that has the setting dgt.dec.faucet.
     Faucet {
-        /// The account that receives.
+        /// The recipient's account.
         to: String,
         /// The amount.
         amount: Decimal,

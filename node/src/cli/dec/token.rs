@@ -44,7 +44,7 @@ pub(in crate::cli) enum Tokens {
     Mint {
         #[command(flatten)]
         lot: Lot,
-        /// The account that receives [default: the issuer].
+        /// The recipient's account [default: the issuer].
         #[arg(long, value_name = "ACCOUNT")]
         to: Option<String>,
         #[command(flatten)]
@@ -54,7 +54,7 @@ pub(in crate::cli) enum Tokens {
     Transfer {
         #[command(flatten)]
         lot: Lot,
-        /// The account that receives.
+        /// The recipient's account.
         #[arg(long, value_name = "ACCOUNT")]
         to: String,
         #[command(flatten)]

@@ -16,12 +16,12 @@ use crate::cli::item::text_at;
 use crate::cli::submit;
 use crate::clock::{utc, wall_ms};
 
-/// The options of a command that a key gives.
+/// The options of a command that a key sends on its own behalf.
 #[derive(Debug, Args)]
 pub(in crate::cli) struct AsKey {
     #[command(flatten)]
     signing: Signing,
-    /// For how long the command is valid. Until then, anyone can post it again if it is rejected.
+    /// How long the command stays valid. During that time, anyone can post it again if it is rejected.
     #[arg(long, default_value_t = 300, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(1..=86_400))]
     valid: u64,
 }
@@ -29,7 +29,7 @@ pub(in crate::cli) struct AsKey {
 /// The options of a command that may need several approvals.
 #[derive(Debug, Args)]
 pub(in crate::cli) struct AsSigner {
-    /// A transfer id, which works once in 7 days. Several signers send the same command with the same id.
+    /// A transfer id, which cannot be reused for 7 days. Co-signers each send the same command with the same id.
     #[arg(long)]
     tid: Option<Label>,
     /// Reject the command if it needs more approvals.
@@ -39,7 +39,7 @@ pub(in crate::cli) struct AsSigner {
     key: AsKey,
 }
 
-/// The options of a command that an account gives.
+/// The options of a command that is sent on behalf of an account.
 #[derive(Debug, Args)]
 pub(in crate::cli) struct AsOwner {
     /// The account that acts [default: the key's].
@@ -67,7 +67,7 @@ impl AsOwner {
     }
 }
 
-/// A key, a node, and the terms on which commands are signed.
+/// A key, a node, and the options for signing commands.
 pub(super) struct Wallet<'a> {
     pub(super) node: Lookup<'a>,
     pub(super) key: PrivateKey,
@@ -122,8 +122,8 @@ impl<'a> Wallet<'a> {
         Ok(transaction.sign(&self.key, &self.key.public_key()))
     }
 
-    /// Submits transactions in one batch. Whatever fails, the batch may have reached others, so the error says until
-    /// when it can still take effect.
+    /// Submits transactions in one batch. The batch may have reached the network even if this fails, so the error says
+    /// how long it can still take effect.
     pub(super) fn submit(&self, out: &mut dyn Write, transactions: Vec<proto::Transaction>) -> Result<()> {
         let first = transactions[0].header_signature.clone();
         let expires = utc(Payload::decode(&transactions[0].payload)?.expires_ms());
@@ -132,7 +132,7 @@ impl<'a> Wallet<'a> {
         submit::submit(self.node.0, vec![batch])
             .and_then(|()| submit::report(out, self.node.0, std::slice::from_ref(&id), self.wait))
             .map_err(|error| anyhow!("{error:#}\nthe signed command stays valid until {expires}, and anyone who has it can post it again"))?;
-        // The batch is committed. An error now would make a script pay again.
+        // The batch is already committed, so only warn: an error could make a script pay again.
         if !self.wait.is_zero()
             && let Err(error) = self.report_approvals(out, &first, &id)
         {

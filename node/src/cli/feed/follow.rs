@@ -16,7 +16,7 @@ use super::report::FeedReport;
 use crate::runs::Cursor;
 
 const RECONNECT: Duration = Duration::from_millis(500);
-/// How often the feed looks for work without a notification, which a pooler may swallow.
+/// How often the feed polls for work, in case a connection pooler drops notifications.
 const CHECK: Duration = Duration::from_secs(2);
 
 pub(super) async fn run(plan: &FeedPlan, out: &mut dyn Write) -> Result<()> {
@@ -33,7 +33,7 @@ pub(super) async fn run(plan: &FeedPlan, out: &mut dyn Write) -> Result<()> {
 
 async fn keep_following(plan: &FeedPlan, report: &mut FeedReport<'_>) -> Result<()> {
     let mut session = plan.destination.connect().await?;
-    // Only at the start: if the database is empty later, a dump is about to be restored into it.
+    // Install the schema only at startup. If the database is empty after a reconnect, a dump is about to be restored.
     let is_new = mirror::install(&mut session.client).await?;
     report.line(
         "database",
@@ -61,7 +61,7 @@ async fn open(plan: &FeedPlan, session: DatabaseSession) -> Result<Mirror, Mirro
     Mirror::open(session, plan.lineage.current(), &plan.block_0).await
 }
 
-/// The feed for the life of one connection.
+/// The feed's state for one database connection.
 struct Following<'a, 'out> {
     plan: &'a FeedPlan,
     report: &'a mut FeedReport<'out>,
@@ -141,7 +141,7 @@ impl<'a, 'out> Following<'a, 'out> {
         if was_in_step { Ok(()) } else { self.publish().await }
     }
 
-    /// Posts only while in step, because a block that is not mirrored yet may have rejected a pending batch.
+    /// Posts only once the mirror has caught up, because a block not yet mirrored may have rejected a pending batch.
     async fn publish(&mut self) -> Result<()> {
         if !self.is_in_step || self.poster.is_busy() {
             return Ok(());

@@ -1,5 +1,5 @@
-//! The addresses that a transaction declares. Only commands that change the coin have it as an output, so payments
-//! between different accounts do not conflict, and are executed in parallel.
+//! The input and output addresses that a transaction declares. The coin's record is an output only of commands that
+//! change it, so payments between different accounts do not conflict and can be executed in parallel.
 
 use std::collections::BTreeSet;
 
@@ -12,7 +12,7 @@ use crate::dec::command::{Command, Order, Quantity};
 use crate::dec::names::{AccountId, TokenId};
 
 impl Payload {
-    /// The transaction for the key whose account is `signer`.
+    /// Builds the transaction. `signer` is the account of the key that will sign it.
     pub fn transaction(&self, signer: AccountId) -> UnsignedTransaction {
         let outputs = self.outputs(self.by.unwrap_or(signer));
         let mut inputs = [&outputs[..], &[Coin]].concat();

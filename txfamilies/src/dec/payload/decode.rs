@@ -84,7 +84,8 @@ fn arguments<'a>(verb: &'static str, mut value: PayloadMap<'a>) -> Decoded<Paylo
     if verb == "opts" {
         fields.flatten("opts")?;
     }
-    // `account` and `alias` always name a default role, so there it is ignored.
+    // Roles are unsupported. The legacy client always sends a default role with `account` and `alias`, so these verbs
+    // ignore the field.
     if ["opts", "send", "pay"].contains(&verb) {
         require!(fields.take("role").is_none(), Unsupported { reason: ROLES });
     }
@@ -99,8 +100,8 @@ struct CommandReader<'a> {
 }
 
 impl CommandReader<'_> {
-    /// Some verbs have the acting account in `Name`, and the other orders in `by`. The remaining commands are given by
-    /// a key, and must not appear to come from an account.
+    /// The account on whose behalf the command runs. Depending on the verb, it comes from `Name` or from `by`. Commands
+    /// that a key sends on its own behalf have no such account, and must not set `by`.
     fn acting_account(&self, verb: &str, by: Option<AccountId>) -> Decoded<Option<AccountId>> {
         let account = match verb {
             "emission" | "appoint" | "faucet" | "alias" | "invoice" => None,
@@ -188,7 +189,7 @@ impl CommandReader<'_> {
         let (to, amount) = (self.receiver()?, self.amount()?);
         let number = self.fields.optional("provement_key", PayloadField::parse)?;
         let target = self.fields.optional("target_info", PayloadField::parse)?;
-        // Without its target, the payment of an invoice would buy nothing.
+        // A payment with an invoice number but no target would transfer the coins without buying anything.
         require!(target.is_some() || number.is_none(), MissingField { field: "target_info" });
         if self.names_coin() {
             require!(target.is_none(), SharedTarget);

@@ -15,7 +15,7 @@ use crate::dec::decimal::Decimal;
 use crate::dec::names::{AccountId, Label};
 
 impl Payload {
-    /// The bytes for the key whose account is `signer`.
+    /// Encodes the payload. `signer` is the account of the key that will sign it.
     pub fn encode(&self, signer: AccountId) -> Vec<u8> {
         let verb = self.command.verb();
         let common = map! { "by" => self.by, "now" => self.now.then_some(true), "tid" => self.tid.as_ref() };
@@ -213,7 +213,7 @@ pub(crate) enum Numbers {
 impl Numbers {
     pub(crate) fn of(self, number: Decimal) -> Item<'static> {
         match (self, number.whole()) {
-            // As text, it would pass for an exact number.
+            // Keep an imprecise number as a double: text would be decoded as exact.
             _ if number.is_imprecise() => Item::Double(number.to_double()),
             (_, Some(whole)) => whole.into(),
             (Self::Exact, None) => number.to_string().into(),

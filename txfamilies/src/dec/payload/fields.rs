@@ -46,7 +46,7 @@ impl<'a> PayloadMap<'a> {
         self.take(name).map(read).transpose()
     }
 
-    /// Moves the entries of the map in a field, if there is one, into this map.
+    /// If the field `name` is present, moves the entries of its nested map into this map.
     pub(super) fn flatten(&mut self, name: &'static str) -> Decoded<()> {
         let Some(Self(inner)) = self.optional(name, PayloadField::map)? else { return Ok(()) };
         for (key, item) in inner {
@@ -56,7 +56,7 @@ impl<'a> PayloadMap<'a> {
         Ok(())
     }
 
-    /// The fields that have not been taken. Errors call them `name`.
+    /// Reads all remaining fields. Error messages refer to them as `name`.
     pub(super) fn rest<T>(
         self,
         name: &'static str,
@@ -122,7 +122,7 @@ impl<'a> PayloadField<'a> {
         }
     }
 
-    /// An integer up to `most`. `expected` says so in words.
+    /// An integer no greater than `most`. `expected` describes the range for the error message.
     pub(super) fn at_most<T: TryFrom<u64>>(self, most: u64, expected: &'static str) -> Decoded<T> {
         let invalid = self.invalid(expected);
         let whole = self.decimal().ok().and_then(Decimal::whole).filter(|whole| *whole <= most);
@@ -138,7 +138,7 @@ impl<'a> PayloadField<'a> {
         self.at_most(9, "an integer from 0 to 9")
     }
 
-    /// Seconds since 1970, cut to milliseconds.
+    /// Reads a time in seconds since 1970, and returns it in whole milliseconds.
     pub(super) fn time_ms(self) -> Decoded<u64> {
         let invalid = self.invalid("a number of seconds since 1970");
         self.decimal().ok().and_then(|seconds| seconds.truncated(3)).ok_or(invalid)
@@ -165,8 +165,8 @@ impl RecordReference {
         self.group == group.as_str() && self.name == name
     }
 
-    /// The name, which must be of this group. The ids of aliases and targets look like accounts, but nobody could
-    /// spend coins paid to them.
+    /// Parses the name after checking its group. The check matters because the ids of aliases and targets look like
+    /// accounts, but nobody could spend coins paid to them.
     pub(super) fn within<T: FromStr<Err = Violation>>(&self, group: RecordGroup) -> Decoded<T> {
         require!(
             self.group == group.as_str(),

@@ -23,7 +23,7 @@ pub struct Payload {
     pub command: Command,
     /// The acting account. The default is the signer's.
     pub by: Option<AccountId>,
-    /// The transfer id. It joins the approvals of several signers, and makes a repetition harmless.
+    /// The transfer id. It groups the approvals of several signers, and serves as an idempotency key.
     pub tid: Option<Label>,
     /// Rejects the command if it needs more approvals.
     pub now: bool,
@@ -32,7 +32,7 @@ pub struct Payload {
     pub valid: u64,
     /// The only network in which the command is valid.
     pub network: Option<NetworkId>,
-    /// The public key that the legacy client names as the signer's.
+    /// The signer's public key, as stated by the legacy client.
     pub emitter: Option<String>,
 }
 

@@ -11,8 +11,8 @@ use crate::dec::records::{Alias, Owners};
 use crate::dec::violation::{Violation, require};
 
 impl Act<'_> {
-    /// A payment may have created the account already. Its key can still open it, or else a stranger's tiny payment
-    /// would keep it from ever having several owners.
+    /// Opens an account, even if an incoming payment has already created its record. Otherwise anyone could prevent an
+    /// account from having several owners by sending it a tiny payment first.
     pub(super) fn open(
         &self,
         book: &mut Book<'_>,
@@ -67,7 +67,8 @@ impl Act<'_> {
         book.put(account)
     }
 
-    /// The admin's key is enough, because the legacy client does not declare the admin's account.
+    /// Checks only the admin's key. The admin's account cannot be read, because the legacy client does not declare its
+    /// address.
     pub(super) fn alias(&self, book: &mut Book<'_>, id: AccountId, account: Option<AccountId>) -> Applied {
         require!(self.by.signer == book.coin()?.charter.admin, NotTheAdmin);
         match (book.get::<Alias>(&RecordName::Alias(id))?, account) {

@@ -21,7 +21,8 @@ impl Act<'_> {
         action: impl FnOnce(&mut Book<'_>) -> Applied,
     ) -> Applied {
         if let Order::Options(_) = order {
-            // A new account is made from the coin, whose address the legacy client's `opts` does not declare.
+            // The account must exist: creating it would read the coin's record, whose address the legacy client's
+            // `opts` does not declare.
             require!(book.has(&RecordName::Account(self.account))?, NoAccount { account: self.account });
         }
         let (mut account, owners) = self.acting_account(book)?;
@@ -59,7 +60,7 @@ impl Act<'_> {
         book.put(PayoutApprovals { tid: tid.clone(), approvals })
     }
 
-    /// Each voter has one vote, the latest. A decision clears all votes, because they were cast on an older state.
+    /// Only each voter's latest vote counts. A decision clears all votes, because they were cast on an older state.
     pub(super) fn as_voter(
         &self,
         book: &mut Book<'_>,
@@ -80,7 +81,7 @@ impl Act<'_> {
         self.conclude(book, tally, action)
     }
 
-    /// Executes the action if it has enough approvals. Otherwise only tries it, so that nobody collects approvals for
+    /// Executes the action if it has enough approvals. Otherwise does a dry run, so that nobody collects approvals for
     /// a command that cannot succeed.
     fn conclude(
         &self,
@@ -112,7 +113,8 @@ impl Act<'_> {
     }
 }
 
-/// Covers everything that the order will do. A hold's name can be used again, so a settlement covers the hold itself.
+/// The hash that owners approve. For a settlement it includes the transaction that created the hold, so that approvals
+/// do not carry over to a later hold with the same name.
 fn order_digest(book: &mut Book<'_>, order: &Order) -> Applied<[u8; 32]> {
     let mut order = order.clone();
     if let Order::Settle { name, payer, made_by, .. } = &mut order {

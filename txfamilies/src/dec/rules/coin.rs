@@ -12,7 +12,7 @@ use crate::dec::names::AccountId;
 use crate::dec::records::{Account, Coin, SpendLimits};
 use crate::dec::violation::{Violation, require};
 
-/// A percentage with this many decimals is a number of millionths.
+/// Shares are percentages with four decimals, so one unit is a millionth of the total.
 const SHARE_DECIMALS: u8 = 4;
 const MILLION: u64 = 1_000_000;
 
@@ -88,7 +88,7 @@ pub(super) fn appoint(book: &mut Book<'_>, appointment: &Appointment) -> Applied
             board.appoint(new);
         }
     }
-    // The outgoing admin may have frozen its successor, whom nobody could unfreeze afterwards.
+    // Unfreeze the new admin. If the outgoing admin had frozen that account, nobody could unfreeze it later.
     if let Some(admin) = appointment.admin
         && let Some(account) = book.get::<Account>(&RecordName::Account(admin))?
     {

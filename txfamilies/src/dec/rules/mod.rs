@@ -1,4 +1,4 @@
-//! The rules of dec. This module checks what all commands have in common, and passes each to the module of its subject.
+//! The rules of dec. This module runs the checks common to all commands, then dispatches each to a submodule.
 
 mod accounts;
 mod authority;
@@ -62,7 +62,7 @@ fn check_validity(payload: &Payload, signer: &PublicKey, context: &dyn Context) 
     Ok(())
 }
 
-/// A command with the party that gives it.
+/// A command and its sender.
 struct Act<'a> {
     payload: &'a Payload,
     key: &'a PublicKey,

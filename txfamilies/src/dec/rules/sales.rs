@@ -1,5 +1,6 @@
-//! Targets and their sale. The legacy client's `invoice` does not declare the seller's account. So a target belongs to
-//! an account with one key, and it is the purchase that checks whether the seller is frozen.
+//! Targets (things for sale) and their purchase. The legacy client's `invoice` does not declare the address of the
+//! seller's account, so it cannot read that account. Therefore only single-key accounts can own targets, and a frozen
+//! seller is detected only at the time of purchase.
 
 use super::Act;
 use crate::dec::address::RecordName;
@@ -34,7 +35,7 @@ impl Act<'_> {
         invoice.map_or(Ok(()), |invoice| self.invoice(book, id, invoice))
     }
 
-    /// Replaces the target's invoice. One that has already expired takes the target off the market.
+    /// Replaces the target's invoice. Passing an expired invoice takes the target off the market.
     pub(super) fn invoice(&self, book: &mut Book<'_>, id: AccountId, invoice: &Invoice) -> Applied {
         invoice.price.positive_units(book.coin()?.charter.decimals)?;
         let target = find(book, id)?;

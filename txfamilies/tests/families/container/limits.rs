@@ -1,4 +1,4 @@
-//! Every limit, and one beyond. The numbers are repeated here, because changing one needs a new protocol.
+//! Tests each limit at its value and one above. The numbers are hard-coded, because changing one needs a new protocol.
 
 use serde_json::{Value as Json, json};
 
@@ -11,7 +11,7 @@ fn check_limit(tables: &Tables, verb: &str, limit: usize, fields: impl Fn(usize)
     tables.clone().rejects(verb, fields(limit + 1), message);
 }
 
-/// The limit on the length of the list `key`, among the other `fields`.
+/// Checks the length limit of the list `key`. `fields` supplies the rest of the payload.
 #[track_caller]
 fn check_list(tables: &Tables, verb: &str, fields: &Json, key: &str, limit: usize, item: fn(usize) -> Json) {
     let with_items = |count| {

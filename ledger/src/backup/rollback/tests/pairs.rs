@@ -33,7 +33,7 @@ fn rollbacks_across_pairs_give_the_records_of_a_single_file() {
     assert_eq!(fs::read_dir(numbered).unwrap().count(), 4, "no later file and no filter is left");
 }
 
-/// Builds each state that a crash can leave from the files before and after the rollback.
+/// Combines files from before and after the rollback to simulate each state that a crash can leave.
 #[test]
 fn a_rollback_across_pairs_can_be_interrupted_after_every_step() {
     let ((done, ids), (single, _)) = (stopped_with(5, 1), stopped(5));

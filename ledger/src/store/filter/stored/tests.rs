@@ -7,7 +7,7 @@ use ledger_types::Hash;
 use super::{FilterWriter, Fingerprint, HEADER_BYTES, PAGE_BYTES, SEALED_PAGE_BYTES, StoredFilter};
 
 const IDENTITY: Hash = Hash([1; 32]);
-/// They fill three pages.
+/// Enough ids to fill three pages.
 const IDS: usize = 4_000;
 
 fn ids(numbers: Range<usize>) -> impl Iterator<Item = Fingerprint> {
