@@ -74,7 +74,7 @@ impl Payer {
         )
     }
 
-    /// The command, with the current time.
+    /// Builds the transaction for a command, with the current time.
     pub fn gives(&self, command: Command) -> (&Self, UnsignedTransaction) {
         (self, Payload::new(command, now_ms()).transaction(self.account))
     }

@@ -117,7 +117,7 @@ impl Subject {
         self.guard_answer_to(&question, signer, answer)
     }
 
-    /// A peer's answer to any guard request of the subject.
+    /// Builds a peer's answer to the given guard request.
     pub fn guard_answer_to(&self, question: &GuardRequest, signer: ValidatorId, answer: Answer) -> Message {
         let Answer { standing, mark, proof, seen_request, seen_vote } = answer;
         let (asker, question) = (question.signer, self.hash_of(question));

@@ -49,7 +49,7 @@ const VERSION_STALE: u8 = 0x02;
 pub(crate) const VERSION_NODE: u8 = 0x03;
 
 impl FileKind {
-    /// The tables whose keys are ids, which do not tell the file that has the record.
+    /// The tables keyed by id. Unlike a height, an id does not reveal which file holds the record.
     pub(crate) fn id_tags(self) -> &'static [u8] {
         match self {
             Self::Block => &[HEIGHT_BY_BLOCK, BATCH_PLACE, TRANSACTION_PLACE, CONTENT_PLACE],

@@ -1,5 +1,5 @@
 //! An honest replica inside a faulty validator. It follows the chain, votes, proposes empty blocks and accepts every
-//! signature. The character decides what becomes of its outgoing messages.
+//! signature. The validator's attack strategy decides what happens to the replica's outgoing messages.
 
 use std::collections::{BTreeMap, VecDeque};
 

@@ -108,7 +108,7 @@ pub struct Account {
     pub bounds: SpendLimits,
     pub is_on: bool,
     pub is_frozen: bool,
-    /// Whether the account has been opened, explicitly or by its first order. Until then, its key can choose the
+    /// Whether the account has been opened, explicitly or by its first command. Until then, its key can choose the
     /// owners.
     pub is_opened: bool,
     pub created_ms: u64,

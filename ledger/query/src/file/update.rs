@@ -17,7 +17,7 @@ const ADDED_COLUMNS: usize = 8;
 /// Limits how long the work on one container can delay queries on the others.
 #[derive(Clone, Copy, Debug)]
 pub struct TableLimits {
-    /// Containers get their tables in the order of their creation, as long as there is room.
+    /// The maximum number of tables. The oldest containers get theirs first.
     pub tables: usize,
     /// The limit on the columns of all tables together.
     pub columns: usize,

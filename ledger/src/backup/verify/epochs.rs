@@ -14,7 +14,7 @@ pub(super) struct EpochCheck {
 }
 
 impl EpochCheck {
-    /// Checks the next block (SPEC 3.16 E2). `audits` are those of its file and of all later ones.
+    /// Checks the next block (SPEC 3.16 E2). `audits` covers the file that contains the block, and all later files.
     pub(super) fn check(&mut self, audits: &mut [Audit<'_>], header: &BlockHeader) -> Result<(), StoreError> {
         let rules = [
             (header.epoch == self.epochs.len() as u64, "the header is of another epoch"),

@@ -228,7 +228,7 @@ fn batches_with_overlapping_outputs_may_run_in_parallel() {
     });
 }
 
-/// Whether a planner changes the result of any of many blocks.
+/// Whether executing with `plan` changes the result of any block in the random test chains.
 fn changes_a_block(plan: Plan) -> bool {
     let executor = executor(3, plan);
     (0..CHAINS).any(|seed| {

@@ -84,7 +84,7 @@ impl DatabaseServer {
     pub(super) fn add_to(&self, config: &mut Config) {
         config.port(self.port);
         match (self.address, self.host.strip_prefix('@')) {
-            // TLS needs a name or an address.
+            // A socket folder is not a valid TLS server name, so use the IP address instead.
             (Some(address), _) if self.host_is_folder() => config.hostaddr(address).host(address.to_string()),
             (Some(address), _) => config.hostaddr(address).host(&self.host),
             (None, Some(abstract_name)) => config.host_path(format!("\0{abstract_name}")),

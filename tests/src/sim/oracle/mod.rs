@@ -94,7 +94,7 @@ impl Oracle {
         self.tallies.last().map_or(0, |tally| tally.entered)
     }
 
-    /// Records a violation. After a fork, which only too many faulty validators can cause, nothing is checked any more.
+    /// Records a violation, unless too many faulty validators have forked the chain. No guarantee applies then.
     pub(super) fn violate(&mut self, text: String) {
         if self.forks == 0 {
             self.violation.get_or_insert(text);
