@@ -41,7 +41,9 @@ fn others(key: &SettingKey) -> [String; 3] {
         }
         "network.advertise" => ["node-1.example:8101", "10.0.0.1:1", "[::1]:3"],
         "api.cors" => ["any", "https://a.example", "https://a.example,http://b.example:1"],
-        "api.dashboard" => ["false", "false", "false"],
+        "api.dashboard" | "query.enabled" => ["false", "false", "false"],
+        "containers.sweep" => ["true", "true", "true"],
+        "query.concurrent" | "query.answer_mib" => ["3", "4", "5"],
         "log.format" => ["json", "json", "json"],
         "network.transport" => ["quic", "quic", "quic"],
         "log.level" => ["warn", "off", "info,api=trace"],
@@ -90,7 +92,8 @@ fn every_limit_of_the_api_is_a_setting() {
     let fields = printed.lines().filter_map(|line| line.strip_prefix("    ")?.split_once(": "));
     let fields: Vec<&str> = fields.map(|(field, _)| field).filter(|field| !field.starts_with(' ')).collect();
     assert!(fields.contains(&"wait_max"), "{printed}");
-    for field in fields {
+    // The setting query.request_bytes belongs with the other limits on SQL.
+    for field in fields.into_iter().filter(|field| *field != "sql_bytes") {
         let names = [format!("api.{field}"), format!("api.limits.{field}"), format!("api.limits.{field}_ms")];
         assert!(KEYS.iter().any(|key| names.contains(&key.name.to_owned())), "{field} is not a setting");
     }
