@@ -83,7 +83,7 @@ pub(crate) fn check_meta(file: &File, kind: FileKind, network_id: NetworkId) -> 
         }
     };
     match found {
-        Some(meta) => match read_meta(file.name(), kind, meta)? {
+        Some(meta) => match read_meta(file.name(), kind, meta)?.network_id {
             found if found == network_id => Ok(false),
             found => {
                 let file = file.name().to_owned();
@@ -129,6 +129,29 @@ pub(crate) fn set_format(writer: &mut Writer<'_>, version: u32) -> Result<(), St
     writer.put(META, &meta)
 }
 
+/// Marks a file as closed, and stores its record count. Only the file's single writer may call this.
+pub(super) fn mark_closed(file: &File) -> Result<(), StoreError> {
+    let records = file.read()?.len()?;
+    file.change(|writer| {
+        set_format(writer, CLOSED_FORMAT_VERSION)?;
+        let meta = [writer.get(META)?.unwrap_or_default(), &records.to_be_bytes()].concat();
+        writer.put(META, &meta)
+    })
+}
+
+/// Checks that a closed file still has all its records. `mdb_load` accepts a truncated dump, and the resulting file
+/// has valid pages and seals.
+pub(super) fn check_complete(file: &File, kind: FileKind) -> Result<(), StoreError> {
+    let found = file.read()?.len()?;
+    match meta_of(file, kind)?.records {
+        Some(expected) if expected != found => {
+            let reason = format!("expected {expected} records, found {found}; was a truncated dump loaded?");
+            Err(StoreError::damaged(file.name(), "meta", reason))
+        }
+        _ => Ok(()),
+    }
+}
+
 pub(crate) fn meta(kind: FileKind, network_id: NetworkId) -> Vec<u8> {
     let mut meta = Encoder::new();
     meta.raw(MAGIC).u8(kind as u8).u32(FORMAT_VERSION).raw(&network_id.0);
@@ -136,13 +159,22 @@ pub(crate) fn meta(kind: FileKind, network_id: NetworkId) -> Vec<u8> {
 }
 
 pub(crate) fn network_of(file: &File, kind: FileKind) -> Result<NetworkId, StoreError> {
+    Ok(meta_of(file, kind)?.network_id)
+}
+
+struct MetaRecord {
+    network_id: NetworkId,
+    /// The record count, if the file is closed.
+    records: Option<u64>,
+}
+
+fn meta_of(file: &File, kind: FileKind) -> Result<MetaRecord, StoreError> {
     let meta = file.read()?.get(META)?.map(<[u8]>::to_vec);
     let meta = meta.ok_or_else(|| StoreError::Foreign { file: file.name().to_owned() })?;
     read_meta(file.name(), kind, meta)
 }
 
-/// Checks a meta record and returns the network id in it.
-fn read_meta(file: &str, kind: FileKind, meta: Vec<u8>) -> Result<NetworkId, StoreError> {
+fn read_meta(file: &str, kind: FileKind, meta: Vec<u8>) -> Result<MetaRecord, StoreError> {
     let damaged = |reason| StoreError::damaged(file, "meta", reason);
     let mut reader = Decoder::new(meta.into());
     if reader.array("magic").map_err(damaged)? != *MAGIC {
@@ -164,8 +196,10 @@ fn read_meta(file: &str, kind: FileKind, meta: Vec<u8>) -> Result<NetworkId, Sto
         return Err(StoreError::WrongKind { file: file.to_owned(), found, expected: kind.description() });
     }
     let network_id = NetworkId(reader.array("network id").map_err(damaged)?);
+    let is_closed = version == CLOSED_FORMAT_VERSION;
+    let records = is_closed.then(|| reader.u64("record count")).transpose().map_err(damaged)?;
     reader.finish().map_err(damaged)?;
-    Ok(network_id)
+    Ok(MetaRecord { network_id, records })
 }
 
 /// A key on the stack. A block needs thousands of keys, so they are not heap-allocated.

@@ -136,13 +136,15 @@ impl ChainFiles {
 
     fn complete(&self, file: &File, kind: FileKind, format: u32) -> Result<(), StoreError> {
         let head = &self.head;
+        let meta = [&b"dgt\0"[..], &[kind as u8], &format.to_be_bytes(), &head.network_id.0].concat();
         file.change(|writer| {
-            writer.put(
-                META,
-                &[&b"dgt\0"[..], &[kind as u8], &format.to_be_bytes(), &head.network_id.0].concat(),
-            )?;
+            writer.put(META, &meta)?;
             writer.put(HEAD, &[&head.height.to_be_bytes()[..], &head.id().0, &head.state_root.0].concat())
         })?;
+        if format == CLOSED_FORMAT {
+            let records = file.read()?.len()?.to_be_bytes();
+            file.change(|writer| writer.put(META, &[&meta[..], &records].concat()))?;
+        }
         file.sync()
     }
 }

@@ -112,7 +112,11 @@ impl NumberedStore {
 
     fn write_filter(&self, closed: &NumberedFile, go_on: &dyn Fn() -> bool) -> Result<(), StoreError> {
         // Check the file first: a filter built from a damaged file could lack ids, even after the file is restored.
-        let ids = self.check_closed(closed, go_on)?;
+        let mut ids = 0;
+        closed.file.hold()?.for_each_stored(|key, _| {
+            ids += usize::from(self.kind.is_id(key));
+            closed.file.unless_stopped(go_on)
+        })?;
         let failed = |source| StoreError::NoFilter { name: closed.name, source };
         let path = closed.name.filter_in(&self.directory);
         let writer =

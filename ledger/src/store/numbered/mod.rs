@@ -8,7 +8,6 @@
 //! next file and rolling back into an earlier one are therefore atomic: each takes effect with the LMDB transaction
 //! that changes this mark. Any later files are leftovers, which readers ignore and the next start removes.
 
-mod complete;
 mod ids;
 mod merge;
 mod open;

@@ -73,6 +73,7 @@ impl NumberedStore {
                 store.open_filters()?;
                 return Ok(store);
             }
+            schema::check_complete(store.newest(), kind)?;
             if name.number == FileName::LAST_NUMBER {
                 return Err(StoreError::damaged(
                     store.newest().name(),
@@ -165,10 +166,6 @@ fn open_closed(path: &Path) -> Result<File, StoreError> {
 
 fn check_continues(closed: &NumberedFile, next: &NumberedFile) -> Result<(), StoreError> {
     let end = closed.head()?;
-    if closed.file.read()?.get(&schema::height_by_block(&end.id))?.is_none() {
-        let record = format!("height of block {}", end.id);
-        return Err(StoreError::damaged(closed.file.name(), record, "missing; was a truncated dump loaded?"));
-    }
     let parent = match first_header(&next.file)? {
         Some(first) => first.parent,
         None => next.head()?.id,

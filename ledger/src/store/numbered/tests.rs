@@ -241,23 +241,21 @@ fn a_rebuild_closes_receipts_with_their_blocks_and_can_be_resumed() {
 }
 
 #[test]
-fn an_incomplete_copy_of_a_closed_file_is_refused() {
+fn an_incomplete_copy_of_a_closed_file_is_refused_at_startup() {
     let folder = chain_of(30, SMALL);
-    let path = folder.path().join("block-01.lmdb");
     let failure = || {
         let opened = Ledger::open(&OpenOptions { check_bytes: 0, ..options(folder.path()) });
-        opened.and_then(|ledger| Ok(ledger.store_filters(&|| true)?)).unwrap_err().to_string()
+        opened.map(drop).unwrap_err().to_string()
     };
-    for (first_lost, words) in [(schema::CONTENT_PLACE, "index of transactions"), (0x03, "height of block")] {
-        let cut = File::open_existing(&path).unwrap().change(|writer| {
-            while let Some(key) = writer.at_or_after(&[first_lost])?.map(|(key, _)| key.to_vec()) {
-                writer.delete(&key)?;
-            }
-            Ok(())
-        });
-        cut.unwrap();
-        assert!(failure().starts_with(&format!("block-01.lmdb: record {words}")), "{}", failure());
+    for name in ["txn-receipts-01.lmdb", "block-01.lmdb"] {
+        let path = folder.path().join(name);
+        let file = File::open_existing(&path).unwrap();
+        let last_key = file.read().unwrap().stored(&[]).unwrap().last().unwrap().unwrap().0.to_vec();
+        file.change(|writer| writer.delete(&last_key).map(drop)).unwrap();
+        drop(file);
+        assert!(failure().starts_with(name) && failure().contains("truncated dump"), "{}", failure());
+
+        fs::File::options().write(true).open(&path).unwrap().set_len(3 * 4096).unwrap();
+        assert!(failure().starts_with(&format!("{name}: page")), "{}", failure());
     }
-    fs::File::options().write(true).open(&path).unwrap().set_len(3 * 4096).unwrap();
-    assert!(failure().starts_with("block-01.lmdb: page"), "{}", failure());
 }

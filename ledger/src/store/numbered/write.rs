@@ -46,7 +46,7 @@ impl NumberedStore {
         last.file.sync()?;
         let file = create_successor(&last.file, &name.path_in(&self.directory))?;
         // Until this is durable, the new file is a leftover.
-        last.file.change(|writer| schema::set_format(writer, schema::CLOSED_FORMAT_VERSION))?;
+        schema::mark_closed(&last.file)?;
         last.file.sync()?;
         last.file.retire();
         self.push(NumberedFile { name, file, first_height: height + 1 }, FileIds::empty());
