@@ -66,10 +66,11 @@ fn stat(pid: i32) -> Option<Vec<String>> {
 
 /// Waits for a child of the node that has computed for a while at the lowest priority.
 fn busy_worker(node: &Node) -> i32 {
-    let (parent, user_ticks, nice) = (1, 11, 16);
+    const SCHED_IDLE: &str = "5";
+    let (parent, user_ticks, policy) = (1, 11, 38);
     let is_busy = |fields: Vec<String>| {
         fields[parent] == node.pid().to_string()
-            && fields[nice] == "19"
+            && fields[policy] == SCHED_IDLE
             && fields[user_ticks].parse::<u32>().unwrap() > 5
     };
     wait_for("a busy worker", || {

@@ -38,7 +38,7 @@ pub(crate) fn serve(file: &Path, out: &mut dyn Write) -> Result<()> {
         std::process::exit(0);
     })?;
     // The node comes first when CPU or memory is short. Queries also work if these calls fail.
-    let _ = rustix::process::nice(19);
+    use_idle_cpu_only();
     let _ = std::fs::write("/proc/self/oom_score_adj", "1000");
     for line in jobs {
         let (outcome, body) = answer(file, &serde_json::from_str(&line)?)?;
@@ -47,6 +47,17 @@ pub(crate) fn serve(file: &Path, out: &mut dyn Write) -> Result<()> {
         out.flush()?;
     }
     Ok(())
+}
+
+/// `nice` alone is not enough: the node's threads would still wait for the end of this thread's time slice.
+fn use_idle_cpu_only() {
+    #[cfg(target_os = "linux")]
+    let _ = thread_priority::set_thread_priority_and_policy(
+        thread_priority::thread_native_id(),
+        thread_priority::ThreadPriority::Min,
+        thread_priority::ThreadSchedulePolicy::Normal(thread_priority::NormalThreadSchedulePolicy::Idle),
+    );
+    let _ = rustix::process::nice(19);
 }
 
 fn answer(file: &Path, job: &SqlJob) -> Result<(JobOutcome, String)> {
