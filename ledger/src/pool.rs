@@ -138,7 +138,7 @@ impl Pool {
         reader: &Reader,
         now_ms: u64,
     ) -> Result<(), AdmitError> {
-        // Looked up before the pool is locked, since a batch may have many dependencies.
+        // Look up the dependencies before locking the pool, since a batch may have many.
         let batches = batches.into_iter().map(|batch| {
             let missing = missing_dependency(&batch, reader)?;
             Ok((batch, missing))

@@ -48,7 +48,7 @@ pub(crate) fn bind_row<'a>(
             statement.raw_bind_parameter(index, timestamp::format(*ms))
         }
         Value::Integer(number) => statement.raw_bind_parameter(index, number),
-        // Widened as in JSON, so that `value = 0.1` finds the FLOAT 0.1.
+        // Widen a FLOAT to `f64` as its JSON encoding does, so that `value = 0.1` finds the FLOAT 0.1.
         Value::Float(_) | Value::Double(_) => {
             statement.raw_bind_parameter(index, kind.to_json(value).as_f64())
         }

@@ -18,7 +18,7 @@ pub struct FileDigest {
 
 /// Computes the digest of a file's records. Writes nothing but LMDB's lock file, which is removed afterwards.
 pub fn digest(path: &Path) -> Result<FileDigest, StoreError> {
-    // A damaged page could crash LMDB.
+    // Check the pages first, because reading a damaged one could crash LMDB.
     pages::check_structure(path)?;
     let mut hasher = RecordHasher::default();
     File::open_existing(path)?.read()?.for_each_stored(&[], |key, stored| {

@@ -56,16 +56,16 @@ impl Ledger {
         &self.consensus
     }
 
-    /// Loads the filters of ids into memory, so that looking up a new id rarely needs a file. It reads the index of
-    /// the newest pair; check its pages first. Blocks may be committed meanwhile. `go_on` is called for every id; if it
-    /// returns `false`, loading ends with an interrupted read.
+    /// Loads the filters of ids into memory, so that looking up a new id rarely needs a file. This reads the index of
+    /// the newest pair, so the caller must check the pages of that pair first. Blocks may be committed meanwhile.
+    /// `go_on` is called for every id; if it returns `false`, loading ends with an interrupted read.
     pub fn load_ids(&self, go_on: &dyn Fn() -> bool) -> Result<(), StoreError> {
         self.committed.block.load_ids(go_on)?;
         self.committed.receipts.load_ids(go_on)
     }
 
-    /// Checks each closed file that has no intact filter, and stores one. Costs nothing if there is no such file.
-    /// Commits and `go_on` are as for [`Ledger::load_ids`].
+    /// Checks each closed file that has no intact filter, and stores a filter for it. Costs nothing if there is no such
+    /// file. Blocks may be committed meanwhile, and `go_on` works as in [`Ledger::load_ids`].
     pub fn store_filters(&self, go_on: &dyn Fn() -> bool) -> Result<(), StoreError> {
         self.committed.block.store_filters(go_on)?;
         self.committed.receipts.store_filters(go_on)

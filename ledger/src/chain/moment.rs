@@ -33,7 +33,7 @@ impl Ledger {
 }
 
 impl<'a> Moment<'a> {
-    /// No block may be committed meanwhile.
+    /// Takes a snapshot of all files. The caller must ensure that no block is committed during the call.
     pub(crate) fn of(stores: &'a CommittedStores, votes: &'a ConsensusFile) -> Result<Self, StoreError> {
         Self::releasing(stores, votes, None)
     }

@@ -45,7 +45,7 @@ impl Ledger {
         ledger.committed.recent.load(&ledger.committed.block)?;
         ledger.recover()?;
         if ledger.head().height < SLICES {
-            // All blocks have just been read anyway.
+            // The chain is so short that all its blocks have just been read, so loading the ids at once is cheap.
             ledger.load_ids(&|| true)?;
         }
         ledger.reader().load_epoch()?;

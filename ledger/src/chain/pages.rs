@@ -21,7 +21,8 @@ pub(super) fn check_before_opening(
     for name in names {
         let path = name.path_in(directory);
         match size(name) {
-            // A first start was interrupted. If the block store has data, an empty file counts as damaged.
+            // If the block store is empty too, a first start was interrupted. Otherwise an empty file counts as
+            // damaged.
             0 if size(FileName::first(FileKind::Block)) == 0 && !FileName::has_later_pairs(directory) => {}
             _ if kind == FileKind::Consensus => _ = pages::check_structure(&path)?,
             bytes if is_small || bytes == 0 => _ = pages::check(&path, &mut |_| {})?,

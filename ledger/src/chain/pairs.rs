@@ -18,8 +18,8 @@ impl Ledger {
         if self.file_bytes == 0 || bytes < self.file_bytes || last.name.number == FileName::LAST_NUMBER {
             return Ok(());
         }
-        // A closed file has at least one block. After a failed commit the block file may be ahead of the ledger, and
-        // another attempt must write those blocks to the same file.
+        // Close the file only if it has at least one block and ends at the ledger's head. After a failed commit the
+        // file may be ahead of that head, and the retry must write those blocks to the same file.
         let head = last.head()?;
         if head.height >= last.first_height && head == self.head() {
             block.begin_next()?;

@@ -18,7 +18,7 @@ impl Reader {
     /// so it refuses files whose receipts or state have not reached the height of the blocks.
     pub fn of_stopped(directory: &Path, network_id: NetworkId) -> Result<Self, LedgerError> {
         let lock = FileLock::take_to_read(&directory.join("node.lock"))?;
-        // A damaged page could make LMDB follow invalid pointers.
+        // Check the pages first, because reading a damaged one could crash LMDB.
         pages::check_stores(directory, &[FileKind::Block, FileKind::Receipts, FileKind::Merkle])?;
         let block = NumberedStore::open_blocks(directory, &File::open_existing)?;
         let receipts = NumberedStore::open_receipts(&block, &File::open_existing)?;
@@ -29,7 +29,7 @@ impl Reader {
             (&merkle, FileKind::Merkle),
         ] {
             if file.read()?.is_empty()? {
-                // `check_meta` would mistake it for a new file and write to it.
+                // `check_meta` would mistake an empty file for a new one and write to it.
                 return Err(StoreError::damaged(file.name(), "meta", "the file has no records at all").into());
             }
             schema::check_meta(file, kind, network_id)?;

@@ -49,8 +49,8 @@ pub(super) fn open_stores(
 
 fn open_file(path: &Path, kind: FileKind, map_bytes: usize) -> Result<File, StoreError> {
     let durability = match kind {
-        // The block store is synced on every commit too; otherwise a power loss could leave receipts or state ahead of
-        // it.
+        // Like the vote store, the block store is synced on every commit; otherwise a power loss could leave receipts
+        // or state ahead of the blocks.
         FileKind::Consensus | FileKind::Block => Durability::EveryCommit,
         FileKind::Merkle | FileKind::Receipts => Durability::UntilSync,
     };
@@ -82,7 +82,7 @@ pub(crate) fn check_lineage(blocks: &File, expected: &Lineage) -> Result<(), Led
 }
 
 /// Removes the files that can be rebuilt from the blocks. They may be damaged, so they are not even opened.
-/// The state goes first, so that after a crash the node asks for the rebuild again.
+/// The state store is removed first, so that after a crash the node finds it missing and asks for the rebuild again.
 fn remove_derived(directory: &Path) -> std::io::Result<()> {
     FileName::first(FileKind::Merkle).remove_from(directory)?;
     let mut receipts =

@@ -34,7 +34,7 @@ pub(super) struct Ahead {
 }
 
 /// Exponential backoff for planning. After a plan with a single group, the next batch list (usually one
-/// block) is executed without a plan; each further such plan doubles the number of lists. If all batches
+/// block) is executed without a plan; each further such plan doubles the number of unplanned lists. If all batches
 /// conflict, for example over an account that all of them use, those of the next block probably will, too.
 pub(super) struct Pause {
     /// The maximum backoff, in batch lists.
@@ -169,7 +169,8 @@ impl Ground<'_> {
         Ok((outcomes, past.into_branches()))
     }
 
-    /// Executes groups that no other thread has taken, until none are left or the work exceeds that of any block.
+    /// Executes groups that no other thread has taken, until none are left or more work has been done than any block
+    /// can hold.
     fn take_turns(
         &self,
         past: &Past<'_>,
@@ -177,7 +178,7 @@ impl Ground<'_> {
         groups: &[Group],
         next: &AtomicUsize,
     ) -> Result<Placed, StoreError> {
-        // A nearly full block can still take a batch of the maximum size.
+        // Twice the limit, because a nearly full block can still take a batch that does the maximum work.
         let limit = Work::limit(self.scope.rules.protocol).doubled();
         let mut outcomes = Vec::new();
         while let Some(group) = groups.get(next.fetch_add(1, Ordering::Relaxed)) {

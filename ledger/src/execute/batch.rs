@@ -73,7 +73,8 @@ impl Execution<'_> {
             let invalid = Invalid::new(RejectionReason::SignerNotPermitted, denial.message);
             return Ok(Err(reject(batch, denial.transaction, invalid)));
         }
-        // A batch that has to wait for a dependency is left out of the block, so it must not use up the block's work.
+        // Check all dependencies before executing anything. A batch that has to wait for one is left out of the block,
+        // so it must not count towards the block's work limit.
         if self.scope.rules.protocol >= Protocol::V2
             && let Err(rejection) =
                 for_each_transaction(batch, |earlier, next| self.check_dependencies(earlier, next))?
@@ -165,7 +166,7 @@ impl Execution<'_> {
     }
 }
 
-/// Calls `step` with the earlier transactions and the next one, until one is invalid.
+/// Calls `step` for each transaction of the batch, also passing those before it. Stops at the first invalid one.
 fn for_each_transaction(
     batch: &Batch,
     mut step: impl FnMut(&[Transaction], &Transaction) -> Result<(), Stop>,

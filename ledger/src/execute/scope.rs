@@ -19,7 +19,8 @@ pub(super) struct BlockScope<'a> {
 /// Everything that a batch can read besides its own transactions.
 pub(super) struct Before<'a> {
     pub(super) past: &'a Past<'a>,
-    /// The effects of the block's earlier batches, newest first. Effects that this batch cannot see may be missing.
+    /// The effects of the block's earlier batches, newest first. Batches that do not conflict with this one may be
+    /// omitted.
     pub(super) block: &'a [&'a Effects],
 }
 

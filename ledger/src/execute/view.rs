@@ -106,7 +106,7 @@ impl<'a> Past<'a> {
         }
     }
 
-    /// The state at the base and below.
+    /// The committed state, for reads at or below the base height.
     fn committed_state(&self) -> StateOnce<'_> {
         let stored = StateView::with_top(&self.merkle, &self.parent.reader.committed().top);
         StateOnce { stored, branches: &self.branches }

@@ -50,7 +50,7 @@ impl Recent {
         id: &I,
         in_memory: impl Fn(&Places, &I) -> Option<I::Place>,
     ) -> Result<Option<I::Place>, StoreError> {
-        // Search memory first: a record leaves it only after it was written.
+        // Search memory first: a record is evicted only after it is in the file, so this order cannot miss it.
         if let Some(place) = in_memory(&self.read(), id) {
             return Ok(Some(place));
         }

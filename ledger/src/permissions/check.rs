@@ -34,7 +34,8 @@ impl Permissions {
     fn of_batch_signer(&self, batch: &Batch, state: ReadState<'_>) -> Result<Option<Denial>, StoreError> {
         let transaction = match batch.transactions.iter().find(|transaction| is_restricted(transaction)) {
             Some(first) => first.id,
-            // No family checks the signer of an empty batch, so it is not exempt.
+            // Governance families are exempt because they check their own signers. No family checks the signer of an
+            // empty batch, so such a batch is not exempt.
             None if batch.transactions.is_empty() => TransactionId::ZERO,
             None => return Ok(None),
         };

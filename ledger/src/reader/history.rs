@@ -22,7 +22,7 @@ impl Reader {
     /// The newest revision at or below a committed height. `None` if there is none, or if it was pruned.
     pub fn revision(&self, address: &Address, height: u64) -> Result<Option<Revision>, ReadError> {
         let view = self.0.merkle.read()?;
-        // The oldest kept state still has the values that earlier blocks wrote.
+        // If `height` is pruned, read the oldest kept state instead: it may still hold the value of an earlier block.
         let kept = height.max(state_file::oldest(&view)?);
         let state = StateView::with_top(&view, &self.0.top);
         let read =

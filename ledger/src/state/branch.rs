@@ -42,8 +42,8 @@ impl Child {
 #[cfg(test)]
 pub(super) type Children = [Option<Child>; 16];
 
-/// An inner node with 16 slots, which cover four levels of the binary tree. Many branches are kept in memory, so only
-/// leaves take up space for a key hash and a value hash.
+/// An inner node with 16 slots, which cover four levels of the binary tree. Many branches are kept in memory, so space
+/// for a key hash and a value hash is allocated only for the slots that hold a leaf.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Branch {
     /// The hashes of the four binary levels, as a heap: the whole range of slots at 1, its halves at 2 and 3, down to

@@ -23,8 +23,8 @@ pub struct TreeUpdate {
     /// The written branches near the root, which the next update needs: their keys, ascending, and their indexes in
     /// `branches`.
     pub(super) top: Vec<(NodeKey, usize)>,
-    /// Stored in a single allocation. An update needs thousands of branches of more than a kilobyte each, and frees
-    /// them together.
+    /// The branches that `top` refers to. They share one allocation, because an update needs thousands of branches of
+    /// more than a kilobyte each, and frees them together.
     pub(super) branches: Vec<Branch>,
     /// Keys of the nodes reachable from `version - 1` but not from `version`, ascending.
     ///

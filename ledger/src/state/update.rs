@@ -139,7 +139,7 @@ impl Update<'_> {
         Ok(copy)
     }
 
-    /// Copies a branch into the update and returns its index. The copy is made in place.
+    /// Copies a branch into the update and returns its index. The copy is written directly into the vector.
     fn take(&mut self, branch: &Branch) -> usize {
         self.made.branches.extend_from_slice(std::slice::from_ref(branch));
         self.made.branches.len() - 1

@@ -13,8 +13,9 @@ use crate::state::presence::{self, PresenceCursor, StoredRecord};
 use crate::state::{StateError, oldest_kept};
 use crate::store::{Snapshot, StoreError, Writer, schema};
 
-/// The minimum number of versions to keep, whatever the network's setting says. A start after a power loss
-/// executes the last blocks again, and blocks are executed on parents below the head.
+/// The minimum number of versions to keep, whatever the network's setting says. Recent versions are needed because a
+/// start after a power loss executes the last blocks again, and because a block may be executed on a parent below the
+/// head.
 const LEAST_KEPT: NonZeroU64 = NonZeroU64::new(64).unwrap();
 /// How many versions one block prunes at most. With two, a lowered setting takes effect within a reasonable time.
 const STEPS_PER_BLOCK: u32 = 2;

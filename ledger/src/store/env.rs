@@ -81,8 +81,8 @@ impl File {
         Self::open_with(path, FileOptions::EXISTING, EnvFlags::READ_ONLY | EnvFlags::NO_LOCK)
     }
 
-    /// Leaves a file that has just been closed to other tools, like [`File::open_closed`]. Readers need a shared
-    /// table only to protect their pages from a writer, so this process keeps its table to itself.
+    /// Lets tools of any LMDB version read a file that has just been closed, as [`File::open_closed`] does. It unlinks
+    /// the reader table, which need not be shared because it only protects readers from a writer.
     pub(super) fn retire(&self) {
         self.reader_table.unlink();
     }

@@ -1,5 +1,5 @@
-//! The committees that a block store records, one with each boundary (`ledger/FORMAT.md`). The state has only the
-//! newest one, and its old versions may be pruned.
+//! The committees that a block store records, one with each boundary (`ledger/FORMAT.md`). The state cannot supply past
+//! committees: it holds only the newest one, and old versions of the state may be pruned.
 
 use std::path::Path;
 use std::sync::LazyLock;
@@ -24,10 +24,10 @@ pub(crate) fn put(writer: &mut Writer<'_>, epoch: &Epoch) -> Result<(), StoreErr
     schema::set_format(writer, schema::EPOCHS_FORMAT_VERSION)
 }
 
-/// The epoch that follows the newest block of a stopped node, whatever the state of its other files. `None` stands for
+/// The epoch that follows the newest block of a stopped node, read from the block store alone. `None` stands for
 /// epoch 0. The caller holds the folder's lock.
 pub fn newest_in(directory: &Path) -> Result<Option<Epoch>, StoreError> {
-    // A damaged page could crash LMDB.
+    // Check the pages first, because reading a damaged one could crash LMDB.
     pages::check_stores(directory, &[FileKind::Block])?;
     let blocks = NumberedStore::open_blocks(directory, &File::open_existing)?;
     let Some(head) = Head::of(blocks.newest())? else { return Ok(None) };
@@ -40,7 +40,7 @@ pub(crate) fn after(file: &File, header: &BlockHeader) -> Result<Option<Epoch>, 
     (number > 0).then(|| read(file, number)).transpose()
 }
 
-/// Reads an epoch other than epoch 0. The boundary that precedes it must be in the file.
+/// Reads an epoch other than epoch 0. The boundary that precedes it must be in this file or an earlier one.
 pub(crate) fn read(file: &File, number: u64) -> Result<Epoch, StoreError> {
     let damaged = |reason: String| StoreError::damaged(file.name(), format!("epoch {number}"), reason);
     let value =

@@ -38,7 +38,8 @@ pub enum StoreError {
     UnknownVersion { file: String, found: u32, known: u32 },
     #[error("{file}: belongs to network {found}, not {expected}")]
     OtherNetwork { file: String, found: NetworkId, expected: NetworkId },
-    /// One of several block or receipts files. `last_height` is `None` if no other file shows where it ends.
+    /// One file of a store with several numbered files is missing. `last_height` is `None` if no other file shows where
+    /// it ends.
     #[error(
         "{name} is missing, with the heights from {first_height} {}: mount its disk, or restore it from a backup{}",
         last_height.map_or("on".to_owned(), |last| format!("to {last}")),
@@ -47,7 +48,7 @@ pub enum StoreError {
     MissingFile { name: FileName, first_height: u64, last_height: Option<u64> },
     #[error("{name}: does not match {other}: {reason}")]
     Mismatch { name: FileName, other: FileName, reason: String },
-    /// Nothing is lost, but ids may have to be searched in the file itself.
+    /// No data is lost, but without a filter, id lookups may have to search the file itself.
     #[error("{name}: storing its filter failed: {source}")]
     NoFilter { name: FileName, source: std::io::Error },
     /// A page of the file violates the LMDB format.

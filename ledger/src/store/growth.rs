@@ -23,7 +23,7 @@ impl File {
         let mut file = Self::open(path, FileOptions { durability, map_bytes, must_exist: false })?;
         file.most_map_bytes = Some(most);
         if file.map_bytes() > most {
-            // LMDB does not make the map smaller than the file.
+            // This is safe even if the file exceeds the limit: LMDB never makes the map smaller than the file.
             file.remap(most).map_err(|source| file.error("mapping", std::io::Error::from(source).into()))?;
         }
         Ok(file)

@@ -50,7 +50,8 @@ impl FileLock {
     }
 
     /// Like [`FileLock::take`], for callers that only read the guarded files. Also works on a read-only file system.
-    /// There the owner may use the same folder through another mount, so its lock is still honoured.
+    /// Even there an existing lock is honoured, because its owner may be writing to the same folder through another
+    /// mount.
     pub fn take_to_read(path: &Path) -> Result<Self, LockError> {
         match Self::take(path) {
             Err(LockError::Io { source, .. }) if source.kind() == ErrorKind::ReadOnlyFilesystem => {}
@@ -108,7 +109,7 @@ impl ReaderTable {
         Self(table.into())
     }
 
-    /// Removes the table's name. Those who have it open keep it; others create a new one.
+    /// Unlinks the table's file. Processes that have it open keep using it; others create a new one.
     pub(super) fn unlink(&self) {
         let _ = std::fs::remove_file(&self.0);
     }

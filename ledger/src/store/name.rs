@@ -47,7 +47,7 @@ pub struct FileName {
 }
 
 impl FileName {
-    /// The files with this number are never closed.
+    /// The highest file number. The files with this number are never closed, since no pair can follow them.
     pub const LAST_NUMBER: u16 = 256;
 
     pub fn first(kind: FileKind) -> Self {

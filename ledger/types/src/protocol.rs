@@ -45,7 +45,8 @@ impl Protocol {
     ///
     /// Programs that know only V1 store any value that members vote for, so a high number alone does not prove that
     /// a newer program agreed to it. Votes under V2 and later therefore also store the previous number in
-    /// [`setting::PROTOCOL_BEFORE`], which no vote under V1 can write. Without that entry only 2 is valid.
+    /// [`setting::PROTOCOL_BEFORE`], which no vote under V1 can write. Without that entry, the value 2 selects V2 and
+    /// any other value selects V1.
     pub fn read(state_value: Option<&[u8]>) -> Result<Self, UnknownProtocol> {
         let number = |key| -> Option<u64> {
             let text = setting::value_of(key, state_value?)?;

@@ -92,8 +92,8 @@ impl Quorum {
         self.is_met(&self.counts(signers))
     }
 
-    /// Whether this committee can take over: all its newcomers are ready, and so is a quorum. Newcomers alone are not
-    /// enough, because removing a live validator while another is dead could stop the network for good.
+    /// Whether this committee can take over: all its newcomers are ready, and so is a quorum. Ready newcomers alone are
+    /// not enough, because removing a live validator while another is dead could stop the network for good.
     pub fn can_take_over(
         &self,
         newcomers: impl IntoIterator<Item = ValidatorId>,

@@ -46,7 +46,8 @@ pub struct Validator {
     pub name: String,
     pub vote_key: VoteKey,
     pub net_key: NetKey,
-    /// Whether the validator may serve as an arbitrator.
+    /// Whether the validator may serve as an arbitrator, which is meant to relay votes between clusters. Relaying is
+    /// not implemented.
     pub delegate: bool,
 }
 

@@ -47,7 +47,7 @@ pub enum TransactionError {
     #[error("{what} exceeds the limit of {limit}")]
     Limit {
         what: &'static str,
-        /// In the unit that `what` names.
+        /// The limit, in the unit that `what` names.
         limit: usize,
     },
 }

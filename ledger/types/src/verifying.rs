@@ -1,8 +1,8 @@
 //! Fast signature verification that does not change which signatures are valid.
 //!
 //! Three savings:
-//! - Parsed public keys are cached. Parsing takes a square root, a tenth of a verification.
-//! - `verify_strict` takes another root to see whether R has small order. Comparing R's bytes shows the same.
+//! - Parsed public keys are cached. Parsing computes a square root, which costs a tenth of a verification.
+//! - `verify_strict` computes another square root to test R for small order. Comparing R's bytes shows the same.
 //! - Comparing R with the result of the equation takes an inversion. Signatures verified together share one.
 
 use std::sync::{LazyLock, Mutex};
@@ -145,7 +145,7 @@ impl<const N: usize, K: Copy> Parsed<N, K> {
     fn get(&self, bytes: &[u8; N], parse: impl FnOnce(&[u8; N]) -> Option<K>) -> Option<K> {
         // Skips the first byte, which hardly varies in a compressed point, and the last, which holds a sign bit.
         let slot = &self.0[usize::from(u16::from_be_bytes([bytes[1], bytes[2]])) % SLOTS];
-        // Parses instead of waiting for a locked slot.
+        // If the slot is locked, parse the key instead of waiting.
         if let Ok(held) = slot.try_lock()
             && let Some((of, key)) = &*held
             && of == bytes
@@ -297,7 +297,7 @@ mod tests {
             let signature = Signature::from_components(r.to_bytes(), (nonce + k * secret).to_bytes());
             accepted += usize::from(agreed(&key, b"message", &signature));
         }
-        // The component vanishes where k is a multiple of 8.
+        // A signature verifies only if k is a multiple of 8, which cancels the key's small-order component.
         assert!((5..60).contains(&accepted), "{accepted}");
     }
 

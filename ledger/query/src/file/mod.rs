@@ -30,9 +30,10 @@ pub const FILE_NAME: &str = "query.sqlite";
 const LAYOUT: i32 = i32::from_be_bytes(*b"dgt\x01");
 /// The free disk space that the SQL file must leave for the ledger.
 const FREE_BYTES: u64 = 8 * RESERVE_BYTES;
-/// Overlapping queries keep SQLite from reusing its write-ahead log. At this size, writing waits for them to end.
+/// Overlapping queries keep SQLite from reusing its write-ahead log. Once the log exceeds this size, the writer waits
+/// for those queries to end.
 const LOG_BYTES: u64 = 512 << 20;
-/// A large cache and rare checkpoints save a third of the cost of an index.
+/// A large cache and infrequent checkpoints cut the cost of an SQL index by a third.
 const PRAGMAS: &str = "PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;
                        PRAGMA cache_size = -65536; PRAGMA wal_autocheckpoint = 16384";
 
@@ -85,7 +86,8 @@ impl QueryFile {
         self.position.height
     }
 
-    /// Applies some blocks and does a portion of each chore. Returns whether there may be more to do.
+    /// Applies some blocks and does a portion of each pending maintenance task (`chores`). Returns whether there may be
+    /// more to do.
     pub fn step(&mut self) -> Result<bool, FileError> {
         check_room(&self.folder)?;
         if self.log_bytes()? > LOG_BYTES {
@@ -133,7 +135,7 @@ impl QueryFile {
         Ok(built)
     }
 
-    /// Fails if the file or its log was deleted while it was open.
+    /// The size of the write-ahead log. Fails if the SQL file or its log was deleted while it was open.
     fn log_bytes(&self) -> Result<u64, FileError> {
         let size = |suffix| match std::fs::metadata(self.folder.join(format!("{FILE_NAME}{suffix}"))) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Err(FileError::Deleted),

@@ -1,4 +1,5 @@
-//! The statements on the table of one container. They are built from numbers only, never from a user's names.
+//! The SQL statements for one container's table. They name tables and columns by number, never by a name that a user
+//! chose.
 
 use rusqlite::{Connection, Result};
 use txfamilies::container::{Definition, Row, timestamp};

@@ -83,7 +83,8 @@ impl FileUpdate<'_> {
         Ok(changes.map(|change| weight(change.value.as_deref().unwrap_or_default())).sum())
     }
 
-    /// Receipts are much cheaper to decode than blocks, most of which have no containers.
+    /// The receipts of a block that change state in `namespace`. Most blocks change no container, and their receipts
+    /// show this at a much lower cost than decoding the block.
     fn receipts_in(&self, namespace: &AddressPrefix, height: u64) -> Result<Vec<Receipt>, FileError> {
         let mut receipts = Vec::new();
         self.reader.for_each_receipt(height, |bytes| {

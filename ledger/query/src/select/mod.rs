@@ -64,7 +64,7 @@ pub fn select(
 }
 
 fn restrict(db: &mut Connection, limits: AnswerLimits) -> rusqlite::Result<()> {
-    // By default, SQLite takes a misspelled "column" for a string.
+    // By default, SQLite treats a misspelled column name in double quotes as a string literal.
     db.set_db_config(DbConfig::SQLITE_DBCONFIG_DQS_DML, false)?;
     db.set_db_config(DbConfig::SQLITE_DBCONFIG_DEFENSIVE, true)?;
     db.set_limit(Limit::SQLITE_LIMIT_LENGTH, limits.bytes.try_into().unwrap_or(i32::MAX))?;

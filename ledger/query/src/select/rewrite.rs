@@ -100,7 +100,7 @@ fn group_by_range(lexemes: &[Lexeme<'_>], texts: &mut [String], group: usize) ->
     }
     texts[from] =
         format!("FROM (SELECT range_start({column}, {arguments}) COLLATE instant AS {column}, * FROM");
-    // The starts all have the same notation, so the faster binary comparison gives the same order.
+    // All interval starts are in the same time format, so the faster binary comparison gives the same order.
     let start = format!("{column} COLLATE BINARY");
     texts[group..end].fill(" ".to_owned());
     texts[group] = format!("){alias} GROUP BY {start}");

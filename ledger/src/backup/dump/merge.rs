@@ -24,7 +24,7 @@ pub fn merge<R: BufRead>(
     if std::fs::metadata(target).map_or(0, |found| found.len()) == 0 {
         return load(dump, target, Replace::No, progress).map(|loaded| loaded.records);
     }
-    // A damaged page could crash LMDB.
+    // Check the pages first, because reading a damaged one could crash LMDB.
     pages::check_structure(target)?;
     let file = open(target, dump.map_bytes())?;
     let mut writer = file.write()?;

@@ -21,7 +21,7 @@ pub fn dump(
     out: &mut dyn Write,
     progress: &mut dyn FnMut(u64, u64),
 ) -> Result<u64, DumpError> {
-    // A damaged page could crash LMDB.
+    // Check the pages first, because reading a damaged one could crash LMDB.
     pages::check_structure(path)?;
     write_dump(&File::open(path, FileOptions::EXISTING)?, encoding, out, progress)
 }
@@ -59,7 +59,7 @@ pub fn write_held_dump(
 
 type VisitRecord<'a> = &'a mut dyn FnMut(&[u8], &[u8]) -> Result<(), DumpError>;
 
-/// One state of a file.
+/// The records to dump, all from one snapshot of a file.
 struct DumpSource<'a> {
     name: &'a str,
     stats: FileStats,
@@ -75,7 +75,7 @@ fn encode(
     if encoding != Encoding::Gzip {
         return write_text(file, encoding, out, progress);
     }
-    // Hexadecimal doubles the size of a dump. The fastest level is enough to undo that.
+    // Hexadecimal encoding doubles the size of the data. The fastest compression level is enough to undo that.
     let mut gzip = GzEncoder::new(out, Compression::fast());
     let records = write_text(file, encoding, &mut gzip, progress)?;
     gzip.finish().map_err(|source| failed(file, source))?;

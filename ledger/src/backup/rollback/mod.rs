@@ -6,8 +6,8 @@
 //! because the block store is behind the network file. When the rollback is run again, the ids show which stores still
 //! need to be rolled back.
 //!
-//! In a store with several files, that transaction reopens the file that has the block. From then on, the later files
-//! are no longer part of the store, even if the process dies before it has removed them.
+//! In a store with several files, that transaction reopens the file that contains the agreed block. From then on, the
+//! later files are no longer part of the store, even if the process dies before it has removed them.
 
 mod blocks;
 mod receipts;
@@ -71,7 +71,7 @@ impl Rollbacks {
     /// file.
     pub fn open(directory: &Path, map_bytes: usize, network: &Lineage) -> Result<Self, LedgerError> {
         let lock = FileLock::take(&directory.join("node.lock"))?;
-        // A damaged page could crash LMDB.
+        // Check the pages first, because reading a damaged one could crash LMDB.
         pages::check_stores(directory, &FileKind::ALL)?;
         let options = FileOptions { durability: Durability::EveryCommit, map_bytes, must_exist: true };
         let open = |path: &Path| File::open(path, options);

@@ -47,8 +47,8 @@ pub(super) fn truncate(
     finish(writer, (file, FileKind::Receipts), to, network_id)
 }
 
-/// Whether the stored rejection of a batch is from a block above a height. It may be an older one, since the receipt
-/// store can be behind the blocks.
+/// Whether the stored rejection of a batch is from a block above a height. Even if such a block rejected the batch, the
+/// stored rejection may be an older one, since the receipt store can lag behind the block store.
 fn is_of_above(file: &File, batch: &BatchId, height: u64) -> Result<bool, StoreError> {
     let record = file.read()?.get_copy(&schema::rejection(batch))?;
     let of = record.and_then(|record| record.first_chunk().copied()).map(u64::from_be_bytes);

@@ -31,7 +31,7 @@ impl StoredSet {
         let paths = entries.flatten().map(|entry| entry.path());
         let folders = paths.filter(|path| !path.is_symlink() && !Self::is_temporary(path));
         let mut sets: Vec<Self> = folders.flat_map(|folder| Self::open(&folder)).collect();
-        // The manifest's time has only whole seconds.
+        // The manifest's time has only whole seconds, so the modification time breaks ties.
         let modified =
             |set: &Self| Manifest::path(&set.folder).metadata().and_then(|file| file.modified()).ok();
         sets.sort_by_cached_key(|set| (set.manifest.time.clone(), modified(set)));

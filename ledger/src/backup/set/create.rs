@@ -36,7 +36,8 @@ impl NewSet<'_> {
         let lock = FileLock::take_to_read(&data.join("node.lock"))?;
         check_presence(data)?;
         let draft = SetDraft::begin(self.folder)?;
-        // A damaged page could crash LMDB. Closed files are checked while they are dumped.
+        // Check the pages first, because reading a damaged one could crash LMDB. Closed files are checked later, while
+        // they are dumped.
         for kind in FileKind::ALL {
             pages::check(&FileName::newest_in(data, kind).path_in(data), &mut |_| {})?;
         }
@@ -93,8 +94,8 @@ impl SetWriter<'_, '_> {
     }
 
     fn save_all(&mut self, mut held: Vec<MomentFile<'_>>) -> Result<Vec<SetFile>, SetError> {
-        // A file grows while it is held, because LMDB cannot reuse its pages. So the files that free the most pages go
-        // first, and nothing is read back until all are released.
+        // A file grows while its snapshot is held, because LMDB cannot reuse freed pages. So dump the files that free
+        // the most pages first, and read no dump back until all snapshots are released.
         let order = [FileKind::Consensus, FileKind::Merkle, FileKind::Block, FileKind::Receipts];
         held.sort_by_key(|file| {
             (file.closed.is_some(), order.iter().position(|kind| *kind == file.name.kind))
@@ -160,7 +161,7 @@ impl SetWriter<'_, '_> {
 /// A dump is synced in parts of this size. One huge sync would hold up the votes of a node on the same disk.
 const SYNC_BYTES: usize = 32 << 20;
 
-/// Reports progress before each write, which fails if the caller has cancelled.
+/// Writes a dump file and reports progress before each write. The write fails if the caller has cancelled the backup.
 struct DumpOutput<F> {
     file: fs::File,
     unsynced_bytes: usize,

@@ -96,8 +96,9 @@ impl Staged {
         let first = FileName::first(FileKind::Block);
         let mut new = names_in(self.folder())?;
         new.sort_by_key(|name| (*name == first, name.kind != FileKind::Consensus));
-        // The new names are removed, too, because a lost file may have left its filter behind. State and votes stay
-        // until they are replaced: without any file, the folder would look like that of a new node.
+        // Remove the old block and receipts files. Include the names of the new files, because a lost file of that name
+        // may have left its filter behind. The state and vote stores stay until they are replaced: without any file,
+        // the folder would look like that of a new node.
         let stale = [vec![first], names_in(&self.data)?, new.clone()].concat();
         for name in stale.iter().filter(|name| matches!(name.kind, FileKind::Block | FileKind::Receipts)) {
             name.remove_from(&self.data).map_err(SetError::io(&name.path_in(&self.data), "removing"))?;

@@ -50,7 +50,7 @@ impl<'a> BlockCheck<'a> {
             Block::decode(record.slice(64..)).map_err(|error| audit.damaged(name(), error.to_string()))?;
         self.check_header(height, &id, &block).map_err(|reason| audit.damaged(name(), reason))?;
         self.audits[index].count(key[0], 1);
-        // Later files inherit epochs, and the head until they have a block.
+        // Later files hold copies of the epoch records, and of the head record until they get a block of their own.
         let audits = &mut self.audits[index..];
         let head = Head { height, id, state_root: block.header.state_root };
         audits.iter().try_for_each(|audit| audit.expect_head(&head))?;
@@ -148,7 +148,8 @@ fn audit_with_rollbacks<'a>(file: &'a File, lineage: &Lineage) -> Result<Audit<'
     Ok(audit)
 }
 
-/// Within one file, an id that was committed twice shows as a wrong index record. Two files could each have their own.
+/// Checks that no id is indexed in two files. Within one file, an id that was committed twice shows up as a wrong index
+/// record, but two files could each hold a correct record for it.
 fn check_ids_are_unique(store: &NumberedStore) -> Result<(), StoreError> {
     if store.count() == 1 {
         return Ok(());

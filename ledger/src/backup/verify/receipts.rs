@@ -19,7 +19,7 @@ pub(super) type BlockChanges = BTreeMap<Address, Option<Bytes>>;
 pub(super) struct ReceiptCheck<'a> {
     store: &'a NumberedStore,
     head: Option<Head>,
-    /// Of the file that has the current block.
+    /// The audit of the receipts file that covers the current block.
     audit: Audit<'a>,
     /// Batches whose stored rejection belongs to a block that has not been checked yet, with the height of that block.
     later: BTreeMap<BatchId, u64>,

@@ -19,8 +19,8 @@ use crate::store::{File, Snapshot, StoreError, schema};
 
 /// The number of blocks between two calls of `progress`.
 const BLOCKS_AT_ONCE: u64 = 256;
-/// The maximum number of blocks above the state store that are executed on top of each other in memory. A crash leaves
-/// a few dozen at most.
+/// The maximum number of blocks above the state store's head that are executed on top of each other in memory. A crash
+/// leaves at most a few dozen such blocks.
 const MOST_LAYERS: usize = 1_000;
 
 /// Replays the blocks and returns the height reached. This is the head, unless the state store lags too far behind it.

@@ -43,7 +43,8 @@ impl Said {
     }
 }
 
-/// The smallest groups that satisfy the definition: overlapping outputs do not conflict.
+/// The smallest groups that the definition of a conflict allows. Unlike the planner, this does not join batches just
+/// because their outputs overlap.
 pub(super) fn by_definition(batches: &[&Batch]) -> Vec<Group> {
     let said: Vec<Said> = batches.iter().map(|batch| Said::of(batch)).collect();
     let mut groups: Vec<Group> = Vec::new();

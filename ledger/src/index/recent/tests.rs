@@ -204,7 +204,8 @@ fn unknown_ids_need_no_search_in_the_file_and_known_ids_are_found() {
         .unwrap_err();
     assert!(!knows_all(&ledger), "loading was stopped");
     chain.check_found(&ledger);
-    // Commits write records, and remove them from memory, both before and after the position that is being loaded.
+    // Commit blocks during the load. They move records from memory to the file, both behind and ahead of the loader's
+    // position.
     let commit_one = || {
         if ledger.head().height < HEIGHT {
             commit(&ledger);

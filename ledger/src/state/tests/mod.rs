@@ -24,8 +24,8 @@ use super::{TreeUpdate, presence as presences, tree as trees};
 type Changes = BTreeMap<Address, Option<Bytes>>;
 type Content = BTreeMap<Address, Bytes>;
 
-/// Addresses in two namespaces. The key hashes of the first and the last five share 16 bits, so the tree has branches
-/// with a single branch below them, and several levels collapse at once.
+/// Addresses in two namespaces. The key hashes of the last five share their first 16 bits with that of the first
+/// address, so the tree has branches with a single branch below them, and several levels collapse at once.
 static ADDRESSES: LazyLock<Vec<Address>> = LazyLock::new(|| {
     let numbered = |n: u32| {
         let mut address = Address([if n.is_multiple_of(2) { 0x1c } else { 0x5b }; Address::LEN]);

@@ -54,7 +54,8 @@ impl BloomHash {
         block.iter_mut().zip(self.bits()).for_each(|(word, bit)| *word |= bit);
     }
 
-    /// Has no branches, so that the processor can fetch the blocks of many filters at once.
+    /// Whether all bits of this hash are set in the block. The code is branch-free, so that the processor can fetch the
+    /// blocks of many filters at once.
     pub(super) fn is_in(self, block: &BloomBlock) -> bool {
         block.iter().zip(self.bits()).fold(0, |missing, (word, bit)| missing | (bit & !word)) == 0
     }

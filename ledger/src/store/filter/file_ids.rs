@@ -1,4 +1,4 @@
-//! What is known about the ids in one file.
+//! The id filter of one file, either in memory or stored beside the file.
 
 use std::sync::Arc;
 

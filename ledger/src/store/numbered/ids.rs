@@ -35,8 +35,8 @@ impl NumberedStore {
         found.map(|(index, _)| &self.get(index).file).collect()
     }
 
-    /// Completes the filter of the newest file, and reads the stored filters ahead. The file may be written or closed
-    /// meanwhile.
+    /// Loads the newest file's existing ids into its filter, and preloads the filters of the closed files. The newest
+    /// file may be written or closed meanwhile.
     pub(crate) fn load_ids(&self, go_on: &dyn Fn() -> bool) -> Result<(), StoreError> {
         let index = self.count() - 1;
         if matches!(self.ids.read()[index], FileIds::InMemory { older: None, .. }) {
@@ -95,7 +95,7 @@ impl NumberedStore {
         self.ids.read()[index].stored()
     }
 
-    /// Returns whether the closed file has a filter.
+    /// Opens the stored filter of a closed file. Returns whether there is one.
     fn open_filter(&self, index: usize) -> Result<bool, StoreError> {
         let closed = self.get(index);
         let used =

@@ -147,7 +147,7 @@ impl NumberedStore {
     }
 }
 
-/// A closed file needs neither a lock nor permission to write.
+/// Opens a file read-only and without a lock if it is closed, and with `open` otherwise.
 fn open_file(path: &Path, has_successor: bool, open: OpenNewest<'_>) -> Result<File, StoreError> {
     if has_successor {
         let file = open_closed(path)?;
@@ -158,7 +158,7 @@ fn open_file(path: &Path, has_successor: bool, open: OpenNewest<'_>) -> Result<F
     open(path)
 }
 
-/// Operators copy closed files, and a copy may be cut short.
+/// Checks the length before opening, because operators copy closed files and a copy may be truncated.
 fn open_closed(path: &Path) -> Result<File, StoreError> {
     pages::check_length(path)?;
     File::open_closed(path)

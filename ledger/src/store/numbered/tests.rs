@@ -10,9 +10,9 @@ use crate::store::{File, FileKind, FileName, StoreError, schema};
 use crate::testing::{batches_at, build, chain_of, commit, digests, options, put};
 use crate::{Ledger, LedgerError, OpenOptions};
 
-/// About 15 blocks fit.
+/// A file size limit that fits about 15 blocks.
 const SMALL: u64 = 96 << 10;
-/// Each block gets a pair of its own.
+/// A file size limit that gives each block a pair of its own.
 const TINY: u64 = 1;
 
 fn open(folder: &Path, file_bytes: u64) -> Result<Ledger, LedgerError> {

@@ -45,7 +45,7 @@ impl NumberedStore {
         let height = last.head()?.height;
         last.file.sync()?;
         let file = create_successor(&last.file, &name.path_in(&self.directory))?;
-        // Until this is durable, the new file is a leftover.
+        // Until this mark is durable, recovery treats the new file as a leftover and removes it.
         schema::mark_closed(&last.file)?;
         last.file.sync()?;
         last.file.retire();
@@ -91,7 +91,8 @@ impl NumberedStore {
 
 /// Creates the next file with the records that it inherits. It gets its name only when it is durable.
 fn create_successor(previous: &File, path: &Path) -> Result<File, StoreError> {
-    // LMDB maps its new lock file, which on a full disk would kill the process.
+    // Check for space first: LMDB maps its new lock file, and writing to that map on a full disk would kill the
+    // process.
     free_space::check(previous)?;
     let failed = || StoreError::io(path.display(), "creating");
     let unfinished = TempFile::create(path, 0o600).map_err(failed())?;

@@ -107,7 +107,8 @@ pub(super) struct Used {
 
 impl Used {
     pub(super) fn new(image: &Image<'_>, last_page: u64, meta_page: u64) -> Result<Self, StoreError> {
-        // Free pages may lie beyond the end of the file. Each of them takes 8 bytes in the file's free list.
+        // Free pages may lie beyond the end of the file. Each takes 8 bytes in the free list, so the file's size limits
+        // their number.
         let most = image.pages().saturating_add(image.bytes / 8);
         if last_page < META_PAGES - 1 || last_page > most {
             return Err(image.damaged(meta_page, format!("its last page {last_page} is impossible")));

@@ -8,8 +8,8 @@ use super::{PageCount, Pages, check_seals};
 use crate::store::env::PageHold;
 use crate::store::{File, FileStats, StoreError};
 
-/// One state of a file, for reads that take long. Unlike a snapshot, it does not use the memory map and lets it grow.
-/// Freed pages are not reused while it exists.
+/// A consistent view of a file, for long reads. Unlike a snapshot, it does not use the memory map, so the map can grow
+/// meanwhile. Freed pages are not reused while the view exists.
 pub struct HeldFile<'a> {
     file: &'a File,
     state: FileState,

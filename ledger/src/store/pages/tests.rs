@@ -151,7 +151,7 @@ fn a_changed_byte_is_detected_or_has_no_effect() {
     let mut random = random(77);
     let (mut found, mut dead) = (0, 0);
     for round in 0..1_500 {
-        // Only a few bytes of the meta pages matter, so every second round changes one of them.
+        // Only a few bytes of the meta pages matter, so every second round targets those bytes.
         let end = if round % 2 == 0 { 152 } else { bytes.len() };
         let mut at = random.next_u32() as usize % end;
         if round % 4 == 0 {

@@ -117,7 +117,8 @@ fn an_index_record_that_is_written_too_early_is_detected() {
 fn an_intact_block_of_another_chain_is_detected() {
     let sample = Sample::new();
     let mut history = history();
-    // From block 1 on, only the ids differ. State, receipts and places are the same.
+    // Reject a different batch in block 1. This changes all block ids from there on, but not the state, the receipts or
+    // the index positions.
     history[0][1] = put(8, b"refuse");
     let key = schema::block_by_height(3);
     let other = Sample::of(&history);
