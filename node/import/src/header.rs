@@ -27,7 +27,7 @@ pub(crate) struct CsvHeader {
     pub(crate) dialect: Dialect,
     /// `None` if the user has supplied the headings.
     pub(crate) record: Option<CsvRecord>,
-    /// Ends with the last heading that is not empty.
+    /// The use of each cell in a line, up to the last heading that is not empty.
     pub(crate) uses: Vec<CellUse>,
     /// Whether a space follows each separator in the header, and so presumably in all lines.
     pub(crate) is_padded: bool,
@@ -92,7 +92,7 @@ fn best_record(
         for record in CsvRecords::new(&mut *file, dialect).take(SEARCHED) {
             let record = match record {
                 Ok(record) => record,
-                // The wrong separator may be the cause.
+                // The error may be due to a wrong separator, so keep it only as a last resort and try the next.
                 Err(error) => {
                     best = best.or(Err(error));
                     break;
@@ -145,7 +145,7 @@ fn use_of(heading: &str, schema: &TableSchema, options: &CsvOptions) -> Option<C
     }
 }
 
-/// Makes `Meter ID` equal to `meter_id`.
+/// Normalizes a heading, so that `Meter ID` matches `meter_id`.
 fn folded(heading: &str) -> String {
     heading.trim().to_lowercase().replace(char::is_whitespace, "_")
 }

@@ -9,7 +9,7 @@ use std::mem;
 use crate::encoding::TextEncoding;
 use crate::source::ImportError;
 
-/// Several times the text of the largest valid row.
+/// The size limit of a record, several times the size of the largest valid row as text.
 const RECORD_BYTES: usize = 1 << 20;
 
 #[derive(Clone, Copy, Debug)]

@@ -50,7 +50,7 @@ impl TimeOptions {
         }
     }
 
-    /// The day that a text means in this order, regardless of its time.
+    /// Parses only the date in `text`, with day, month and year in the given order.
     pub(crate) fn day(&self, text: &str, order: DateOrder) -> Option<i64> {
         timestamp::parse(&self.iso_date(split(text).0, order).ok()?)
     }
@@ -68,7 +68,7 @@ impl TimeOptions {
         };
         let century = match year.len() {
             2 if self.order.is_none() => return Err("has a year of two digits; add --dates dmy, mdy or ymd"),
-            // As in POSIX.
+            // Choose the century as POSIX does: two-digit years stand for 1969 to 2068.
             2 if year < "69" => "20",
             2 => "19",
             _ => "",

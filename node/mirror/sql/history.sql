@@ -41,7 +41,7 @@ CREATE TABLE ledger.transactions (
     summary text,
     PRIMARY KEY (height, position)
 );
--- A B-tree would store all 128 characters of each id.
+-- A hash index, because a B-tree would store all 128 characters of each id.
 CREATE INDEX ON ledger.transactions USING hash (id);
 
 CREATE TABLE ledger.rejections (

@@ -37,7 +37,7 @@ CREATE FUNCTION ledger.add_to_outbox() RETURNS trigger LANGUAGE plpgsql SECURITY
 SET search_path = pg_catalog, pg_temp SET TimeZone = 'UTC' SET DateStyle = 'ISO' SET IntervalStyle = 'iso_8601'
 SET extra_float_digits = 3 SET bytea_output = 'hex' SET enable_seqscan = off AS $$
 DECLARE
-    -- Transaction ids alone repeat when a dump is restored on another server.
+    -- Include the time, because PostgreSQL's transaction ids repeat when a dump is restored on another server.
     this_submission text := md5(concat(pg_current_xact_id(), ' ', now()));
     p ledger.published;
     texts text[];
@@ -52,7 +52,7 @@ BEGIN
     IF NOT FOUND THEN
         RAISE '% is not published', TG_RELID::regclass USING HINT = 'Call ledger.publish.';
     END IF;
-    -- Unlike a cast, concat cannot call a function that the table's owner wrote.
+    -- Convert to text with concat, because a cast could call a function that the table's owner wrote.
     EXECUTE (
         SELECT format('SELECT ARRAY[%s]', string_agg(format('CASE WHEN $1.%1$I IS NOT NULL THEN concat($1.%1$I) END', name), ', '))
         FROM unnest(p.columns) name

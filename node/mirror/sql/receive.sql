@@ -38,7 +38,7 @@ BEGIN
     END IF;
 END $$;
 
--- PostgreSQL reports an overflow, but rounds silently.
+-- Refuses column types that could round values. PostgreSQL reports an overflow, but rounds silently.
 CREATE FUNCTION ledger.check_lossless(t ledger.targets) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
     lossy record;
@@ -97,7 +97,8 @@ BEGIN
     NOTIFY ledger_feed;
 END $$;
 
--- The table is bound to this container, not to its name, which anyone can take after a drop.
+-- Makes a table receive a container's rows. The table is bound to the container itself, not to its name, which anyone
+-- can take after a drop.
 CREATE FUNCTION ledger.receive(table_name text, container_name text) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
     d ledger.definitions;

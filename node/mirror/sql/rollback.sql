@@ -28,7 +28,8 @@ CREATE FUNCTION ledger.queue_undo(kept_height bigint) RETURNS void LANGUAGE sql 
     INSERT INTO ledger.backlog SELECT DISTINCT undo_step, target FROM inverses;
 $$;
 
--- Values are published by position, and another column may take the position of an undone one.
+-- Stops publishing the columns that a rollback has undone. Values are published by position, so they could otherwise
+-- end up in a new column at the same position.
 CREATE FUNCTION ledger.stop_publishing_undone_columns() RETURNS void LANGUAGE sql AS $$
     WITH kept AS (
         SELECT id AS container_id, max(cardinality(columns)) AS width FROM ledger.definitions GROUP BY id

@@ -1,7 +1,7 @@
 -- Applies the backlog to the tables.
 
--- The statements that apply the journal entries in $1. They need no unique key, which a partitioned table may lack, and
--- can be repeated, because a foreign partition commits separately.
+-- The statements that apply the journal entries in $1. They do not rely on a unique key, which a partitioned table may
+-- lack. They are idempotent, because a foreign partition commits separately and so may receive them twice.
 CREATE FUNCTION ledger.write_sql(t ledger.targets, verb text) RETURNS text[] LANGUAGE plpgsql AS $$
 DECLARE
     entries text;
@@ -60,7 +60,8 @@ BEGIN
     IF NOT FOUND THEN
         RETURN;
     END IF;
-    -- A member may drop a default table. The rows for a missing receiving table are refused instead.
+    -- If the member has dropped a default table, stop filling it. If a receiving table is missing, its rows are
+    -- refused.
     IF NOT t.received AND t.relation IS NOT NULL AND to_regclass(t.relation) IS NULL THEN
         UPDATE ledger.targets SET relation = NULL, problem = format('the table %s no longer exists', relation)
         WHERE id = t.id RETURNING * INTO t;
@@ -77,8 +78,8 @@ END $$;
 -- Statistics lag behind tables that grow quickly, so the planner is told to use the indexes.
 CREATE FUNCTION ledger.apply_backlog() RETURNS boolean LANGUAGE plpgsql SET jit = off SET enable_seqscan = off AS $$
 DECLARE
-    -- A table takes up to 16 locks until the commit, and the feed leaves half of the server's locks to others. The soft
-    -- limit ends the transaction between two blocks, the hard limit anywhere.
+    -- A table takes up to 16 locks until the commit, and the feed leaves half of the server's locks to others. Both
+    -- limits count tables: the soft one ends the transaction between two blocks, the hard one even within a block.
     all_locks bigint := current_setting('max_locks_per_transaction')::bigint * current_setting('max_connections')::bigint;
     hard_limit bigint := greatest(all_locks / 2 / 16, 20);
     soft_limit bigint := hard_limit / 2;
@@ -89,7 +90,7 @@ DECLARE
 BEGIN
     PERFORM FROM ledger.cursor FOR UPDATE;
     PERFORM set_config('ledger.filling', 'on', true);
-    -- A deferred constraint would fail at the commit, too late to skip the row.
+    -- Check constraints at once: a deferred one would fail at the commit, too late to skip the row.
     SET CONSTRAINTS ALL IMMEDIATE;
     FOR task IN SELECT * FROM ledger.backlog ORDER BY step, target LOOP
         locked := array_remove(locked, task.target) || task.target;

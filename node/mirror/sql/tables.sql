@@ -142,7 +142,7 @@ BEGIN
         t := ledger.align_indexes(t, d);
         t := ledger.rename_table(t, CASE WHEN d.dropped THEN format('_dropped_%s_%s', d.height, d.position) ELSE d.name END);
     END IF;
-    -- The name was free, so any other table that had it is gone.
+    -- If another target still lists this table name, its table must have been dropped, so clear that reference.
     UPDATE ledger.targets SET relation = NULL WHERE relation = t.relation AND id <> t.id;
     UPDATE ledger.targets
     SET (relation, columns, types, key, indexed, problem) = (t.relation, t.columns, t.types, t.key, t.indexed, t.problem)

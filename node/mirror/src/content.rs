@@ -6,7 +6,7 @@ use minicbor::data::Type;
 use serde_json::Value;
 
 const DEPTH: usize = 16;
-/// A decoded payload can take a hundred times its size.
+/// The largest payload that is converted. Decoding can take a hundred times the payload's size in memory.
 const PAYLOAD_BYTES: usize = 16 * 1024;
 
 /// Returns `None` unless the payload is a small CBOR map without NUL in its texts. Byte strings become hex.

@@ -19,7 +19,8 @@ const TRAILER: &[u8] = b"\xff\xff";
 const JSONB_VERSION: u8 = 1;
 /// PostgreSQL counts time from the year 2000.
 const YEAR_2000_MS: i64 = 946_684_800_000;
-/// The server receives a whole message before it stores any of its rows.
+/// The size limit of a COPY message. It is small because the server receives a whole message before it stores any of
+/// its rows.
 const MESSAGE_BYTES: usize = 64 * 1024;
 
 #[derive(Clone, Copy)]
@@ -71,7 +72,7 @@ impl CopyField<'_> {
     }
 }
 
-/// PostgreSQL's text cannot hold NUL.
+/// Replaces NUL, which PostgreSQL's text cannot hold, with U+FFFD.
 pub(crate) fn without_nul(text: &str) -> Cow<'_, str> {
     if text.contains('\0') { text.replace('\0', "\u{fffd}").into() } else { text.into() }
 }

@@ -52,7 +52,7 @@ pub struct Mirror {
 }
 
 impl Mirror {
-    /// Opens an installed mirror. An empty one gets block 0, which also decides its scope.
+    /// Opens an installed mirror. If it is empty, stores `block_0`, which determines whether the mirror keeps history.
     pub async fn open(mut session: DatabaseSession, network: NetworkId, block_0: &RunRows) -> Result<Self> {
         let database = begin(&mut session.client).await?;
         schema::check(&database).await?;
@@ -83,7 +83,7 @@ impl Mirror {
         self.cursor
     }
 
-    /// The epoch of the next block, unless that is the first epoch.
+    /// The epoch of the next block, or `None` during the first epoch.
     pub async fn epoch(&self) -> Result<Option<Epoch>> {
         let stored = self.read_cursor().await?;
         let epoch = stored.try_get::<_, Option<&str>>("epoch")?.map(serde_json::from_str);
@@ -140,7 +140,8 @@ impl Mirror {
     }
 
     async fn read_cursor(&self) -> Result<Row> {
-        // Outside a transaction, a pooler could prepare a statement on one connection and execute it on another.
+        // Avoid a separate prepare step: outside a transaction, a connection pooler could prepare the statement on one
+        // connection and execute it on another.
         let stored = self.session.client.query_typed_one(READ_CURSOR, &[]).await?;
         (MirrorCursor::decode(&stored)? == self.cursor).then_some(stored).ok_or(MirrorError::CursorMoved)
     }

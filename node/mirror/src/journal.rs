@@ -27,7 +27,7 @@ struct JournalEntry {
     fields: SqlTexts,
 }
 
-/// The part of a definition that rows need. A block can name thousands of containers, so it is kept small.
+/// The part of a definition that rows need. It is kept small, because a block can name thousands of containers.
 struct RowLayout {
     container: i64,
     kinds: Vec<ColumnType>,

@@ -85,7 +85,7 @@ async fn sign(database: &Transaction<'_>, key: &PrivateKey, submission: &str) ->
     }
 }
 
-/// The inner error is a refusal.
+/// Reads a submission's rows. The inner error says why they cannot be published.
 async fn read(
     database: &Transaction<'_>,
     submission: &str,

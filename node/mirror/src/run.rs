@@ -27,7 +27,7 @@ pub struct RunRows {
     pub(crate) last: BlockHeader,
     pub(crate) next_epoch: Option<Epoch>,
     pub(crate) history: Option<HistoryRows>,
-    /// Decoded later, one at a time, because decoded rows can be much larger.
+    /// Decoded later, one at a time, because rows can be much larger once decoded.
     pub(crate) container_transactions: Vec<(MirrorPosition, Transaction, Receipt)>,
     pub(crate) verdicts: Vec<BatchDecision>,
 }
@@ -78,7 +78,7 @@ impl RunRows {
             let at = MirrorPosition { height: block.header.height.cast_signed(), position };
             let receipt =
                 Receipt::decode(receipt.clone()).map_err(|error| undecodable("a receipt", error))?;
-            // Under an unknown protocol, this program could misread containers without noticing.
+            // Stop at an unknown protocol, under which this program could misread containers without noticing.
             if let Some(change) = receipt.state_changes.iter().find(|change| change.address == protocol) {
                 Protocol::read(change.value.as_deref())
                     .map_err(|error| MirrorError::Incompatible(error.to_string()))?;

@@ -30,7 +30,7 @@ pub(crate) async fn begin(client: &mut Client) -> Result<Transaction<'_>> {
 /// Creates the schemas unless they exist. Returns whether it did.
 pub async fn install(client: &mut Client) -> Result<bool> {
     let database = begin(client).await?;
-    // Two feeds may start at once.
+    // Take a lock, because two feeds may start at once.
     database.batch_execute("SELECT pg_advisory_xact_lock(hashtext('dgt feed'))").await?;
     let found = database.query_one(INSPECT, &[]).await?;
     let encoding: &str = found.try_get("encoding")?;

@@ -10,7 +10,8 @@ use parking_lot::{Condvar, Mutex};
 
 use crate::quota::Permit;
 
-/// A batch and its sender. Two peers may send the same id with different contents, and only one may be valid.
+/// A batch and its sender. The id alone is not unique: two peers may send different contents under one id, and one copy
+/// may be forged.
 pub(super) type Arrival = (BatchId, NetKey);
 
 /// Unverified batches from peers, bounded by each peer's quota.

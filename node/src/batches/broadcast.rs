@@ -41,8 +41,8 @@ impl Broadcast {
         }
     }
 
-    /// Resends long-pending batches to all peers, even those that came from a peer. A peer that lost them
-    /// would see no pending work, and so would never vote to replace an idle leader. Most calls do nothing.
+    /// Resends long-pending batches, including those received from a peer, to all peers. A peer that lost them would
+    /// see no pending work, and so would never vote to replace an idle leader. Most calls do nothing.
     pub(crate) fn repeat(&self, now_ms: u64) {
         let is_old = |since_ms: u64| since_ms.saturating_add(REPEAT_MS) <= now_ms;
         let mut repeated_ms = self.repeated_ms.lock();

@@ -196,7 +196,7 @@ impl ClientBatches {
             whole.extend(of.verify(batch, place));
         }
         if !whole.is_empty() {
-            // The receiving thread runs until `self` is dropped.
+            // The result can be ignored: the receiving thread runs until `self` is dropped.
             let _ = self.verified.send(whole);
         }
     }

@@ -84,8 +84,8 @@ impl PeerIntake {
 }
 
 impl PeerBatches {
-    /// Queues a frame's new batches, if the pool has room, and schedules their verification. This is one
-    /// step: if the link could go down in between, batches would stay queued forever.
+    /// Queues a frame's new batches, if the pool has room, and schedules their verification. Both happen in one
+    /// synchronous call: if a closing link could cancel it in between, the batches would stay queued forever.
     fn hold(self: &Arc<Self>, from: NetKey, frame: Bytes, permit: Permit) -> Result<(), String> {
         let batches = unknown(frame, &self.admission)?;
         // Checked before the signatures, so that a peer's batches cost almost nothing while the pool is full.
@@ -114,7 +114,7 @@ impl PeerBatches {
         let begun = arrivals.iter().filter_map(|arrival| self.admission.arriving.begin(*arrival));
         let checked: Vec<VerifiedBatch> = begun.filter_map(Begun::verify).collect();
         if !checked.is_empty() {
-            // The receiving thread runs until `self` is dropped.
+            // The result can be ignored: the receiving thread runs until `self` is dropped.
             let _ = self.verified.send(checked);
         }
     }

@@ -62,8 +62,8 @@ impl Connection {
         Self { url, accepts_any_certificate: false }
     }
 
-    /// For probing the admin port of a node on this machine. Its certificate is not verified: it rarely names the local
-    /// address, and a probe carries no secret.
+    /// A connection for probing the admin port of a node on this machine. The certificate is not verified: it rarely
+    /// names the local address, and a probe carries no secret.
     pub(super) fn local_admin(settings: &Settings) -> Self {
         let scheme = if settings.admin_tls_certificate.is_some() { "https" } else { "http" };
         Self { url: format!("{scheme}://{}", reached(settings.admin)), accepts_any_certificate: true }
@@ -167,7 +167,7 @@ impl Connection {
 
 /// An HTTP answer, successful or not.
 pub(super) struct Answer {
-    /// For messages, so without a password.
+    /// The URL to show in messages, without any password.
     pub(super) url: String,
     pub(super) status: StatusCode,
     text: String,

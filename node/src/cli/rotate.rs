@@ -104,7 +104,8 @@ fn announce_next_key(connection: &Connection, signer: &NodeSigner<'_>, wait: Dur
     let next = signer.keys.read_or_make_next()?;
     let proof = next.private.sign(&Declaration::rotation_bytes(signer.network_id, signer.validator.vote_key));
     let declared = signer.declare(&Declaration::Rotate { vote_key: next.public, proof }, wait);
-    // The declaration of an interrupted attempt may have been committed first.
+    // Ignore a failure if the committee already lists the new key: the declaration of an earlier, interrupted attempt
+    // may have been committed first.
     let is_listed = || read_membership(connection).is_ok_and(|it| it.committee.find(&next.public).is_some());
     declared
         .or_else(|error| is_listed().then_some(()).ok_or(error))
@@ -113,7 +114,8 @@ fn announce_next_key(connection: &Connection, signer: &NodeSigner<'_>, wait: Dur
 }
 
 fn forget(out: &mut dyn Write, connection: &Connection, signer: &NodeSigner<'_>) -> Result<()> {
-    // A key moves from a proposal to an agreed change to the committee. Reading in that order cannot miss it.
+    // A key moves from a proposal to an agreed change, and then into the committee. Read them in that order, so that a
+    // key that moves meanwhile is not missed.
     let proposed = open_changes(connection)?;
     let membership = read_membership(connection)?;
     let changes =

@@ -162,7 +162,7 @@ fn local_admin(home: Option<PathBuf>) -> Result<Connection> {
     let home = Home::new(&home.unwrap_or_else(|| PathBuf::from("dgt_clust/c1/dgt1")))?;
     let settings = settings_of(&home)?;
     let admin = settings.admin;
-    // Otherwise another node on the same port could answer instead of this one.
+    // Check that this node is running, because otherwise another node on the same port could answer for it.
     let is_stopped = (is_named || home.path().exists()) && is_free(&home.vote_lock());
     ensure!(!is_stopped, "no node is running in {}", home.path().display());
     ensure!(admin.port() > 0, "admin.address has port 0, so the system chose the port: pass it with --url");

@@ -83,7 +83,7 @@ fn text_of(
     match value {
         DeValue::String(text) if field.is_string() => Ok(text.clone().into_owned()),
         DeValue::Boolean(is_on) if matches!(field, Field::Switch(_)) => Ok(is_on.to_string()),
-        // The range check refuses a number that does not fit, and quotes it as it is in the file.
+        // Pass on a number that overflows `i128` as written, so that the range check refuses and quotes it.
         DeValue::Integer(number) if field.is_number() => {
             Ok(i128::from_str_radix(number.as_str(), number.radix())
                 .map_or_else(|_| number.as_str().to_owned(), |number| number.to_string()))

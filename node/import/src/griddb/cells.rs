@@ -43,7 +43,7 @@ impl GridDbType {
         }
     }
 
-    /// The format of the STRING that stands in for a type that containers lack.
+    /// Containers lack some of GridDB's types and store such values as a STRING. Returns the format of that text.
     pub(super) fn text_format(self) -> Option<&'static str> {
         match self {
             Self::Scalar(_) => None,

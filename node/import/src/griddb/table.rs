@@ -14,7 +14,7 @@ use crate::source::{ImportError, SourceRow, quoted};
 use crate::time::TimeOptions;
 
 pub struct GridDbTable {
-    /// Not always a valid name here, because GridDB allows more characters.
+    /// The name in GridDB, which allows more characters, so it may not be a valid name on the ledger.
     pub name: String,
     pub schema: TableSchema,
     pub options: TableOptions,
@@ -93,14 +93,15 @@ impl GridDbTable {
         Ok(section.filter(|record| !record.as_ref().is_ok_and(|record| self.is_comment(record))))
     }
 
-    /// A row such as `"$","dollar"` looks like a label, but names no container of the export.
+    /// Whether a record is a label. A data row such as `"$","dollar"` looks like one, so a record that is as wide as a
+    /// row counts only if it names a container of the export.
     fn ends_section(&self, record: &CsvRecord) -> bool {
         label(record).is_some_and(|label| {
             !self.has_width_of_row(record) || self.export.iter().any(|it| it.has_label(label))
         })
     }
 
-    /// The first value of a row may begin with `#`, too.
+    /// Comments begin with `#`. So may the first value of a row, so a record that is as wide as a row is not a comment.
     fn is_comment(&self, record: &CsvRecord) -> bool {
         matches!(&record.cells[..], [only] if only.text.starts_with('#')) && !self.has_width_of_row(record)
     }

@@ -1,4 +1,4 @@
-//! Files in, values or errors out.
+//! Tests that read a file and check the resulting values or errors.
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod griddb;
@@ -10,7 +10,7 @@ use std::io::Cursor;
 use import::{CsvOptions, CsvTable, ImportError, SourceRow};
 use txfamilies::container::{Column, ColumnType, TableSchema};
 
-/// The key `id`, and `the_value` of this type.
+/// A schema with the key `id` and a column `the_value` of the given type.
 fn schema(kind: ColumnType) -> TableSchema {
     let columns = [("id", ColumnType::Long), ("the_value", kind)]
         .map(|(name, kind)| Column::new(name.parse().unwrap(), kind));

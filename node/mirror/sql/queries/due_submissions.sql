@@ -1,5 +1,5 @@
--- Transactions commit out of order, so the outbox cannot be read from a position. A node can lose a batch that it has
--- accepted, so undecided batches are due again after a while.
+-- The submissions to post next. Database transactions commit out of order, so the query cannot resume from the last row
+-- that it read. Undecided batches become due again after a while, because a node can lose a batch it has accepted.
 SELECT submission
 FROM ledger.outbox
 WHERE height IS NULL AND refusal IS NULL AND rows_so_far = 1

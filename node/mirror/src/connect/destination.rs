@@ -155,7 +155,7 @@ fn system_user() -> ConnectResult<String> {
 
 fn shared_config(parameters: &ConnectionParameters) -> ConnectResult<Config> {
     use ChannelBinding::{Disable, Prefer, Require};
-    // There is no GSSAPI here, so it must not be required.
+    // This client does not support GSSAPI, so refuse `gssencmode=require`.
     parameters.choice("gssencmode", &[("disable", ()), ("prefer", ())])?;
     let binding = parameters
         .choice("channel_binding", &[("disable", Disable), ("prefer", Prefer), ("require", Require)])?;

@@ -1,4 +1,4 @@
-//! Why there is no connection.
+//! Errors from connecting to a database.
 
 use std::error::Error;
 use std::fmt::Display;
@@ -49,12 +49,12 @@ impl ConnectError {
 
 impl From<tokio_postgres::Error> for ConnectError {
     fn from(error: tokio_postgres::Error) -> Self {
-        // Connection exception, insufficient resources, operator intervention.
+        // The SQLSTATE classes for connection exception, insufficient resources and operator intervention.
         const TEMPORARY_CLASSES: [&str; 3] = ["08", "53", "57"];
         let is_temporary =
             match (error.code(), error.source().and_then(|cause| cause.downcast_ref::<io::Error>())) {
                 (Some(state), _) => TEMPORARY_CLASSES.iter().any(|class| state.code().starts_with(class)),
-                // Failures of TLS arrive as I/O errors of these kinds.
+                // I/O errors are temporary, except for these two kinds, which indicate a TLS failure.
                 (None, Some(cause)) => {
                     !matches!(cause.kind(), ErrorKind::InvalidData | ErrorKind::InvalidInput)
                 }

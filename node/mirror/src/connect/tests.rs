@@ -1,5 +1,5 @@
-//! What the comparison with psql in `tests/tests/feed` cannot cover, because it must not connect to default
-//! addresses.
+//! Tests of the cases that the comparison with psql in `tests/tests/feed` cannot cover, because that test must not
+//! connect to default addresses.
 
 use super::conninfo;
 use super::parameters::ConnectionParameters;

@@ -59,7 +59,7 @@ impl TlsPolicy {
     pub(super) fn new(parameters: &ConnectionParameters) -> ConnectResult<Self> {
         let mode = match (parameters.text("sslrootcert"), parameters.choice("sslmode", &MODES)?) {
             (Some(SYSTEM_ROOTS), None | Some(TlsMode::VerifyFull)) => TlsMode::VerifyFull,
-            // Anyone can get a certificate for some name from a public authority.
+            // Public authorities issue certificates to anyone, so trusting them is safe only if the name is checked.
             (Some(SYSTEM_ROOTS), Some(_)) => {
                 return Err(ConnectError::permanent("sslrootcert=system needs sslmode=verify-full"));
             }
@@ -105,7 +105,7 @@ impl TlsPolicy {
     fn trust(&self) -> ConnectResult<ServerTrust> {
         match self.mode {
             TlsMode::VerifyFull => self.authorities().map(ServerTrust::IssuerAndName),
-            // libpq checks the issuer in every mode if the file exists.
+            // Like libpq, check the issuer in every mode if the file of root certificates exists.
             mode if mode == TlsMode::VerifyCa || self.roots.exists() => {
                 self.authorities().map(ServerTrust::Issuer)
             }

@@ -55,7 +55,7 @@ impl Authorities {
         revocations: Vec<CertificateRevocationListDer<'static>>,
     ) -> Result<Self, ConnectError> {
         let roots = roots.iter().filter_map(|der| Some((der.clone(), parse(der).ok()?)));
-        // rustls ignores the dates of a root.
+        // Drop roots that are expired or not yet valid, because rustls does not check their dates.
         let (encoded, roots): (Vec<_>, _) =
             roots.filter(|(_, root)| check_dates(root, UnixTime::now()).is_ok()).unzip();
         let mut store = RootCertStore::empty();
@@ -81,7 +81,7 @@ impl Authorities {
         now: UnixTime,
     ) -> Result<(), Error> {
         let server = parse(der)?;
-        // Only rustls checks revocations.
+        // This path bypasses rustls and its revocation check, so take it only if there is no revocation list.
         if !self.has_revocations {
             let is_version_1 = server.tbs_certificate.version == Version::V1;
             if self.roots.iter().any(|root| *root == server || is_version_1 && has_issued(root, &server)) {
@@ -89,7 +89,7 @@ impl Authorities {
             }
         }
         match self.verifier.verify_server_cert(der, chain, host, &[], now) {
-            // rustls looks at the name only after it has accepted the chain.
+            // A name mismatch counts as success: rustls checks the name only after it has accepted the chain.
             Ok(_) | Err(Error::InvalidCertificate(CertificateError::NotValidForNameContext { .. })) => Ok(()),
             Err(error) => Err(error),
         }
@@ -102,7 +102,8 @@ impl Authorities {
         host: &ServerName<'_>,
     ) -> Result<(), Error> {
         let chain: Vec<_> = chain.iter().map(parse).collect::<Result<_, _>>()?;
-        // rustls applies name constraints to alternative names only, so a common name could evade them.
+        // Ignore the common name if there are name constraints: rustls applies them to alternative names only, so a
+        // common name could evade them.
         let is_constrained = self.roots.iter().chain(&chain).any(has_name_constraints);
         match common_name(&parse(der)?, host).filter(|_| !is_constrained) {
             Some(name) if matches_host(&name, host) => Ok(()),

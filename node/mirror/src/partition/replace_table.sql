@@ -21,7 +21,8 @@ BEGIN
     END IF;
 END $$;
 
--- Refuses a table that would silently lose something. Views and foreign keys that refer to it make its DROP fail.
+-- Refuses a table with features that its replacement would silently lack. Views and foreign keys that refer to the table
+-- need no check, because they make its DROP fail.
 CREATE PROCEDURE pg_temp.check_replaceable(old regclass, key text) LANGUAGE plpgsql AS $$
 DECLARE
     obstacles text;
@@ -62,7 +63,7 @@ CREATE FUNCTION pg_temp.attachments(old regclass) RETURNS SETOF text LANGUAGE sq
     ) granted (acl, columns), aclexplode(acl)
 $$;
 
--- TABLE_PARTITION, followed by a number if that name is taken.
+-- A name for a partition's table: TABLE_PARTITION, followed by a number if that name is taken.
 CREATE FUNCTION pg_temp.free_name(table_name text, part planned) RETURNS text LANGUAGE sql AS $$
     SELECT name FROM generate_series(1, 999) number,
         regexp_replace(concat_ws('_', left(table_name, 28), part.name, nullif(number, 1)), '[^a-zA-Z0-9]', '_', 'g') name
@@ -85,7 +86,7 @@ BEGIN
     END IF;
 END $$;
 
--- Frees the names of a table and its partitions.
+-- Renames a table and its partitions, so that their names can be reused.
 CREATE PROCEDURE pg_temp.set_aside(old regclass) LANGUAGE plpgsql AS $$
 DECLARE
     relation regclass;
@@ -120,7 +121,7 @@ BEGIN
     EXECUTE format('INSERT INTO %1$s (%3$s) SELECT %3$s FROM %2$s; DROP TABLE %2$s', name, old,
         (SELECT string_agg(quote_ident(attname), ', ') FROM pg_attribute
          WHERE attrelid = name::regclass AND attnum > 0 AND attgenerated = ''));
-    -- Last, so that the copy fires no triggers.
+    -- Restore the attachments last, so that copying the rows fires no triggers.
     EXECUTE array_to_string(attachments, ';');
     RETURN name;
 END $$;

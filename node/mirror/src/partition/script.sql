@@ -18,7 +18,7 @@ SELECT DISTINCT format('CREATE TABLESPACE %I LOCATION %L', 'dgt_' || left(md5(fo
 FROM planned WHERE folder NOT IN (SELECT pg_tablespace_location(oid) FROM pg_tablespace) \gexec
 UPDATE planned SET tablespace = spcname FROM pg_tablespace WHERE folder = pg_tablespace_location(oid);
 
--- At this level, the copy includes rows that were committed while it waited for its lock.
+-- At this isolation level, the copy includes rows that were committed while it waited for its lock.
 BEGIN ISOLATION LEVEL READ COMMITTED;
 CREATE SCHEMA IF NOT EXISTS partitions;
 

@@ -13,7 +13,7 @@ use crate::cli::output::printable;
 /// How many characters of the network id are shown.
 const SHORT: usize = 12;
 
-/// The sets that are, or are in, these folders. Skips other folders next to the sets.
+/// Finds backup sets. Each folder is either a set or contains sets; subfolders that are not sets are skipped.
 pub(super) fn find(folders: &[PathBuf]) -> Result<Vec<BackupSummary>> {
     let mut sets = Vec::new();
     for folder in folders {

@@ -35,7 +35,7 @@ pub(super) struct RowChecker<'a> {
     staged: StagedRows,
     skipped: SkippedRows,
     progress: Progress,
-    /// If existing rows must not be changed, the reason.
+    /// Why existing rows must not be changed, or `None` if they may be.
     protection: Option<&'static str>,
 }
 

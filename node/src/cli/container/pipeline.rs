@@ -15,7 +15,8 @@ use super::writer::ContainerWriter;
 use crate::cli::client::Connection;
 use crate::cli::submit::{self, BatchRejected};
 
-/// Fills three blocks, so that the network never waits for the client, and leaves room in the pool for other clients.
+/// The maximum number of batches in flight. They fill three blocks, so that the network never waits for the client, but
+/// leave room in the pool for other clients.
 const WINDOW: usize = 30;
 const POLL: Duration = Duration::from_secs(5);
 /// When a put is repeated, rows that expire within this time are left out, so that it is not rejected again.

@@ -50,7 +50,7 @@ impl ListedContainer {
         Self::deserialize(item).context("the answer does not describe a container")
     }
 
-    /// In the largest unit that is exact.
+    /// How long rows are kept, in the largest unit that gives a whole number.
     fn keep(&self) -> String {
         let Some(ms) = self.keep_ms else { return "forever".to_owned() };
         let units = [(86_400_000, "d"), (3_600_000, "h"), (60_000, "min"), (1_000, "s")];

@@ -64,7 +64,8 @@ fn sweep(writer: &ContainerWriter, slot: &DefinitionSlot) -> Result<u64> {
     if due_at(writer.now_ms()).next().transpose()?.is_none() {
         return Ok(0);
     }
-    // Rows expire by block time, which stands still on an idle network. An empty sweep makes a block.
+    // Rows expire by block time, which stands still on an idle network. Submit an empty sweep to get a new block with
+    // the current time.
     BatchPipeline::commit_one(writer, &writer.payload(slot.name(), Verb::Sweep(Vec::new())))?;
     let newest = writer.nodes.retry(|node| node.get("/dag", &[("limit", "1")]))?;
     let mut due = due_at(number_at(&newest, "/data/0/time_ms")?).peekable();

@@ -146,7 +146,7 @@ fn settle(out: &mut dyn Write, wallet: &Wallet<'_>, file: &Path, deal: &Deal) ->
 fn checked(node: Lookup<'_>, transfer: &proto::Transaction) -> Result<Offer> {
     let offer = Offer::read(Transaction::from_proto(transfer.clone())?, node.network()?, wall_ms());
     let offer = offer.map_err(|problem| anyhow!("the offer is refused: {problem}"))?;
-    // Otherwise a seller could pass off an earlier delivery as a new one.
+    // Refuse a transfer that is already committed, or a seller could pass off an earlier delivery as a new one.
     let committed = node.0.get("/transactions", &[("id", &transfer.header_signature)])?;
     ensure!(committed["data"][0].is_null(), "the offer is refused: its tokens have already been transferred");
     Ok(offer)

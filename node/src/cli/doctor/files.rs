@@ -48,7 +48,7 @@ pub(super) fn files(home: &Home, genesis: &Genesis) -> (Vec<Finding>, Option<Mem
             let findings = clock.into_iter().chain(rules(&data, head)).chain(votes(&data, genesis));
             (findings.collect(), value.and_then(|value| Membership::decode(&value)))
         }
-        // The next start completes what a crash interrupted.
+        // Not a problem: the next start completes the commit that a crash interrupted.
         Err(LedgerError::Behind { blocks, .. }) => (rules(&data, blocks).into_iter().collect(), None),
         // `folder::folder` reports missing permissions.
         Err(LedgerError::Lock(LockError::Io { .. })) => (Vec::new(), None),

@@ -179,7 +179,7 @@ fn examine_stopped(
     report.add("peers", "network.peers", findings);
 }
 
-/// The finding for a node none of whose vote keys is in the committee of its newest block.
+/// Reports that the committee in the node's newest block lists none of the node's vote keys.
 fn outside(committee: &Topology, seat: &Seat) -> Finding {
     match ed25519(&seat.net_key).ok().and_then(|key| committee.find_by_net_key(&NetKey(key))) {
         Some(place) => Finding::warning(

@@ -14,7 +14,7 @@ use crate::{clusters, names, peers};
 /// Timeout for connecting to a peer.
 const PATIENCE: Duration = Duration::from_secs(2);
 
-/// Reports a loopback address for the links if a peer is on another machine.
+/// Reports a `network.address` on loopback if a peer is on another machine.
 pub(super) fn unreachable(
     topology: &Topology,
     settings: &Settings,
@@ -25,7 +25,7 @@ pub(super) fn unreachable(
             || host.trim_matches(['[', ']']).parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback())
     };
     let is_far = |address: &String| address.rsplit_once(':').is_some_and(|(host, _)| !is_local(host));
-    // If this node's place is unknown, `topology` may be outdated.
+    // Look up names only if this node's place is known, because otherwise `topology` may be outdated.
     let place = |name: &str| own.and(names::find(topology, name));
     let is_own = |name: &str| own.is_some() && place(name) == own;
     let (name, address) = settings.peers.iter().find(|(name, address)| !is_own(name) && is_far(address))?;

@@ -22,7 +22,7 @@ pub(super) enum Severity {
 pub(super) struct Finding {
     pub(super) severity: Severity,
     pub(super) what: String,
-    // The key keeps this name because programs read the JSON report.
+    // Programs that read the JSON report expect the key `mend`.
     #[serde(rename = "mend")]
     pub(super) fix: String,
 }

@@ -151,7 +151,7 @@ fn links(node: &Value) -> Vec<Finding> {
     let off: Vec<_> = clocks.iter().filter(|(_, ms)| ms.unsigned_abs() > CLOCK_MS).collect();
     let all = |sign: fn(i64) -> bool| off.iter().filter(|(_, ms)| sign(*ms)).count();
     let with_us = clocks.len() - off.len();
-    // Most peers agree with each other and not with this node.
+    // Blame this node's clock if more peers differ from it in the same direction than agree with it.
     let is_own = all(i64::is_positive).max(all(i64::is_negative)) > with_us;
     let named: Vec<String> =
         off.iter().map(|(validator, ms)| format!("{validator} is {}", offset(*ms))).collect();

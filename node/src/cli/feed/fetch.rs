@@ -12,7 +12,7 @@ use crate::cli::sources::SourceTracker;
 use crate::runs::{Cursor, RunReader, RunVerifier};
 use crate::thread;
 
-/// How many runs may wait for the database. Those that wait are written in one transaction.
+/// How many runs may be queued for the database. All queued runs are written in one transaction.
 pub(super) const QUEUE: usize = 4;
 /// How long a request waits for a new block.
 const POLL: Duration = Duration::from_secs(2);

@@ -68,7 +68,8 @@ struct Following<'a, 'out> {
     mirror: Mirror,
     poster: Poster,
     is_in_step: bool,
-    /// Signatures are valid in any network, so only sources that are known to have this chain get batches.
+    /// The indexes of the sources that are known to have this chain. Batches are posted only to these, because a signed
+    /// batch would also be valid in another network.
     working: Vec<usize>,
 }
 
@@ -133,7 +134,7 @@ impl<'a, 'out> Following<'a, 'out> {
             (goal, self.is_in_step, self.working) = (source_height, is_in_step, working);
             anyhow::Ok(())
         });
-        // The runs before an error are valid.
+        // Store the runs that arrived before any error, since they are valid.
         self.mirror.apply(&runs).await?;
         fetched?;
         let height = self.mirror.cursor().height;

@@ -40,7 +40,7 @@ impl Poster {
         let (answers, results) = mpsc::channel(1);
         let serve = move || {
             while let Some(PostRequest { batches, sources }) = queue.blocking_recv() {
-                // The feed may have reconnected meanwhile, and then posts the batches again.
+                // Sending fails if the feed has reconnected meanwhile. In that case it posts the batches again.
                 let _ = answers
                     .blocking_send(post_all(sources.iter().flat_map(|index| &nodes[*index]), &batches));
             }

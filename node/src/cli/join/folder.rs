@@ -31,7 +31,7 @@ pub(super) struct MachineKeys {
 }
 
 impl MachineKeys {
-    /// Creates missing keys in memory, unless the node has voted before.
+    /// Reads the keys and generates missing ones in memory. If the node has voted before, a missing key is an error.
     pub(super) fn read_or_make(home: &Home) -> Result<Self> {
         let key = |name| match home.vote_generation_file().exists() {
             true => Ok(node_keys::read_needed(home, name)?),
@@ -157,8 +157,9 @@ fn peers(join: &Join, network: &ServedNetwork, mut peers: Vec<(String, String)>)
     peers
 }
 
-/// Makes a reported address dialable, or returns `None` if it is invalid. A wildcard IP is replaced with the host of
-/// `url`: that node reports one as its own address if it listens on all interfaces and advertises no address.
+/// Makes a reported address dialable, or returns `None` if it is invalid. The node at `url` reports a wildcard IP as
+/// its own address if it listens on all interfaces and advertises no address, so a wildcard is replaced with the host
+/// of `url`.
 fn dialable(address: &str, url: &str) -> Option<String> {
     let address = match address.parse::<SocketAddr>() {
         Ok(socket) if socket.ip().is_unspecified() => {

@@ -22,7 +22,7 @@ pub(super) const TOOL: Tool = Tool {
 
 pub(super) fn run(options: &Options, _out: &mut dyn Write) -> Result<()> {
     let _lock = lock_to_read(options.file())?;
-    // A compacting copy follows page numbers without checking them.
+    // Check the pages before a compacting copy, because LMDB follows page numbers without validating them.
     let copying = if options.has('c') {
         pages::check_structure(options.file())?;
         Copying::Compacting
@@ -31,7 +31,7 @@ pub(super) fn run(options: &Options, _out: &mut dyn Write) -> Result<()> {
     };
     let source = store::File::open(options.file(), FileOptions::EXISTING)?;
     match options.operand(1) {
-        // LMDB writes to the descriptor itself.
+        // LMDB writes directly to a file descriptor, so pass it that of standard output.
         None => source.copy_to(&mut File::from(std::io::stdout().as_fd().try_clone_to_owned()?), copying)?,
         Some(path) => copy(&source, path, copying)?,
     }

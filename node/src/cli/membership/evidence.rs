@@ -45,7 +45,7 @@ fn verify(connection: &Connection, current: &Topology, name: &str, proof: &str) 
     let anchor = NetworkHistory::fetch(connection, reported_network_id(connection)?)?.anchor;
     let proven = anchor.epoch(epoch).with_context(|| format!("the node knows no epoch {epoch}"))?;
     let lineage = anchor.file().lineage();
-    // The statements may be older than a rollback.
+    // The statements may have been signed before a rollback, so try every id that the network has had.
     let is_true = (0..=lineage.rollbacks().len()).any(|rollbacks| {
         let committee = Committee::of(lineage.up_to(rollbacks), proven);
         evidence.is_true(&committee, &Ed25519Verifier)
@@ -54,7 +54,7 @@ fn verify(connection: &Connection, current: &Topology, name: &str, proof: &str) 
     let offender =
         offender.with_context(|| format!("its signatures are not valid in epoch {epoch} of this network"))?;
     ensure!(offender.name == name, "its statements were signed by {}", printable(&offender.name));
-    // The net key identifies the machine: an offender can rotate its vote key without a vote.
+    // Identify the machine by its net key, because an offender can rotate its vote key without the members' approval.
     ensure!(
         current.validators().any(|(_, it)| it.name == name && it.net_key == offender.net_key),
         "the machine that signed its statements has been replaced since"

@@ -131,7 +131,7 @@ impl<'a> List<'a> {
     fn print_json(&mut self, row: &Row) -> Result<()> {
         let before = if self.count == 0 { self.json_start() } else { ",".to_owned() };
         let margin = if self.has_head { "\n    " } else { "\n  " };
-        // Line breaks in strings are escaped, so each one here belongs to the layout.
+        // Indent by replacing newlines. This cannot change a value, because JSON escapes newlines in strings.
         let item = serde_json::to_string_pretty(&self.object(row))?.replace('\n', margin);
         write!(self.out, "{before}{margin}{item}")?;
         self.count += 1;

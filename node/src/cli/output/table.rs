@@ -6,7 +6,7 @@ use anyhow::Result;
 
 /// The suffix of a truncated cell.
 const MORE: &str = "...";
-/// A longer cell shifts the rest of its line instead of widening the column.
+/// The maximum width of a column. A longer cell shifts the rest of its line instead.
 const WIDEST: usize = 1_000;
 
 /// A table whose column widths come from its first rows. Wider cells in later rows are not truncated.

@@ -26,7 +26,7 @@ pub(super) fn check_row(
     }
     let columns = found["columns"].as_array().into_iter().flatten().filter_map(Value::as_str);
     let row = found["values"].as_array().map(|values| columns.zip(values.iter().cloned()).collect::<Value>());
-    // Anyone can create a container under the name of a dropped one, so the name alone says little.
+    // Anyone can create a container under the name of a dropped one, so report the owner, too.
     let owner = find_definition(name, read)?.map(|definition| definition.owner.to_string());
     Ok(
         json!({"container": name, "key": key, "kind": "row", "owner": owner, "row": row, "status": found["status"]}),

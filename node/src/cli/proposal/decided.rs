@@ -1,4 +1,4 @@
-//! Reads the effect of a settings transaction from its receipt, which isolates it from concurrent votes.
+//! Reads the effect of a settings transaction from its receipt, so that concurrent votes do not affect the result.
 
 use std::time::Duration;
 

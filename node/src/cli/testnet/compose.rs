@@ -17,7 +17,7 @@ use crate::wiring::write_whole;
 
 /// The user id in the image (`docker/Dockerfile`).
 const USER: u32 = 65_532;
-/// The name of a Compose file. docker-compose 1.29 does not always accept the newer name.
+/// The name of a Compose file. docker-compose 1.29 does not always accept the newer `compose.yaml`.
 const FILE: &str = "docker-compose.yml";
 /// The node's folder in the image. Containers without a node mount a tmpfs there to avoid an anonymous volume.
 const HOME: &str = "/dgt";

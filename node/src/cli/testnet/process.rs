@@ -63,7 +63,8 @@ pub(super) fn start(member: &Member) -> Result<Child> {
     let mut command = Command::new(&program);
     command.arg("start").arg("--home").arg(member.home.path());
     command.current_dir(member.home.path());
-    // Only log settings in the environment apply to all nodes. The others would override each node's own file.
+    // Of the settings in the environment, pass on only those for logging. The others would override each node's own
+    // settings file.
     for key in KEYS.iter().filter(|key| !key.name.starts_with("log.")) {
         command.env_remove(key.variable());
     }

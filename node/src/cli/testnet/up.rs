@@ -112,7 +112,7 @@ impl Starting {
             return Some("it has not locked its keys yet".to_owned());
         }
         let error = self.member.admin().probe(path, PROBE).err()?;
-        // A node that has left the committee may never be ready again.
+        // Do not wait for a node that has left the committee, since it may never be ready again.
         let status = self.member.connection().probe("/status", PROBE).unwrap_or_default();
         status["data"]["node"]["leaving"].is_null().then(|| format!("{error:#}"))
     }

@@ -34,7 +34,7 @@ pub(super) fn run(out: &mut dyn Write, connection: &Connection, style: ListStyle
         Format::Yaml => print_document(out, DocumentFormat::Yaml, network),
         Format::Csv => print_validators(out, Format::Csv, network),
         Format::Default => {
-            // Scripts expect the headings in the first line.
+            // Print the network's state only in a terminal, because scripts expect the headings in the first line.
             if terminal_width().is_some() {
                 print_state(out, connection)?;
             }

@@ -33,7 +33,7 @@ fn finalization(header: &BlockHeader, view: u64, by_epoch: u64) -> String {
     BASE64_STANDARD.encode(certificate_in(header.epoch, &topology, certified, &signers))
 }
 
-/// The boundary is finalized in a later view than its own.
+/// The proof of an epoch. Its boundary block is finalized in a later view than the one in its header.
 fn proof(epoch: u64) -> Value {
     let header = boundary(epoch);
     json!({
