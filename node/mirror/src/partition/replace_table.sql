@@ -21,8 +21,8 @@ BEGIN
     END IF;
 END $$;
 
--- Refuses a table with features that its replacement would silently lack. Views and foreign keys that refer to the table
--- need no check, because they make its DROP fail.
+-- Refuses a table with features that its replacement would silently lack. Views and foreign keys that refer to the
+-- table need no check, because they make its DROP fail.
 CREATE PROCEDURE pg_temp.check_replaceable(old regclass, key text) LANGUAGE plpgsql AS $$
 DECLARE
     obstacles text;
