@@ -20,7 +20,7 @@ const RETRY: Duration = Duration::from_secs(600);
 /// A low-priority thread. If it finds corruption, the node stops rather than risk serving wrong data.
 pub(crate) struct FileCheck {
     stopped: Arc<AtomicBool>,
-    /// Dropping it ends the pause of the thread.
+    /// Dropping this sender wakes the thread if it is sleeping.
     running: Sender<()>,
     thread: Joined,
 }
@@ -76,7 +76,7 @@ fn scan(
         if ended.recv_timeout(pause) != Err(RecvTimeoutError::Timeout) {
             return Ok(());
         }
-        // One file at a time: all of them may take hours, and filters are more urgent.
+        // Check one file per iteration: checking all of them may take hours, and storing filters is more urgent.
         if let Some(file) = unchecked.next() {
             let found = file.check_pages(go_on)?;
             tracing::info!(file = file.name(), pages = found.all, "checked");

@@ -164,7 +164,7 @@ fn check_access(path: &Path, is_folder: bool) -> std::io::Result<()> {
         }
         Ok(_) if is_folder => Ok(access(path, Access::READ_OK | Access::WRITE_OK | Access::EXEC_OK)?),
         Ok(_) => Ok(access(path, Access::READ_OK | Access::WRITE_OK)?),
-        // The check of its folder covers whether the file can be created.
+        // A missing file is fine: the separate check of its folder shows whether it can be created.
         Err(error) if error.kind() == ErrorKind::NotFound && !is_folder => Ok(()),
         Err(error) if error.kind() == ErrorKind::NotFound => match path.parent() {
             Some(parent) => check_access(parent, true),

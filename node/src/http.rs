@@ -31,10 +31,11 @@ pub(crate) fn tls() -> TlsConfigBuilder {
         .unversioned_rustls_crypto_provider(Arc::new(rustls::crypto::ring::default_provider()))
 }
 
-/// A URL for messages, without user and password. It is not parsed, because a malformed URL may have a password, too.
+/// Removes the user and password from a URL, for use in messages. This works on the text without parsing it, because a
+/// malformed URL may contain a password, too.
 pub(crate) fn without_password(url: &str) -> String {
     let Some((scheme, rest)) = url.split_once("://") else { return url.to_owned() };
-    // Without a colon before it, or after a complete host and port, an @ belongs to the path.
+    // If the text before the first slash is a plain `HOST` or `HOST:PORT`, any @ belongs to the path.
     let host = rest.split('/').next().unwrap_or(rest);
     let is_bare =
         !host.contains('@') && host.rsplit_once(':').is_none_or(|(_, port)| port.parse::<u16>().is_ok());

@@ -51,7 +51,8 @@ impl Seat {
     ) -> Result<Self, Refusal> {
         let vote_key = read_needed(home, "vote")?;
         let net_key = read_needed(home, "net")?;
-        // Only the ledger knows later committees, and it may be empty.
+        // After a restore, a key that the network file does not list may belong to a later committee. That cannot be
+        // checked here: only the ledger records later committees, and it may be empty.
         let has_restored_later_key =
             operator == Operator::Restored && genesis.topology.find(&VoteKey(ed25519(&vote_key)?)).is_none();
         if has_restored_later_key || may_have_later_committee(home, settings) {
@@ -198,7 +199,7 @@ fn told(home: &Home, given: Option<&Path>) -> Result<Option<Told>, Refusal> {
     // A dangling symbolic link means that the file is not mounted, not that the node is new.
     let stored = path.symlink_metadata().is_ok().then(|| read(&path));
     let stored = match given {
-        // A valid file replaces an invalid one.
+        // If the stored file is invalid, ignore it: the given file replaces it.
         Some(_) => stored.and_then(Result::ok),
         None => stored.transpose()?,
     };

@@ -67,7 +67,7 @@ impl KeyFiles {
         self.is_there()?.then(|| read_private(&self.private, curve)).transpose()
     }
 
-    /// Reads a key that can have only one scheme, so a missing public key needs no warning.
+    /// Reads a key whose scheme is fixed. Unlike [`Self::read`], it does not warn if the public key's file is missing.
     ///
     /// # Errors
     /// As [`Self::read`].
@@ -75,7 +75,8 @@ impl KeyFiles {
         self.is_there()?.then(|| Ok(read_pair(&self.private, only)?.0)).transpose()
     }
 
-    /// Whether the key exists. Half a pair is an error, so that no new key replaces it.
+    /// Whether the private key exists. A public key without its private key is an error, so that the caller does not
+    /// replace the lost key with a new one.
     fn is_there(&self) -> Result<bool> {
         let there = is_there(&self.private)?;
         if !there && is_there(&self.public)? {

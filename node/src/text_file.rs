@@ -51,7 +51,7 @@ fn decode(mut bytes: Vec<u8>) -> Result<String> {
 }
 
 fn decode_utf16(bytes: Vec<u8>, unit: fn([u8; 2]) -> u16) -> Result<String> {
-    // The text may be a private key.
+    // Wipe the bytes afterwards, because the text may be a private key.
     let bytes = Zeroizing::new(bytes);
     let (pairs, rest) = bytes[2..].as_chunks();
     let text: std::result::Result<String, _> = char::decode_utf16(pairs.iter().copied().map(unit)).collect();

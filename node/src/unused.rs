@@ -50,12 +50,12 @@ pub(crate) fn stored(data: &Path) -> Result<Stored> {
 /// Opens the vote store, whichever network it belongs to.
 pub(crate) fn votes(data: &Path) -> Result<(ConsensusFile, NetworkId)> {
     let path = data.join(FileKind::Consensus.file_name());
-    // LMDB blindly follows the pointers in a corrupt page.
+    // Check the pages first, because LMDB blindly follows the pointers in a corrupt page.
     pages::check_structure(&path)?;
     let open = || -> Result<File> {
         let file = File::open(&path, FileOptions::EXISTING)?;
         let is_empty = file.read()?.is_empty()?;
-        // An empty store would count as new and be written to.
+        // Refuse an empty store, because `ConsensusFile::new` would treat it as new and write to it.
         (!is_empty).then_some(file).with_context(|| format!("{} has no records", path.display()))
     };
     let nobody = NetworkId([0; 32]);
@@ -65,8 +65,8 @@ pub(crate) fn votes(data: &Path) -> Result<(ConsensusFile, NetworkId)> {
     }
 }
 
-/// Removes the files of an unused ledger. The vote store goes last: without it, the other files would be
-/// refused.
+/// Removes the files of an unused ledger. The vote store goes last: if a crash left the other files without it, the
+/// next start would refuse them.
 pub(crate) fn discard(data: &Path) -> Result<()> {
     let _lock = FileLock::take(&data.join("node.lock"))?;
     for kind in FileKind::ALL {

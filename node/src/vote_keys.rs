@@ -71,7 +71,7 @@ impl VoteKeys {
             |key: &&StoredVoteKey| self.keys.iter().filter(|it| it.public == key.public).count() == 1;
         if let Some(old) = self.named(CURRENT).filter(is_only_copy) {
             let mut name = format!("{RETIRED}{}", epoch.saturating_sub(1));
-            // After a rollback, epoch numbers repeat.
+            // The name may be taken, because epoch numbers repeat after a rollback.
             while self.named(&name).is_some() {
                 name.push_str("-1");
             }

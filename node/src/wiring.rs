@@ -89,7 +89,7 @@ pub(crate) struct Started<'a> {
     /// The number of reachable validators, including this one.
     pub(crate) heard: usize,
     pub(crate) is_quorum_heard: bool,
-    /// The reason, if the node is not participating.
+    /// Why the node is not taking part in consensus, or `None` if it is.
     pub(crate) refusal: Option<String>,
 }
 
@@ -356,7 +356,8 @@ fn end_soon() {
     }
 }
 
-/// Closed files stay open, and the usual soft limit of 1,024 does not suffice for all pairs.
+/// Raises the soft limit on file descriptors to the hard limit. The node keeps every pair open, including those that
+/// are no longer written, so the usual limit of 1,024 may not suffice.
 fn raise_limit_of_open_files() {
     use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
     let maximum = getrlimit(Resource::Nofile).maximum;

@@ -16,11 +16,12 @@ use tests::measure::{CpuTimes, Figures, Output, number_from_env, per_second, wor
 use tests::node::{Home, Node, folder};
 use tests::random::Random;
 
-/// Ids of transactions from all over the chain. The file is written last, so it also shows that a chain is complete.
+/// A file with ids of transactions sampled from the whole chain. It is written last, so its presence also shows that
+/// the chain is complete.
 const SAMPLE: &str = "sample.txt";
 /// The disk space of a generated transaction.
 const TRANSACTION_BYTES: u64 = 850;
-/// The part of it that is in a receipts file.
+/// How much of `TRANSACTION_BYTES` is in a receipts file.
 const RECEIPT_BYTES: u64 = 160;
 /// Generation leaves this much of the disk free. The measurements add about a GiB to each chain.
 const SPARE_BYTES: u64 = 4 << 30;

@@ -35,7 +35,6 @@ impl Answer {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Outcome {
     Committed,
-    /// Rejected.
     Invalid {
         /// The id of the first invalid transaction.
         transaction: String,

@@ -1,4 +1,5 @@
-//! Looks up a row by its key. A node does this in its state, and `dgt verify-proof` repeats it in the proven values.
+//! Looks up a row by its key. A node runs the lookup on its state, and `dgt verify-proof` repeats it on the values in a
+//! proof.
 //!
 //! The row's own value is not enough: expired rows and those of dropped containers stay in the state until they are
 //! swept, and only the definition gives the values their names and types.
@@ -14,7 +15,7 @@ use super::scan::damaged;
 
 pub(super) enum RowLookup {
     Present(Address, Row),
-    /// Becomes `Absent` when the row is swept.
+    /// The row has expired but is still in the state. Once it is swept, the result is `Absent`.
     Expired,
     Absent,
 }

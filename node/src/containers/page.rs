@@ -37,7 +37,8 @@ impl<'a> PageBuilder<'a> {
     }
 }
 
-/// An upper bound for an item's size in a response. Its stored size would not do: a row of 3 bytes can have 999 NULLs.
+/// An upper bound for an item's size in a response. The stored size is no such bound: a row that is stored in 3 bytes
+/// can expand to 999 NULLs.
 fn response_bytes(item: &Value) -> usize {
     let escaped = |byte| if matches!(byte, ..b' ' | b'"' | b'\\' | 0x7f..) { r"\u0000".len() } else { 1 };
     let content = match item {

@@ -1,8 +1,8 @@
 //! Reads a range of rows in key order, a page at a time.
 //!
-//! An address orders a row only by the first 8 bytes of the key's first column. Rows that share these form a *group*,
-//! which is read whole and sorted. A group that exceeds the budget of a request is split, and each piece is sorted
-//! separately. The pieces depend only on the state, so any node can continue a list.
+//! A row's address reflects only the first 8 bytes of the key's first column. Rows that share these bytes form a
+//! *group*, which is read whole and sorted. A group that exceeds the budget of a request is split, and each piece is
+//! sorted separately. The pieces depend only on the state, so any node can serve the next page.
 
 use std::iter::Peekable;
 use std::ops::RangeInclusive;
@@ -80,8 +80,8 @@ impl RowRange<'_> {
         Ok(page.finish(None))
     }
 
-    /// The sorted rows of the next group that are in the range. Returns `None` if the group exceeds the remaining
-    /// budget and is left for the next request.
+    /// Reads the next group, and returns those of its rows that are in the range, sorted. Returns `None` if the group
+    /// exceeds the remaining budget and is left for the next request.
     fn read_group(
         &self,
         values: &mut Peekable<impl Iterator<Item = ScannedValue>>,

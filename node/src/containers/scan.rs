@@ -50,8 +50,8 @@ pub(super) fn ascending(
         .take_while(move |found| found.as_ref().map_or(true, |(address, _)| range.contains(address)))
 }
 
-/// Like [`ascending`], in reverse. It finds the lowest value first and stops there, because a seek below it would have
-/// to skip every row that was ever swept from a time series.
+/// Like [`ascending`], in reverse. It looks up the lowest address in use beforehand and ends the scan there, because a
+/// seek below that address would have to skip every row that was ever swept from a time series.
 pub(super) fn descending(
     state: ScannedState<'_>,
     prefix: AddressPrefix,

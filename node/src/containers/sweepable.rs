@@ -4,7 +4,8 @@ use anyhow::{Result, anyhow};
 use ledger_types::{Address, AddressPrefix};
 use txfamilies::container::{DefinitionSlot, StoredRow, is_definition_address};
 
-/// After this many drops of a name, its rows reuse the addresses of the first container.
+/// After a container has been dropped and recreated this many times, its rows reuse the addresses of the first
+/// container with that name.
 const PARTS: u64 = 255;
 
 /// The addresses of expired rows, and of the rows of dropped containers with this name. `scan` returns the values under

@@ -39,7 +39,7 @@ impl Sweeper {
         runtime: Handle,
         on_panic: impl FnOnce(String) + Send + 'static,
     ) -> Result<Self> {
-        // The key outlives the process, so that the members can name it in a policy.
+        // The key is kept on disk across restarts, so that the members can name it in a policy.
         let (key, _) = KeyFiles::new(&home.keys(), "sweep").read_or_make(Curve::Ed25519)?;
         tracing::info!(key = %key.public_key(), "sweeping containers");
         let stop = CancellationToken::new();
@@ -55,7 +55,8 @@ struct SweepWorker {
     key: PrivateKey,
     runtime: Handle,
     stop: CancellationToken,
-    /// Where the next search begins. Otherwise each would have to skip all rows that were ever swept.
+    /// How far each container has been swept. The next search begins there, so that it need not skip all rows that were
+    /// ever swept.
     swept: BTreeMap<Identifier, SweepMark>,
 }
 
@@ -104,8 +105,8 @@ impl SweepWorker {
     }
 
     /// Rows expire by block time, which does not advance on an idle network. If rows have expired by the local clock,
-    /// this submits an empty sweep to force a new block. A sweep listing those rows would be rejected if that clock is
-    /// ahead.
+    /// this submits an empty sweep to force a new block. The sweep lists no rows, because it would be rejected if the
+    /// local clock is ahead and they have not expired by block time.
     fn advance_block_time(&self) -> Result<()> {
         let state = ScannedState::Newest(&self.node.reader);
         let now_ms = wall_ms();

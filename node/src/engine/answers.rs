@@ -100,7 +100,8 @@ impl Answerer {
     /// The batches at these indices of a block, as many as fit into one message. A rejected batch is not part
     /// of the block, so it is available only while it is in the pool.
     fn entries(&self, id: BlockId, indices: &[u32]) -> Result<Option<Entries>, StoreError> {
-        // Check the executed blocks first: a commit publishes the new head before it drops them.
+        // Look among the executed blocks first, then among the committed ones. A commit publishes the new head before
+        // it drops the executed block, so this order cannot miss a block.
         let executed = self.ledger.executed(&id);
         let committed = match &executed {
             Some(_) => None,

@@ -129,7 +129,8 @@ impl Committer {
 
     fn fail(&self, error: &LedgerError) {
         match error.is_out_of_space() {
-            // The vote store has the blocks: after a restart with free space, the node continues.
+            // Not fatal: the vote store still has the blocks, so the node can continue once space is freed and it is
+            // restarted.
             true => self.fault.set(format!("commit: {error}")),
             false => self.fault.set_fatal(format!("commit: {error}")),
         }

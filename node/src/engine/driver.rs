@@ -65,10 +65,10 @@ impl Driver {
         turn.inputs.push_back(self.pending());
         let ended = self.perform(&mut turn, restored).and_then(|()| self.finish(turn));
         let ended = ended.and_then(|()| self.turns(events));
-        // The other threads exit after a fault. Do not report that as a second fault.
+        // After a fault, the other threads exit, which causes an error here. Do not report it as a second fault.
         if let Some(error) = ended.err().filter(|_| self.fault.get().is_none()) {
-            // Nothing from the failed write has left the node, so the node can continue after a restart with free
-            // space.
+            // A full disk is not fatal: no message that depends on the failed write has been sent, so the node can
+            // continue once space is freed and it is restarted.
             match error.downcast_ref::<StoreError>().is_some_and(StoreError::is_out_of_space) {
                 true => self.fault.set(reason(&error)),
                 false => self.fault.set_fatal(reason(&error)),

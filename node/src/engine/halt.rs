@@ -13,8 +13,8 @@ use serde::{Deserialize, Serialize};
 use crate::clock;
 use crate::keys::write_line;
 
-/// The halt file, which applies only if its network id matches. `dgt rollback` changes the id, which
-/// invalidates older proofs.
+/// The halt file. It applies only if it names the current network id. `dgt rollback` changes that id, which invalidates
+/// older proofs.
 pub(super) struct HaltFile {
     path: PathBuf,
     network_id: NetworkId,

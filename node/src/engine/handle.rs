@@ -93,7 +93,7 @@ impl EngineHandle {
         self.committee.quorum().may_fail(voting)
     }
 
-    /// Proof of equivocation.
+    /// The proofs of equivocation that the core has collected.
     pub(crate) fn evidence(&self) -> Vec<Evidence> {
         self.shown.lock().evidence.clone()
     }

@@ -16,7 +16,7 @@ pub(super) struct ViewRecorder {
     pipeline: Arc<Pipeline>,
     committee: Arc<Committee>,
     current: u64,
-    /// The first view that this engine entered. It saw only the end of earlier ones.
+    /// The first view that this engine entered. Earlier views are not recorded, because it saw only their end.
     first: u64,
 }
 
@@ -67,7 +67,7 @@ impl ViewRecorder {
     fn voted(&self, subject: Certified, signers: impl IntoIterator<Item = ValidatorId>) {
         self.update(subject.view(), |record, now| {
             signers.into_iter().for_each(|signer| record.vote(signer, subject.kind(), now));
-            // A quorum by nodes has no cluster certificate.
+            // If the quorum is counted by nodes, there are no cluster certificates.
             let needed =
                 self.committee.quorum().node_quorum(record.leader.cluster).filter(|needed| *needed > 0);
             if record.certified.is_none() && needed.is_some_and(|needed| record.cluster_votes() >= needed) {

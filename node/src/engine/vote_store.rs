@@ -78,7 +78,7 @@ pub(super) fn foresee(
     // The epoch only matters for the records that this dry run discards.
     let host = host(votes, file, network_id, has_peers(topology), 0)?;
     let (start, loaded) = begin(&mut Untouched(votes), &host, Operator::Silent).context("the vote store")?;
-    // A replica's folder triggers the guard, although the node has never run as a validator.
+    // A replica's folder triggers the rollback guard too. Do not report that: the node has never run as a validator.
     let is_replica = start.previous.is_none() && loaded.damaged.is_empty() && host.file.is_none();
     Ok(doubt(&start, &loaded, topology).filter(|_| !is_replica))
 }
@@ -144,8 +144,8 @@ pub(super) fn doubt(start: &Start, loaded: &LoadedRecords, topology: &Topology) 
     }
 }
 
-/// Reads the last incarnation under this network id. One from before a rollback has an older id and is
-/// ignored: either there are no votes in this network yet, or the vote store has them.
+/// Reads the last incarnation from the file. An incarnation from before a rollback has an older network id and is
+/// ignored. That is safe: either this node has not voted since the rollback, or the vote store has those votes.
 fn read(file: &Path, network_id: NetworkId) -> Result<Option<Incarnation>> {
     let text = match std::fs::read_to_string(file) {
         Ok(text) => text,

@@ -25,7 +25,8 @@ pub(super) struct Applier {
     pub(super) ledger: Arc<Ledger>,
     pub(super) certificates: CertificateWriter,
     pub(super) pending: Arc<ForwardedBatches>,
-    /// `None` in a replica. A node that has a pool may be in the next committee, so it stops at a boundary.
+    /// `None` in a replica. A node that has a pool may have a seat in the next committee, so it stops following at a
+    /// boundary.
     pub(super) pool: Option<Arc<Pool>>,
     pub(super) status: Arc<FollowerStatus>,
     pub(super) head: watch::Sender<u64>,

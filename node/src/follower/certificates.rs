@@ -47,8 +47,8 @@ impl CertificateWriter {
         let mut changes = Vec::new();
         if let Some((certificate, finalized)) = proof {
             for height in ledger.head().height + 1..=finalized.height {
-                // An earlier run may have proven more blocks than it had bodies for. Keep its certificate, because a
-                // run that this node serves can end only at a block with a finalization of its own.
+                // An earlier run may have proven more blocks than it had bodies for. Do not overwrite its certificate,
+                // because this node can serve a run only up to a block that has a finalization of its own.
                 if finalization(ledger.consensus(), height)?.is_none() {
                     changes
                         .push(Change::Put(Record::FinalizedAt { height, certificate: certificate.clone() }));

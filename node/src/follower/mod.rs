@@ -23,8 +23,8 @@ use crate::role::{RoleContext, RoleServices, RunningRole};
 use crate::runs::{ChainSource, Cursor, LinkedSource, RunReader, RunVerifier};
 use crate::thread::{self, Joined};
 
-/// How long a request waits for a new block. Each answer also confirms that the replica is current, and along a
-/// chain of replicas these delays add up.
+/// How long a long poll waits for a new block. It is short because each answer also confirms that the replica is up to
+/// date, and when replicas follow other replicas, the waits for that confirmation add up.
 const POLL: Duration = Duration::from_secs(2);
 
 pub(crate) struct Follower {

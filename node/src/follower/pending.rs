@@ -10,7 +10,8 @@ use ledger_types::limits::POOL_BATCHES;
 use ledger_types::{BatchId, Block};
 use parking_lot::Mutex;
 
-/// How long a batch counts as pending. The source may have lost it, and UNKNOWN tells its client to post it again.
+/// How long a batch counts as pending. The source may have lost the batch, so after this time its status becomes
+/// UNKNOWN, which tells the client to post it again.
 const LIFETIME: Duration = Duration::from_secs(60);
 
 pub(super) struct ForwardedBatches {
@@ -32,8 +33,8 @@ impl ForwardedBatches {
         (accepted_at.len() < POOL_BATCHES).then(|| self.reader.head().height)
     }
 
-    /// Adds a batch unless it is decided already: its block can arrive before the source's answer. A rejection up
-    /// to `since_height` belongs to an earlier submission.
+    /// Adds a batch unless it is already decided, which happens if its block arrives before the source's answer. A
+    /// rejection at or below `since_height` belongs to an earlier submission and is ignored.
     pub(super) fn add(&self, id: BatchId, since_height: u64) -> Result<(), StoreError> {
         // Lock before the lookups, so that a block committed after them still finds and removes this entry.
         let mut accepted_at = self.accepted_at.lock();

@@ -18,7 +18,7 @@ use crate::progress::{CatchUpRate, Watch};
 use crate::runs::Fetched;
 use crate::status;
 
-/// A replica that is further behind is not ready.
+/// A replica that is behind by more than this is not ready.
 const READY_WITHIN: Duration = Duration::from_secs(30);
 
 pub(super) struct FollowerStatus {

@@ -57,7 +57,7 @@ impl LogQueue {
         self.0.changed.notify_all();
     }
 
-    /// Like [`Self::put`], with a reserve that a flood of other lines cannot use up.
+    /// Like [`Self::put`], but may use extra queue space that a flood of ordinary lines cannot fill.
     pub(super) fn put_important(&self, line: &[u8]) {
         self.0.queue.lock().waiting.put_within(2 * WAITING_BYTES, line);
         self.0.changed.notify_all();

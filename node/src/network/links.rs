@@ -137,7 +137,7 @@ impl Links {
         self.table.read().believed
     }
 
-    /// The handover of a former validator, once it has ended.
+    /// The handover of a former validator if it has ended, otherwise `None`.
     pub(crate) fn ended_handover(&self, key: &NetKey) -> Option<Handover> {
         self.table.read().entries.get(key)?.config.handover.filter(|handover| handover.ends_ms < wall_ms())
     }
@@ -213,13 +213,13 @@ impl Links {
         states
     }
 
-    /// Records why there is no link to a peer, and logs the reason if it changed. Refusals do not resolve
-    /// themselves, so if more validators refuse than can be faulty, one error lists them all.
+    /// Records why there is no link to a peer, and logs the reason if it changed. A refused link does not recover by
+    /// itself, so if more validators refuse than can be faulty, this also logs one error that lists them all.
     pub(super) fn note(&self, key: NetKey, trouble: LinkProblem) {
         let Some(entry) = self.table.read().entries.get(&key).cloned() else { return };
         let peer = entry.config.name;
         let text = trouble.to_string();
-        // A joining node refuses links until it has caught up.
+        // A joining node refuses links until it has caught up, so only refusals by validators count.
         let is_refusal = trouble.is_refusal() && entry.config.place.is_some();
         if !entry.peer.set_trouble(trouble) {
             return;

@@ -133,7 +133,7 @@ impl<I: Inbox> ConnectionManager<I> {
             let Some(address) = remote.next_address() else { continue };
             let resolved = resolved.clone();
             if let Ok(address) = address.parse() {
-                // If the queue is full, the next attempt follows soon.
+                // If the queue is full, this dial is skipped; a retry is already scheduled.
                 let _ = resolved.try_send((peer, Ok(vec![address])));
                 continue;
             }

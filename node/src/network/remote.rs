@@ -74,7 +74,7 @@ impl Remote {
         }
     }
 
-    /// Dials at once if the addresses have changed.
+    /// Sets the peer's addresses. If they have changed, the next dial is due at once, or when the peer's ban ends.
     pub(super) fn set_addresses(&mut self, addresses: Vec<String>) {
         if self.addresses != addresses {
             self.addresses = addresses;
@@ -162,7 +162,7 @@ impl Remote {
         self.hang_ups >= HANG_UPS
     }
 
-    /// The connection to send on, if it has not come up in time.
+    /// The connection chosen for sending, if it has not come up by its deadline.
     pub(super) fn stuck(&self, now: Instant) -> Option<ConnectionId> {
         self.sending.filter(|_| self.up_by.is_some_and(|due| due <= now))
     }

@@ -7,7 +7,7 @@ use ledger_types::topology::NetKey;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Roster {
-    /// The epoch that outgoing frames name, and to which the places refer.
+    /// The epoch with which outgoing frames are labelled. The places in `peers` are those of this epoch.
     pub(crate) epoch: u64,
     /// The peers, by the net key that authenticates them. Unlike a place, the key distinguishes a machine from its
     /// replacement.

@@ -11,9 +11,11 @@ use super::streams::StreamKind;
 
 /// How many seconds' worth of frames may arrive at once.
 const BURST: f64 = 4.0;
-/// The minimum size of a signature in a certificate, in bytes. One unit of work is about one signature verification.
+/// The frame bytes that count as one unit of work, which is about one signature verification. This is the minimum size
+/// of a signature in a certificate.
 const UNIT_BYTES: usize = 72;
-/// Maximum units of work charged per frame. A large consensus frame is a proposal, which consists of batch ids.
+/// Maximum units of work charged for a frame's length. A consensus frame beyond that size is a proposal, which consists
+/// of batch ids rather than signatures.
 const FRAME_UNITS: usize = 64;
 
 /// Limits what a peer may send on one kind of stream, over all of its connections.

@@ -23,7 +23,7 @@ const NEXT: &str = "next";
 struct NextBlock {
     height: u64,
     parent: BlockId,
-    /// Shows which rollbacks the archive has taken into account.
+    /// The network id when the file was written. It shows which rollbacks the archive has taken into account.
     network: NetworkId,
     /// The epochs after the first. A rollback may return to any of them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

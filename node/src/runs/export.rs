@@ -35,7 +35,8 @@ pub(crate) fn export_runs(
         file.write_all(&run).with_context(writing)?;
         height = *RunPrefix::read(&mut &run[..])?.heights.end();
         bytes += run.len();
-        // Stop at a block with its own finalization, or a restored node would know of final blocks that it lacks.
+        // Stop only at a block with its own finalization. Otherwise the certificate would tell a restored node of final
+        // blocks that it lacks.
         if (height >= target || bytes >= FILE_BYTES) && has_own_finalization(ledger, height)? {
             break;
         }

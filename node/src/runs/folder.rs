@@ -87,7 +87,7 @@ impl RunFolder {
         Ok(())
     }
 
-    /// Everything that will stop a reader from height `next` on, so that the operator can fix it in one go.
+    /// Lists all problems that a reader would hit from height `next` on, so that the operator can fix them in one go.
     fn problems(&self, lineage: &Lineage, next: u64) -> Vec<String> {
         let mut names = self.files.values().map(|file| file.name);
         if let Some(name) = names.find(|name| name.rollbacks > lineage.rollbacks().len()) {

@@ -19,8 +19,8 @@ const LINK_CHECK: Duration = Duration::from_millis(100);
 /// How long the other validators are preferred to one that did not answer.
 const PENALTY: Duration = Duration::from_secs(60);
 
-/// Frames of the consensus stream that no vote key signs. Their tag byte takes the values after the consensus message
-/// versions, so the two cannot be confused.
+/// Unsigned frames on the consensus stream. Their first byte is a tag whose values are above those of the version byte
+/// that begins a consensus message, so the two cannot be confused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum FollowerFrame {
     /// Asks for a RUN.

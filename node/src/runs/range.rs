@@ -9,9 +9,10 @@ use ledger_types::{BlockHeader, Rollback};
 
 use crate::votes::finalization;
 
-/// Committed blocks from a height on. The last one must be proven final, by its own finalization or by a
-/// rollback to it. The run ends at the last such block whose body fits into the message, or else at the
-/// first one after that. `origin` is the block that the network last rolled back to.
+/// Reads a run of committed blocks from a height on. A run must end at a block that is proven final, by its own
+/// finalization or by a rollback to it. This picks the last proven block whose body still fits into the message. If
+/// there is none, it picks the first proven block beyond, and includes only headers for the blocks that do not fit.
+/// `origin` is the block that the network last rolled back to.
 pub(crate) fn read(
     ledger: &Ledger,
     origin: Option<Rollback>,
@@ -38,7 +39,7 @@ pub(crate) fn read(
             let candidate = certificate.certified().candidate();
             candidate.is_some_and(|candidate| candidate.block == header.id())
         });
-        // The members agreed on the block of a rollback, and its certificate may be gone.
+        // The target of a rollback needs no certificate, and may have none: the members' agreement makes it final.
         let proof = own.map(Some).or_else(|| is_agreed(&header).then_some(None));
         let is_boundary = header.is_boundary();
         headers.push(header);

@@ -70,8 +70,8 @@ impl RunReader {
         Self::with_links(sources, None, verifier, cursor)
     }
 
-    /// The links become the last source. Their runs lack the receipts that name the next committee, so a reader with
-    /// links must be replaced at a boundary.
+    /// Creates a reader with `links` as its last source. Runs that come over links lack the receipts that name the next
+    /// committee, so such a reader must be replaced at a boundary.
     pub(crate) fn with_links(
         sources: &[ChainSource],
         links: Option<Arc<LinkedSource>>,
@@ -139,7 +139,7 @@ impl RunReader {
             OpenSource::Folder(folder) => {
                 let run = folder.next(&self.verifier, self.cursor)?;
                 let height = folder.height().max(Some(self.cursor.height));
-                // A folder knows nothing of the network, so it counts as current only if no node can be asked.
+                // A folder cannot tell how far the network is, so it counts as up to date only if no node can be asked.
                 Ok(Delivery { run, height, behind: (!has_node).then_some(Duration::ZERO) })
             }
         }

@@ -17,9 +17,9 @@ use super::format::{EncodedRun, RECEIPTS_BYTES};
 use super::range;
 use crate::thread::Joined;
 
-/// The thread's `nice` increment, which leaves it a tenth of a busy core.
+/// The thread's `nice` increment. With it, the thread gets about a tenth of a core that other threads keep busy.
 const NICENESS: i32 = 10;
-/// How long a request waits for its turn. Each new block wakes all followers at once.
+/// How long a request waits for its turn. Requests come in bursts, because each new block wakes all followers at once.
 const TURN: Duration = Duration::from_secs(2);
 
 struct RunRequest {

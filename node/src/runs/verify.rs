@@ -91,7 +91,7 @@ impl VerifiedRun {
         Cursor { height: self.last().height, block: self.last().id() }
     }
 
-    /// The run as it arrived. It may begin below the first block.
+    /// The run as it arrived. It may begin with blocks at or below the cursor, which `blocks` omits.
     pub(super) fn encoded(&self) -> Option<&EncodedRun> {
         self.encoded.as_ref()
     }
@@ -131,7 +131,7 @@ impl RunVerifier {
             run.next_epoch = epoch_after(header, &checked).with_context(invalid)?;
             run.receipts.push(checked);
         }
-        // Only the receipts of undone blocks may be left over.
+        // All receipts must have been consumed, unless a rollback undid the run's last blocks.
         if run.blocks.len() == range.bodies.len() {
             receipts.finish().context("invalid run: receipts")?;
         }

@@ -59,12 +59,12 @@ impl Drop for WorkerProcess {
     fn drop(&mut self) {
         let Some(mut child) = self.child.take() else { return };
         let _ = child.kill();
-        // At its low priority, the process may take a while to end.
+        // Reap the process on another thread, because at its low priority it may take a while to exit.
         let _ = thread::detach("reap", move || drop(child.wait()));
     }
 }
 
-/// On Linux this is the running version, even if an upgrade has replaced the program's file.
+/// The path of this program. On Linux it refers to the running binary, even if an upgrade has replaced the file.
 fn own_program() -> io::Result<PathBuf> {
     if cfg!(target_os = "linux") { Ok("/proc/self/exe".into()) } else { std::env::current_exe() }
 }

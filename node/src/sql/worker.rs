@@ -32,7 +32,8 @@ pub(super) enum JobOutcome {
 
 pub(crate) fn serve(file: &Path, out: &mut dyn Write) -> Result<()> {
     let (lines, jobs) = mpsc::channel();
-    // The input ends when the node does, even after kill -9. An endless query must not outlive it.
+    // Standard input closes when the node exits, even after kill -9. Exit then, so that an endless query cannot outlive
+    // the node.
     thread::detach("input", move || {
         let _ = stdin().lock().lines().map_while(Result::ok).try_for_each(|line| lines.send(line));
         std::process::exit(0);
@@ -49,7 +50,8 @@ pub(crate) fn serve(file: &Path, out: &mut dyn Write) -> Result<()> {
     Ok(())
 }
 
-/// `nice` alone is not enough: the node's threads would still wait for the end of this thread's time slice.
+/// Switches to the idle scheduling policy. `nice` alone is not enough: the node's threads would still wait for the end
+/// of this thread's time slice.
 fn use_idle_cpu_only() {
     #[cfg(target_os = "linux")]
     let _ = thread_priority::set_thread_priority_and_policy(

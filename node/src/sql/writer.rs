@@ -76,7 +76,7 @@ struct WriterState {
     folder: PathBuf,
     reader: Reader,
     file: Option<QueryFile>,
-    /// Whether there has been a query. Without queries and containers, there is no file.
+    /// Whether a query has arrived. The file is created only once there is a query or a container.
     is_wanted: bool,
     report: watch::Sender<SqlProgress>,
     stop: CancellationToken,

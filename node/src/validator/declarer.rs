@@ -128,7 +128,8 @@ impl Prospect<'_> {
         let of_activity = match &term.activity {
             Activity::Votes { engine, .. } => {
                 let status = engine.status();
-                // Wait until the newcomers are ready: they may take days, and each declaration adds a block.
+                // Do not declare until the newcomers are ready: they may take days, and each renewed declaration adds a
+                // block.
                 self.waiting_for(newcomers(term.committee.topology(), &self.next))
                     .or_else(|| (status.duty != Duty::Votes).then(|| "this node is not voting".to_owned()))
                     .or_else(|| lag(status.final_height))

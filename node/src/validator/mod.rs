@@ -71,7 +71,8 @@ impl RunningValidator {
         let supervisor = Supervisor::start(context.clone(), operator)?;
         let term = supervisor.term();
         let on_panic = {
-            // Threads that are never joined hold this closure, so it must not keep the files open.
+            // Capture only the fault: threads that are never joined hold this closure, so it must not keep the ledger's
+            // files open.
             let fault = context.role.fault.clone();
             move |reason| fault.set_fatal(reason)
         };

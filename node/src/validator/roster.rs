@@ -21,7 +21,8 @@ pub(super) fn of(
 ) -> Roster {
     let mut peers: BTreeMap<NetKey, PeerConfig> = BTreeMap::new();
     for (id, validator) in epoch.topology.validators() {
-        // The ledger's address comes first, because the setting may still name the place's previous machine.
+        // Try the address on the ledger first, because `network.peers` may still name the machine that held this place
+        // before.
         let addresses = in_order(
             membership.addresses.get(&validator.name).map(String::as_str),
             configured(settings, &epoch.topology, id),

@@ -110,7 +110,7 @@ impl Supervisor {
         self.clear_guard_if_proven()?;
         if is_over {
             self.worker = None;
-            // Syncing the boundary may have failed.
+            // Dropping the worker syncs the boundary block. If that failed, the next epoch must not start.
             if self.context.role.fault.get().is_some() {
                 return Ok(());
             }
@@ -161,7 +161,8 @@ impl Supervisor {
         let (worker, term) = self.state.begin(&self.context, Occasion::Boundary)?;
         self.worker = Some(worker);
         self.terms.send_replace(term);
-        // Until now, new batches were reported to the old engine, and not sent to new validators.
+        // Batches that arrived during the switch were reported only to the old engine, and were not sent to the new
+        // validators. Report and send them again.
         self.term().pool_changed();
         self.context.broadcast.send_pending();
         let Epoch { number, height, topology, .. } = &*self.state.epoch;
@@ -232,8 +233,8 @@ impl EpochState {
     fn begin(&self, context: &ValidatorContext, occasion: Occasion) -> Result<(EpochWorker, Arc<Term>)> {
         let ValidatorContext { role, home, .. } = context;
         let Epoch { number, topology, .. } = &*self.epoch;
-        // Record the epoch before renaming the keys: without this file, the next start refuses a key that the network
-        // file does not list.
+        // Record the epoch before renaming the keys: without that record, the next start would refuse a key that the
+        // network file does not list.
         if *number > self.reached {
             reached::write(home, role.lineage.current(), *number)?;
         }
@@ -298,8 +299,8 @@ impl EpochState {
             &context.settings,
         );
         let is_listed = roster.peers.remove(&context.net_key).is_some();
-        // Peers refuse a node that is not in the roster, so such a node does not dial. There are two exceptions, as a
-        // later epoch may list it: it knows that such an epoch exists, or links are its only way to find out.
+        // Peers refuse a node that is not in the roster, so such a node does not dial them. But a later epoch may list
+        // it, so it still dials if it knows that a later epoch exists, or if links are its only way to find out.
         if !is_listed && !self.is_past() && (self.departure.is_some() || !context.settings.join.is_empty()) {
             roster.peers.clear();
         }
@@ -314,7 +315,8 @@ impl EpochState {
         occasion: Occasion,
     ) -> Result<(EpochWorker, Arc<Term>)> {
         if let Occasion::Launch(_) = occasion {
-            // Records a restore now, so that it still counts when this node gets a seat.
+            // If the data was restored, record that now, so that the rollback guard still applies when this node gets a
+            // seat.
             begin_incarnation(
                 &context.role.ledger,
                 &context.home.vote_generation_file(),

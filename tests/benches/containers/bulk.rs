@@ -13,7 +13,7 @@ const AGGREGATE: &str = "SELECT count(*), min(value), max(value), avg(value) FRO
 const GROUPED: &str = "SELECT count(*), avg(value) FROM readings GROUP BY meter";
 const REPEATS: u32 = 5;
 
-/// Rows per second, and milliseconds for each aggregate.
+/// Measures PostgreSQL. Returns the rows loaded per second, and the milliseconds that each aggregate query takes.
 pub(crate) fn postgres(rows: u32) -> (f64, [f64; 2]) {
     let server = Postgres::start_durable();
     server.create_database("bench");
@@ -62,7 +62,7 @@ pub(crate) fn import(network: &Testnet, rows: u32) -> f64 {
     rate
 }
 
-/// Milliseconds, including HTTP.
+/// The median time of each aggregate query in milliseconds, including the HTTP round trip.
 pub(crate) fn aggregates(network: &Testnet, rows: u32) -> [f64; 2] {
     let time = |sql| {
         let start = Instant::now();

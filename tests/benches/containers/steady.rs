@@ -18,7 +18,8 @@ const ENDLESS: &str =
 const PUT_EVERY: Duration = Duration::from_millis(100);
 const SAMPLE_EVERY: Duration = Duration::from_millis(20);
 
-/// At 10,000 rows per second: the thread's CPU in microseconds per row, and its longest delay in seconds.
+/// Puts 10,000 rows per second. Returns the SQL thread's CPU time in microseconds per row, and its longest delay in
+/// seconds.
 pub(crate) fn sql_thread(network: &Testnet, first_row: u32, span: Duration) -> (f64, f64) {
     let (node, rows) = (network.client(0), span.div_duration_f64(PUT_EVERY).round() as u32 * 1_000);
     let batches: Vec<_> =

@@ -4,7 +4,7 @@ use tests::feed::Feed;
 use tests::measure::{CpuTimes, Figures};
 use tests::postgres::{Postgres, SUPERUSER};
 
-/// The feed's backend is the newest one for the mirror that came over TCP; psql uses the socket.
+/// Finds the feed's backend: the newest TCP connection to the mirror database. psql connects over the Unix socket.
 const BACKEND: &str = "SELECT pid FROM pg_stat_activity WHERE datname = 'mirror' AND client_addr IS NOT NULL
                        ORDER BY backend_start DESC LIMIT 1";
 

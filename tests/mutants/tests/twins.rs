@@ -1,4 +1,4 @@
-//! Twins detects broken rules too, with the enumeration that the unmutated crate survives.
+//! Twins detects mutants too, using the same scenarios that the unmutated crate passes.
 
 use mutants::trial::twins_against;
 

@@ -17,8 +17,8 @@ use super::plot::Halves;
 
 /// After this many deltas the ambush ends, and the withheld votes are sent to both halves.
 const PATIENCE_DELTAS: u64 = 6;
-/// How many copies of each notarization are sent. Delays vary, and the first copy must overtake the messages of the
-/// other half.
+/// How many copies of each notarization are sent. Each copy gets a random delay, and the fastest one must reach its
+/// half before the other half's messages do.
 const COPIES: usize = 24;
 
 #[derive(Debug)]

@@ -76,7 +76,7 @@ impl Casting {
     /// small. All faulty validators of a run should have the same one.
     pub const FORKING: [Self; 2] = [Self::LyingCluster, Self::SplitBrain];
 
-    /// The name in reports and on the command line. Equals [`Character::name`].
+    /// The character's name, as used in the simulator's reports and on its command line. Equals [`Character::name`].
     pub fn name(self) -> &'static str {
         match self {
             Self::EquivocatingLeader => "equivocating leader",

@@ -43,8 +43,8 @@ impl Twist for EquivocatingLeader {
             {
                 self.propose(stage, propose);
             }
-            // Both halves already have this leader's votes. The replica votes for only one of the blocks, which would
-            // reveal the equivocation to the other half.
+            // Both halves already have this leader's votes. Send the replica's own vote only to accomplices: it is for
+            // one of the two blocks, so it would reveal the equivocation to the half that got the other block.
             Word::Say(_, Message::Vote(vote))
                 if leads(vote.statement.view()) && vote.statement.kind() != VoteKind::Nullify =>
             {

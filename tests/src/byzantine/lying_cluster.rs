@@ -59,7 +59,8 @@ impl Twist for LyingCluster {
                 self.ambush = Some(Ambush::lay(stage, halves, propose).0);
                 stage.send(&accomplices, &Message::Propose(propose.clone()));
             }
-            // The faulty leader sends the votes of all faulty validators.
+            // The faulty leader sends the honest nodes the votes of all faulty validators, so this vote goes only to
+            // accomplices.
             Word::Say(_, Message::Vote(vote))
                 if stage.is_liar(stage.committee.leader(vote.statement.view()))
                     && vote.statement.kind() != VoteKind::Nullify =>

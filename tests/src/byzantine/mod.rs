@@ -72,7 +72,7 @@ pub struct Stage<'a> {
 
 /// A validator that does not follow the protocol.
 pub trait Character {
-    /// The name in reports.
+    /// The character's name, as printed in the simulator's reports.
     fn name(&self) -> &'static str;
 
     /// Handles a message, which may be malformed.

@@ -76,8 +76,8 @@ impl Plot {
         Random::new(self.seed ^ turn.wrapping_mul(0x9e37_79b9_7f4a_7c15))
     }
 
-    /// The halves for a view. They may be even, uneven or whole clusters. If possible, the faulty validators can
-    /// complete a quorum with either half for a block of the view's leader.
+    /// The halves for a view. The split may be even, uneven or along cluster boundaries. If possible, it is chosen so
+    /// that the faulty validators can complete a quorum with either half for a block of the view's leader.
     pub(super) fn halves_of_view(&mut self, stage: &Stage<'_>, view: u64) -> Halves {
         let leader = stage.committee.leader(view);
         self.halves(stage, view, &[leader])
@@ -96,7 +96,8 @@ impl Plot {
         let honest = stage.honest();
         let mut best = part(&honest, &mut stream);
         let mut worth = best.worth(stage, leaders);
-        // Two quorums need this many members in total, however the honest nodes are split.
+        // Both halves can reach a quorum only if there are enough nodes for two quorums, counting each faulty validator
+        // twice.
         let is_possible = honest.len() + 2 * stage.liars.len() >= 2 * stage.committee.quorum().flat_quorum();
         for _ in 0..if is_possible { ATTEMPTS } else { 0 } {
             if worth > leaders.len() {
@@ -124,7 +125,7 @@ fn part(honest: &[ValidatorId], stream: &mut Random) -> Halves {
         let is_second = match style {
             // Split along cluster boundaries.
             0 => order >> (id.cluster % 64) & 1 == 1,
-            // One half gets between one and seven eighths of the nodes.
+            // One half gets between 1/8 and 7/8 of the nodes, on average.
             1 => stream.below(0..8) < share,
             _ => stream.once_in(2),
         };

@@ -12,7 +12,7 @@ use super::Stage;
 
 /// The position of the kind byte in signed bytes, after `FBFT1`.
 const KIND_AT: usize = 5;
-/// The kinds of SPEC 3.4 that are not votes.
+/// The kind bytes of the signed messages other than votes (SPEC 3.4).
 const PROPOSE_KIND: u8 = 4;
 const REQUEST_KIND: u8 = 5;
 const HEARTBEAT_KIND: u8 = 6;

@@ -108,8 +108,8 @@ fn spoil(stage: &mut Stage<'_>, right: &Propose) -> Propose {
     let mut wrong = right.clone();
     let Some((act, way)) = stage.pick(&WAYS) else { return wrong };
     way(&mut wrong.header);
-    // Otherwise the parent's certificate would not match, and the proposal would be refused before its header is
-    // checked.
+    // Drop the parent's certificate if it does not match the changed header. Otherwise the proposal would be refused
+    // before its header is checked.
     if wrong.header.parent != right.header.parent || wrong.header.height != right.header.height {
         wrong.parent = None;
     }

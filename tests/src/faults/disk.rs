@@ -75,7 +75,8 @@ pub enum Kept {
 }
 
 impl Kept {
-    /// For each crash point, choice 0 keeps nothing, choice 1 keeps everything, and the rest are random.
+    /// Chooses what survives in trial `number` at a crash point: nothing in trial 0, everything in trial 1, and random
+    /// pieces in the others.
     pub fn choose(number: usize, random: &mut Random) -> Self {
         match number {
             0 => Self::Nothing,

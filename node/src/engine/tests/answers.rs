@@ -90,7 +90,7 @@ fn a_proof_beyond_the_last_body_is_found() {
     let run = run_from(&bench, 1).unwrap();
     assert_eq!((heights(&run).last(), run.bodies.len()), (Some(&last), RUN_BODIES));
     Message::Run(Box::new(run)).verify(&committee, &Ed25519Verifier).unwrap();
-    // If a proof is within reach of the bodies, the run ends there.
+    // If one of the blocks whose bodies fit has its own finalization, the run ends at that block.
     let (bench, _) = chain(blocks(), &[10, last]);
     assert_eq!(heights(&run_from(&bench, 1).unwrap()).last(), Some(&10));
 }

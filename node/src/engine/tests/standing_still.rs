@@ -8,7 +8,8 @@ use ledger_types::BlockId;
 use super::{Bench, EngineEvent, Task};
 use crate::votes::LedgerVotes;
 
-/// The other validators gave up the view while the task was queued, and finalized a sibling of the parent.
+/// While the build task was queued, the other validators gave up the view and finalized a sibling of the block that the
+/// task builds on.
 #[test]
 fn a_request_to_build_on_an_abandoned_block_proposes_nothing() {
     let bench = Bench::new(4);

@@ -52,8 +52,8 @@ pub const BOUNDARY_WITNESS: Attack = Attack {
     },
 };
 
-/// A restored node passes a boundary while no peer receives its guard requests, and is killed before it learns its
-/// bound.
+/// A restored node passes a boundary while no peer receives its guard requests. It is killed before it learns its
+/// bound, the view up to which it must not vote.
 pub const CROSSES_GUARDED: Attack = Attack {
     name: "a guarded node is killed after a boundary, 1x5",
     draw: |seed| {

@@ -111,8 +111,8 @@ pub const ONE_FORGETS: Attack = Attack {
     },
 };
 
-/// One of four loses vote history and is killed again before it learns its bound. The peers that know the bound are
-/// soon disconnected.
+/// One of four nodes loses vote history, and is killed again before it learns its bound, the view up to which it must
+/// not vote. The peers that know the bound are soon disconnected.
 pub const FORGETS_AND_DIES: Attack = Attack {
     name: "one loses votes and is killed again, 1x4",
     draw: |seed| {

@@ -1,8 +1,9 @@
 //! Mutants of V5, V6 and restarts: what must be durable before a message leaves, and what a restart must restore.
 //!
-//! The floor's own record has no mutant: the finalization that raises the floor is written with it, stays as long as it
-//! is the highest, and restores the same floor. The mutants that lose votes at a restart also disable the guard, which
-//! would notice every vote that any peer has received.
+//! Losing the floor's record has no mutant, because it has no effect: the finalization that raised the floor is written
+//! with that record, is kept as long as it is the highest, and restores the same floor. The mutants that lose votes at
+//! a restart also disable the rollback guard, which would otherwise notice the loss of any vote that a peer has
+//! received.
 
 use super::{Mutant, Patch};
 

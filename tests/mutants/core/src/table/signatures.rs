@@ -1,6 +1,7 @@
 //! Mutants of signature checks and of what signatures cover.
 //!
-//! The epoch of a certificate has no mutant: its signatures are verified over the committee's own epoch.
+//! The check of a certificate's epoch has no mutant, because it is redundant: the signatures are verified against the
+//! committee's own epoch.
 
 use super::{Mutant, Patch};
 
