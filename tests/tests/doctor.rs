@@ -329,7 +329,8 @@ fn problems_with_peers_and_their_clocks_are_found() {
     lone.stop();
     foreign_key(&network);
     running(&mut network);
-    // Node 3 runs under `faketime`, so it is not a child of this process and must not be stopped twice.
+    // Stop node 3 separately, because `stop_all` signals each node twice. Under `faketime` the node is not a child of
+    // this process, so its PID may be gone by the second signal.
     network.stop(3);
     network.stop_all();
     at(&network, &[]).one("peers", "error", &["no block can become final", "c1: 1 of 4 heard, 3 must vote"]);

@@ -70,8 +70,8 @@ struct Place {
 }
 
 impl Place {
-    /// Loads a dump. On success the file must hold exactly the dump, otherwise its previous content. No other file may
-    /// remain.
+    /// Loads a dump. Asserts that the file holds exactly the dump after a success, or its previous content after a
+    /// failure, and that no other file is left in the folder.
     fn load(&self, text: &[u8]) -> Result<u64, DumpError> {
         let file = self.folder.path().join("file.lmdb");
         // To save time, create the file to be replaced only if it is missing: a failed load leaves it intact.

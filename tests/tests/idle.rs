@@ -25,7 +25,7 @@ fn files(home: &Home) -> Vec<(SystemTime, u64)> {
     FILES.map(state).to_vec()
 }
 
-/// Whether nothing is written for the whole window. The sleep is the test, not a wait for an event.
+/// Whether the files stay unchanged for the whole of `WINDOW`. This needs a sleep: there is no event to wait for.
 fn is_quiet(home: &Home) -> bool {
     let before = files(home);
     std::thread::sleep(WINDOW);

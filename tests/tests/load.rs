@@ -96,8 +96,8 @@ fn the_reports_of_both_modes_match_a_reexecution() {
     assert_eq!(number(&open, "/whole_run/posted"), 50.0 + 160.0, "{open}");
     assert!(closed["measured"]["ended_by"] == "time" || closed["whole_run"]["posted"] == 16_150, "{closed}");
 
-    // Recreating existing accounts with different batches is rejected. Identical batches are reported as committed,
-    // but are not in this run's blocks.
+    // Reusing a seed fails in one of two ways. If the batches that create the accounts differ from the earlier ones,
+    // they are rejected. If they are identical, they are reported as committed but are not in this run's blocks.
     let words = "--seconds 1 --warm-up 0 --transactions 1 --seed 1";
     let rejected = load(&url, &format!("{words} --accounts 149")).failed(1);
     assert!(rejected.contains("each seed works only once per chain"), "{rejected}");

@@ -73,7 +73,7 @@ fn nodes_with_different_files_agree_on_duplicates_digests_and_exports() {
     network.start_all();
     network.commit(0, &batch(&["once"]));
     network.commit(0, &filling("first"));
-    // After these blocks, the first transaction is in the index.
+    // Index records are written up to 63 blocks late, so add enough blocks to get the first transaction indexed.
     (0..64).for_each(|number| network.client(0).commit(&batch(&[&number.to_string()])));
     network.commit(0, &filling("second"));
     network.commit(0, &batch(&["last"]));

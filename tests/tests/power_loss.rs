@@ -54,7 +54,8 @@ impl Extent {
     }
 }
 
-/// The height at which the recorded run ends. The run in which a pair begins is short, because all its syncs are tried.
+/// The height at which the recorded run ends. The run that starts a new pair of files is short, because a power loss is
+/// simulated at every one of its syncs.
 fn blocks(layout: Layout) -> u64 {
     if layout == Layout::OnePair { 100 } else { 4 }
 }
@@ -126,7 +127,7 @@ fn write_found(found: &Found, home: &Path) {
     std::fs::write(home.join("keys/vote-generation"), &found.generation).unwrap();
 }
 
-/// A copy of the node's folder with these files.
+/// A new node folder with the keys and settings of `from` and the files in `found`.
 fn home_with(found: &Found, from: &Home) -> Home {
     let home = Home::new();
     for folder in ["data", "keys", "etc"] {

@@ -247,7 +247,8 @@ fn check_killed_rollbacks(layout: Layout) {
     node.client().commit(&batch("afterwards"));
     node.stop();
 
-    // Restore the older copy again: `keys/vote-generation` records that this node has voted under the new id.
+    // Restore the files from before the rollback. The node must refuse to start, because `keys/vote-generation` records
+    // that it has voted under the new network id.
     copy_files(&kept, &home.data());
     assert!(home.refusal().contains("a rollback that this node has not finished"));
     roll_back(&home, 3, &block).ok();

@@ -146,7 +146,7 @@ fn answers_survive_kills_deletion_damage_and_rollback() {
     assert_eq!(select(&home, &node, SUM).ok(), "total\n240\n", "deleted while the node runs");
     node.stop();
 
-    // The last page holds the rows, so only a query meets the damage.
+    // Damage the last page. It holds the rows, so the damage goes unnoticed until a query reads them.
     let mut bytes = std::fs::read(home.file(query::FILE_NAME)).unwrap();
     bytes.last_chunk_mut::<4096>().unwrap().fill(0xff);
     std::fs::write(home.file(query::FILE_NAME), bytes).unwrap();
@@ -165,7 +165,7 @@ fn queries_are_refused_or_aborted_at_the_limits() {
     };
     let node = start(&home, &["query.timeout_ms=300"]);
     fails(&node, ENDLESS, "more than 300 ms");
-    // One call that takes minutes, during which SQLite checks no deadline.
+    // A single SQL function call that takes minutes. SQLite does not check the deadline during such a call.
     fails(&node, "SELECT instr(hex(zeroblob(4e6)), hex(zeroblob(2e6)) || 'x')", "more than 300 ms");
     node.stop();
 

@@ -22,7 +22,8 @@ pub(crate) enum Item<'a> {
     Text(Cow<'a, str>),
     Bytes(Cow<'a, [u8]>),
     Map(Map<'a>),
-    /// A placeholder for a valid nested map or value of the kinds below, which only [`read_tree`] returns.
+    /// A placeholder for a valid value that was discarded: a nested map or one of the variants below. Only
+    /// [`read_tree`] keeps such values.
     Other,
     Negative(Int),
     /// A double, kept as raw bits to rule out floating-point arithmetic.
@@ -112,8 +113,8 @@ impl<'a> CborReader<'a> {
         Ok(entries)
     }
 
-    /// Whether an array or map has another element. Every element takes at least one byte, so even with a false, huge
-    /// count, decoding stops at the end of the input.
+    /// Whether an array or map has another element. Every element takes at least one byte, so decoding stops at the end
+    /// of the input even if the header claims a huge count.
     pub(crate) fn has_next(&mut self, left: &mut Option<u64>) -> Result<bool, InvalidCbor> {
         match left {
             Some(0) => Ok(false),

@@ -87,7 +87,7 @@ fn a_rollback_brings_removed_validators_back() {
     assert_equal(&[0, 1, 2, 3].map(|index| network.home(index)));
 }
 
-/// The format version is part of a digest, and depends on both boundaries and closed files.
+/// A digest covers the format version, which changes both when a file contains a boundary and when it is closed.
 #[test]
 fn closed_files_and_epochs_give_the_digests_of_a_single_file() {
     let (numbered, single) = (Layout::PairPerMib.new_home(), Home::new());

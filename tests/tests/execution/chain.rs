@@ -148,7 +148,8 @@ impl Chain {
         assert!(deferred.is_empty());
     }
 
-    /// Commits a block of batches that have just arrived. Leaves out and returns those with missing dependencies.
+    /// Commits a block of batches that have just arrived. Batches with missing dependencies are left out of the block,
+    /// and their ids are returned.
     pub(crate) fn build_new(&mut self, batches: &[proto::Batch]) -> Vec<BatchId> {
         self.build_and_commit(batches, false)
     }

@@ -17,7 +17,7 @@ use crate::chain::{Chain, probe, put};
 
 const GOLDEN: &str = "tests/vectors/rejections.txt";
 
-/// The source code that defines the messages. [`NO_REJECTION`] lists its other string literals.
+/// The source code that defines the messages. [`NO_REJECTION`] lists the literals in it that are not rejections.
 const SOURCES: [&str; 5] = [
     "txfamilies/src",
     "ledger/src/execute/batch.rs",

@@ -71,7 +71,8 @@ fn a_disk_that_fills_up_during_a_write_is_reported_as_full() {
     let Some(disk) = Mount::small_disk(&home.path()) else { return };
     let options = FileOptions { durability: Durability::EveryCommit, map_bytes: 1 << 27, must_exist: false };
     let file = File::open(&home.path().join("some.lmdb"), options).unwrap();
-    // LMDB writes several pages in one call, which reports no error if at least one of them fits.
+    // LMDB writes several pages in one system call. If only some of them fit, the result is a short write, not an
+    // error.
     for pages in [0, 1, 5, 40] {
         let mut writer = file.write().unwrap();
         (0..500u32).for_each(|key| writer.put(&key.to_be_bytes(), &[pages as u8; 3_000]).unwrap());

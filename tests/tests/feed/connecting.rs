@@ -30,7 +30,7 @@ const ACCESS_RULES: &str = "
     host      all all        all trust";
 
 struct Servers {
-    /// Its server is `main`, at `$MAIN` and `$SOCKETS`, with TLS and the access rules.
+    /// Includes the PostgreSQL server `main`, which listens at `$MAIN` and `$SOCKETS` and uses TLS and `ACCESS_RULES`.
     site: Site,
     /// The server in `PGHOST` and `PGPORT`. It has no TLS and trusts everyone.
     spare: Postgres,
@@ -38,7 +38,7 @@ struct Servers {
     silent: TcpListener,
     /// `$KEYS/ca.crt`. The authority `other.crt` has the same name and another key.
     authority: Certificate,
-    /// The cases call this user `me`.
+    /// The operating system user who runs the test, written as `me` in the cases.
     system_user: String,
 }
 
@@ -104,7 +104,7 @@ impl Servers {
         feed
     }
 
-    /// Describes what happened, unless it was expected.
+    /// Runs a case with psql and with the feed. Returns `None` if both behave as expected, or else a report.
     fn deviation(&self, expected: &str, script: &str) -> Option<String> {
         let (psql, psql_logins) =
             self.run(Command::new(program("psql")).args(["-Xwc", r"\conninfo"]), script);
@@ -163,7 +163,7 @@ fn the_feed_trusts_the_servers_that_psql_trusts() {
     let mut servers = Servers::start();
     servers.check(&["TLS"]);
 
-    // psql 15 does not know this value.
+    // Test `sslrootcert=system` with the feed alone, because psql 15 does not support it.
     let system = |authority| {
         let script = format!(
             "SSL_CERT_FILE=$KEYS/{authority}.crt connect \"$TCP dbname={MIRROR} sslrootcert=system\""

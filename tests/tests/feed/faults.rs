@@ -1,4 +1,4 @@
-//! Kills source, feed and database under load. `DGT_FEED_KILLS` sets how often.
+//! Kills the source node, the feed and the database under load. `DGT_FEED_KILLS` sets the number of kills.
 
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
 use std::time::Duration;

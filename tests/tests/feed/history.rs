@@ -53,7 +53,8 @@ fn databases_and_sources_are_checked() {
     site.commit(&[create("t", "k LONG"), put("t", &[&[7]])]);
     let before = digest(postgres, MIRROR);
 
-    // A schema that an administrator has installed, filled from files by a role without special rights.
+    // Install the schema by hand, as an administrator would. A feed with an unprivileged role then fills it from an
+    // archive.
     site.sql("CREATE ROLE feed LOGIN; CREATE DATABASE lean OWNER feed");
     postgres.psql("lean", &format!("SET ROLE feed; {}", site.home.dgt(["feed", "--sql"]).ok()));
     site.home.dgt(["archive", "files", "--home=c1/dgt1", "--from", site.client.url()]).ok();

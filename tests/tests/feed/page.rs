@@ -88,7 +88,7 @@ fn four_members_follow_the_page() {
     let height = members[1].sql("SELECT max(height) FROM ledger.journal");
     assert_contains(&members[1].sql(&outbox), &format!("8.5417}}|{height}|"));
     assert_eq!(members[2].sql("SELECT fields[2] FROM ledger.refused"), "Lisboa");
-    // On a busy machine, empty blocks may follow.
+    // Retry the comparison: on a busy machine empty blocks may follow, and one mirror may get them before the other.
     network.wait("two members' mirrors are equal", || {
         let [first, last] = [0, 3].map(|index| digest(postgres, &members[index].name));
         (first == last).then_some(()).ok_or(format!("{first}\n{last}"))

@@ -80,7 +80,7 @@ fn await_in_step(site: &Site) {
     assert_eq!(site.sql("TABLE ledger.refused; SELECT problem FROM ledger.targets"), "");
 }
 
-/// The number of the partition in which PostgreSQL has each key.
+/// For each key, the number of the partition in which PostgreSQL has stored it.
 fn places(site: &Site, table: &str, keys: &str) -> String {
     site.sql(&format!(
         "SELECT string_agg(split_part(t.tableoid::regclass::text, '_', -1), ' ' ORDER BY n)

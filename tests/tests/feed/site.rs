@@ -61,7 +61,7 @@ impl Site {
         feed
     }
 
-    /// Runs the feed until it is in step, and returns its output.
+    /// Runs the feed until it has caught up with the node, and returns its output.
     pub(crate) fn sync(&self) -> String {
         let output = run(self.publishing_feed().arg("--once")).ok();
         assert_eq!(self.sql("SELECT block FROM ledger.cursor; TABLE ledger.backlog"), self.client.head().id);
@@ -126,7 +126,7 @@ pub(crate) fn columns(list: &str) -> Vec<Column> {
     pairs.map(|(column, kind)| Column::new(name(column), kind.parse().unwrap())).collect()
 }
 
-/// The first column is the key.
+/// A transaction that creates a container whose key is the first column in `list`.
 pub(crate) fn create(container: &str, list: &str) -> UnsignedTransaction {
     create_with(container, list, TableOptions::default())
 }

@@ -1,4 +1,4 @@
-//! Containers as tables. `Site::commit` asserts that the feed is in step after each batch.
+//! Containers as tables. `Site::commit` asserts that the feed catches up after each batch.
 
 use ledger_types::hash::sha256;
 use tests::measure::number_from_env;
@@ -51,7 +51,8 @@ fn names_and_sizes_do_not_stop_the_feed() {
     site.sql(
         "CREATE SCHEMA auth; CREATE TABLE auth.users (k bigint); CREATE TABLE containers.mine (k bigint)",
     );
-    // PostgreSQL derives the name of each table's array type by truncation, and runs out of names for these.
+    // PostgreSQL names a table's array type by truncating the table's name. With this many long names that differ only
+    // at the end, it runs out of distinct type names.
     let long = (0..100).map(|number| format!("{}{number:02}", "x".repeat(61)));
     let names =
         ["t_pkey", "dropped_1_2", "table_1", "auth.users", "pg_class", "text", "mine"].map(String::from);
@@ -71,7 +72,8 @@ fn names_and_sizes_do_not_stop_the_feed() {
     site.sync();
     assert_eq!(site.sql("SELECT k, note FROM containers.t"), "1|2");
 
-    // The dropped container's table cannot be renamed, and the member removes it later.
+    // Take the name to which the feed would rename the dropped container's table. The member then drops that table by
+    // hand.
     site.sql("CREATE TABLE containers._dropped_4_0 ()");
     site.commit(&[act("t", Verb::Drop)]);
     site.sql("DROP TABLE containers.t");

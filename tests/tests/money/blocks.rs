@@ -200,7 +200,7 @@ fn payments_between_different_accounts_are_executed_in_parallel() {
     assert!(chain.families.threads.lock().take().unwrap().len() >= cores.min(2));
 }
 
-/// An account offers an item to the buyer. Its owners are the seller and a partner, of whom `needed` must sign.
+/// An account offers an item to the buyer. The seller and a partner own that account, and `needed` of them must sign.
 struct Exchange {
     chain: Chain,
     seller: Payer,

@@ -179,7 +179,8 @@ fn dashboard_and_alerts_match_the_metrics_of_a_node() {
         };
         assert!(sum("count") > 0.0 && sum("sum") > 0.0, "{stage}");
     }
-    // Blocks that are notarized but not yet final count towards one stage but not towards the total.
+    // Compare only the stage `finalize` with the total. The stage `notarize` also counts blocks that are not final yet,
+    // which the total does not.
     for scrape in &all {
         let finalize = scrape.sum("dgt_stage_duration_seconds_sum", &[("stage", "finalize")]);
         let whole = scrape.sum("dgt_finality_seconds_sum", &[]);

@@ -21,7 +21,7 @@ use txfamilies::sign_batch;
 const STOP: Duration = Duration::from_secs(20);
 /// Enough requests to overflow the node's queue of log lines.
 const REQUESTS: usize = 1_200;
-/// Ctrl-S.
+/// Ctrl-S, which pauses a terminal's output.
 const PAUSE: &[u8] = b"\x13";
 
 /// A node whose output is not read.

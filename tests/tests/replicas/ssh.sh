@@ -1,4 +1,5 @@
-# Creates bin/ssh, for which every host is the current folder. The server talks through a pipe and listens nowhere.
+# Creates bin/ssh, an ssh wrapper that runs commands in the current folder, whichever host it is given. It reaches its
+# own sshd through a pipe, so no port is opened.
 set -eu
 [ "$(id -u)" != 0 ] || mkdir -p /run/sshd
 ssh-keygen -q -t ed25519 -N '' -f test-key

@@ -36,8 +36,8 @@ impl TransactionFamily for Bgt {
             Verb::Dec => change(context, &payload.name, "dec", Some(signer), |balance| {
                 decreased("dec", balance, payload.value)
             }),
-            // Each wallet is read, changed and written before the next. So a transfer to the same wallet and
-            // two wallets at one address need no special case.
+            // The sender's wallet is written before the receiver's is read. So no special case is needed if both are
+            // the same wallet, or if they share an address.
             Verb::Trans { to } => {
                 change(context, &payload.name, "trans", Some(signer), |balance| {
                     decreased("trans", balance, payload.value)

@@ -1,8 +1,8 @@
 //! Addresses: namespace (3 bytes), hash of the name (8), part (1), order (8), hash of the key (15).
 //!
-//! The definition is stored at part 0, followed by zeros. Rows use one of the parts 1 to 255. Each drop advances to the
-//! next part, so that scans need not skip the rows of a dropped container. The order is taken from the key's first
-//! column.
+//! In the address of a container's definition, `part` and all later bytes are 0. In the addresses of its rows, `part`
+//! is between 1 and 255. It advances each time a container of this name is dropped, so that scans need not skip the
+//! dropped rows. `order` is derived from the key's first column, so that rows sort by that column.
 
 use ledger_types::hash::sha256;
 use ledger_types::{Address, AddressPrefix};
@@ -40,7 +40,7 @@ impl Identifier {
         address
     }
 
-    /// Covers the definition and all rows, including those of dropped containers with this name.
+    /// The address prefix of the definition and all rows, including those of dropped containers with this name.
     pub fn prefix(&self) -> AddressPrefix {
         self.address().prefix(PART)
     }

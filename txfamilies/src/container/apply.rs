@@ -69,7 +69,8 @@ struct ContainerAccess<'a> {
 #[derive(PartialEq)]
 enum Privilege {
     Owner,
-    /// Exempt from insert-only, so that nobody can create a table that is impossible to remove.
+    /// Admins are exempt from the insert-only restrictions, so that nobody can create a table that is impossible to
+    /// remove.
     Admin,
 }
 

@@ -11,7 +11,8 @@ use super::value::{Row, Value, quoted};
 use crate::cbor::{CborReader, Item};
 use crate::cbor_writer::encode;
 
-/// Errors become part of a rejection, so they never contain a library's text.
+/// Reads CBOR values of expected types. Its errors become part of a rejection, so they never include a library's error
+/// message.
 pub(super) struct TypedReader<'a>(CborReader<'a>);
 
 fn expected<E>(what: &'static str) -> impl FnOnce(E) -> String {

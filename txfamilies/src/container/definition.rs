@@ -22,7 +22,8 @@ pub struct Definition {
     pub owner: PublicKey,
     pub schema: TableSchema,
     pub options: TableOptions,
-    /// The expiry limit when Keep was last changed. It keeps expired rows from reappearing.
+    /// The value of `expiry_limit` at the time when `keep_ms` was last changed. It prevents expired rows from
+    /// reappearing if `keep_ms` is raised or removed.
     pub expired_until: Option<i64>,
 }
 

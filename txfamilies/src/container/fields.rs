@@ -1,4 +1,4 @@
-//! The keys that describe a table, which the payload of `create` and the stored definition have in common.
+//! The CBOR fields that describe a table. They appear both in the payload of `create` and in the stored definition.
 
 use ledger_types::TransactionId;
 
@@ -16,7 +16,7 @@ pub(super) struct TableFields {
     columns: Option<Vec<Column>>,
     key: Option<Vec<Identifier>>,
     insert_only: bool,
-    /// `Some(None)` if the value is null.
+    /// `None` if the field is absent, `Some(None)` if it is null.
     pub(super) keep_ms: Option<Option<u64>>,
     pub(super) writers: Option<Writers>,
 }

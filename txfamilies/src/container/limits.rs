@@ -15,5 +15,5 @@ pub const KEY_BYTES: usize = 1024;
 pub const ROWS_PER_TRANSACTION: usize = 1_000;
 /// How far an expiring row may be ahead of the block time. Otherwise a wrong clock could make rows that never expire.
 pub const AHEAD_MS: u64 = 24 * 3_600_000;
-/// 10,000 years, more than the whole range of timestamps.
+/// The longest retention period: 10,000 years, which is more than the whole range of timestamps.
 pub const KEEP_MS: u64 = 3_652_425 * 24 * 3_600_000;

@@ -17,13 +17,13 @@ use crate::client::UnsignedTransaction;
 pub const FAMILY: &str = "container";
 pub const VERSION: &str = "1.0";
 
-/// Anyone can post a rejected batch again, much later or on another network. `of` and `until_ms` keep such a batch from
-/// overwriting newer rows.
+/// A command for one container. `of` and `until_ms` protect against replay: anyone can post a rejected batch again,
+/// much later or on another network, and without them it could overwrite newer rows.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Payload {
     pub name: Identifier,
     pub verb: Verb,
-    /// The id that the container must have. Not for `create` and `sweep`.
+    /// The id that the container must have. `create` and `sweep` do not take this field.
     pub of: Option<TransactionId>,
     /// The last block time at which the transaction is valid.
     pub until_ms: Option<u64>,
@@ -121,7 +121,7 @@ impl Payload {
 
 impl Alteration {
     fn item(&self) -> Item<'_> {
-        // `map!` would leave out a null.
+        // Add `Keep` separately: it may be an explicit null, which `map!` would leave out.
         let keep = self.keep_ms.map(|keep| ("Keep".into(), keep.into()));
         let others = map! {
             "Rename" => Item::from_iter(self.rename.iter().map(|(old, new)| Item::from_iter([old, new]))),
@@ -134,7 +134,7 @@ impl Alteration {
     }
 }
 
-/// The values of all possible keys. The verb may come last in the map.
+/// The fields of all verbs. They are collected before they are interpreted, because the verb may come last in the map.
 #[derive(Default)]
 struct PayloadFields {
     verb: Option<String>,

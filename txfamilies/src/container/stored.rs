@@ -1,5 +1,6 @@
-//! The values in the state: a definition is a CBOR map, and a row is an array. Both record the number of drops, so the
-//! rows of a dropped container count as absent even before they are swept.
+//! The values in the state: a definition is a CBOR map, and a row is an array. Both record how often a container of
+//! this name has been dropped. A row whose count differs from the definition's belongs to a dropped container, and is
+//! treated as absent even before it is swept.
 
 use super::codec::{TypedReader, encode_row, signed};
 use super::definition::{Definition, public_key};
@@ -14,7 +15,8 @@ use crate::cbor_writer::{encode, map, merged};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DefinitionSlot {
     Live(Box<Definition>),
-    /// The name remains so that sweepers can address the rows. `drops` includes this drop.
+    /// A tombstone. It keeps the name, which a sweep needs in order to address the remaining rows. `drops` includes
+    /// this drop.
     Dropped {
         name: Identifier,
         drops: u64,

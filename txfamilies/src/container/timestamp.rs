@@ -89,7 +89,7 @@ fn first_day(year: i64, month: i64) -> i64 {
 }
 
 fn date_of(days: i64) -> (i64, i64, i64) {
-    // 400 years have 146,097 days. Both estimates start too high and are corrected downwards.
+    // Overestimate the year, then the month, and correct each downwards. 400 years have 146,097 days.
     let mut year = 1971 + (days * 400).div_euclid(146_097);
     while first_day(year, 1) > days {
         year -= 1;

@@ -42,12 +42,12 @@ impl RecordGroup {
         }
     }
 
-    /// Covers all records of the group.
+    /// The address prefix of all records of the group.
     pub fn prefix(self) -> AddressPrefix {
         prefix(self.address("", ""), GROUP_END)
     }
 
-    /// Covers the holds or holdings of an account, or the items of a token.
+    /// The address prefix of the group's records in one scope: an account's holds or holdings, or a token's items.
     pub fn prefix_within(self, scope: &impl ToString) -> AddressPrefix {
         prefix(self.address(&scope.to_string(), ""), SCOPE_END)
     }

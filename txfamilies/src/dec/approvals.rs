@@ -155,8 +155,9 @@ impl Approvals {
         Ok(tally)
     }
 
-    /// Withdraws an approval. Also voids any approval that the signer signed earlier but that has not been counted,
-    /// because anyone could replay a rejected one. If one signature is enough, marks the transfer id as used instead.
+    /// Withdraws an approval. Also voids the signer's earlier approvals that have not been counted, because anyone
+    /// could replay an approval that was rejected. If the payer needs only one approval, marks the transfer id as used
+    /// instead.
     pub(super) fn cancel(&mut self, board: &Board, by: &Approver, tid: &Label) -> Result<(), Violation> {
         self.admit(board, by)?;
         self.check_unused(tid, by)?;

@@ -35,7 +35,7 @@ pub enum Command {
         options: AccountOptions,
         owners: Option<Signers>,
     },
-    /// Creates an alias or, without an account, disables it.
+    /// Creates an alias, or disables it if `account` is `None`.
     Alias {
         alias: AccountId,
         account: Option<AccountId>,
@@ -183,7 +183,7 @@ pub struct CoinDetails {
     pub issuer_keys: BTreeMap<AccountId, String>,
 }
 
-/// Absent fields stay as they are.
+/// A change of the coin's admin, issuers or signers. Fields that are `None` stay unchanged.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize)]
 pub struct Appointment {
     pub admin: Option<AccountId>,
@@ -191,7 +191,7 @@ pub struct Appointment {
     pub signers: Option<Signers>,
 }
 
-/// Absent fields stay as they are.
+/// A change of an account's options. Fields that are `None` stay unchanged.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize)]
 pub struct AccountOptions {
     pub limit: Option<Decimal>,

@@ -53,7 +53,7 @@ impl Offer {
         Ok(Self { transfer, seller, buyer, token, quantity, price, payload })
     }
 
-    /// The buyer's part, to be signed with the transfer's signer as batcher. It expires with the offer.
+    /// The buyer's payment. The buyer must sign it with the transfer's signer as batcher. It expires with the offer.
     pub fn payment(&self) -> UnsignedTransaction {
         self.payment_payload().transaction(self.buyer).after(self.transfer.id.to_string())
     }
@@ -95,8 +95,8 @@ impl Offer {
 
 /// The payload and the acting account of either transaction.
 fn part(transaction: &Transaction) -> Result<(Payload, AccountId), &'static str> {
-    // The signature is also the id. Unless it is verified, it could be copied from another transaction, which would
-    // then satisfy the payment's dependency.
+    // A transaction's id is its signature. Without this check, the seller could copy the signature of another
+    // transaction onto the transfer, and that other transaction would satisfy the payment's dependency.
     check(transaction.verify_signature().is_ok(), "its signature is invalid")?;
     let header = &transaction.header;
     check(header.family_name == "dec" && header.family_version == "1.0", "it is not of the family dec")?;

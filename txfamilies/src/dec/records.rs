@@ -100,7 +100,8 @@ pub struct PayoutApprovals {
 pub struct Account {
     pub id: AccountId,
     pub balance: u64,
-    /// Copied from the coin, like `bounds`, because the legacy client's `opts` does not declare the coin's address.
+    /// This field and `bounds` are copied from the coin's record. The legacy client's `opts` transaction does not
+    /// declare that record's address as an input, so it cannot read the originals.
     pub decimals: u8,
     pub owners: Owners,
     pub limits: SpendLimits,

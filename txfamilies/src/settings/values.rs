@@ -118,7 +118,8 @@ fn check_threshold(value: &str) -> Result<(), String> {
     }
 }
 
-/// The protocol can only rise by one. So a network cannot skip a version that some of its nodes do not know.
+/// The protocol can only be raised by one at a time, so that a network cannot skip a version that some of its nodes do
+/// not know.
 fn check_raised(value: &str, protocol: Protocol) -> Result<(), String> {
     let next = protocol.number() + 1;
     match integer(value) {

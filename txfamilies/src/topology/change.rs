@@ -64,7 +64,7 @@ fn is_delegate_by_default() -> bool {
 }
 
 /// Rejects serde's alternative encodings. Serde also reads an array as a struct, so `[[...], true]` would set `force`
-/// without voters ever seeing the word.
+/// although the text that voters read never mentions it.
 fn has_documented_form(json: &str) -> bool {
     let is_step =
         |step: &Value| step.as_object().is_some_and(|fields| !fields.values().any(Value::is_object));

@@ -49,7 +49,8 @@ pub(crate) fn apply(
     context.apply(&registry(), &transaction).map_err(|error: ApplyError| error.to_string())
 }
 
-/// Lists of keys are read with `str::trim`, so a version of Rust with another table would execute blocks differently.
+/// Lists of keys are parsed with `str::trim`, so a Rust version with a different set of white space characters would
+/// execute blocks differently.
 #[test]
 fn the_unicode_table_of_white_space_is_unchanged() {
     let trimmed = (char::MIN..=char::MAX).filter(|character| character.is_whitespace()).map(u32::from);

@@ -31,7 +31,7 @@ fn put_keys(keys: std::ops::Range<i64>) -> Verb {
 }
 
 struct Site {
-    /// Opened by the next step if `None`.
+    /// `None` while the SQL file is closed. It is opened on first use.
     file: Option<QueryFile>,
     folder: TempDir,
     chain: Chain,

@@ -121,7 +121,7 @@ impl Case<'_> {
         self.history.push(model);
     }
 
-    /// Sweeps a random stored row, which is valid only if the model no longer has it.
+    /// Builds a sweep of a random stored row. The sweep is valid only if the row is gone from the model.
     fn sweep(&mut self, name: &str, model: &Model) -> Option<(Verb, Option<Model>)> {
         let stored = self.stored_rows(name.parse::<Identifier>().unwrap().prefix());
         let (address, row) = stored.get(self.random.index(2 * stored.len() + 1))?;

@@ -36,7 +36,7 @@ fn a_batch_may_make_10_000_changes_but_no_more() {
 #[test]
 fn a_full_block_takes_no_further_batch_and_voters_check_that() {
     let mut chain = site().chain;
-    // Two containers make execution parallel. It stops before it has executed all twelve batches.
+    // Use two containers, so that batches execute in parallel. The block is full before all twelve have been executed.
     let batches: Vec<_> = (0..12).map(|index| puts(["a", "b"][index % 2], index, 15, None)).collect();
     chain.check_proposal(&batches[..4]).unwrap();
     let refusal = chain.check_proposal(&batches[..5]).unwrap_err().to_string();

@@ -44,7 +44,7 @@ pub(super) fn decode(fields: &mut PayloadMap<'_>) -> Decoded<Charter> {
     })
 }
 
-/// An issuer is an account or a public key. Keys are added to `keys`.
+/// Decodes an issuer, given as an account id or as a public key. A public key is also recorded in `keys`.
 fn issuer(field: PayloadField<'_>, keys: &mut BTreeMap<AccountId, String>) -> Decoded<AccountId> {
     let Ok(key) = field.as_str()?.parse::<PublicKey>() else { return field.parse() };
     let account = AccountId::of_key(&key);

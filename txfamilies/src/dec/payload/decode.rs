@@ -230,7 +230,7 @@ impl CommandReader<'_> {
     }
 
     fn target(mut self) -> Decoded<Order> {
-        // These two only repeat `Name` and the signer.
+        // Discard `addr` and `owner`, which only repeat `Name` and the signer.
         self.fields.take("addr");
         self.fields.take("owner");
         let invoice = self.fields.optional("invoice", |it| invoice(it.map()?, "target_price"))?;

@@ -47,7 +47,7 @@ fn reference(record: &RecordName) -> Item<'static> {
     Item::Array(vec![name.into(), group.as_str().into(), DID.into()])
 }
 
-/// The record in `Name`, and the account in `To`.
+/// The record to put in the payload's `Name`, and the account, if any, to put in its `To`.
 fn subject(command: &Command, by: AccountId) -> (RecordName, Option<AccountId>) {
     match command {
         Command::Emission(_) | Command::Appoint(_) | Command::CancelPayout => (RecordName::Coin, None),
@@ -201,7 +201,7 @@ fn table<T>(entries: &BTreeMap<Label, T>, item: impl Fn(&T) -> Item<'static>) ->
     Item::Map(entries.iter().map(|(key, value)| (key.as_str().to_owned().into(), item(value))).collect())
 }
 
-/// How fractions are written. Whole numbers are integers.
+/// How numbers with a fractional part are encoded. Whole numbers are encoded as CBOR integers.
 #[derive(Clone, Copy)]
 pub(crate) enum Numbers {
     /// As text.

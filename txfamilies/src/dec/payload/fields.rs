@@ -9,7 +9,8 @@ use crate::dec::decimal::Decimal;
 use crate::dec::names::Label;
 use crate::dec::violation::{Violation, require};
 
-/// Decoded values take far more memory than their bytes, so the limit is well below that of other payloads.
+/// The maximum size of a payload. It is well below the limit of other families, because a decoded payload takes far
+/// more memory than its encoding.
 const PAYLOAD_BYTES: usize = 32 * 1024;
 
 pub(super) type Decoded<T> = Result<T, Violation>;
@@ -153,7 +154,7 @@ impl<'a> PayloadField<'a> {
     }
 }
 
-/// `Name`, or an element of `To`.
+/// A reference to a record: the payload's `Name`, or an element of its `To`.
 pub(super) struct RecordReference {
     field: &'static str,
     name: String,

@@ -25,7 +25,7 @@ pub struct Payload {
     pub by: Option<AccountId>,
     /// The transfer id. It groups the approvals of several signers, and serves as an idempotency key.
     pub tid: Option<Label>,
-    /// Rejects the command if it needs more approvals.
+    /// If set, a command that lacks approvals is rejected instead of left pending.
     pub now: bool,
     pub timestamp_ms: u64,
     /// For how many seconds after its timestamp the command is valid.

@@ -67,8 +67,8 @@ impl Act<'_> {
         book.put(account)
     }
 
-    /// Checks only the admin's key. The admin's account cannot be read, because the legacy client does not declare its
-    /// address.
+    /// Creates or disables an alias. Only the signer's key is checked against the admin's id: the admin's account
+    /// cannot be read, because the legacy client does not declare its address.
     pub(super) fn alias(&self, book: &mut Book<'_>, id: AccountId, account: Option<AccountId>) -> Applied {
         require!(self.by.signer == book.coin()?.charter.admin, NotTheAdmin);
         match (book.get::<Alias>(&RecordName::Alias(id))?, account) {

@@ -60,7 +60,8 @@ impl Act<'_> {
         book.put(PayoutApprovals { tid: tid.clone(), approvals })
     }
 
-    /// Only each voter's latest vote counts. A decision clears all votes, because they were cast on an older state.
+    /// Records the signer's vote, and executes `action` once enough voters agree. Only each voter's latest vote counts.
+    /// A decision clears all votes, because they were cast on the state before it.
     pub(super) fn as_voter(
         &self,
         book: &mut Book<'_>,

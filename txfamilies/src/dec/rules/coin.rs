@@ -12,7 +12,7 @@ use crate::dec::names::AccountId;
 use crate::dec::records::{Account, Coin, SpendLimits};
 use crate::dec::violation::{Violation, require};
 
-/// Shares are percentages with four decimals, so one unit is a millionth of the total.
+/// Shares are percentages with four decimals, so the smallest share is a millionth of the total.
 const SHARE_DECIMALS: u8 = 4;
 const MILLION: u64 = 1_000_000;
 

@@ -15,7 +15,7 @@ use crate::dec::violation::{Violation, require};
 impl Act<'_> {
     pub(super) fn pay(&self, book: &mut Book<'_>, to: AccountId, amount: Decimal) -> Applied {
         if to == self.account {
-            // Nothing moves, so the history gets no entry.
+            // A payment to oneself is only validated. No coins move, so the account's history gets no entry.
             return book.dry_run(|book| self.debit(book, amount, to).map(drop));
         }
         let units = self.debit(book, amount, to)?;

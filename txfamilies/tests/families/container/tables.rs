@@ -24,7 +24,7 @@ impl Tables {
         Self { context: under_protocol_2(), signer: OWNER }
     }
 
-    /// See [`table`].
+    /// A state in which the container `t` has been created. `fields` overrides the defaults of [`table`].
     pub(super) fn with(fields: Json) -> Self {
         let mut tables = Self::empty();
         tables.accepts("create", table(fields));

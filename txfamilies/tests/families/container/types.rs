@@ -100,7 +100,7 @@ fn every_half_float_has_the_value_that_ieee_754_defines() {
     }
 }
 
-/// The calendar repeats every 400 years.
+/// Checking 400 years is enough, because the calendar then repeats.
 #[test]
 fn dates_agree_with_counting_days() {
     for (first_year, mut ms) in [(1, -62_135_596_800_000), (1970, 0)] {

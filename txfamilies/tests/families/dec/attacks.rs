@@ -1,4 +1,4 @@
-//! Attempts to take, create, lock or replay coins. The test `money` has those that need a ledger.
+//! Attempts to steal, create or lock coins, or to replay commands. Attacks that need a ledger are in the test `money`.
 
 use ledger_types::NetworkId;
 use ledger_types::setting::{APPROVAL_THRESHOLD, AUTHORIZED_KEYS, DEC_FAUCET};

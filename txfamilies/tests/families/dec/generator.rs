@@ -1,4 +1,5 @@
-//! Random commands. They are drawn from the model's state, so most are valid, but any choice is sometimes wrong.
+//! Random commands. They are drawn from the model's state, so most are valid, but each random choice is occasionally
+//! made invalid on purpose.
 
 use ledger_types::hash::sha256;
 use txfamilies::dec::{
@@ -52,7 +53,8 @@ impl Generator {
         (key_of(self.mostly(signer)), payload)
     }
 
-    /// The acting account, the command and its transfer id; `None` if the state has nothing for the drawn kind.
+    /// Draws the acting account, the command and its transfer id. Returns `None` if the state has nothing for the
+    /// chosen kind of command to act on.
     fn draw(&mut self, model: &Model, now_ms: u64) -> Option<(AccountId, Command, Option<Label>)> {
         if self.once_in(3) {
             let ((payer, tid), proposal) = self.pick(&model.proposals)?;
@@ -223,7 +225,8 @@ impl Generator {
         id(self.below(KEYS.into()) as u8)
     }
 
-    /// Prefers accounts that need several approvals, so that every verb completes enough of them.
+    /// Picks an account, preferring those that need several approvals, so that every verb is often tested with more
+    /// than one approval.
     fn often_shared(&mut self, model: &Model) -> AccountId {
         let is_shared = |account: &AccountId| model.signers(Some(*account)).is_some_and(|it| it.needed > 1);
         let shared = self.pick((0..KEYS).map(id).filter(is_shared));

@@ -169,7 +169,7 @@ fn read_commands_find_what_they_print() {
             // The old faucet created coins. Ours has taken 1005 from the sale pool.
             "distribute" => prints.replace("sale_balance: 1000000", "sale_balance: 998995"),
             "birth" => format!("timestamp: {prints}"),
-            // The rest comes from the REST interface.
+            // Only this value comes from state. The client gets the rest of its output from `/gates`.
             "tips" => "target: 0.01".to_owned(),
             "show" => prints
                 .replace("alice.pub: accounts=", "group_code: accounts\ndecimals: ")

@@ -80,7 +80,7 @@ pub(super) struct Model {
     accounts: BTreeMap<AccountId, Terms>,
     aliases: BTreeMap<AccountId, bool>,
     used: BTreeMap<Transfer, u64>,
-    /// Each with its signer and timestamp.
+    /// Each cancelled transfer, with the signer and the timestamp of the cancellation.
     cancellations: Vec<(Transfer, AccountId, u64)>,
     commands: u64,
     now_ms: u64,
@@ -326,7 +326,7 @@ impl Model {
         }
     }
 
-    /// Tokens from nobody are minted, and tokens to nobody are burnt.
+    /// Moves tokens between accounts. Mints them if `from` is `None`, and burns them if `to` is `None`.
     fn shift_tokens(
         &mut self,
         token: &TokenId,

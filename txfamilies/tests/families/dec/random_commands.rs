@@ -23,7 +23,7 @@ struct Counts {
     rejected: u64,
     waiting: u64,
     executed: u64,
-    /// Executed by the last of several approvals.
+    /// Commands that were executed after collecting several approvals.
     completed: u64,
 }
 
@@ -89,13 +89,13 @@ fn run(seed: u64, bug: Option<Bug>, counts: &Mutex<BTreeMap<&'static str, Counts
     }
 }
 
-/// Checks what must hold whatever the model's rules say.
+/// Checks invariants that must hold even if the model's rules are wrong.
 #[derive(Default)]
 struct Auditor {
     decoded: BTreeMap<Bytes, DecRecord>,
     assets: Assets,
     committed: Vec<(AccountId, Payload)>,
-    /// For each account, the sum of its events and the transaction of the latest.
+    /// For each account, the sum of its balance changes and the transaction that made the latest one.
     histories: BTreeMap<AccountId, (u64, Option<TransactionId>)>,
 }
 
@@ -150,7 +150,7 @@ impl Auditor {
         assert!(sums.eq(assets.clone().into_iter().filter(|(place, _)| matches!(place, Place::Account(_)))));
     }
 
-    /// Whoever lost coins or tokens has sent exactly this command, m of n times.
+    /// Checks that wherever coins or tokens were taken away, enough of their owners (m of n) sent exactly this command.
     fn check_losses(&mut self, model: &Model, signer: AccountId, payload: &Payload, assets: Assets) {
         self.committed.push((signer, payload.clone()));
         for (place, _) in self.assets.iter().filter(|(place, units)| assets.get(place) < Some(units)) {

@@ -94,7 +94,7 @@ impl Step {
     }
 }
 
-/// A part of our error for a rule that the vectors name.
+/// Maps a rule, as the vectors name it, to a substring of our error message.
 fn wording(rule: &str) -> &str {
     match rule {
         "The account's balance is too low" => "The account has ",

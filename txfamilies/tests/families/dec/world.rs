@@ -16,7 +16,7 @@ use txfamilies::dec::{
 };
 use txfamilies::{MemoryContext, UnsignedTransaction, registry, settings};
 
-/// They are the voters, the issuers and the consortium's signers. Two of them are needed.
+/// The keys that serve as voters, issuers and the consortium's signers. Each of these roles needs two approvals.
 pub(super) const BANKS: [u8; 3] = [0, 1, 2];
 pub(super) const CONSORTIUM: u8 = 3;
 pub(super) const ADMIN: u8 = 4;

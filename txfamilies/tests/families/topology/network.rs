@@ -59,7 +59,7 @@ impl Network {
         self.propose_text(&json!({"changes": steps, "force": true}).to_string())
     }
 
-    /// Declares nodes ready for as long as possible. Returns whether the committee has changed.
+    /// Declares nodes ready, with the latest permitted expiry time. Returns whether the committee has changed.
     pub(super) fn ready(&mut self, nodes: &[u8], change: &str) -> bool {
         let before = self.membership().committee;
         for node in nodes {
