@@ -17,17 +17,17 @@ pub fn key(curve: Curve, name: &str) -> PrivateKey {
         .expect("practically every hash is a valid key")
 }
 
-/// Sets a new name to a value.
+/// An intkey transaction that creates the entry `name` with a value.
 pub fn set(name: &str, value: u32) -> UnsignedTransaction {
     intkey(Verb::Set, name, value)
 }
 
-/// Increases a name's value.
+/// An intkey transaction that increases the entry `name`.
 pub fn inc(name: &str, value: u32) -> UnsignedTransaction {
     intkey(Verb::Inc, name, value)
 }
 
-/// Decreases a name's value.
+/// An intkey transaction that decreases the entry `name`.
 pub fn dec(name: &str, value: u32) -> UnsignedTransaction {
     intkey(Verb::Dec, name, value)
 }
@@ -36,7 +36,8 @@ fn intkey(verb: Verb, name: &str, value: u32) -> UnsignedTransaction {
     Payload { verb, name: name.to_owned(), value }.transaction()
 }
 
-/// An endless load from one signer: names are set, then changed. About one batch in eight is invalid.
+/// An endless load from one signer, which creates intkey entries and then updates them. About one batch in eight is
+/// invalid.
 #[derive(Debug)]
 pub struct Load {
     key: PrivateKey,

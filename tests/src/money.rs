@@ -21,7 +21,7 @@ pub fn now_ms() -> u64 {
     SystemTime::now().duration_since(UNIX_EPOCH).expect("the clock is after 1970").as_millis() as u64
 }
 
-/// A vote for a coin without limits, all of it in the sale pool, which one account controls.
+/// A vote to issue a coin without limits. The whole supply goes to the sale pool, which `owner` controls.
 pub fn emission(owner: AccountId) -> Command {
     Command::Emission(Box::new(Charter {
         name: "DEC".parse().expect("a valid name"),
@@ -110,7 +110,7 @@ pub fn commit_everywhere(net: &Testnet, batches: &[proto::Batch]) {
     batches.chunks(WINDOW).for_each(|window| net.wait_committed(&ids(window)));
 }
 
-/// On a loaded machine, a node may lose its peers for a moment and refuse batches meanwhile.
+/// Retries until the node accepts the batches. On a busy machine it may briefly lose its peers and refuse them.
 fn submit(client: &Client, batches: &[proto::Batch]) {
     wait("a node accepts batches", || match client.try_submit(batches) {
         Ok(answer) if answer.status == 202 => Ok(()),

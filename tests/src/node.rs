@@ -330,7 +330,7 @@ fn lines(stream: impl Read + Send + 'static) -> Receiver<String> {
     receiver
 }
 
-/// Copies the four stores into a folder, in place of those that it has.
+/// Copies the four stores into a folder, replacing any stores that are already there.
 pub fn copy_files(from: &Path, to: &Path) {
     std::fs::create_dir_all(to).expect("creating the folder");
     let [names, old] = [from, to].map(|folder| FileName::all_in(folder).expect("listing the folder"));

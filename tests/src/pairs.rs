@@ -1,4 +1,4 @@
-//! Nodes that close their block and receipts files at every MiB.
+//! Configures nodes to start a new pair of block and receipts files after every MiB.
 
 use std::io::Write as _;
 
@@ -27,7 +27,7 @@ impl Layout {
     }
 }
 
-/// Changes the node's settings, from its next start on.
+/// Sets the node's file size limit to 1 MiB. It takes effect at the next start.
 pub fn close_at_every_mib(home: &Home) {
     let folder = home.path().join("etc");
     std::fs::create_dir_all(&folder).expect("creating the folder");
@@ -40,7 +40,8 @@ pub fn close_at_every_mib(home: &Home) {
     written.expect("writing the settings");
 }
 
-/// A batch of more than 1 MiB that sets new names. The block after it begins a pair.
+/// A batch of more than 1 MiB that creates intkey entries. It fills the current pair, so the next block starts a new
+/// one.
 pub fn filling(name: &str) -> proto::Batch {
     let padded = |index| {
         let mut transaction = set(&format!("{name}-{index}"), 1);

@@ -20,7 +20,7 @@ pub fn with_sdk() -> PathBuf {
     let environment = workspace::cache_dir().join("sawtooth-sdk-1.2.5");
     let (python, stamp) = (environment.join("bin/python"), environment.join("complete"));
     if !stamp.exists() {
-        // Without the stamp, the environment is left over from an interrupted run.
+        // The stamp file is written last, so an environment without it is left over from an interrupted run.
         let _ = std::fs::remove_dir_all(&environment);
         run(Command::new(python_311()).args(["-m", "venv"]).arg(&environment)).ok();
         install_sdk(&python);

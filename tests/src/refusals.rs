@@ -27,7 +27,8 @@ pub struct Step {
     pub is_refused: bool,
 }
 
-/// Batches to be decided in sequence. They leave the settings unchanged, except for the permitted families.
+/// Batches to be decided in sequence. Afterwards the effective settings are the same as before, except for the
+/// permitted families.
 pub fn steps(admin: &PrivateKey) -> Vec<Step> {
     let mut script = Script { steps: Vec::new(), admin: admin.clone(), nonce: 0 };
     script.execution();
@@ -234,7 +235,7 @@ impl Script {
         ] {
             self.cannot_set(key, value);
         }
-        // This version is unknown under protocol version 1.
+        // Not a rejection: protocol version 1 stores an unknown version number, which has no effect.
         self.set("dgt.protocol", "7");
     }
 
@@ -254,7 +255,7 @@ impl Script {
         let id = proposal_id("a", "1", "0");
         self.refused(&admin, vote("a", &"0".repeat(64), true));
         self.refused(&admin, vote("a", &id, true));
-        // Both keys must vote on all proposals, or they would stay open.
+        // Bob votes against every proposal, so that none stays open.
         let votes = (0..OPEN_PROPOSALS).map(|number| proposal_id("a", "1", &number.to_string()));
         let votes: Vec<_> = votes.map(|id| vote("a", &id, false)).collect();
         self.push(sign_batch(&bob, &votes), false);

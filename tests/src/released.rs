@@ -30,8 +30,8 @@ pub fn dgt() -> &'static Path {
     })
 }
 
-/// Takes a few minutes, but runs only once. It uses its own build folder, because the sources contain other versions
-/// of crates with the same names.
+/// Builds the release, which takes a few minutes but happens only once. It needs its own build folder, because its
+/// crates have the same names as the current ones.
 fn build(program: &Path) {
     let folder = program.parent().expect("invariant: the program has a folder");
     let (source, target) = (folder.join("source"), folder.join("target"));

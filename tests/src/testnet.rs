@@ -43,8 +43,8 @@ pub(crate) const FOLDER: &str = "net";
 
 /// A network. Its nodes are numbered from 0, cluster by cluster.
 pub struct Testnet {
-    // Fields are dropped in this order, so the nodes exit before their folder is removed and the next network may
-    // start.
+    // Fields are dropped in this order: the nodes exit, then their folder is removed, then the lock is released for the
+    // next network.
     seats: Vec<Seat>,
     folder: Arc<TempDir>,
     _turn: std::fs::File,

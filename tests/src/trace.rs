@@ -14,8 +14,8 @@ use crate::lmdb::{BLOCK, CONSENSUS};
 const CALLS: &str =
     "openat,write,pwrite64,writev,pwritev,pwritev2,fdatasync,fsync,msync,sync_file_range,sendto,sendmsg";
 
-/// The number of synced LMDB transactions per block before it is committed. They contain the body with the NOTARIZE
-/// vote, the FINALIZE vote, and the finalization.
+/// The number of synced vote store transactions that precede a block's commit: one for the body and the NOTARIZE vote,
+/// one for the FINALIZE vote, and one for the finalization.
 pub const COMMITS_PER_BLOCK: usize = 3;
 
 /// The command line that traces a program and writes the trace to a file.

@@ -141,7 +141,7 @@ fn nodes_that_missed_several_epochs_catch_up_over_their_links_and_vote() {
     copy_files(&backup, &network.home(3).data());
     rejoin(&mut network, "restored");
 
-    // Without its retired key, the node has no seat in the first epochs.
+    // Also delete the retired vote key, so that the node has no seat while it catches up through the first epochs.
     network.wipe(3);
     for file in ["vote-3.pub", "vote-3.priv"] {
         std::fs::remove_file(network.home(3).path().join("keys").join(file)).unwrap();

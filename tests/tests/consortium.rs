@@ -151,8 +151,8 @@ fn check_needed(network: &Testnet, paused: &[usize], name: &str) {
 fn killed_nodes_vote_again_after_a_restart() {
     let mut network = Testnet::start(2, 4);
     network.commit(0, &batch("before"));
-    // The cases kill one node, one node per cluster, a whole cluster, and all nodes. The nodes to pause afterwards are
-    // chosen independently of the killed ones.
+    // The cases kill one node, one node per cluster, a whole cluster, and all nodes. Each then pauses some nodes, so
+    // that a quorum needs the votes of restarted ones.
     let all: Vec<usize> = (0..network.len()).collect();
     for (name, killed, paused) in [
         ("one", vec![1], vec![2, 5]),

@@ -69,7 +69,7 @@ fn kill_under_load(
     let node = home.start();
     check_answered(node.client(), answered);
     if layout == Layout::PairPerMib {
-        // The load's first block begins a pair.
+        // Fill the current pair, so that the load's first block starts a new one.
         let filling = pairs::filling(&format!("full{}", answered.len()));
         answered.insert(filling.header_signature.clone(), node.client().decide(&filling));
     }
@@ -159,12 +159,12 @@ fn check_rebuild(home: &Home, answered: &BTreeMap<String, Outcome>) {
     let node = Start::new(home).arg("--rebuild").serve();
     check_answered(node.client(), answered);
     node.stop();
-    // The vote store differs, since it counts the starts.
+    // Leave out the vote store, which changes at every start.
     assert_eq!(home.digests()[..3], before[..3]);
 }
 
-/// Simulates the loss of the page cache: the block, receipt and state stores lose everything since their last sync. The
-/// vote store, which is synced at every commit, is intact.
+/// Simulates the loss of recent writes: the block, receipt and state stores go back to an earlier copy, while the vote
+/// store stays intact. The node must recover the lost blocks from its vote store.
 #[test]
 fn no_committed_batch_is_lost_with_unsynced_stores() {
     lmdb::require_tools();
@@ -181,13 +181,13 @@ fn no_committed_batch_is_lost_with_unsynced_stores() {
         batches.iter().for_each(|batch| node.client().commit(batch));
         let head = node.client().head();
         node.kill();
-        // If the block store was synced before the kill, the bodies are gone from the vote store and there is nothing
-        // to lose, so try again.
+        // The node deletes a body from the vote store once its block is durable. If that happened before the kill, the
+        // block could not be recovered, so try again.
         let dump = lmdb::dump(&home.file(CONSENSUS));
         if batches.iter().all(|batch| dump.contains(&batch.header_signature)) {
             break (head, batches);
         }
-        assert!(Instant::now() < give_up, "every kill came after a sync of the block store");
+        assert!(Instant::now() < give_up, "every kill came after the bodies were deleted");
         home.start().stop();
         copy_files(&home.data(), &synced);
     };

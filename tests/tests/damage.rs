@@ -34,7 +34,7 @@ fn flips() -> usize {
 struct Site {
     home: Home,
     genesis: GenesisBlock,
-    /// With one pair, these are [`FILES`].
+    /// The names of the node's store files. If it has only one pair, they equal [`FILES`].
     names: Vec<String>,
     /// The intact files, in the order of `names`.
     files: Vec<Vec<u8>>,
@@ -56,7 +56,7 @@ impl Site {
             node.client().commit(&sign_batch(&key(Curve::Secp256k1, "bob"), &transactions));
             node.client().decide(&sign_batch(&key(Curve::Ed25519, "alice"), &[dec("never", number)]));
         }
-        // After 64 more blocks the index of the earlier ones is complete.
+        // Ids are indexed up to 63 blocks late, so add 64 blocks to complete the index of the earlier ones.
         for number in 0..64 {
             if layout == Layout::PairPerMib && number == 32 {
                 node.client().commit(&pairs::filling("full"));

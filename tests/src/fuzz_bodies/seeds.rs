@@ -192,7 +192,7 @@ pub(super) fn receipt() -> Vec<Vec<u8>> {
     vec![empty.encode(), full.encode()]
 }
 
-/// Payloads with each verb, and one with an additional key in another order.
+/// A payload for each verb, and one whose CBOR map has an extra key and a different key order.
 pub(super) fn intkey_payload() -> Vec<Vec<u8>> {
     let payload = |verb, name: &str, value| intkey::Payload { verb, name: name.to_owned(), value }.encode();
     vec![

@@ -8,7 +8,7 @@ use ledger_types::{Address, Hash};
 
 use super::has_one_encoding;
 
-/// The version of the tested tree node.
+/// The state version at which the fuzzed tree node is read.
 const VERSION: u64 = 7;
 
 /// A state proof. Verifying it against an unrelated root must fail.
@@ -26,7 +26,7 @@ pub fn state_node_key(input: &[u8]) -> bool {
     has_one_encoding(input, NodeKey::decode(input), |key| key.encode().to_vec())
 }
 
-/// A tree node, which is returned for the root and for every other key.
+/// A tree node. The mock store returns it for every key, including the root's.
 pub fn state_node(input: &[u8]) -> bool {
     let source = Everywhere(input);
     let changes =

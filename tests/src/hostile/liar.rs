@@ -133,7 +133,7 @@ impl Liar {
         let signer = |of: ValidatorId| (of == self.own).then(|| self.signer());
         let elsewhere = |of: ValidatorId, committee: &Committee, statement: &Statement| match of == self.own {
             true => self.vote_key.sign(&committee.statement_bytes(statement)),
-            // Signatures of honest nodes from other networks are not available here.
+            // This process has only its own key, so it cannot supply what an honest node signed in another network.
             false => Signature::ZERO,
         };
         let mut turn = Turn::default();
@@ -181,8 +181,8 @@ impl Liar {
         words.into_iter().find(is_heartbeat).expect("useless messages include a heartbeat")
     }
 
-    /// Runs a strategy against all nodes indefinitely. Its messages also count as actions, because some strategies
-    /// rarely act.
+    /// Runs a strategy against all nodes indefinitely. Every message sent also counts in `acts`, because some
+    /// strategies rarely report an action of their own.
     pub async fn play(self: Arc<Self>, casting: Casting, acts: Acts) {
         let (tell, told) = sync_channel(WAITING);
         let (mut carriers, mut outs) = (JoinSet::new(), Vec::new());

@@ -21,9 +21,9 @@ use super::dial::{self, Secured};
 
 /// The protocol name of the multiplexer.
 pub const YAMUX: &str = "/yamux/1.0.0";
-/// The protocol names of the three streams.
+/// The protocol name of the stream for consensus messages.
 pub const CONSENSUS: &str = "/dgt/consensus/1";
-/// For entries and block ranges.
+/// The protocol name of the stream for entries and block ranges.
 pub const BLOCKS: &str = "/dgt/blocks/1";
 pub const BATCHES: &str = "/dgt/batches/1";
 /// The reply that tells a process it has been accepted.

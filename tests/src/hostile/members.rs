@@ -70,7 +70,7 @@ pub enum Member {
     IsRestless,
     /// Fills the node's sockets, so that they cannot be closed cleanly.
     FillsSockets,
-    /// Answers pings late, which makes the node grant large windows, and fills them.
+    /// Answers pings late, so that the node grants large stream windows, and then fills those windows.
     SeemsFarAway,
 }
 
@@ -213,7 +213,7 @@ impl Attacker {
                 self.acts.add();
             }
         }
-        // The last byte belongs to a payload, which then no longer matches the hash in its signed header.
+        // Corrupt the last byte. It belongs to a payload, which then does not match the hash in its signed header.
         let mut wrong = frame.to_vec();
         if let Some(last) = wrong.last_mut() {
             *last ^= 1;

@@ -53,7 +53,7 @@ pub(super) async fn walk(
     }
 }
 
-/// Removes each transaction from `own` when it is counted. A second occurrence would count as foreign.
+/// Counts a block's transactions. Those found in `own` are removed from it, so a duplicate would count as foreign.
 fn count(block: &Block, own: &mut BTreeSet<TransactionId>) -> Counted {
     let mut counted = Counted { id: block.id, own: 0, foreign: 0 };
     for id in block.batches.iter().flat_map(|batch| &batch.header.transaction_ids) {

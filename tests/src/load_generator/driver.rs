@@ -80,7 +80,8 @@ impl Routes {
             sleep(BUSY_PAUSE).await;
         }
         let mut carried = Carried { batch, due, decided: due, rejection: None, refusals };
-        // All observers are asked before the first answer is awaited. Each answer has its own timestamp.
+        // Ask all observers before awaiting any answer. Each answer carries its arrival time, so awaiting them in
+        // sequence does not distort the latency.
         let answers: Vec<_> = self.nodes.iter().map(|(_, observer)| observer.ask(prepared.id)).collect();
         for answer in answers {
             let decision = answer.wait().await?;

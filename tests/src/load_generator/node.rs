@@ -137,7 +137,7 @@ impl Node {
     /// Posts an encoded list of batches.
     ///
     /// # Errors
-    /// If there is no answer, or an answer that a valid batch cannot cause.
+    /// If the node does not answer, or gives an answer that it should never give to a valid batch.
     pub(super) async fn post(&self, list: Bytes) -> Result<Posted> {
         let _turn = self.posts.acquire().await?;
         let request = Request::post(&self.batches).header(CONTENT_TYPE, "application/octet-stream");
@@ -172,12 +172,12 @@ impl Node {
         struct Listed {
             head: BlockId,
         }
-        // This address is never used, so the response contains only the head.
+        // No state exists at this address, so the response contains only the head.
         let nothing = format!("/state?limit=1&address={}", "f".repeat(70));
         Ok(self.get::<Listed>(&nothing).await?.head)
     }
 
-    /// A page of the chain that ends with `head`, beginning at its newest block or at `start`.
+    /// A page of `head` and its ancestors, newest first. It begins at `start`, or at `head` if `start` is `None`.
     pub(super) async fn blocks(&self, head: &BlockId, start: Option<&str>) -> Result<Blocks> {
         let start = start.map(|start| format!("&start={start}")).unwrap_or_default();
         self.get(&format!("/blocks?head={head}&limit={BLOCKS_PER_PAGE}{start}")).await

@@ -24,7 +24,7 @@ pub(super) const NAME: &str = "a";
 pub(super) type Changes = BTreeMap<Address, Option<Bytes>>;
 
 pub(super) struct Contents {
-    /// Encoded, as they follow the header.
+    /// The encoded entries, as stored after the block's header.
     pub(super) entries: Vec<u8>,
     pub(super) entries_root: Hash,
     pub(super) receipts: Vec<Vec<u8>>,
@@ -50,16 +50,17 @@ impl BatchIds {
 
 pub(super) struct BlockMaker {
     signer: CheapSigner,
-    /// Without a nonce.
+    /// The template for all transaction headers. Its nonce is empty.
     header: proto::TransactionHeader,
     payload: Bytes,
-    /// What follows the transaction's id in each receipt.
+    /// The part of an encoded receipt after the transaction's id. It is the same in all receipts.
     receipt_end: Vec<u8>,
 }
 
 impl BlockMaker {
     pub(super) fn new(changes: &Changes, blocks: u64) -> Self {
-        // The nonce determines the first half of an id. Use enough nonces to spread new ids over all index pages.
+        // The signing nonce determines the first half of a signature, and so of an id. Use enough nonces to spread new
+        // ids over all index pages.
         let signer = CheapSigner::new((blocks * TRANSACTIONS_PER_BLOCK / 8).min(1 << 21) as usize);
         let transaction = inc(NAME, 0);
         let header = proto::TransactionHeader {

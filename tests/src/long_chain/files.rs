@@ -33,7 +33,7 @@ pub(super) struct ChainFiles {
 }
 
 impl ChainFiles {
-    /// Continues the files of a node that has these two blocks.
+    /// Opens the files of a node whose chain consists of `blocks`, to append generated blocks.
     pub(super) fn open(directory: &Path, blocks: &[Block; 2], changes: Changes) -> Result<Self> {
         let mut files = Self {
             directory: directory.to_owned(),
@@ -99,7 +99,7 @@ impl ChainFiles {
         self.block.change(|writer| append(writer, BLOCK_TAG, &height.to_be_bytes(), &[&id.0, body].concat()))
     }
 
-    /// Moves the closed receipts file to `spill` if it fits there.
+    /// Closes the current pair and opens the next. Moves the closed receipts file to `spill` if there is room.
     pub(super) fn begin_next_pair(&mut self, spill: Option<&Path>) -> Result<()> {
         self.complete_pair(CLOSED_FORMAT)?;
         let closed = self.receipts.path();
@@ -125,7 +125,7 @@ impl ChainFiles {
     }
 
     fn complete_pair(&mut self, format: u32) -> Result<(), StoreError> {
-        // Block ids are never written late.
+        // Unlike the other index records, a node writes block ids without delay, so all of them are due.
         self.block_ids.write_due(&self.block, u64::MAX)?;
         self.batch_ids.write_due(&self.block, self.head.height)?;
         self.transaction_ids.write_due(&self.block, self.head.height)?;

@@ -46,14 +46,14 @@ pub fn generate(home: &Home, blocks: u64, pairs: u64, spill: Option<&Path>) -> R
     let (head, sample) = write_blocks(files, &maker, blocks, pairs, spill)?;
 
     let ledger = open(home)?;
-    // Without this floor, the vote store would look like an older copy.
+    // Raise the floor to the head's view. Otherwise the node would take its vote store for an outdated copy.
     let floor = Record::Floor { epoch: 0, view: head.view };
     ledger.consensus().write(&[(floor.key().encode(), Some(floor.value()))])?;
     ledger.store_filters(&|| true)?;
     Ok(sample)
 }
 
-/// Contents do not depend on the parent block, so all cores make them in turn while this thread writes.
+/// Block contents do not depend on the parent, so worker threads generate them in parallel while this thread writes.
 fn write_blocks(
     mut files: ChainFiles,
     maker: &BlockMaker,

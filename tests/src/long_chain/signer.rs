@@ -9,7 +9,8 @@ const TEST_KEY: u64 = 0x7e57;
 
 pub(super) struct CheapSigner {
     pub(super) public_key: [u8; 32],
-    /// The first half of a signature for each nonce from 1 on. Ids begin with it, so they spread over the index.
+    /// The first half of the signature (R) for the nonces 1, 2, and so on. An id is a signature, so different nonces
+    /// spread the ids over the index.
     commitments: Vec<[u8; 32]>,
 }
 

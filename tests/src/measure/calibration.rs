@@ -31,9 +31,9 @@ pub struct Calibration {
 #[derive(Clone, Copy, Debug)]
 struct Verifying {
     curve: Curve,
-    /// With the unmodified crates, on one core.
+    /// With the third-party crypto crates called directly, on one core.
     one_core: f64,
-    /// With the unmodified crates, on all cores together.
+    /// With the third-party crypto crates called directly, on all cores together.
     all_cores: f64,
     /// With the node's own code for the signatures of a batch, on one core.
     ours: f64,
@@ -59,7 +59,7 @@ impl Calibration {
     /// If the disk cannot be written.
     pub fn measure() -> Self {
         let folder = tempfile::tempdir().expect("a temporary folder");
-        // Otherwise the measurement would include flushing other processes' dirty pages.
+        // Flush other processes' dirty pages first, so that the measurement does not include them.
         rustix::fs::sync();
         Self {
             curves: [Curve::Ed25519, Curve::Secp256k1].map(Verifying::measure).into(),

@@ -9,13 +9,13 @@ use crate::lmdb::FILES;
 use crate::memory;
 use crate::testnet::Testnet;
 
-/// The sources of the measurements.
+/// The processes, files and REST clients from which a network's resource usage is read.
 #[derive(Clone, Debug)]
 pub struct Gauge {
     pids: Vec<i32>,
     files: Vec<PathBuf>,
     clients: Vec<Client>,
-    /// The kernel's statistics of the disk that contains the nodes' files. The file may not exist.
+    /// The path of the kernel's statistics file for the disk that holds the nodes' data. It may not exist.
     disk: PathBuf,
 }
 
@@ -97,7 +97,7 @@ fn metric(text: &str, name: &str) -> f64 {
     values.sum()
 }
 
-/// The kernel's statistics of the disk that contains a folder.
+/// The path of the kernel's statistics file for the disk that holds a folder.
 fn disk(folder: &Path) -> PathBuf {
     let device = std::fs::metadata(folder).expect("a folder").st_dev();
     let (major, minor) = (rustix::fs::major(device), rustix::fs::minor(device));

@@ -29,10 +29,11 @@ pub(super) fn give_to_server(path: &Path) {
     }
 }
 
-/// Dropping it shuts the server down immediately.
+/// A running server process. Dropping this value shuts the server down immediately.
 pub(super) struct Postmaster {
     pid: Pid,
-    /// Spawns the process and waits for it, so that the server can outlive the caller's thread.
+    /// The thread that spawned the process and waits for it. The server gets SIGQUIT when its spawning thread ends, so
+    /// a dedicated thread lets it outlive the caller's.
     parent: Option<JoinHandle<()>>,
 }
 
@@ -56,7 +57,7 @@ impl Postmaster {
 
     /// Kills the process and its children, each of which has its own process group.
     pub(super) fn kill(mut self) {
-        // While it is stopped, it can neither replace its children nor free their ids.
+        // Suspend the postmaster first, so that it can neither respawn its children nor reap them and free their ids.
         kill_process(self.pid, Signal::STOP).expect("stopping the server");
         for child in children(self.pid) {
             let _ = kill_process(child, Signal::KILL);

@@ -27,7 +27,7 @@ pub(super) struct Progress {
     pub(super) at_ms: u64,
 }
 
-/// An epoch that has begun, under the network's current id.
+/// An epoch that has begun. Its committee uses the current network id, which changes with each rollback.
 pub(super) struct Era {
     pub(super) committee: Arc<Committee>,
     /// Genesis, or the boundary that ended the previous epoch.

@@ -96,7 +96,7 @@ fn simulated(key: &VoteKey, message: &[u8]) -> Signature {
 /// The messages that an honest node's key has signed since the oracle last took them, in order.
 pub(super) type Signed = Arc<Mutex<Vec<Vec<u8>>>>;
 
-/// A signer that records what it signs for the oracle.
+/// A signer that records every message it signs, so that the oracle can check them.
 pub(super) struct RecordingSigner {
     pub(super) inner: Box<dyn Signer>,
     pub(super) signed: Signed,

@@ -234,7 +234,8 @@ impl Disk {
         Some(self.finalization(boundary.header.height)?.1)
     }
 
-    /// The committed blocks from a height up to the block that proves it: one with a finalization, or the origin.
+    /// The committed blocks from `from_height` up to the block that proves them final: one with a finalization, or the
+    /// origin.
     pub(super) fn run(&self, from_height: u64, origin: u64) -> Option<BlockRange> {
         let (last, certificate) =
             self.finalization(from_height).filter(|(last, _)| self.at(*last).is_some()).unzip();

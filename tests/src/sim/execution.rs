@@ -70,7 +70,7 @@ pub fn state_root(parent: &Hash, body: &[u8]) -> Hash {
     Hash(mixing::digest(mixing::hash(2, &parent.0), body))
 }
 
-/// The fields of a block that the replica asks its leader's shell to build.
+/// The header fields that the leader's core supplies when it asks its shell to build a block.
 #[derive(Clone, Copy, Debug)]
 pub struct Order {
     pub view: u64,

@@ -48,7 +48,8 @@ impl Shell {
     /// votes (E5).
     fn raise_floor(&mut self, run: &BlockRange, origin: u64) {
         let Some(last) = run.headers.last() else { return };
-        // A finalization from before a rollback only proves blocks. A core must never send it.
+        // A finalization from before a rollback serves only to prove old blocks. Do not store it, because a core must
+        // never send it.
         let finalization = run.certificate.as_ref().filter(|_| last.height > origin);
         let new = (last.epoch, finalization.map_or(last.view, Certificate::view));
         let store = &mut self.disk.store;

@@ -52,9 +52,9 @@ impl Shell {
             }
             Trouble::BitFlips => {
                 self.stop(common, None, mishap.down_ms);
-                // The real block store is synced at every commit, so a damaged body is never the only copy of
-                // a committed block. The simulated block store lags to exercise recovery, but must not lag
-                // behind a damaged body.
+                // Sync the block store first, so that the flipped bit cannot destroy the only copy of a committed
+                // block. The real block store is synced at every commit; the simulated one lags only to exercise
+                // recovery.
                 self.disk.sync_chain();
                 self.lose_power(common);
                 self.is_restored = true;

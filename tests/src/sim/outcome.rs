@@ -47,7 +47,7 @@ pub struct Outcome {
     pub story: Vec<String>,
 }
 
-/// A run with fewer blocks and no boundary does not count, because too little happened in it.
+/// The number of blocks that a run must commit to count as a test, unless it crosses a boundary.
 pub const LEAST_BLOCKS: u64 = 5;
 
 impl Outcome {

@@ -26,7 +26,7 @@ pub enum Model {
 impl Model {
     pub const ALL: [Self; 4] = [Self::Honest, Self::M1, Self::M2, Self::Beyond];
 
-    /// The name in reports and on the command line.
+    /// The model's name, as used in reports and on the command line.
     pub fn name(self) -> &'static str {
         match self {
             Self::Honest => "honest",
@@ -56,7 +56,7 @@ impl Drill {
     /// How long a node may take to recover from a fault.
     pub(super) const RECOVERY_MS: u64 = 10_000;
 
-    /// The name in reports.
+    /// The drill's name, as printed in reports.
     pub fn name(self) -> &'static str {
         match self {
             Self::Restore => "restore",
@@ -74,7 +74,7 @@ pub struct Role {
     /// The index of the node, counted over all clusters.
     pub node: usize,
     pub casting: Casting,
-    /// The node is honest until then.
+    /// When the node becomes faulty. It is honest until then.
     pub begin_ms: u64,
 }
 
@@ -153,7 +153,7 @@ pub struct Load {
     pub is_gossiped: bool,
 }
 
-/// Makes [`Timing`] part of a scenario's text.
+/// Lets serde serialize [`Timing`] as part of a scenario.
 #[derive(Serialize, Deserialize)]
 #[serde(remote = "Timing", deny_unknown_fields)]
 struct TimingFields {

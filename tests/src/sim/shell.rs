@@ -169,8 +169,8 @@ impl Shell {
         if !self.is_watched || signed.is_empty() {
             return;
         }
-        // The records that restrict a signature may still be waiting for the disk, but must precede the signature's own
-        // record.
+        // Include unsynced writes. A record that restricts signing, such as the guard, need not be durable yet, as long
+        // as it is written before the record of the signed message.
         let writes: Vec<&Change> =
             self.in_flight.iter().chain(&self.unsynced).flat_map(|(_, changes)| changes).collect();
         for bytes in &signed {
@@ -302,8 +302,8 @@ impl Shell {
         self.check_size(common);
     }
 
-    /// Checks that there are few live records: some for each view since the last final one, and some for each block
-    /// that is not durable yet.
+    /// Checks that the vote store stays bounded: a few live records for each view since the last final one, and a few
+    /// for each block that is not durable yet.
     fn check_size(&self, common: &mut Common) {
         let Some(status) = self.replica.as_ref().map(Replica::status) else { return };
         // Writes in flight may delete records, and beyond the fault bounds a view may have two final blocks.

@@ -17,7 +17,7 @@ const OTHER_SEEDS: u64 = 3;
 /// A list in a scenario from which any range can be left out: its length, and how to remove a range.
 type List = (fn(&Scenario) -> usize, fn(&mut Scenario, Range<usize>));
 
-/// The largest parts first, because small networks run faster.
+/// The lists to shorten. Those with the most effect on size come first, because small networks run faster.
 const LISTS: [List; 8] = [
     (|it| it.membership.changes.len(), |it, range| it.membership.changes.truncate(range.start.max(1))),
     (|it| it.membership.faults.len(), |it, range| drop(it.membership.faults.drain(range))),
@@ -35,7 +35,7 @@ type Number = (fn(&Scenario) -> u64, fn(&mut Scenario, u64));
 const NUMBERS: [Number; 2] =
     [(|it| it.heal_ms, Scenario::heal_by), (|it| it.load.batches, |it, batches| it.load.batches = batches)];
 
-/// Replacements of a part by its simplest form.
+/// Each function replaces one part of a scenario with its simplest form.
 const SIMPLER: [fn(&mut Scenario); 5] = [
     |it| it.network.loss_permille = 0,
     |it| it.network.duplicate_permille = 0,

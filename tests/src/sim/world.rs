@@ -298,7 +298,8 @@ impl World {
             return;
         }
         shell.tell_pending(&mut self.common);
-        // After the faults end every node gets every batch: a leader with an empty pool would rightly wait.
+        // After the faults end, always forward batches to every node. A leader with an empty pool correctly proposes
+        // nothing, which would fail the liveness check.
         let is_gossiped = self.common.scenario.load.is_gossiped || self.common.late_batch.is_some();
         if !is_forwarded && is_gossiped {
             for peer in (0..self.actors.len()).filter(|peer| *peer != to) {

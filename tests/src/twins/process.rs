@@ -20,7 +20,7 @@ const WALL_START_MS: u64 = 1_700_000_000_000;
 /// Messages take no time, so delta need not grow.
 const TIMING: Timing = Timing { delta_ms: 50, delta_max_ms: 50, execution_ms: 150, drift_ms: 500 };
 
-/// The time to build a block, in which lagging processes can catch up.
+/// How long building a block takes. Lagging processes can catch up during this time.
 const BUILD_MS: u64 = TIMING.execution_ms;
 
 /// A signer whose signatures contain only its key. Twins equivocate, but never forge signatures.

@@ -200,7 +200,8 @@ fn slow_clients_are_disconnected() {
                 ended.unwrap().unwrap_or_else(|_| panic!("a slow client was never disconnected"));
             let expected: &[&str] = match sloth {
                 Sloth::Silent | Sloth::SlowHeaders | Sloth::HalfHeaders => &["closed", "408", "400"],
-                // For a body of unknown length the node reserves memory for the largest body, so other requests wait.
+                // A chunked body has no known length, so the node reserves memory for the largest body allowed. Other
+                // requests then wait for memory, and may get a 503.
                 Sloth::SlowBody | Sloth::SlowChunks => &["408/104", "503/105"],
                 Sloth::HalfBody => &["closed", "408/104", "503/105"],
             };

@@ -119,7 +119,8 @@ fn unread_answers_use_bounded_memory() {
     /// The number of responses to wait for. Holding this many pages would exceed `CAP`, even excluding what the kernel
     /// buffers.
     const ANSWERED: usize = 70;
-    /// Far more than two pages being built plus the memory budget for finished responses.
+    /// The cap on memory. It is far above what the node should need: two pages under construction, plus its budget for
+    /// finished responses.
     const CAP: u64 = 384 << 20;
     let mut victim =
         victim_with_large_pages(&["api.limits.concurrent_heavy=2", "api.limits.write_timeout_ms=120000"]);

@@ -135,7 +135,7 @@ fn the_log_level_flag_is_applied() {
 #[test]
 fn the_log_level_can_be_changed_at_runtime() {
     let home = Home::new();
-    // A free port; no other process on this machine requests it by number.
+    // Pick a free port. It should stay free, because no other process asks for this number specifically.
     let free = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string();
     let node = Start::new(&home).arg("--log-level").arg("error").arg("--admin").arg(&free).serve();
     let agent: ureq::Agent = ureq::Agent::config_builder().http_status_as_error(false).build().into();

@@ -1,4 +1,4 @@
-//! A user at a shell.
+//! Helpers that run `dgt` commands as a user would in a shell.
 
 use std::process::Command;
 use std::time::UNIX_EPOCH;
@@ -29,7 +29,7 @@ impl User {
         Self { home: home.beside("user"), url: node.url().to_owned() }
     }
 
-    /// All users of a network share their folder and their key.
+    /// A user who talks to `node`. All users of a network share one folder and one key.
     pub(crate) fn of(network: &Testnet, node: usize) -> Self {
         Self::new(network.home(node), network.client(node))
     }

@@ -23,7 +23,7 @@ fn an_import_survives_kills_and_a_second_one_changes_nothing() {
     ));
     let import = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
 
-    // All nodes die, so the pending batches are lost. The import's own node stays down.
+    // Kill all nodes, so that the pending batches are lost. Node 0, to which the import connects first, stays down.
     wait_for_row(&network, 0);
     network.kill_all();
     (1..4).for_each(|node| network.start_node(node));

@@ -16,7 +16,8 @@ pub(crate) struct Browser {
     pub(crate) chromium: Chromium,
     /// The node's URL. Every request must begin with it.
     base: String,
-    /// Chromium itself logs failed requests, which some tests cause.
+    /// Whether to tolerate the console errors that Chromium logs for failed requests, which some tests cause on
+    /// purpose.
     pub(crate) requests_may_fail: bool,
 }
 
@@ -144,7 +145,7 @@ impl Browser {
         self.press("/").enter(text)
     }
 
-    /// Pastes the output of `dgt genesis show`.
+    /// Makes the page trust a network, by pasting the output of `dgt genesis show`.
     pub(crate) fn trust(&mut self, network: &str) {
         self.go("check")
             .fill("textarea", network)
@@ -183,7 +184,7 @@ impl Browser {
         self.chromium.call("Emulation.setDeviceMetricsOverride", &metrics);
     }
 
-    /// Checks contrast, width and accessible names, and saves the page 390 px wide, dark and light.
+    /// Checks contrast, width and accessible names, and saves three screenshots: phone (390 px wide), dark and light.
     pub(crate) fn screenshots(&mut self, name: &str) {
         let folder = workspace::root().join("target/screenshots");
         std::fs::create_dir_all(&folder).unwrap();

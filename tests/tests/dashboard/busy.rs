@@ -1,5 +1,5 @@
-//! The page under the stream of 64 validators at 10,000 tx/s, and what a tab costs. The stream is a real node's answers,
-//! enlarged to 4 clusters of 16.
+//! Tests the page with the event stream of 64 validators at 10,000 tx/s, and measures the CPU and memory cost of a tab.
+//! The stream is built from a real node's answers, scaled up to 4 clusters of 16.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -108,7 +108,7 @@ impl LargeNetwork {
             browser.until(&format!("document.querySelector('[href=\"#/block/{}\"]')", self.height));
             elements = elements.max(browser.count("*"));
         }
-        // The page may allocate between a collection and the reading, so the smallest reading counts.
+        // The page may allocate between a garbage collection and the reading, so take the smallest of several readings.
         let readings = (0..8).map(|_| {
             browser.chromium.call("HeapProfiler.collectGarbage", &json!({}));
             let heap = browser.chromium.call("Runtime.getHeapUsage", &json!({}));
@@ -144,7 +144,7 @@ fn with_64_validators_the_page_stays_small() {
     let mut status = with(&network.status(), &troubles);
     status["links"][0]["clock_offset_ms"] = json!(-4_200);
     status["links"][2]["final_height"] = json!("5");
-    // If the screenshots took long, the page has given up on the silent stream and asks for the status.
+    // Answer `/status` too: if the screenshots took long, the page has given up on the silent stream and polls instead.
     network.proxy.answer("/status", Reply::Json(json!({"data": {"node": status}})));
     network.proxy.send("status", &json!({"node": status}));
     browser.see("at block 9,000,000 of 10,012,000, 1,690 blocks a second. Time left: 10 min.");
@@ -179,7 +179,8 @@ fn tab_percent(browser: &mut Browser, step: impl FnMut(u32)) -> [f64; 2] {
     [0, 1].map(|at| factor * (after[at] - before[at]))
 }
 
-/// The CPU use of a node with a new block in every event, while clients make the requests of `tabs` tabs.
+/// The CPU use of a node, in percent of a core, while a batch is submitted every tick and clients make the requests of
+/// `tabs` open tabs.
 fn node_percent(network: &Testnet, tabs: u32) -> f64 {
     let client = network.client(0);
     for _ in 0..tabs {

@@ -1,4 +1,4 @@
-//! The dashboard of a 2x4 network: the ten questions, every page, and failing nodes.
+//! The dashboard of a 2x4 network: ten questions that it must answer for a user, every page, and failing nodes.
 
 use std::time::Instant;
 
@@ -51,7 +51,7 @@ fn a_network_is_browsed_verified_and_watched_through_failures() {
 
 fn watch_a_view(browser: &mut Browser) {
     let rings = |outer: &str, inner: &str| format!("document.querySelector('.ring.{outer} + .ring.{inner}')");
-    // On a busy machine the newest view may have been nullified.
+    // On a busy machine the newest view may have been nullified, so step back to one that was finalized.
     browser.see("in slow motion");
     step_back_to(browser, "both rings double");
     browser.until(&rings("final", "final"));
@@ -182,7 +182,7 @@ fn lose_the_quorum(browser: &mut Browser, network: &mut Testnet) {
     network.stop(7);
     browser.see("UNSTABLE The network decides, but the next failure can stop it. 7 of 8");
     browser.see("No link to c2-4.");
-    // Enough blocks for the stopped node's turn to lead.
+    // Commit enough blocks for the stopped node to become leader once.
     (0..16).for_each(|n| network.commit(0, &signed(&[set(&format!("unstable-{n}"), n)])));
     browser.until(r"/ down .*– – [1-9]/.test(probe.text())");
     browser.screenshots("network-unstable");

@@ -1,4 +1,4 @@
-//! What a single node is enough for: hostile text, lies, paging, pruning and errors.
+//! Dashboard tests that need only one node: hostile text, false answers, paging, pruning and errors.
 
 use ledger_types::proto::families::policy::EntryType;
 use serde_json::{Value, json};
@@ -53,7 +53,7 @@ fn markup_control_characters_and_a_mebibyte_of_text_stay_text() {
     let (mut browser, lone) = Lone::start();
     let client = lone.node.client();
     let (name, shown) = ("=<i>\u{202e}a\u{0}\u{1b}[2J", r"=<i>\u{202e}a\u{0}\u{1b}[2J");
-    // The rest of the limit of 1 MiB is for the board and the receipt.
+    // Stay 256 bytes below the limit of 1 MiB, to leave room for the game's board and the receipt.
     let huge = MARKUP.repeat(((1 << 20) - 256) / MARKUP.len());
     let batch = signed(&[wallet(name, 1).with_nonce(MARKUP), game(&huge, xo::Action::Create)]);
     client.commit(&batch);
@@ -97,7 +97,7 @@ fn a_node_that_lies_or_hangs_is_shown_as_such() {
     browser.go("check").fill("textarea", "network 12").click("Trust").see("Paste the whole output");
     browser.trust(&lone.genesis().replace('\n', "\r\n"));
 
-    // The proofs are genuine, but the page has shown another value and another signer.
+    // The proofs are genuine, but the proxy makes the page show a wrong value, and then a wrong signer.
     let mismatch = "Invalid. The proof does not match what the node shows";
     proxy.answer("/state", Reply::Json(client.get(&format!("/state?address={}", bgt::address("bob")))));
     browser.go(&format!("value/{}", bgt::address("alice"))).click("Check").see(mismatch);
@@ -198,7 +198,8 @@ fn proposals_and_replicas_are_shown() {
     browser.open(replica.client().url());
     browser.until("/REPLICA This copy.*Height 3 .*A replica hears no votes/.test(probe.text())");
     browser.screenshots("network-replica");
-    // The page of the REST interface has the same policy. It has no icon, which Chromium asks for.
+    // The REST documentation page has the same content security policy. It has no favicon, so Chromium's request for
+    // one fails.
     browser.requests_may_fail = true;
     let docs = browser.eval("probe.control('REST').href");
     browser.chromium.call("Page.navigate", &json!({"url": docs}));

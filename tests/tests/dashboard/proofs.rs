@@ -33,13 +33,13 @@ pub(crate) fn compare(browser: &mut Browser, client: &Client, network_file: &Pat
         assert!(at >= count || by_page[at], "{}", proof.text);
     }
     let invalid = by_page.iter().filter(|is_valid| !**is_valid).count();
-    // The other changes hit fields that are not part of the claim, such as the block's number.
+    // Some changed proofs stay valid, because the change hit a field that is not proven, such as the block's number.
     assert!(invalid > count / 2, "only {invalid} changed proofs are invalid");
     println!("equal verdicts on {count} proofs and on their changed copies, of which {invalid} are invalid");
 }
 
-/// All certificates, transactions and receipts, then present and absent values at all heights. Block 0 is left out,
-/// because the command line executes it anew for each proof.
+/// The REST paths of proofs: for all certificates, transactions and receipts, then for present and absent values at all
+/// heights. Block 0 is left out, because the command line would execute it again for each proof.
 fn paths(client: &Client) -> impl Iterator<Item = String> {
     let id = |item: &Value| item["header_signature"].as_str().unwrap().to_owned();
     let items = |list: &Value| list.as_array().unwrap().clone();
@@ -74,7 +74,8 @@ impl Proof {
         Self { command, text: json!({"data": client.get(path)["data"]}).to_string() }
     }
 
-    /// The new byte is a hex digit, so that most changes get past the decoders of JSON, hex and base64.
+    /// Returns a copy with one byte changed to a hex digit, so that most changes get past the JSON, hex and base64
+    /// decoders.
     fn changed(&self, random: &mut Random) -> Self {
         let mut bytes = self.text.clone().into_bytes();
         let at = random.index(bytes.len());

@@ -14,7 +14,7 @@ const PREFIX: &str = "/bank/ledger";
 #[derive(Clone)]
 pub(crate) enum Reply {
     Json(Value),
-    /// Stays open, and carries what [`Proxy::send`] sends.
+    /// An event stream that stays open and carries what [`Proxy::send`] sends.
     Events,
 }
 

@@ -64,7 +64,7 @@ fn a_fifth_node_joins_and_another_leaves_without_a_failed_write() {
     });
     eprintln!("{written} batches written during the changes");
     assert!(written > 0);
-    // Now the quorum needs the fifth node.
+    // Stop one more node, so that the quorum needs the fifth node's vote.
     network.docker("stop", 2);
     assert_eq!(Client::new(&format!("http://127.0.0.1:{port}")).decide(&new_batch()), Outcome::Committed);
 }

@@ -12,9 +12,9 @@ use ledger_types::{BlockHeader, BlockId, Signature, ValidatorId};
 
 use super::{EPOCH, VIEW, committee, header, vote_key, written};
 
-/// Signs all messages that have a single signer.
+/// The validator that signs every message with a single signer.
 const SIGNER: ValidatorId = ValidatorId { cluster: 0, node: 1 };
-/// Sends the guard requests.
+/// The validator that sends the guard requests.
 const ASKER: ValidatorId = ValidatorId { cluster: 0, node: 2 };
 
 fn sign(signer: ValidatorId, kind: u8, fields: &[&[u8]]) -> Signature {
@@ -95,7 +95,7 @@ fn requests() -> Vec<Request> {
     wanted.map(request).into()
 }
 
-/// Two blocks with the body of the first and the finalization of the second.
+/// A run of two headers, with the body of the first block and the finalization of the second.
 fn run() -> BlockRange {
     let second = header(1, None);
     let view = second.view - 1;
@@ -229,7 +229,8 @@ mod tests {
 
     use super::*;
 
-    /// The match must be exhaustive, so a new kind of message needs a number here and then an input above.
+    /// Numbers the kinds of messages. The match is exhaustive, so a new kind must be added here, and the test below
+    /// then requires a seed input for it.
     fn number(message: &Message) -> u8 {
         match message {
             Message::Propose(_) => 1,

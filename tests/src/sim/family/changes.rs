@@ -113,8 +113,8 @@ impl Draft<'_> {
         }
     }
 
-    /// A removal leaves a faulty cluster with a third of all validators, which M2 allows and M1 does not. Then a key
-    /// is rotated.
+    /// Plans two changes. The first removes a validator, after which one wholly faulty cluster holds a third of all
+    /// validators; M2 allows that and M1 does not. The second rotates a key.
     fn draw_faulty_cluster(&mut self) {
         self.scenario.shape = vec![2, 2, 2, 1];
         let mut smaller = Roster::of_shape(&self.scenario.shape);
@@ -202,7 +202,8 @@ impl Draft<'_> {
         for _ in 0..self.random.below(1..3) {
             let side = self.random.draw() & all;
             let rest = all & !side;
-            // Nodes that get the proposal but no votes give up a view that the others finalize.
+            // Favour cuts that drop all messages to one side: nodes that get the proposal but no votes then nullify a
+            // view that the others finalize.
             let (from, to) = self.pick(&[(all, side), (all, side), (side, all), (side, rest)]);
             let (moment, lasts_ms) = (self.moment(), self.random.below(400..1_500));
             self.aim(epoch, moment, 1_200, Harm::Cut { from, to, lasts_ms });

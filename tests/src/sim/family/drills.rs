@@ -11,7 +11,7 @@ use crate::random::Random;
 const BACKUP_MS: u64 = 2_000;
 /// By this time all batches are committed.
 const IDLE_MS: u64 = 12_000;
-/// Longer than the age at which V2 refuses a block, with any timing.
+/// An idle period so long that, with any `Timing`, rule V2 refuses a block dated at its beginning.
 const PAUSE_MS: u64 = 30_000;
 
 impl Scenario {
@@ -28,7 +28,7 @@ impl Scenario {
         if !self.suits_drill() {
             return None;
         }
-        // A separate stream, so that adding a drill leaves the scenarios of all other seeds unchanged.
+        // Use a separate random stream, so that adding a drill leaves the scenarios of all other seeds unchanged.
         let choice = &mut Random::new(mixing::mix(self.seed, 0xd711));
         let is_cast_free = family.liars.is_none() && family.castings.is_none();
         match self.model {
@@ -54,7 +54,8 @@ impl Scenario {
         self.mishaps.sort_by_key(|mishap| mishap.at_ms);
     }
 
-    /// Each node must vote again before the next is restored, or the network ends up without a quorum.
+    /// Restores the nodes one by one. Each must vote again before the next is restored, or the network loses its
+    /// quorum.
     fn draw_restore_drill(&mut self, random: &mut Random) {
         let mut at_ms = IDLE_MS;
         for node in 0..self.size() {
@@ -69,14 +70,16 @@ impl Scenario {
     fn draw_rollback_drill(&mut self, random: &mut Random) {
         let node = index(random, 0, self.size());
         self.plan(BACKUP_MS, node, Trouble::CopiedAtRest, random.below(1..100));
-        // The peers remember the last of these starts, and report it to the node whenever the node starts again.
+        // Restart the node several times after the copy. Its peers remember the last of these incarnations, and report
+        // it to the node whenever it starts again.
         for start in 1..random.below(6..9) {
             self.plan(BACKUP_MS + 1_000 * start, node, Trouble::Killed, random.below(1..100));
         }
         self.plan(IDLE_MS, node, Trouble::MachineRolledBack, random.below(1..2_000));
         let at_ms = IDLE_MS + draw_recovery_ms(random);
         self.heal_ms = at_ms + draw_recovery_ms(random);
-        // In a network of four, a node that is guarded again now has too few peers to recover.
+        // Restart the recovered node while another one is down. If the restart wrongly made it guarded again, it would
+        // have too few peers to recover in a network of four, and the drill would fail.
         let other = (node + index(random, 1, self.size())) % self.size();
         self.plan(at_ms, other, Trouble::Killed, self.heal_ms - at_ms);
         self.plan(at_ms, node, Trouble::Killed, random.below(1..2_000));
@@ -90,8 +93,8 @@ impl Scenario {
         self.heal_ms = at_ms + draw_recovery_ms(random);
     }
 
-    /// If the node leads the idle view, it proposes at once. Like most characters, it gives its blocks the earliest
-    /// valid time.
+    /// Makes a node faulty after a long idle period. If it leads the current view, it proposes at once. Like most
+    /// characters, it gives its blocks the earliest valid time.
     fn draw_backdating_drill(&mut self, random: &mut Random) {
         let begin_ms = IDLE_MS + PAUSE_MS;
         self.cast = vec![Role { node: index(random, 0, self.size()), casting: Casting::Late, begin_ms }];

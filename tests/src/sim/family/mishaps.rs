@@ -12,7 +12,8 @@ impl Scenario {
         if family.disks.draw(random, 4) {
             self.draw_disks(random);
         }
-        // With fewer than four nodes a guarded node has too few peers to learn its bound, so it never votes again.
+        // No restores with fewer than four nodes: a restored node would have too few peers to learn in which views it
+        // may have voted (SPEC 3.10), so it would never vote again.
         if self.size() < 4 {
             return;
         }
@@ -73,7 +74,7 @@ impl Scenario {
         let before = self.mishaps.len();
         self.add_return(node, Trouble::MachineRolledBack, random);
         if !self.is_safe() {
-            // Remove another faulty node to make room.
+            // Make one of the other faulty nodes honest, to stay within the fault model.
             self.cast.pop();
         }
         if !self.is_safe() && self.model != Model::Beyond {

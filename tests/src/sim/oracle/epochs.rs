@@ -42,7 +42,8 @@ impl Tally {
                 .is_some_and(|header| header.is_boundary && header.view < said.view)
     }
 
-    /// Checks V2 with the boundary as its own parent (E3): the certificates can exist, and the voter holds them.
+    /// Checks a repeated vote for a boundary. Rule V2 applies with the boundary as its own parent (E3): the
+    /// certificates that V2 requires must be possible given the votes so far, and the voter must hold them.
     pub(super) fn check_repeated(&mut self, name: &str, said: &Said, disk: &Disk) {
         let Said { view, block, .. } = *said;
         let first = self.headers[&block].view;

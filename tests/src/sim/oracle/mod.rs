@@ -64,7 +64,7 @@ impl Oracle {
         self.tallies.clear();
     }
 
-    /// Checks or records something that happens in an epoch.
+    /// Calls `check` with the tally of an epoch, and reports any violation that it finds.
     pub(super) fn check(&mut self, epoch: u64, check: impl FnOnce(&mut Tally)) {
         let Some(tally) = self.tallies.get_mut(epoch as usize) else {
             return self.violate(format!("E4: epoch {epoch} is in use before its boundary is final"));

@@ -100,12 +100,12 @@ impl Tally {
         for _ in height..about.height {
             match self.headers.get(&ancestor) {
                 Some(header) => ancestor = header.parent,
-                // Too many faulty validators may finalize a block that they never sent to an honest node.
+                // Beyond the fault bounds, faulty validators can finalize a block that no honest node has seen.
                 None if self.is_beyond => break,
                 None => return Err("a certificate of an unknown block".to_owned()),
             }
         }
-        // After a fork, the nearest finalization above may belong to the other branch.
+        // After a fork, the nearest finalization above this block may belong to the other branch.
         if (ancestor != id && !self.is_beyond) || about.height < height {
             return Err("a certificate of another block".to_owned());
         }

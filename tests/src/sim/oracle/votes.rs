@@ -125,9 +125,9 @@ impl Tally {
         self.entered = self.entered.max(view);
     }
 
-    /// Checks that a guard's bound is at most three views above the highest one entered. Faulty validators may show a
-    /// certificate of that view before any honest node leaves it. The certificate supports marks up to two views
-    /// higher, and the bound is the highest mark plus one.
+    /// Checks that a guard's bound (SPEC 3.10) is at most `v + 3`, where `v` is the highest view that an honest node
+    /// has entered. Faulty validators may show a certificate of `v` before any honest node leaves that view. The
+    /// certificate justifies marks up to `v + 2`, and the bound is the highest mark plus one.
     pub(in crate::sim) fn on_write(&mut self, node: usize, changes: &[Change]) {
         let bound = changes.iter().find_map(|change| match change {
             Change::Put(Record::Guard { bound, .. }) => *bound,
@@ -139,7 +139,8 @@ impl Tally {
         }
     }
 
-    /// A node's answer to a starting peer must cover all its own votes and its own bound.
+    /// Checks the mark in a node's guard answer: it must not be below any view in which the node voted, or below the
+    /// node's own bound.
     fn check_mark(&mut self, node: usize, mark: u64, disk: &Disk) {
         let bound = disk.store.get(&guard_key(self.epoch)).and_then(|value| stored_bound(value)).unwrap_or(0);
         let past = &self.pasts[node];
@@ -189,7 +190,7 @@ impl Tally {
                 self.violate(format!("V1: {} voted twice in view {view}, kind {kind}", self.name(node)));
             }
             Some((first, _)) if kind == NULLIFY && first.from_view < from_view => {
-                // The wider range still restricts the node, so keep it.
+                // The earlier NULLIFY covers more views and still binds the node, so keep its range.
                 past.votes.insert((kind, view), (first, signature));
             }
             _ => {}
@@ -261,7 +262,8 @@ impl Tally {
             })
     }
 
-    /// Each view has one leader, and no other cluster votes before a certificate of the leader's cluster is possible.
+    /// Checks that each view has one leader, and that nodes of other clusters vote for its block only once the leader's
+    /// own cluster can have a quorum of votes for it.
     fn check_proposer(&mut self, node: usize, name: &str, said: &Said) {
         let Some(header) = self.headers.get(&said.block).copied() else { return };
         let view = said.view;

@@ -77,7 +77,7 @@ impl World {
                     && (peer.epoch > shell.epoch || shell.height() < common.origin())
             };
             let mut peers = self.shells(self.live & common.roster(shell.epoch).nodes());
-            // Without a source, restarting the node would only reset its timers.
+            // Following restarts the node. If no node can supply the next block, that would only reset its timers.
             let has_source = || {
                 self.shells(common.running)
                     .any(|source| source.disk.run(shell.height() + 1, common.origin()).is_some())
