@@ -6,7 +6,7 @@ type Content = Node | string | false | null | undefined | Content[];
 type Attributes = Record<string, string | number | boolean | null | undefined | ((event: any) => unknown)>;
 type Query = Record<string, string | number | bigint | null | undefined>;
 type Tone = 'good' | 'warn' | 'bad' | 'plain';
-/** A heading, the cell of a row, and a class. */
+/** A table column: its heading, a function that renders its cell for a row, and an optional CSS class. */
 type Column<Row> = [string, (row: Row) => Content, string?];
 type Fact = [string, Content];
 

@@ -1,7 +1,8 @@
 # The image of a node: one static binary and an empty folder that initializes its volume. No shell, no other
 # program.
 #
-# The context holds `root/`, with the binary in its place, and the empty folder `volume/`: `docker/build` makes it.
+# `docker/build` prepares the build context: `root/`, with the binary at its path in the image, and the empty folder
+# `volume/`.
 FROM scratch
 COPY root/ /
 COPY --chown=65532:65532 volume/ /dgt/
@@ -14,7 +15,7 @@ STOPSIGNAL SIGTERM
 HEALTHCHECK --interval=5s --timeout=6s --start-period=2m --retries=3 CMD ["/usr/local/bin/dgt", "healthcheck", "--home", "/dgt"]
 ENTRYPOINT ["/usr/local/bin/dgt"]
 CMD ["start"]
-# Last, since they change at every build.
+# These come last, since they change at every build.
 ARG VERSION=unknown
 ARG REVISION=unknown
 ARG CREATED=unknown

@@ -135,7 +135,7 @@ async fn observe(
     response
 }
 
-/// `None` for the probes of monitoring programs.
+/// A request's category, or `None` for the probes of monitoring programs, which are not audited.
 fn category_of(port: AuditedPort, request: &Request) -> Option<AuditCategory> {
     let path = request.uri().path();
     match (port, path.strip_prefix("/legacy").unwrap_or(path)) {
@@ -175,7 +175,7 @@ impl Drop for PendingEvent {
         let Self { sink, event, note, began } = self;
         event.ms = began.elapsed().as_millis();
         note.update(|fields| event.fields = std::mem::take(fields));
-        // A progress bar polls this route several times a second.
+        // Successful requests to this route are not recorded, because a progress bar polls it several times a second.
         if (event.path.as_str(), event.status) != ("/backup_progress", Some(200)) {
             sink.record(event);
         }

@@ -53,7 +53,8 @@ impl Call {
         known.is_some_and(|known| known.split(',').any(|known| known.trim() == tag))
     }
 
-    /// The same request, for links that repeat arbitrary text. Sawtooth's links repeat parameters without encoding them.
+    /// A copy of the request with its parameters percent-encoded. Use it to build links if the parameters may contain
+    /// arbitrary text, because links in Sawtooth's format do not encode them.
     pub(crate) fn percent_encoded(&self) -> Self {
         Self { query: self.query.percent_encoded(), ..self.clone() }
     }

@@ -35,7 +35,7 @@ pub enum RowSelection<'a> {
     },
 }
 
-/// Where a page begins, and how large it may be. Its first item may exceed `bytes`.
+/// Where a page begins, and how large it may be. The first item is included even if it exceeds `bytes`.
 #[derive(Clone, Copy, Debug)]
 pub struct PageBounds<'a> {
     pub start: Option<&'a str>,

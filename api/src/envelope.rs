@@ -75,7 +75,7 @@ impl<T: Serialize> Envelope<T> {
     /// changes, but a rollback may remove it, so clients must revalidate their copy each time. Shared caches must not
     /// store the response, because its link depends on the request's headers.
     pub(crate) fn ok_unless_known(&self, call: &Call, id: &impl Display) -> Response {
-        // Another version of the node may return more fields.
+        // The ETag includes the node's version, because another version may return more fields.
         let tag = format!("W/\"{}-{id}\"", env!("CARGO_PKG_VERSION"));
         let mut response = match call.knows(&tag) {
             true => StatusCode::NOT_MODIFIED.into_response(),

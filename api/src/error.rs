@@ -72,7 +72,7 @@ error_table! {
     UnknownValidatorError 10 INTERNAL_SERVER_ERROR "Unknown Validator Error"
         "An unknown error occurred with the validator while processing your request."
     ValidatorNotReady 15 SERVICE_UNAVAILABLE "Validator Not Ready"
-        // Sawtooth's message says that there is no genesis block, which would mislead people.
+        // Sawtooth's message is omitted: it says that there is no genesis block, which would be misleading.
         ""
     ResourceHeaderInvalid 21 INTERNAL_SERVER_ERROR "Invalid Resource Header"
         "The resource fetched from the validator had an invalid header, and may be corrupted."

@@ -61,7 +61,7 @@ pub struct ApiLimits {
 pub enum Cors {
     Off,
     Any,
-    /// For example `https://wallet.example`.
+    /// Only pages of these origins, for example `https://wallet.example`.
     Origins(Vec<String>),
 }
 

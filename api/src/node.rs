@@ -97,7 +97,7 @@ impl NodeStatus {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct CatchingUp {
-    /// The average since the node began to catch up.
+    /// The average rate since the node began to catch up.
     pub blocks_per_second: u64,
     /// The remaining time at this rate, if it is known.
     pub remaining_seconds: Option<u64>,
@@ -110,7 +110,8 @@ pub struct SeatStatus {
     pub place: Option<ValidatorId>,
     pub joining: Option<Transition>,
     pub leaving: Option<Transition>,
-    /// Why the oldest agreed committee change in which this validator keeps its seat has not taken effect yet.
+    /// Why an agreed committee change has not taken effect yet. Refers to the oldest change in which this validator
+    /// keeps its seat.
     pub change: Option<String>,
 }
 

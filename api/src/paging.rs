@@ -30,7 +30,8 @@ pub(crate) trait Listed {
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Page<T> {
     items: Vec<T>,
-    /// The position and the effective limit in the link. Empty and 0 if the response is not paged.
+    /// `start` and `limit` are the position and the effective limit, as they appear in the response's link. They are
+    /// empty and 0 if the response is not paged.
     start: String,
     limit: usize,
     next: Option<String>,
@@ -92,7 +93,7 @@ impl<T: Listed> Page<T> {
 }
 
 impl<T> Page<T> {
-    /// A page whose end the source of the items has chosen.
+    /// Wraps items that their source has already limited to one page. `next` is where the next page begins.
     pub(crate) fn of(items: Vec<T>, next: Option<String>, request: &PageRequest) -> Self {
         Self { items, start: request.start.clone().unwrap_or_default(), limit: request.items, next }
     }

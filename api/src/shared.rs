@@ -106,8 +106,8 @@ impl ApiContext {
         slot.map_err(|_full| ApiError::limit(ErrorKind::TooManyStreams, self.limits.streams))
     }
 
-    /// Runs work that would block a thread of the runtime. It counts as running until it ends, even if the client
-    /// disconnects earlier.
+    /// Runs work that would block a thread of the runtime. The work keeps its slot in `heavy` until it ends, even if
+    /// the client disconnects earlier.
     pub(crate) async fn heavy<T: Send + 'static>(
         self: Arc<Self>,
         work: impl FnOnce(&Self) -> ApiResult<T> + Send + 'static,

@@ -94,7 +94,7 @@ impl ClientSocket {
             awaited: Awaited::Head,
             head: limits.header_timeout,
             request: limits.idle_timeout,
-            // A client that waits for a batch's status sends nothing meanwhile.
+            // Includes `wait_max`, because a client sends nothing while it waits for a batch's status.
             body: limits.wait_max + limits.body_timeout,
             patience: Patience::new(limits.header_timeout),
         };

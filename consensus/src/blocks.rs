@@ -21,7 +21,7 @@ pub(crate) struct TrackedBlock {
 /// What is known about the proposal of a block.
 #[derive(Debug)]
 pub(crate) enum BlockSource {
-    /// The PROPOSE, which peers may see.
+    /// The whole PROPOSE, which may be sent to peers.
     Proposed(Box<Propose>),
     /// Only the header. The block came in a run, or this node built it and its own PROPOSE is not durable yet.
     HeaderOnly(Box<BlockHeader>),
@@ -88,7 +88,7 @@ impl TrackedBlock {
         Candidate { view: header.view, height: header.height, block: header.id() }
     }
 
-    /// The proposal, if peers may see it.
+    /// The proposal, if it is known and may be sent to peers.
     pub(crate) fn proposal(&self) -> Option<&Propose> {
         match &self.source {
             BlockSource::Proposed(propose) => Some(propose),
@@ -245,7 +245,7 @@ impl BlockTree {
         self.by_id.remove(id);
     }
 
-    /// The proposal of a block, decided or not, if peers may see it.
+    /// The proposal of a decided or undecided block, if it is known and may be sent to peers.
     pub(crate) fn proposal(&self, id: &BlockId) -> Option<&Propose> {
         let decided = || self.decided.iter().find(|((_, held), _)| held == id);
         match self.by_id.get(id) {

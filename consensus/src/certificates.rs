@@ -7,7 +7,7 @@ use thiserror::Error;
 use crate::committee::Committee;
 use crate::crypto::Verifier;
 
-/// The limit for nullifications in one PROPOSE; one is normal (SPEC 3.5 V2).
+/// The maximum number of nullifications in a PROPOSE. Normally one is enough (SPEC 3.5 V2).
 pub const NULLIFICATIONS_PER_PROPOSAL: usize = 8;
 
 /// Why a certificate is invalid.
@@ -17,7 +17,7 @@ pub enum CertificateError {
     Epoch { found: u64, expected: u64 },
     #[error("{0} is not in the committee")]
     UnknownSigner(ValidatorId),
-    /// There are too few signers, in total or in too many clusters.
+    /// There are too few signers in total, or too few clusters have enough signers.
     #[error("the signers are not a quorum")]
     NoQuorum,
     #[error("the signature of {0} does not verify")]

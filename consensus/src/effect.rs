@@ -68,7 +68,7 @@ pub enum Effect {
     /// sync may serve all of them, but they are written and answered in order. If one fails, stop the process:
     /// nothing that depends on it has been sent.
     Persist {
-        /// The number to answer with, counted from 1 at each start.
+        /// The number to return in `Persisted`, counted from 1 at each start.
         id: PersistId,
         /// At least one change.
         changes: Vec<Change>,

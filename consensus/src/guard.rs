@@ -80,8 +80,8 @@ impl Start {
         nonce[..8].copy_from_slice(&host.random);
         nonce[8..].copy_from_slice(&host.store_id);
         let current = Incarnation { counter: last.saturating_add(1), nonce };
-        // The file's counter is one behind the store's after a crash between the two writes, and after an unproven
-        // start whose guard never recorded a result.
+        // The file's counter is one behind the store's in two cases: after a crash between the two writes, and after an
+        // unproven start whose guard never recorded a result.
         let may_be_newest =
             host.file.is_none_or(|file| stored.is_some_and(|stored| stored.counter > file.counter));
         let is_copy = has_votes && stored.is_some_and(|life| life.nonce[8..] != host.store_id);

@@ -12,7 +12,7 @@ pub enum Ignored {
     Conflicting,
     /// Answers a request that this node did not send.
     Unasked,
-    /// A peer claims to have signed in a higher view than its certificate or this node's floor supports.
+    /// A peer claims to have signed in a view that is too far above both the certificate it sent and this node's floor.
     Unproven,
     /// The peer exceeded its limit of requests.
     TooMany,

@@ -111,7 +111,7 @@ impl RestoredSafety {
 }
 
 impl From<RestoredSafety> for Safety {
-    /// From here on votes can be signed, as soon as the rollback guard allows it.
+    /// Ends the restore. The result can sign votes as soon as the rollback guard allows it.
     fn from(RestoredSafety(safety): RestoredSafety) -> Self {
         safety
     }

@@ -28,8 +28,8 @@ impl Timers {
         self.timing.delta_ms.saturating_mul(factor).min(self.timing.delta_max_ms)
     }
 
-    /// Starts a view. The delay estimate grows with the number of views since the last final one. The first two do
-    /// not count: views normally overlap that far.
+    /// Starts a view. The delay estimate grows with the number of views since the last final one. The first two do not
+    /// count, because finality normally lags by up to two views.
     pub(crate) fn on_enter(&mut self, now_ms: u64, view: u64, final_view: u64) {
         self.doublings = self.doublings.max(view.saturating_sub(final_view).saturating_sub(2)).min(63);
         (self.entered_ms, self.armed_ms, self.repeat_ms) = (now_ms, None, None);

@@ -22,7 +22,7 @@ fn a_node_that_was_away_for_200_blocks_catches_up() {
         world.start(3);
         world.run_to_height(202, 2_000_000);
         let runs = world.sent.iter().filter(|(_, message)| matches!(message, Message::Run(_))).count();
-        assert!(runs > 0, "only runs bring old blocks");
+        assert!(runs > 0, "old blocks can only arrive in runs");
         world.assert_safe();
     }
 }
@@ -256,7 +256,8 @@ fn the_memory_of_a_lagging_node_does_not_grow_with_its_lag() {
     assert_eq!(node.replica.status().undecided, 0);
 }
 
-/// A killed process must commit what its own files decide before it connects to any peer that has the rest.
+/// After a kill, a node must commit the blocks that its own files prove final, before it connects to any peer that has
+/// the later blocks.
 #[test]
 fn a_restarted_node_commits_its_own_blocks_without_waiting_for_higher_ones() {
     let mut node = node();

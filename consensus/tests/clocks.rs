@@ -9,7 +9,7 @@ use ledger_types::BlockHeader;
 use ledger_types::certificate::VoteKind;
 
 const HOUR_MS: u64 = 3_600_000;
-/// After this time, a child dated right after the last block is too old.
+/// After the network has been idle for this long, a block dated right after its parent is too old.
 const IDLE_MS: u64 = 20_000;
 
 /// One of seven nodes. It leads none of the first four views.

@@ -214,7 +214,8 @@ fn e6_frames_are_routed_by_the_epochs_of_sender_and_subject() {
     let (run, heartbeat) = (node.run(&[child]), node.heartbeat(node.own, 2, 1, 1));
     let request = node.request(node.own, Wanted::Blocks { from_height: 1 });
     let (send_run, send_boundary) = (Route::SendRun { from_height: 1 }, Route::SendBoundary { epoch: 0 });
-    // The routes between two validators of epoch 1, and between any other nodes.
+    // Each case has the sender's epoch, a message, and two expected routes: one for when both nodes are validators of
+    // epoch 1, and one for when they are not.
     let cases = [
         (0, &heartbeat, [send_boundary; 2]),
         (1, &heartbeat, [Route::Core, Route::Drop]),

@@ -497,7 +497,8 @@ fn records_older_than_the_block_file_mean_lost_vote_history() {
     for standing in [Standing::Current, Standing::Unproven] {
         let mut node = node(Standing::Trusted);
         assert!(votes_for_a_block(&mut node));
-        // The files are from different times: the block store is only written after the matching floor.
+        // A head above the recorded floor shows that the vote store is older than the block store, because the floor is
+        // always written first.
         node.tip = node.child_of_genesis(5);
         node.restart(standing);
         assert_eq!(node.replica.status().duty, Duty::Forgot);

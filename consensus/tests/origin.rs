@@ -73,7 +73,7 @@ fn a_node_below_the_origin_signs_nothing_and_requests_blocks_from_all_peers() {
     let Relaunch { mut node, chain, proven } = relaunch();
     assert_eq!(node.replica.status().duty, Duty::Follows);
     node.feed(Input::Pending { since_ms: Some(0) });
-    assert_eq!(node.wait(10_000), [], "not even the view is given up");
+    assert_eq!(node.wait(10_000), [], "the node does not even sign a NULLIFY");
     node.take_effects();
     let mut peers: Vec<ValidatorId> = (0..6).map(|_| node.asked_for_run().0).collect();
     peers.sort_unstable();

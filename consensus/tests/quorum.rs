@@ -39,9 +39,9 @@ fn thresholds(shape: &[usize]) -> Thresholds {
     Thresholds { nodes, clusters: quorum.cluster_quorum(), flat: quorum.flat_quorum() }
 }
 
-/// The minimum total cost of the overlap, over all pairs of quorums. Only the number of nodes that a quorum takes
-/// from each cluster matters: within a cluster, the smallest overlap is `x + y - n`, or nothing. Sums are capped at
-/// their threshold, which keeps the number of states small.
+/// The minimum total cost of the overlap, over all pairs of quorums. Only the number of nodes that a quorum takes from
+/// each cluster matters: if two quorums take `x` and `y` of a cluster's `n` nodes, their smallest overlap is
+/// `max(x + y - n, 0)`. Sums are capped at their threshold, which keeps the number of states small.
 fn least_overlap(shape: &[usize], least: &Thresholds, cost: impl Fn(usize, usize) -> usize) -> usize {
     let mut states = BTreeMap::from([((0, 0, 0, 0), 0)]);
     for (size, node_quorum) in shape.iter().zip(&least.nodes) {

@@ -115,7 +115,7 @@ fn one_restored_node_of_seven_votes_again_permanently() {
             (node.store.clone(), node.chain.clone(), node.file)
         };
         let (store, chain, file) = files(&world);
-        // Incarnations that the backup does not know about.
+        // Restart the node three times, to create incarnations that the backup does not know about.
         for run in 0..3 {
             world.kill(5);
             world.start(5);

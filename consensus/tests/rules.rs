@@ -171,7 +171,7 @@ fn a_faulty_node_that_shortens_every_range_does_not_stop_the_leaders() {
     assert_eq!(proposed, Some(1), "one nullification covers all views");
 }
 
-/// Late votes are enough to cause this: views 1 and 2 are both notarized and nullified.
+/// Views 1 and 2 each have both a notarization and a nullification. Late votes are enough to cause that.
 #[test]
 fn a_leader_keeps_voting_if_the_parent_is_abandoned_before_its_block_is_built() {
     let mut node = Subject::new(&[4], |committee, place| committee.leader(3) == place);

@@ -99,7 +99,7 @@ fn a_certificate_with_the_nodes_vote_can_reveal_lost_vote_history() {
         let mut node = leader();
         let certificate = node.certificate(certified(&node)[kind]);
         node.hear(certificate);
-        assert!(!has_lost_votes(&node), "others signed it");
+        assert!(!has_lost_votes(&node), "only other validators signed the certificate");
     }
 }
 

@@ -1,5 +1,5 @@
-//! The files of the dashboard. Release builds embed the folder `web`; debug builds read it from disk, so that a change
-//! of the page needs no compiler.
+//! The files of the dashboard. Release builds embed the folder `web`; debug builds read it from disk, so that editing
+//! the page needs no rebuild.
 #![forbid(unsafe_code)]
 
 use std::borrow::Cow;
@@ -18,7 +18,7 @@ pub const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self
 #[folder = "web"]
 struct WebFolder;
 
-/// A hash of all files. It is part of their addresses, so browsers may cache them forever.
+/// A hash of all files. It is part of their URLs, so browsers may cache them forever.
 static VERSION: LazyLock<String> = LazyLock::new(|| {
     let mut hasher = DefaultHasher::new();
     for path in WebFolder::iter() {
@@ -43,7 +43,7 @@ pub fn index() -> Option<WebFile> {
     Some(WebFile { media_type: "text/html; charset=utf-8", content: page.into_bytes().into() })
 }
 
-/// A file by its address relative to the page: `VERSION/PATH`.
+/// A file by its URL relative to the page: `VERSION/PATH`.
 pub fn file(address: &str) -> Option<WebFile> {
     let path = address.strip_prefix(VERSION.as_str())?.strip_prefix('/')?;
     let media_type = match path.rsplit_once('.')?.1 {

@@ -1,4 +1,5 @@
-// Hashes and signatures against Node's own, and forgeries that no change of a single byte produces.
+// Compares hashes and signatures with those of Node.js, and tests forged proofs that cannot be produced by changing a
+// single byte.
 
 import assert from 'node:assert/strict';
 import crypto from 'node:crypto';

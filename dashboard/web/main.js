@@ -1,4 +1,4 @@
-// The frame around all pages, and the way from `#/PAGE/ITEM?QUERY` to a page.
+// The frame around all pages, and the router that maps `#/PAGE/ITEM?QUERY` to a page.
 
 import { attempt } from './codec/guess.js';
 import { connect, watch } from './node/live.js';
@@ -26,7 +26,7 @@ import { frame as words, labels } from './words/en.js';
 import { duration, fill } from './words/format.js';
 
 /**
- * The entries of the menu. Each leads to its first page.
+ * The menu entries, each with its pages. An entry links to the first of them.
  * @type {[string, Record<string, Page>][]}
  */
 const SECTIONS = [
@@ -76,7 +76,7 @@ function showPage() {
 /** @param {Outage | null} outage */
 function showOutage(outage) {
   const isLost = outage?.isReachable === false;
-  // What failed to load during the outage can be loaded now.
+  // When the outage ends, reload a page that failed to load during it.
   if (!isLost && main.matches('.stale') && main.querySelector('.notice.bad button')) showPage();
   main.classList.toggle('stale', isLost);
   if (isLost) patch(identity, badge('bad', words.noAnswer));

@@ -83,7 +83,8 @@ tests:
   - name: How many more validators may fail
     interval: 10s
     input_series:
-      # 3 of 4 must vote, and 3 are heard; 6 of 8, and 7 are heard; a network of one; all 3 of 3.
+      # Four networks. `last` needs 3 of its 4 validators and hears 3. `fine` needs 6 of 8 and hears 7. `lone` has a
+      # single validator, and `three` needs all of its 3.
       - series: dgt_validators{instance="last"}
         values: "4x60"
       - series: dgt_quorum{instance="last"}

@@ -6,10 +6,10 @@ url=$1 transaction=$2 network=$3
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
 
-# The transaction is in a final block, and this is what it asks for.
+# Verify that the transaction is in a final block, and show what it asks for.
 curl -sSf "$url/transactions/$transaction/proof" -o "$folder/transaction.json"
 dgt verify-proof "$folder/transaction.json" --network "$network"
 
-# What it changed.
+# Verify its receipt, which shows what it changed.
 curl -sSf "$url/receipts/$transaction/proof" -o "$folder/receipt.json"
 dgt verify-proof "$folder/receipt.json" --network "$network"

@@ -73,7 +73,7 @@ fn check_anonymous(request: &Request) -> Result<(), String> {
         _ if request.headers().contains_key(ORIGIN) => "web pages may not use the admin port",
         // For compatibility with version 0.1.0, which serves this route on any admin.address.
         "/log" => return Ok(()),
-        // Otherwise any user of the machine could lock out the node's owner.
+        // If anonymous requests could add an operator, any user of the machine could lock out the node's owner.
         "/operators" if !request.method().is_safe() => {
             "add the first operator with `dgt operator add --home`"
         }

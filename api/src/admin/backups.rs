@@ -28,7 +28,8 @@ pub(super) async fn create(State(admin): State<AdminContext>, request: Request) 
     let since = request.since.as_ref().map(|base| format!(", since {base}")).unwrap_or_default();
     let detail = format!("{}{since}{keep}", request.name);
     note.detail(&detail);
-    // If the client disconnects or the node stops, this future is dropped, which closes the channel.
+    // If the client disconnects or the node stops, this future is dropped. That closes the channel, which cancels the
+    // backup.
     let (client, _waiting) = oneshot::channel::<()>();
     let created = admin.call(move |node| node.backups.create(&request, &|| client.is_closed())).await?;
     let deleted = created.deleted.iter().filter_map(|folder| folder.rsplit('/').next());

@@ -69,7 +69,7 @@ pub trait BackupStore: Send + Sync + 'static {
     /// Oldest first.
     fn list(&self) -> Result<Vec<BackupSummary>, AdminError>;
 
-    /// Gives up and leaves no set behind once `is_cancelled` returns true.
+    /// Creates a backup set. If `is_cancelled` returns true, it stops and leaves no partial set behind.
     fn create(
         &self,
         request: &BackupRequest,
@@ -88,7 +88,7 @@ pub struct BackupRequest {
     pub name: SafeName,
     #[serde(default)]
     pub compress: bool,
-    /// Write only the blocks above this set.
+    /// Makes the backup incremental: it writes only the blocks that are newer than the set with this name.
     pub since: Option<SafeName>,
     /// After the backup, keep only this many sets.
     pub keep: Option<NonZeroUsize>,
@@ -118,7 +118,7 @@ pub struct CreatedBackup {
 #[derive(Clone, Debug, Deserialize, Serialize)]
 pub struct BackupProgress {
     pub done: u64,
-    /// For example `writing merkle-01.lmdb`.
+    /// The current step, for example `writing merkle-01.lmdb`.
     pub task: String,
     pub total: u64,
     pub unit: String,

@@ -29,7 +29,7 @@ pub enum Stage {
     Notarize,
     /// From the notarization to a finalization that is durable here.
     Finalize,
-    /// From this finalization until the block is written and readable.
+    /// From the durable finalization until the block is written and readable.
     Commit,
 }
 

@@ -43,7 +43,7 @@ pub(super) enum Parameter {
     Head,
     Start,
     Limit,
-    /// A limit with its own default and maximum, which the given description states.
+    /// A `limit` parameter with a route-specific default and maximum. The string is its description, which states both.
     OwnLimit(&'static str),
     IdPrefix,
     Signer,

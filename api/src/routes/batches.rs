@@ -54,12 +54,12 @@ fn decode_permitted(shared: &ApiContext, list: Bytes, note: &AuditNote) -> ApiRe
     note.signers(&batches);
     for (at, batch) in batches.iter().enumerate() {
         let Some(denial) = shared.permissions.denial(batch)? else { continue };
-        // A client that retries must not be told that its committed batch is invalid.
+        // Skip committed batches: a client that resubmits one must not be told that it is invalid.
         if shared.api.reader.batch_place(&batch.id)?.is_some() {
             continue;
         }
         return Err(match shared.api.status.not_ready() {
-            // This node's policies may be outdated, so the client should try again.
+            // A node that is not ready may have outdated policies, so the client should try again.
             Some(reason) => ApiError::batches_refused(&reason),
             None => ApiError::invalid_batches(&format!("{}{}", place(at, batches.len()), denial.message)),
         });
@@ -98,8 +98,8 @@ fn decode_one(part: Bytes, at: usize, count: usize) -> ApiResult<Batch> {
         );
         return Err(ApiError::invalid_batches(&reason));
     }
-    // A batch may wait in the pool for a long time. It must not keep the rest of the list, or large unknown
-    // fields, in memory.
+    // Copy the batch out of the request body. It may wait in the pool for a long time, and must not keep the rest of
+    // the list, or large unknown fields, in memory.
     if count > 1 || received > 4 * batch.encoded_len() {
         batch.detach();
     }
@@ -116,7 +116,7 @@ fn malformed_dependency(batch: &Batch) -> Option<(usize, &str)> {
     dependencies.find(|(_, dependency)| dependency.parse::<TransactionId>().is_err())
 }
 
-/// Names the batch of a list that an error is about. Empty if the list has only one.
+/// The prefix of an error message that says which batch of the list is meant. Empty if the list has only one batch.
 fn place(at: usize, count: usize) -> String {
     if count == 1 { String::new() } else { format!("batch {at}: ") }
 }

@@ -51,7 +51,8 @@ pub(crate) async fn history(State(shared): State<Arc<ApiContext>>, call: Call) -
     shared.heavy(move |shared| page_of_history(shared, &call)).await
 }
 
-/// Each change names the transaction of the one before, so a page reads only its own receipts.
+/// A page of an account's history. Each change names the transaction of the previous change, so only the receipts for
+/// this page have to be read.
 fn page_of_history(shared: &ApiContext, call: &Call) -> ApiResult {
     let request = call.query.page(&shared.limits)?;
     if call.query.get("reverse").is_some_and(|value| !value.eq_ignore_ascii_case("false")) {

@@ -24,7 +24,7 @@ use crate::error::{ApiError, ApiResult};
 use crate::shared::ApiContext;
 
 const LAST_EVENT_ID: HeaderName = HeaderName::from_static("last-event-id");
-/// How many blocks this node may lag behind the node that served the client before.
+/// How many blocks this node may lag behind the node that previously served a reconnecting client.
 const BLOCKS_BEHIND: u64 = 1_000;
 /// An SSE comment that keeps proxies from closing a quiet stream.
 const KEEP_ALIVE: &str = ":\n\n";

@@ -44,7 +44,7 @@ pub(crate) async fn of_receipt(State(shared): State<Arc<ApiContext>>, call: Call
     of_inclusion(shared, call, kind).await
 }
 
-/// Whether a proof is about a transaction or a receipt.
+/// What differs between the inclusion proofs of transactions and those of receipts.
 struct InclusionKind {
     domain: &'static [u8],
     root: &'static str,

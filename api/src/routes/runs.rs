@@ -44,7 +44,8 @@ pub(crate) async fn fetch(
 }
 
 fn headers(api: &ApiState) -> AppendHeaders<Vec<(&'static str, String)>> {
-    // The status is read before the head. Otherwise a commit in between would make the head seem current.
+    // Read the status before the head. Otherwise a commit in between could pair an old head with a newer status, and
+    // make that head seem current.
     let status = api.status.status();
     let head = api.reader.head();
     let is_current = status.is_quorum_heard && status.lag(head.height) == 0 && api.status.fault().is_none();

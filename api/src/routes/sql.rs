@@ -33,7 +33,8 @@ pub(crate) async fn select(State(shared): State<Arc<ApiContext>>, request: Reque
     Ok((content, block, answer.body).into_response())
 }
 
-/// SQL never begins with a brace, so the content type is not needed, and a plain `curl -d` works for both forms.
+/// Parses a body that is either JSON or plain SQL. SQL never begins with a brace, so the content type is not needed,
+/// and a plain `curl -d` works for both forms.
 fn parse(body: &[u8]) -> Result<SqlRequest, String> {
     let text = str::from_utf8(body).map_err(|_| "the body is not UTF-8")?.trim_start_matches('\u{feff}');
     match text.trim_start().starts_with('{') {

@@ -59,8 +59,8 @@ async fn await_statuses(
         if is_over || begun.elapsed() >= patience {
             return Ok(statuses);
         }
-        // Statuses change only with the head. They are read once more after the timeout. An error means that the node
-        // is stopping and publishes no more heads.
+        // Wait for a new head, because statuses change only then. After a timeout they are read one last time. An error
+        // from `changed` means that the node is stopping and publishes no more heads.
         is_over = matches!(timeout_at(begun + patience, head.changed()).await, Ok(Err(_)));
         head.mark_unchanged();
         let open = |status: &&mut BatchStatusShape| status.status != BatchStatus::Committed;

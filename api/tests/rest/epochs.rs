@@ -54,7 +54,7 @@ async fn each_epoch_has_its_boundary_and_the_finalization_of_it() {
         "header": BASE64_STANDARD.encode(node.ledger.reader().header(3).unwrap().unwrap().encode()),
     });
     assert_eq!(network["epochs"][1], expected);
-    assert_eq!(node.get("/network").await.status, 404, "a descendant's finalization proves no boundary");
+    assert_eq!(node.get("/network").await.status, 404, "a boundary needs its own finalization");
 }
 
 #[tokio::test]

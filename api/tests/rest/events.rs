@@ -119,7 +119,7 @@ async fn messages_to_subscribers_share_a_memory_budget() {
     let mut waiting = async {
         loop {
             let (_, mut stream) = Stream::open(node.address, "/events?address=ff", "").await;
-            // The new stream may be served as long as the other one is not stuck yet.
+            // Retry until a new stream has to wait. That happens only once the unread stream is stuck.
             if tokio::time::timeout(Duration::from_millis(300), stream.next()).await.is_err() {
                 return stream;
             }

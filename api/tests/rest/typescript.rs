@@ -1,4 +1,4 @@
-//! The dashboard's types of the responses are generated from the OpenAPI description.
+//! The dashboard's TypeScript types for the responses are generated from the OpenAPI description.
 
 use serde_json::Value;
 

@@ -164,7 +164,7 @@ pub struct GuardAnswer {
     pub standing: AnswerStanding,
     /// The highest view in which the signer has signed or is forbidden to sign, or whose finalization it holds.
     pub mark: u64,
-    /// Supports `mark` with a certificate of view `mark - 2` or later. Not needed if `mark` is at most 2.
+    /// A certificate of view `mark - 2` or later, as evidence for `mark`. Not needed if `mark` is at most 2.
     pub proof: Option<Certificate>,
     /// The asker's request with the highest incarnation that the signer saw.
     pub seen_request: Option<GuardRequest>,

@@ -68,8 +68,8 @@ impl Replica {
         }
     }
 
-    /// Whether a record is a guard whose lost votes may extend beyond its epoch. Only a bound at or below the view of
-    /// that epoch's boundary rules that out, and the boundary is known here only if it is the head.
+    /// Whether a record is a guard whose lost votes may extend beyond its epoch. This is ruled out only if the guard's
+    /// bound is at or below the view of that epoch's boundary. The boundary is known here only if it is the head.
     fn reaches_past_boundary(&self, record: &Record) -> bool {
         let Record::Guard { epoch, bound } = record else { return false };
         let head = &self.blocks.head().header;

@@ -17,7 +17,7 @@ use crate::record::Record;
 /// The minimum time that a peer gets to send a run, in milliseconds.
 const RUN_MS: u64 = 400;
 
-/// The limit for proposals of decided views that wait for their parents. With more, this node is lagging and fetches
+/// How many proposals of decided views may wait for their parents. If there are more, this node is lagging and fetches
 /// the blocks in runs instead.
 const WAITING_PROPOSALS: usize = 64;
 
@@ -46,7 +46,7 @@ impl Replica {
         let delta_ms = self.timers.delta_ms().max(1);
         // Finalizations often arrive just before their block, so the first request waits a little.
         let due_ms = now_ms.saturating_add(delta_ms);
-        // Nodes that lag together start with different peers.
+        // Derived from this node's id, so that nodes that lag at the same time ask different peers first.
         let count = usize::from(self.own.cluster) + usize::from(self.own.node);
         let asked = self.asked.get_or_insert(Asked { peers: BTreeSet::new(), count, is_sent: false, due_ms });
         if asked.due_ms > now_ms || self.blocks.has_run() {
@@ -75,7 +75,8 @@ impl Replica {
         if let Some(goal) = self.missed_goal() {
             let signers: Vec<_> = goal.signers().filter(|signer| *signer != self.own).collect();
             let heard: Vec<_> = self.heard().filter(|peer| *peer != self.own).collect();
-            // The signers of an old epoch may have left the network for good.
+            // If a signer is unreachable, ask the reachable peers instead: the signers of an old epoch may have left
+            // the network for good.
             let is_any_gone = self.has_listened() && signers.iter().any(|signer| !self.is_heard(*signer));
             return Some(if is_any_gone && !heard.is_empty() { heard } else { signers });
         }

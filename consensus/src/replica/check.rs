@@ -52,7 +52,7 @@ impl Replica {
 
     pub(super) fn on_assembled(&mut self, id: BlockId, body: Bytes) -> Result<(), Ignored> {
         let block = self.blocks.get_mut(&id).ok_or(Ignored::Stale)?;
-        // Without a proposal, the body came in a run, and the block store will contain it.
+        // A block without a proposal came in a run. Its body needs no record, because the block store will contain it.
         let BlockSource::Proposed(propose) = &block.source else { return Err(Ignored::Unasked) };
         match &mut block.check {
             Check::Waiting(_) => return Err(Ignored::Unasked),
@@ -145,7 +145,7 @@ impl Replica {
         let Some(block) = self.blocks.get(id) else { return Vec::new() };
         let candidate = block.candidate();
         let mut sources = vec![block.header().proposer];
-        // The votes of a decided view are gone, but every signer of the finalization has the block.
+        // The votes of a decided view have been dropped, but every signer of the finalization has the block.
         let decided = self.finalizations.range(candidate.height..).next().map(|(_, held)| held);
         let certificates = self.views.notarization_of(candidate).into_iter().chain(decided);
         let certified = certificates.flat_map(Certificate::signers);

@@ -53,7 +53,8 @@ impl Replica {
     }
 
     /// Whether a finalization at or below the floor is still needed, because the stored finalization of the floor's
-    /// view was damaged. If the damaged one finalized a boundary, no higher finalization will ever replace it.
+    /// view was damaged. Waiting for a higher finalization is not enough: if the damaged one was for a boundary, none
+    /// will ever come.
     fn replaces_lost_finalization(&self, candidate: Candidate) -> bool {
         let (floor, head) = (self.safety.floor(), &self.blocks.head().header);
         let known_view = self.highest_finalization().map_or(0, Certificate::view).max(head.view);

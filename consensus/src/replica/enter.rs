@@ -66,8 +66,8 @@ impl Replica {
         if is_proposed { self.timers.view_deadline() } else { self.timers.proposal_deadline() }
     }
 
-    /// This node's vote, if it may be resent. Its votes enter the ballots once they are durable (SPEC 3.5 V5), but so
-    /// do votes that it lost and a peer sent back. Such lost votes are not resent.
+    /// This node's vote, if it may be resent. The ballots contain this node's durable votes (SPEC 3.5 V5), but also
+    /// votes that it lost and that a peer sent back. Such lost votes are not resent.
     fn own_durable_vote(&self, kind: VoteKind, view: u64) -> Option<Vote> {
         let vote = self.views.get(view)?.ballot(kind).get(self.own)?;
         (!self.safety.has_forgotten(&vote.statement) && !self.safety.is_silent(view)).then_some(vote)

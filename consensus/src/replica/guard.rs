@@ -33,8 +33,8 @@ enum Phase {
     /// Has lost vote history. Signs nothing until enough voting peers have reported their marks: the highest views in
     /// which they may have signed.
     Forgot,
-    /// Cannot prove that its vote store is current. Does not vote up to a bound, but waits only a limited time in
-    /// each view.
+    /// Cannot prove that its vote store is current. Does not vote up to a provisional bound, unless the others fail to
+    /// leave one of those views in time.
     Patient { since_ms: u64 },
     /// Votes above its durable bound.
     Voting,
@@ -58,7 +58,7 @@ struct Seen {
 pub(super) struct Guard {
     start: Start,
     phase: Phase,
-    /// The durable bound. Votes up to this view are known to be lost, so nothing is signed there.
+    /// The durable bound. Votes up to this view may have been lost, so nothing is signed there.
     bound: u64,
     /// The provisional bound after an unproven start. It is lifted if the others cannot leave a view without this
     /// node.
@@ -74,7 +74,7 @@ pub(super) struct Guard {
     /// At most one answer per peer.
     answers: BTreeMap<ValidatorId, PeerAnswer>,
     ask_at_ms: u64,
-    /// At most one entry per peer.
+    /// The latest signed messages of each peer. At most one entry per peer.
     seen: BTreeMap<ValidatorId, Seen>,
 }
 
@@ -262,8 +262,9 @@ impl Replica {
         Some(Phase::Patient { since_ms: self.now.monotonic_ms })
     }
 
-    /// Ends the phase when a quorum of voting peers has reported its marks. To sign in a view, this node held a
-    /// certificate of the previous view, and at least one of these peers is an honest signer of it.
+    /// Ends the phase when a quorum of voting peers has reported its marks. The highest mark plus one bounds the lost
+    /// votes: this node can only have signed in a view if it held a certificate of the previous view, and at least one
+    /// honest signer of that certificate is among these peers.
     fn end_of_forgetting(&mut self) -> Option<Phase> {
         let answers = self.guard.answers.iter();
         let counted = answers.filter(|(_, heard)| heard.standing == AnswerStanding::Voting);
@@ -412,14 +413,15 @@ impl Replica {
         if let Some(vote) = answer.seen_vote {
             self.check_own_vote(&vote);
         }
-        // An answer to any other request may be older than the lost votes.
+        // Only answers to the current request count: any other answer may predate the lost votes.
         if !is_asked || self.guard.question.is_none() {
             return Err(Ignored::Unasked);
         }
         if let Some(proof) = answer.proof.clone() {
             let _ignored = self.on_certificate(proof);
         }
-        // Finalized views need no proof: at the first start after a rollback there is no certificate.
+        // The floor can stand in for the certificate, because no certificate exists at the first start after a
+        // rollback.
         let certified = answer.proof.as_ref().map_or(0, Certificate::view);
         let proven = certified.max(self.safety.floor()).saturating_add(2);
         if answer.mark > proven {
@@ -450,7 +452,7 @@ impl Replica {
     fn patience_ends_ms(&self) -> Option<u64> {
         match self.guard.phase {
             Phase::Patient { since_ms } if self.view <= self.guard.quiet => {
-                // In a new network, the other nodes may be waiting for this one.
+                // Wait only briefly in a new network, where the other nodes may be waiting for this one.
                 let is_new = self.is_network_new();
                 let patience_ms = if is_new { 2 * self.timers.delta_ms() } else { PATIENCE_MS };
                 Some(since_ms.max(self.timers.entered_ms()).saturating_add(patience_ms))

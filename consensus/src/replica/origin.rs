@@ -38,7 +38,8 @@ impl Replica {
     pub(super) fn take_proof(&mut self, certificate: Certificate) {
         let Some(Candidate { height, .. }) = certificate.certified().candidate() else { return };
         if self.committee.origin().is_some_and(|origin| height <= origin.height) {
-            // Signed under an earlier network id: it proves these blocks but contains no votes of this network.
+            // Signed under an earlier network id: it proves the run's blocks, but its votes do not count under the
+            // current id.
             self.former.insert(height, certificate);
             return;
         }

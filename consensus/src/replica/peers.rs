@@ -15,10 +15,10 @@ use crate::message::{Heartbeat, Message, Wanted};
 const HEARTBEAT_MS: u64 = 1_000;
 /// A peer that sends nothing for this long counts as unreachable, in milliseconds.
 const SILENCE_MS: u64 = 5_000;
-/// How long a peer may keep asking for its vote bound before it counts as stuck, in milliseconds. Leaves enough time
-/// for several nodes to start together on a busy machine.
+/// How long a peer may keep asking for its vote bound (the view up to which it must not vote) before it counts as
+/// stuck, in milliseconds. Leaves enough time for several nodes to start together on a busy machine.
 const DOUBT_MS: u64 = 15_000;
-/// After this many milliseconds without a request, a peer is assumed to know its vote bound.
+/// A peer that has not asked for its vote bound for this many milliseconds is assumed to know it.
 const ASKED_MS: u64 = 3_000;
 /// A peer this many views behind gets help even while the network is busy.
 const FAR_BEHIND: u64 = 8;
@@ -100,7 +100,8 @@ impl Replica {
         }
     }
 
-    /// How long a peer counts as not voting after a request. It repeats the request only every 2 delta.
+    /// How long a peer counts as not voting after a request. Must exceed 2 delta, the interval at which the peer
+    /// repeats its request.
     fn asked_ms(&self) -> u64 {
         ASKED_MS.max(self.timing.delta_max_ms.saturating_mul(3))
     }

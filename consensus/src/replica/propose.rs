@@ -150,8 +150,8 @@ impl Replica {
         }
         let bridge = cover(&self.views.nullifications(), parent.view, view).map_err(|_| Ignored::Stale)?;
         let mut nullifications: Vec<Certificate> = bridge.into_iter().cloned().collect();
-        // Nullifications that do not fit into the proposal are sent ahead of it. In an idle network, every restored
-        // node adds one.
+        // Nullifications that do not fit into the proposal are sent ahead of it. There can be many: in an idle network,
+        // every restored node adds one.
         let ahead = nullifications.split_off(nullifications.len().min(NULLIFICATIONS_PER_PROPOSAL));
         for certificate in ahead {
             self.send(Recipients::Others, Message::Certificate(certificate));

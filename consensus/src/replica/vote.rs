@@ -70,7 +70,7 @@ impl Replica {
         if is_wrong {
             return Verdict::Refuse;
         }
-        // SPEC 3.5 V2: the upper bound prevents one fast clock from freezing the chain.
+        // SPEC 3.5 V2: the upper bound on a block's time prevents a leader with a fast clock from freezing the chain.
         let latest =
             self.now.wall_ms.saturating_add(self.timing.drift_ms).max(parent.time_ms.saturating_add(1));
         if header.time_ms > latest {

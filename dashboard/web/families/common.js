@@ -21,7 +21,7 @@ export const byName = namespace => name => [namespace + toHex(sha512(name)).slic
 export const shortHash = (text, digits) => toHex(sha256(text)).slice(0, digits);
 
 /**
- * The address of a key in four parts, of which the last keeps all further dots.
+ * The address of a dotted key. The key is split into four parts at its first three dots, and each part is hashed.
  * @type {(prefix: string, key: string) => string}
  */
 export function dottedAddress(prefix, key) {

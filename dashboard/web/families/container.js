@@ -1,4 +1,5 @@
-// The family container. Rows are shown as they are stored, because only their definition knows the types.
+// The family container. Rows are shown as they are stored, because the column types are only in the container's
+// definition.
 
 import { decodeCbor } from '../codec/cbor.js';
 import { notation } from '../codec/guess.js';

@@ -11,7 +11,10 @@ import { sentence, shortHash } from './common.js';
 const namespace = 'c2939e';
 const SCOPE = 'did:notary:30563010:000000000';
 const COIN = '_DEC_EMISSION_KEY_';
-/** The tags of the records that field 5, the legacy client's view, shows only rounded or not at all. */
+/**
+ * The tags of the records that are decoded from protobuf field 6. Field 5, the legacy client's view, shows these
+ * records only rounded or not at all.
+ */
 const [ACCOUNT, HOLD, TOKEN, HOLDING, ITEM] = [3, 6, 7, 8, 9];
 
 /** @type {(group: string, name: string) => string} */

@@ -6,7 +6,7 @@ import { families as words } from '../words/en.js';
 import { dottedAddress, sentence } from './common.js';
 
 export const SETTINGS = '000000';
-/** The settings about voting begin with this. */
+/** The key prefix of the settings about voting. */
 export const VOTE = 'sawtooth.settings.vote.';
 const [PROPOSE, ACCEPT] = [1, 1];
 

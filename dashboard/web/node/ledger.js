@@ -15,7 +15,7 @@ export const blockAt = async ({ get }, height) =>
   (await get('dag', { limit: 1, start: height === undefined ? null : position(height) })).data[0];
 
 /**
- * The block with an id or a height, or the newest one at a time; by default the head.
+ * Finds a block by id or height, or the newest block as of a date and time. Defaults to the head.
  * @type {(visit: Visit, wanted?: string) => Promise<Rest.Vertex>}
  */
 export async function findBlock(visit, wanted = '') {
@@ -43,7 +43,7 @@ async function searchByTime(visit, time, high) {
 }
 
 /**
- * Asks for a list, where a missing value is not an error.
+ * The value at an address. Uses the list route, because that does not treat a missing value as an error.
  * @type {(visit: Visit, address: string, head?: string) => Promise<StateValue>}
  */
 export const valueAt = async ({ get }, address, head) => ({

@@ -2,7 +2,7 @@
 
 import { get, urlOf } from './rest.js';
 
-/** The node sends its status at least every 5 s. */
+/** A stream that is silent for this long counts as dead. The node sends its status at least every 5 s. */
 const SILENCE_MS = 12_000;
 const LONGEST_RETRY_SECONDS = 30;
 
@@ -16,7 +16,7 @@ let [failures, timer, clockOffset] = [0, 0, 0];
 /** @type {number | undefined} */
 let heardAt;
 
-/** Ages are by the node's clock, since the browser's may be wrong. */
+/** The time on the node's clock. Ages are computed from it, since the browser's clock may be wrong. */
 export const nodeTime = () => Date.now() + clockOffset;
 
 /**
@@ -73,7 +73,8 @@ export function connect() {
 async function retryLater() {
   disconnect();
   const { signal } = connection;
-  // A healthy node refuses the stream if it has too many, and a proxy may hold it back.
+  // Check whether the node is reachable. The stream can fail even if it is: the node may have too many streams, or a
+  // proxy may buffer the events.
   const status = await get(signal, 'status').catch(() => undefined);
   if (signal.aborted) return;
   if (status) publish('status', status.data);

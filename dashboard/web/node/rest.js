@@ -22,7 +22,7 @@ export function queryString(query = {}) {
 }
 
 /**
- * Relative to the page, so that it works behind any proxy path.
+ * The URL of a route. It is resolved relative to the page, so that it works behind any proxy path.
  * @type {(path: string, query?: Query) => string}
  */
 export const urlOf = (path, query) => new URL(`../${path}${queryString(query)}`, location.href).href;

@@ -1,4 +1,4 @@
-// The bar that checks the item of a page, and shows the verdict.
+// The bar that verifies the proof of the item on a page, and shows the verdict.
 
 import { attempt } from '../codec/guess.js';
 import { describePayload } from '../families/all.js';
@@ -11,7 +11,7 @@ import { verify } from '../proof/verify.js';
 import { checks as words, labels, reasons } from '../words/en.js';
 import { number } from '../words/format.js';
 
-/** Behind a proxy, the nodes of several networks may share one origin. */
+/** The storage key includes the path, because behind a proxy the nodes of several networks may share one origin. */
 export const TRUST_KEY = `trust ${location.pathname}`;
 
 /** @type {() => Trust | undefined} */

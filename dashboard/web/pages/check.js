@@ -1,4 +1,4 @@
-// The Check page, for the trusted network and for proofs in files.
+// The Check page, where the user sets the trusted network and verifies proofs from files.
 
 import { attempt } from '../codec/guess.js';
 import { el, replace } from '../parts/dom.js';
@@ -20,7 +20,7 @@ export function check(visit) {
   const change = (/** @type {any} */ { target }) => {
     const [file] = target.files;
     if (!file) return;
-    // Otherwise the same file could not be chosen again.
+    // Clear the input, or the same file could not be chosen again.
     target.value = '';
     replace(
       result,

@@ -103,7 +103,7 @@ function rowTools(visit, { key }) {
 function rowList(visit, { columns }, { data, paging }, block) {
   const pages = pager(visit, paging.next_position, { at: block.block_num });
   if (!data.length) return [note(words.noRows), el('div.footer', {}, pages)];
-  // Downloads have only the columns, so the addresses are kept beside the rows.
+  // The addresses are kept outside the row objects, so that downloads contain only the container's columns.
   const addresses = new Map(
     data.map(row => [Object.fromEntries(columns.map((it, at) => [it.name, row.values[at]])), row.address]),
   );

@@ -1,4 +1,4 @@
-// The Search page: tries every meaning of a text. If just one item matches, it goes there.
+// The Search page: tries every interpretation of the search text, and redirects if just one item matches.
 
 import { addressesOf, describeState, stateOf } from '../families/all.js';
 import { containerAddress } from '../families/container.js';
@@ -77,7 +77,7 @@ async function byId({ get }, hex) {
 
 /** @type {Finder} */
 async function byAddress({ get }, hex) {
-  // An address without a value has a page, too: with its history and the proof of absence.
+  // Even an address without a value has a page, which shows its history and the proof of absence.
   if (hex.length === 70) return [{ kind: labels.address, label: hex, to: href('value', hex) }];
   if (!/^(..){3,34}$/.test(hex) || !(await get('state', { address: hex, limit: 1 })).data.length) return [];
   return [{ kind: labels.state, label: hex, to: href('state', hex) }];

@@ -31,7 +31,8 @@ async function content(visit) {
   return [
     checkBar(visit, value === null ? checks.absence : checks.value, {
       path: `state/${address}?proof=true&head=${block.id}`,
-      // A receipt also has values, but a later transaction of its block may have overwritten them.
+      // Expecting no transaction id rules out the proof of a receipt. A receipt also has values, but a later
+      // transaction of its block may have overwritten them.
       shown: [block.block_num, block.time_ms, JSON.stringify([stored]), undefined],
       proven: ({ header, values, transactionId }) => [
         header.height,

@@ -31,7 +31,8 @@ export function el(selector, attributes = {}, ...content) {
 export const replace = (parent, ...content) => parent.replaceChildren(...collect(content, []));
 
 /**
- * Like `replace`, but writes only what has changed, so that focus and selection stay. So do the old listeners.
+ * Like `replace`, but writes only what has changed, so that focus and selection are preserved. Reused elements also
+ * keep their old event listeners.
  * @type {typeof replace}
  */
 export function patch(parent, ...content) {

@@ -1,4 +1,4 @@
-// The first lines of the Network page: whether the network can decide, whether this node is well, and what to do.
+// The first lines of the Network page: whether the network can decide, whether this node is healthy, and what to do.
 
 import { groupQuorum } from '../proof/committee.js';
 import { network as words } from '../words/en.js';
@@ -7,7 +7,7 @@ import { el } from './dom.js';
 import { badge, text, visible } from './inline.js';
 import { notice } from './layout.js';
 
-// Both as in `dgt doctor`.
+// The same tolerances as in `dgt doctor`.
 export const CLOCK_TOLERANCE_MS = 500;
 export const LAG_TOLERANCE_BLOCKS = 100;
 /** @type {Record<string, Tone>} */
@@ -64,7 +64,7 @@ function outlook({ following, may_fail }) {
 /** @type {(node: NodeStatus, validators: Validator[]) => string} */
 function arithmetic(node, validators) {
   const total = fill(words.heard, node.heard, node.validators, node.quorum);
-  // Clusters need explaining only if they allow fewer failures than the total does.
+  // Mention clusters only if the per-cluster quorums tolerate fewer failures than the overall count does.
   if ((node.may_fail ?? -1) >= node.heard - node.quorum) return total;
   const down = new Set(node.links.filter(link => !link.is_up).map(link => link.validator));
   const [weakest] = [...new Set(validators.map(it => it.cluster))]

@@ -42,7 +42,7 @@ export const strip = (...figures) =>
   );
 
 /**
- * Shows grey rows, and then the content or the error in their place.
+ * Shows grey placeholder rows, then replaces them with the content or the error.
  * @type {(visit: Visit, load: (visit: Visit) => Promise<Content>) => HTMLElement}
  */
 export function loading(visit, load) {
@@ -58,7 +58,7 @@ export function loading(visit, load) {
 }
 
 /**
- * Content that keeps loading until another page has taken the place of this one.
+ * Navigates to another page. The promise never resolves, so this page keeps loading until it is replaced.
  * @type {(href: string) => Promise<Content>}
  */
 export const redirect = href => new Promise(() => location.replace(href));
@@ -83,7 +83,7 @@ export function form(selector, input, go, label = undefined) {
     event.preventDefault();
     const before = location.href;
     location.hash = go(field.value.trim());
-    // The same question may have a new answer.
+    // Reload the page even if the URL is unchanged, because the same query may have a new result.
     if (location.href === before) dispatchEvent(new Event('hashchange'));
   };
   return el(selector, { submit }, label ? [el('label', {}, label, field), el('button', {}, words.go)] : field);

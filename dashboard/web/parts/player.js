@@ -1,4 +1,4 @@
-// Plays a view in slow motion, and then the newest one. While there is no newer one, nothing runs.
+// Plays a view in slow motion, then moves on to the newest view. The player is idle while there is no newer view.
 
 import { rings as words } from '../words/en.js';
 import { duration, fill } from '../words/format.js';
@@ -8,7 +8,7 @@ import { note } from './layout.js';
 import { dot, hasHappened, rings } from './rings.js';
 import { momentsOf, stepsOf } from './story.js';
 
-/** The choices of how long a view is played. */
+/** The selectable durations for playing one view. */
 const PLAY_MS = [3000, 10_000, 1000];
 const ANNOUNCE_EVERY_MS = 10_000;
 
@@ -113,7 +113,7 @@ export class Player {
     this.#timer = 0;
     if (!this.shown || now === undefined) return this.offer(this.#newest);
     this.#draw(this.shown, now);
-    // The last picture stays longer, so that it can be read.
+    // The last frame stays longer, so that it can be read.
     this.#timer = setTimeout(() => this.#advance(), this.#playMs / (this.#moments.length ? 12 : 3));
   }
 

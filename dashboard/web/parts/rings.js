@@ -6,9 +6,9 @@ import { number } from '../words/format.js';
 import { el } from './dom.js';
 
 const [INNER, OUTER] = [82, 150];
-/** The length of ring that a validator needs to have its name shown. */
+/** The minimum arc length per validator at which names are shown. */
 const LABEL_ROOM = 50;
-/** The gap between two clusters, as a part of the ring. */
+/** The gap between two clusters, as a fraction of the ring. */
 const GAP = 0.02;
 
 /** @type {(ms: number | null, now: number) => boolean} */
@@ -22,7 +22,7 @@ const point = (radius, turn) =>
   [Math.sin, Math.cos].map((axis, at) => ((at ? -radius : radius) * axis(2 * Math.PI * turn)).toFixed(1));
 
 /**
- * A validator: the left half is its NOTARIZE, the right half its FINALIZE, and a cross its NULLIFY.
+ * Draws a validator as a dot: the left half is its NOTARIZE, the right half its FINALIZE, and a cross its NULLIFY.
  * @type {(votes: boolean[], r: number) => Content}
  */
 export function dot([notarize, finalize, nullify], r) {

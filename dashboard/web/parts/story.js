@@ -1,4 +1,4 @@
-// Tells the course of a view as steps, and divides it into the moments of the slow motion.
+// Describes a view as a sequence of steps, and selects the moments that the slow-motion player shows.
 
 import { rings as words } from '../words/en.js';
 import { fill } from '../words/format.js';

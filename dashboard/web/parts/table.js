@@ -45,7 +45,7 @@ export function list(rows, columns, pager = null) {
 }
 
 /**
- * A list that shows all of its columns on a phone, one below the other.
+ * Like `list`, but on a phone it shows all columns, stacked vertically.
  * @type {typeof list}
  */
 export const records = (rows, columns, pager) => el('div.records', {}, list(rows, columns, pager));

@@ -10,7 +10,7 @@ import { table } from './table.js';
 
 /** @type {(node: NodeStatus, validators: Validator[], views: Rest.View[]) => Content} */
 export function validatorTable(node, validators, views) {
-  // Votes of the newest view may still be on their way.
+  // Skip the newest view, whose votes may still be on their way.
   const ended = views.slice(1).filter(view => view.outcome !== 'OPEN' && view.epoch === node.epoch);
   const rows = validators.map(it => ({ ...it, peer: node.links.find(link => link.validator === it.validator) }));
   return [

@@ -6,7 +6,7 @@ import { isSigned } from './ed25519.js';
 import { ensure } from './ensure.js';
 
 const FINALIZE = 2;
-/** The page's policy forbids workers, so a check yields to the browser after this many signatures. */
+/** The page's content security policy forbids workers, so a check yields to the browser after this many signatures. */
 const SLICE = 16;
 
 /**
@@ -41,7 +41,7 @@ function readVotes(reader) {
   let previous = -1;
   const sections = reader.list(reader.number(2), () => {
     const [cluster, bitmap] = [reader.number(2), reader.u64()];
-    // The order keeps a signer from counting twice.
+    // Requiring ascending order prevents a signer from being counted twice.
     ensure(cluster > previous && bitmap, 'encoding');
     previous = cluster;
     const nodes = [...Array(64).keys()].filter(node => (bitmap >> BigInt(node)) & 1n);

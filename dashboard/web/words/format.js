@@ -20,7 +20,7 @@ const DURATIONS = UNITS.map(([size, unit]) => ({
 export const number = value => NUMBER.format(typeof value === 'string' ? BigInt(value) : value);
 
 /**
- * Intl formats decimal text exactly, whereas a number would be rounded.
+ * Takes the amount as decimal text, which Intl formats exactly. A number would be rounded.
  * @type {(text: string) => string}
  */
 export const amount = text => AMOUNT.format(/** @type {any} */ (text));
@@ -54,7 +54,7 @@ export const fill = (template, ...values) =>
   template.replace(/{(\d)}/g, (_, at) => (typeof values[at] === 'string' ? `${values[at]}` : number(values[at])));
 
 /**
- * Reads a height, which may have separators of thousands.
+ * Reads a height, which may have thousands separators.
  * @type {(text: string) => bigint | undefined}
  */
 export const parseHeight = text =>
@@ -66,6 +66,6 @@ export const parseHeight = text =>
  */
 export function parseTime(text) {
   const [, day, time = '23:59:59.999'] = /^(\d{4}-\d\d-\d\d)(?:[ T](.+))?$/.exec(text) ?? [];
-  // Date.parse would take 30 February for a day in March.
+  // Check that the day exists, because Date.parse would read 30 February as a day in March.
   return new Date(day).toJSON()?.startsWith(day) ? Date.parse(`${day}T${time.replace(' UTC', 'Z')}`) : NaN;
 }

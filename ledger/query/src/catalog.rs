@@ -1,4 +1,4 @@
-//! Reads the file's own tables, which `catalog.sql` describes.
+//! Reads the SQL file's internal tables, which `catalog.sql` describes.
 
 use ledger_types::{Address, BlockId};
 use rusqlite::types::FromSqlError;

@@ -8,7 +8,7 @@ use txfamilies::container::{Column, Identifier, TableSchema};
 use crate::lexer::split;
 use crate::sqlite::message;
 
-/// SQLite accepts these, but a container would not enforce them.
+/// SQLite accepts these keywords, but a container would not enforce them.
 const UNSUPPORTED: [&str; 8] =
     ["AS", "AUTOINCREMENT", "CHECK", "COLLATE", "DEFAULT", "ON", "REFERENCES", "UNIQUE"];
 
@@ -20,7 +20,7 @@ pub fn parse_columns(text: &str) -> Result<TableSchema, String> {
     }
 }
 
-/// Parses columns for an existing container.
+/// Parses the columns to add to an existing container.
 pub fn parse_new_columns(text: &str) -> Result<Vec<Column>, String> {
     match parse(text)? {
         (columns, key) if key.is_empty() => Ok(columns),

@@ -15,9 +15,9 @@ use super::table::{RowTable, delete_some};
 use super::update::{BYTES_PER_ROW, FileUpdate, weight};
 use crate::catalog::CatalogEntry;
 
-/// How many rows are read from the state at once. The largest rows then take 16 MiB.
+/// How many rows are read from the state at once. At the maximum row size, they take 16 MiB.
 const ROWS_IN_MEMORY: usize = 256;
-/// How often expired rows are deleted, in block time. Queries do not see them meanwhile.
+/// How often expired rows are deleted, in block time. Queries do not see expired rows even before they are deleted.
 const EXPIRY_INTERVAL_MS: u64 = 60_000;
 
 impl FileUpdate<'_> {
@@ -69,7 +69,8 @@ impl FileUpdate<'_> {
         table.map_or(Ok(false), |table| self.discard(&table).map(|()| true))
     }
 
-    /// The newest table goes first, so that a new container does not wait for the copy of a large one.
+    /// Copies a portion of rows from the state. The newest table goes first, so that a new container does not wait for
+    /// the copy of a large one.
     fn copy_rows(&self) -> Result<bool, FileError> {
         let entry = CatalogEntry::first(self.db, "copy_from NOT NULL ORDER BY _tables.number DESC", [])?;
         let Some(table) = entry.as_ref().and_then(|entry| RowTable::of(self.db, entry)) else {
