@@ -105,7 +105,7 @@ impl<'a> BlockBuilder<'a> {
         })
     }
 
-    /// Stops accepting batches once the block has this many transactions.
+    /// Stops accepting batches once this many transactions are decided, including those of rejected batches.
     pub(super) fn with_at_most(mut self, transactions: usize) -> Self {
         self.limits.transactions = transactions;
         self
@@ -196,7 +196,7 @@ impl<'a> BlockBuilder<'a> {
 
     pub(super) fn push(&mut self, batch: Arc<Batch>, outcome: BatchVerdict) {
         match outcome {
-            Err(rejection) => self.push_rejection(*rejection),
+            Err(rejection) => self.push_entry(Entry::Rejection(*rejection), batch.transactions.len()),
             Ok(effects) => {
                 self.receipts.append(effects.receipts);
                 self.effects.add(&batch, effects.changes);

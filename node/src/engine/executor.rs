@@ -12,14 +12,13 @@ use ledger::{Ledger, LedgerError, Pool, roots};
 use ledger_types::{Block, BlockHeader, BlockId, ValidatorId};
 
 use super::backlog::Backlog;
+use super::block_sizer::BlockSizer;
 use super::event::EngineEvent;
 use super::refs;
 use crate::batches::Collector;
 use crate::clock::Clock;
 use crate::fault::Fault;
 
-/// Maximum number of transactions per block, chosen so that execution fits well within a view.
-const TRANSACTIONS_PER_BLOCK: usize = 2_000;
 /// Maximum number of pending batches considered for a block.
 const CANDIDATES_PER_BLOCK: usize = 4_000;
 
@@ -50,10 +49,11 @@ pub(super) struct ExecutionThread {
     pub(super) collector: Collector,
     pub(super) fault: Arc<Fault>,
     pub(super) backlog: Arc<Backlog>,
+    pub(super) sizer: BlockSizer,
 }
 
 impl ExecutionThread {
-    pub(super) fn run(self, tasks: &Receiver<Task>) {
+    pub(super) fn run(mut self, tasks: &Receiver<Task>) {
         while let Some(queued) = take_all(tasks) {
             // A newer build request supersedes an older one.
             let newest = queued.iter().rposition(|task| matches!(task, Task::Build { .. }));
@@ -70,7 +70,7 @@ impl ExecutionThread {
         }
     }
 
-    fn execute(&self, task: Task) -> Result<(), LedgerError> {
+    fn execute(&mut self, task: Task) -> Result<(), LedgerError> {
         match task {
             Task::Build { view, parent, time_ms, allow_empty } => {
                 let answer = self.build(view, parent, time_ms, allow_empty)?;
@@ -83,7 +83,7 @@ impl ExecutionThread {
     }
 
     fn build(
-        &self,
+        &mut self,
         view: u64,
         parent: BlockId,
         time_ms: u64,
@@ -99,7 +99,7 @@ impl ExecutionThread {
         };
         let begun = Instant::now();
         let candidates = self.pool.candidates(CANDIDATES_PER_BLOCK);
-        let built = self.ledger.build(&parent, &slot, &candidates, TRANSACTIONS_PER_BLOCK);
+        let built = self.ledger.build(&parent, &slot, &candidates, self.sizer.transactions());
         if let Err(LedgerError::UnknownParent { .. }) = built {
             // The other validators abandoned this view while the task was queued, and the core dropped the parent.
             return Ok(Input::NothingToPropose { view });
@@ -124,7 +124,7 @@ impl ExecutionThread {
         })
     }
 
-    fn check(&self, header: &BlockHeader, refs: Bytes, entries: Bytes) -> Result<(), LedgerError> {
+    fn check(&mut self, header: &BlockHeader, refs: Bytes, entries: Bytes) -> Result<(), LedgerError> {
         let block = header.id();
         let begun = Instant::now();
         let entries = match self.assemble(header, refs, entries)? {
@@ -207,8 +207,9 @@ impl ExecutionThread {
     }
 
     /// Measures how long a block's execution took, and how long its batches had waited before.
-    fn measure(&self, stage: Stage, begun: Instant, block: &Block) {
+    fn measure(&mut self, stage: Stage, begun: Instant, block: &Block) {
         let took = begun.elapsed();
+        self.sizer.record(block, took);
         self.pipeline.stage(stage, took);
         for waited_ms in self.pool.waited_ms(block, self.clock.now().monotonic_ms) {
             self.pipeline.stage(Stage::Pool, Duration::from_millis(waited_ms).saturating_sub(took));

@@ -8,6 +8,7 @@
 mod answers;
 mod attendance;
 mod backlog;
+mod block_sizer;
 mod committer;
 mod driver;
 mod event;
@@ -43,6 +44,7 @@ use crate::home::Home;
 use crate::network::Links;
 use crate::thread;
 use crate::votes::LedgerVotes;
+use block_sizer::BlockSizer;
 use event::EngineEvent;
 pub(crate) use handle::EngineHandle;
 use handle::{Going, Shown};
@@ -160,6 +162,7 @@ impl Engine {
             collector,
             fault: fault.clone(),
             backlog: backlog.clone(),
+            sizer: BlockSizer::new(BlockSizer::BUDGET),
         };
         let going = Going::default();
         let committer = committer::Committer {

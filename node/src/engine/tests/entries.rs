@@ -18,7 +18,7 @@ enum Checked {
 }
 
 /// Proposes a block with these batches.
-fn propose(bench: &Bench, batches: &[Verified<Batch>]) -> (BlockHeader, Bytes) {
+pub(super) fn propose(bench: &Bench, batches: &[Verified<Batch>]) -> (BlockHeader, Bytes) {
     bench.admit(batches);
     let head = bench.ledger.head();
     let task =

@@ -21,6 +21,7 @@ use ledger_types::topology::Cluster;
 use ledger_types::{Batch, BlockId, Topology, Verified};
 use parking_lot::Mutex;
 
+use super::block_sizer::BlockSizer;
 use super::event::EngineEvent;
 use super::executor::{ExecutionThread, Task};
 use super::handle::{EngineHandle, Shown, below_quorum};
@@ -59,8 +60,12 @@ impl Bench {
 
     /// Executes a task and returns what the driver would receive.
     fn execute(&self, task: Task) -> Vec<EngineEvent> {
+        self.execute_all(BlockSizer::new(BlockSizer::BUDGET), [task])
+    }
+
+    fn execute_all(&self, sizer: BlockSizer, all: impl IntoIterator<Item = Task>) -> Vec<EngineEvent> {
         let (tasks, queue) = channel();
-        tasks.send(task).unwrap();
+        all.into_iter().for_each(|task| tasks.send(task).unwrap());
         drop(tasks);
         let sender = self.sender.clone();
         let pool_changed = move || _ = sender.send(EngineEvent::PoolChanged);
@@ -75,6 +80,7 @@ impl Bench {
             collector: Collector::new(self.admission.clone(), pool_changed),
             fault: Arc::new(Fault::none()),
             backlog: Arc::default(),
+            sizer,
         };
         executor.run(&queue);
         self.events.try_iter().collect()

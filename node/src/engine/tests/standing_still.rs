@@ -1,11 +1,16 @@
 //! Situations that must not leave a node unable to vote and waiting for its operator.
 
+use std::time::Duration;
+
+use bytes::Bytes;
 use consensus::guard::{Host, Standing};
 use consensus::store::{Operator, begin};
 use consensus::{Input, RecordKey};
 use ledger_types::BlockId;
 
-use super::{Bench, EngineEvent, Task};
+use super::entries::propose;
+use super::{Bench, BlockSizer, EngineEvent, Task};
+use crate::testing::{batch, rejected_batch};
 use crate::votes::LedgerVotes;
 
 /// While the build task was queued, the other validators gave up the view and finalized a sibling of the block that the
@@ -17,6 +22,23 @@ fn a_request_to_build_on_an_abandoned_block_proposes_nothing() {
     let heard = bench.execute(build);
     let [EngineEvent::Input(input)] = heard.as_slice() else { panic!("{} answers", heard.len()) };
     assert!(matches!(**input, Input::NothingToPropose { view: 3 }), "{input:?}");
+}
+
+#[test]
+fn after_a_slow_block_the_next_leader_proposes_a_smaller_one() {
+    let batches = [rejected_batch(1), batch(1), batch(2)];
+    let (header, refs) = propose(&Bench::new(4), &batches);
+    for (budget, entries) in [(Duration::MAX, 3), (Duration::ZERO, 1)] {
+        let bench = Bench::new(4);
+        bench.admit(&batches);
+        let check = Task::Check { header: header.clone(), refs: refs.clone(), entries: Bytes::new() };
+        let build =
+            Task::Build { view: 2, parent: header.parent, time_ms: header.time_ms, allow_empty: false };
+        let heard = bench.execute_all(BlockSizer::new(budget), [check, build]);
+        let Some(EngineEvent::Input(input)) = heard.last() else { panic!("no answer") };
+        let Input::ProposalBuilt { header: built, .. } = &**input else { panic!("{input:?}") };
+        assert_eq!(built.entry_count, entries, "with a budget of {budget:?}");
+    }
 }
 
 #[test]

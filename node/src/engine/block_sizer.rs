@@ -1,0 +1,67 @@
+//! Adapts the size of this node's proposals to the time that blocks take to execute.
+//!
+//! The timers of a view have an upper limit. If a full block takes longer than that, as on overloaded machines, every
+//! view times out, and the next leader would propose the same batches again.
+
+use std::time::Duration;
+
+use ledger_types::{Block, Entry};
+
+const MAX_TRANSACTIONS: usize = 2_000;
+
+pub(super) struct BlockSizer {
+    budget: Duration,
+    transactions: usize,
+}
+
+impl BlockSizer {
+    /// How long executing a block should take at most. This fits into a view with the shortest default timers.
+    pub(super) const BUDGET: Duration = Duration::from_millis(500);
+
+    pub(super) fn new(budget: Duration) -> Self {
+        Self { budget, transactions: MAX_TRANSACTIONS }
+    }
+
+    /// The number of transactions at which the next proposal is full. It is at least 1, so a batch always fits.
+    pub(super) fn transactions(&self) -> usize {
+        self.transactions
+    }
+
+    /// Records how long this node took to build or check a block.
+    pub(super) fn record(&mut self, block: &Block, took: Duration) {
+        let size = |entry: &Entry| match entry {
+            Entry::Batch(batch) => batch.transactions.len(),
+            Entry::Rejection(_) => 1,
+        };
+        self.adapt(block.entries.iter().map(size).sum(), took);
+    }
+
+    fn adapt(&mut self, executed: usize, took: Duration) {
+        let affordable = (executed as f64 * self.budget.div_duration_f64(took)) as usize;
+        let affordable = affordable.clamp(1, MAX_TRANSACTIONS);
+        // Fixed costs dominate a small block, so one that kept to the budget never lowers the limit.
+        self.transactions = if took > self.budget { affordable } else { affordable.max(self.transactions) };
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_limit_falls_after_a_slow_block_and_rises_after_a_fast_one() {
+        let mut sizer = BlockSizer::new(Duration::from_millis(500));
+        for (executed, took_ms, limit) in [
+            (1, 400, 2_000),
+            (0, 0, 2_000),
+            (2_000, 8_000, 125),
+            (200, 250, 400),
+            (1, 5, 400),
+            (1, 60_000, 1),
+            (100, 0, 2_000),
+        ] {
+            sizer.adapt(executed, Duration::from_millis(took_ms));
+            assert_eq!(sizer.transactions(), limit, "after {executed} transactions in {took_ms} ms");
+        }
+    }
+}
