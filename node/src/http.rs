@@ -34,13 +34,13 @@ pub(crate) fn tls() -> TlsConfigBuilder {
 /// Removes the user and password from a URL, for use in messages. This works on the text without parsing it, because a
 /// malformed URL may contain a password, too.
 pub(crate) fn without_password(url: &str) -> String {
-    let Some((scheme, rest)) = url.split_once("://") else { return url.to_owned() };
+    let (scheme, rest) = url.split_at(url.find("://").map_or(0, |at| at + "://".len()));
     // If the text before the first slash is a plain `HOST` or `HOST:PORT`, any @ belongs to the path.
     let host = rest.split('/').next().unwrap_or(rest);
     let is_bare =
         !host.contains('@') && host.rsplit_once(':').is_none_or(|(_, port)| port.parse::<u16>().is_ok());
     match rest.rsplit_once('@') {
-        Some((_, rest)) if !is_bare => format!("{scheme}://{rest}"),
+        Some((_, rest)) if !is_bare => format!("{scheme}{rest}"),
         _ => url.to_owned(),
     }
 }
@@ -55,7 +55,19 @@ pub(crate) fn is_own_machine(url: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::is_own_machine;
+    use super::{is_own_machine, without_password};
+
+    #[test]
+    fn passwords_are_removed_even_from_malformed_urls() {
+        for (url, shown) in [
+            ("https://ann:secret@node:8108/status", "https://node:8108/status"),
+            ("https://ann:se/cret@node", "https://node"),
+            ("ann:secret@node:8108", "node:8108"),
+            ("http://node:8108/dec/aliases/a@b", "http://node:8108/dec/aliases/a@b"),
+        ] {
+            assert_eq!(without_password(url), shown);
+        }
+    }
 
     #[test]
     fn requests_to_this_machine_use_no_proxy() {
