@@ -166,8 +166,8 @@ impl Safety {
         self.is_remembered(view) && self.proposed.get(&view) != Some(&block)
     }
 
-    /// Whether the records of a view must be complete: it is above the floor, and above the views whose votes are
-    /// known to be lost.
+    /// Whether the records of a view must be complete: it is above the floor, and above the views whose votes may
+    /// have been lost.
     fn is_remembered(&self, view: u64) -> bool {
         view > self.floor && view > self.forgiven && !self.has_left_epoch
     }

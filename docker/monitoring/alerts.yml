@@ -17,7 +17,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} has stopped taking part in the network"
-          description: "`dgt status` shows the reason under `fault`, and docs/operating.md, Messages, what to do."
+          description: "`dgt status` shows the reason under `fault`. The section Messages in docs/operating.md says what to do."
 
       - alert: DgtNoQuorum
         expr: dgt_quorum_heard == 0

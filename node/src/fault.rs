@@ -29,7 +29,7 @@ impl Fault {
     }
 
     fn record(&self, reason: Reason) {
-        tracing::error!(reason = reason.text, "this node stops taking part");
+        tracing::error!(reason = reason.text, "this node stops adding blocks after a fault");
         self.0.send_if_modified(|first| {
             let is_first = first.is_none();
             first.get_or_insert(reason);

@@ -21,7 +21,8 @@ use crate::unused::{self, Stored};
 use crate::{clock, names};
 
 /// The suggested fix for an invalid network file.
-const OTHER_FILE: &str = "ask a member whose node runs for the file, and check it with `dgt genesis show`";
+const OTHER_FILE: &str =
+    "get the file from a member with a running node, and check it with `dgt genesis show`";
 
 pub(crate) struct Identity {
     pub(crate) genesis: Genesis,

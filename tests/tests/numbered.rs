@@ -159,7 +159,7 @@ fn a_closed_file_is_dumped_and_moved_under_load() {
     for text in
         [home.refusal(), digest, on_folder(&home, "verify").failed(1), on_folder(&home, "doctor").stdout]
     {
-        assert_says(&text, "block-01.lmdb is missing, with the heights from 0 to 1");
+        assert_says(&text, "block-01.lmdb is missing; it holds the heights from 0 to 1");
     }
 }
 

@@ -106,7 +106,7 @@ pub(super) fn read(
     };
     let mut registry = Registry::with_prefix(PREFIX);
     if let Some(following) = &node.status.following {
-        let about = "Greatest age of a final block that this replica may lack";
+        let about = "Upper bound on the age of any final block that this replica is missing";
         registry.register_with_unit(
             "behind",
             about,

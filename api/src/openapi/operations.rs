@@ -80,7 +80,7 @@ impl Parameter {
                 ("path", "address", true, schema, "The address: 70 lower-case hex characters.")
             }
             PathHeight => {
-                ("path", "height", true, text("^[0-9]+$"), "The height of the first block, from 1 on.")
+                ("path", "height", true, text("^[0-9]+$"), "The height of the run's first block, at least 1.")
             }
             PathName => {
                 let schema = text("^[A-Za-z][A-Za-z0-9_.-]{0,62}$");
@@ -106,7 +106,7 @@ impl Parameter {
                     "limit",
                     false,
                     schema,
-                    "The most items on a page. The default is 100, the maximum 1,000.",
+                    "The maximum number of items on a page. The default is 100, the maximum 1,000.",
                 )
             }
             OwnLimit(description) => {
@@ -371,7 +371,7 @@ pub(super) const OPERATIONS: &[Operation] = &[
         &[InvalidResourceId, InvalidStateAddress, BlockNotFound, StateNotFound, StateNotKept, CertificateNotFound,
             EpochInvalid, BatchNotFound]),
     get("/state/{address}/history", "getHistory", "The values that an address has had, newest first",
-        &[PathAddress, Head, Start, OwnLimit("The most revisions on a page. The default is 20, the maximum 100."), After],
+        &[PathAddress, Head, Start, OwnLimit("The maximum number of revisions on a page. The default is 20, the maximum 100."), After],
         json("RevisionList", "A revision for each block that wrote to the address, back to the value at the height \
                               `oldest_state`. The value of a deletion is null."),
         &[CountInvalid, HeadNotFound, PagingInvalid, SortInvalid, InvalidResourceId, InvalidStateAddress, BatchNotFound]),
@@ -396,8 +396,8 @@ pub(super) const OPERATIONS: &[Operation] = &[
         json("InclusionAnswer", "The proof."), &[InvalidResourceId, TransactionNotFound, CertificateNotFound, EpochInvalid]),
     get("/tx_families", "getFamilies", "The transaction families that the node executes", &[],
         json("Families", "The families."), &[]),
-    get("/views", "getViews", "The course of the newest views, as this node observed it",
-        &[OwnLimit("The most views. The default is 32; the node keeps 256, in memory.")],
+    get("/views", "getViews", "The timeline of the newest views, as this node observed it",
+        &[OwnLimit("The maximum number of views. The default is 32; the node keeps 256, in memory.")],
         json("Views", "The views, newest first. Times count from the arrival of the proposal or, without one, of the \
                        first vote. `votes` has each validator's NOTARIZE, FINALIZE and NULLIFY; null means not heard."),
         &[CountInvalid]),

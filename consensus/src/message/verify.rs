@@ -24,7 +24,7 @@ pub enum VerifyError {
     UnknownSigner(ValidatorId),
     #[error("the signature of {0} does not verify")]
     BadSignature(ValidatorId),
-    #[error("the header is of another network, epoch or committee")]
+    #[error("the header belongs to another network, epoch or committee")]
     ForeignHeader,
     #[error("{proposer} does not lead view {view}")]
     NotLeader { proposer: ValidatorId, view: u64 },

@@ -209,7 +209,7 @@ impl Replica {
             Phase::Patient { .. } if self.patience_ends_ms() <= Some(self.now.monotonic_ms) => {
                 // A new network has no vote history to lose.
                 if !self.is_network_new() {
-                    let what = "voting from an unverified vote store: nothing shows whether it is current";
+                    let what = "voting although the vote store could not be confirmed to be up to date";
                     tracing::warn!(own = %self.own, view = self.view, "{what}");
                 }
                 self.guard.quiet = 0;

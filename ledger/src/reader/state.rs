@@ -28,7 +28,11 @@ impl Reader {
             true => Ok(value),
             false => {
                 let record = format!("state node {height}/");
-                Err(StoreError::damaged(self.0.merkle.name(), record, "not the root in the block's header"))
+                Err(StoreError::damaged(
+                    self.0.merkle.name(),
+                    record,
+                    "it differs from the state root in the block's header",
+                ))
             }
         }
     }

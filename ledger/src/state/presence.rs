@@ -65,7 +65,7 @@ pub fn decode(key: &[u8], record: &[u8]) -> Result<bool, StateError> {
     match record {
         [0] => Ok(false),
         [1] => Ok(true),
-        _ => Err(damaged(key, "neither present nor absent")),
+        _ => Err(damaged(key, "invalid presence flag")),
     }
 }
 

@@ -167,7 +167,7 @@ impl TreeWalk<'_> {
 }
 
 fn foreign(key: NodeKey) -> StateError {
-    let reason = "its parent is newer, but the version before the parent has another node here";
+    let reason = "a newer parent refers to it, but the preceding version has another node here";
     StateError::DamagedNode { key, reason }
 }
 
@@ -239,7 +239,7 @@ mod tests {
         changed.extend(third.records());
         assert!(compare_with_previous(&unchanged, 2).is_ok());
         let error = compare_with_previous(&changed, 2).unwrap_err();
-        assert!(error.to_string().contains("the version before the parent has another node here"), "{error}");
+        assert!(error.to_string().contains("the preceding version has another node here"), "{error}");
     }
 
     proptest! {

@@ -41,7 +41,7 @@ pub enum StoreError {
     /// One file of a store with several numbered files is missing. `last_height` is `None` if no other file shows where
     /// it ends.
     #[error(
-        "{name} is missing, with the heights from {first_height} {}: mount its disk, or restore it from a backup{}",
+        "{name} is missing; it holds the heights from {first_height} {}: mount its disk, or restore it from a backup{}",
         last_height.map_or("on".to_owned(), |last| format!("to {last}")),
         if name.kind == FileKind::Receipts { "; `dgt start --rebuild` rebuilds it from the blocks" } else { "" }
     )]

@@ -135,7 +135,7 @@ fn print(
 ) -> Result<()> {
     let head = &summary.head;
     writeln!(out, "{}: clean", directory.display())?;
-    writeln!(out, "  pages          {}, each in use once or free", summary.pages)?;
+    writeln!(out, "  pages          {}, each either free or used once", summary.pages)?;
     writeln!(out, "  head           {} {}", head.height, head.id)?;
     writeln!(out, "  epoch          {}", summary.epoch)?;
     writeln!(out, "  batches        {}", summary.batches)?;

@@ -97,13 +97,13 @@ pub(crate) const KEYS: &[SettingKey] = &[
     }),
     SettingKey::number(
         "api.limits.bodies_bytes",
-        "All request bodies held at the same time, bytes; at least body_bytes.",
+        "The total bytes of all request bodies held at once; at least body_bytes.",
         1..=1024 * 1024 * MIB,
         |it| Field::Number(&mut it.limits.bodies_bytes),
     ),
     SettingKey::number(
         "api.limits.answers_bytes",
-        "All large responses that their clients have not read yet, bytes.",
+        "The total bytes of all large responses that their clients have not read yet.",
         1..=1024 * 1024 * MIB,
         |it| Field::Number(&mut it.limits.answers_bytes),
     ),
@@ -115,20 +115,23 @@ pub(crate) const KEYS: &[SettingKey] = &[
     ),
     SettingKey::number(
         "api.limits.batches_per_list",
-        "The most batches in one submitted list.",
+        "The maximum number of batches in one submitted list.",
         1..=100_000,
         |it| Field::Number(&mut it.limits.batches_per_list),
     ),
-    SettingKey::number("api.limits.ids", "The most ids in one query or JSON array.", 1..=100_000, |it| {
-        Field::Number(&mut it.limits.ids)
-    }),
+    SettingKey::number(
+        "api.limits.ids",
+        "The maximum number of ids in one query or JSON array.",
+        1..=100_000,
+        |it| Field::Number(&mut it.limits.ids),
+    ),
     SettingKey::number(
         "api.limits.page_default",
         "Items per page if the client sets no limit.",
         1..=100_000,
         |it| Field::Number(&mut it.limits.page_default),
     ),
-    SettingKey::number("api.limits.page_max", "The most items per page.", 1..=100_000, |it| {
+    SettingKey::number("api.limits.page_max", "The maximum number of items per page.", 1..=100_000, |it| {
         Field::Number(&mut it.limits.page_max)
     }),
     SettingKey::number(
@@ -157,7 +160,7 @@ pub(crate) const KEYS: &[SettingKey] = &[
     ),
     SettingKey::number(
         "api.limits.header_timeout_ms",
-        "How long the header of a request may take to arrive, and a new connection may stay without one.",
+        "How long a request's header may take to arrive, counted from connecting for the first request.",
         1..=HOUR_MS,
         |it| Field::Millis(&mut it.limits.header_timeout),
     ),
@@ -175,7 +178,7 @@ pub(crate) const KEYS: &[SettingKey] = &[
     ),
     SettingKey::number(
         "api.limits.stream_bytes",
-        "Messages to subscribers held at the same time, bytes; further ones wait.",
+        "The total bytes of all messages held for subscribers; further messages wait.",
         1..=1024 * 1024 * MIB,
         |it| Field::Number(&mut it.limits.stream_bytes),
     ),

@@ -122,7 +122,7 @@ impl FollowerState {
         let causes: Vec<String> =
             (lag > 0).then(|| format!("{lag} blocks are left to copy")).into_iter().chain(troubles).collect();
         let cause = match causes.is_empty() {
-            true => "its sources are behind too, or do not hear a quorum".to_owned(),
+            true => "its sources are behind too, or cannot reach a quorum of validators".to_owned(),
             false => causes.join("; "),
         };
         let (limit, behind) = (READY_WITHIN.as_secs(), behind.as_secs());

@@ -146,7 +146,7 @@ impl<I: Inbox> ConnectionManager<I> {
             match thread::detach("resolve", look_up) {
                 Ok(()) => _ = self.looking_up.insert(peer),
                 Err(error) => {
-                    tracing::warn!(peer = %self.shared.links.name(&peer), %error, "no thread to resolve a peer's host name");
+                    tracing::warn!(peer = %self.shared.links.name(&peer), %error, "cannot start a thread to resolve a host name");
                 }
             }
         }

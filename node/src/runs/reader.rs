@@ -175,7 +175,7 @@ fn check_answer(answer: RunAnswer, verifier: &RunVerifier, cursor: Cursor) -> Re
     if let Some(head) = answer.head.filter(|head| run.is_none() && head.height <= cursor.height) {
         ensure!(
             head.height == cursor.height,
-            "it is at height {}, this copy at {}",
+            "it is at height {}, behind the local height {}",
             head.height,
             cursor.height
         );

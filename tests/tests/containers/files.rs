@@ -58,7 +58,7 @@ fn a_griddb_export_is_imported_as_it_is() {
         .ok();
     user.container("import keyless keyless.json");
     user.save("public.t001_0_5.blob", "other");
-    user.refused("import keyless keyless.json", "holds another export without a key");
+    user.refused("import keyless keyless.json", "already holds rows from a different keyless export");
 }
 
 #[test]
@@ -69,7 +69,7 @@ fn nothing_is_sent_before_the_last_line_is_checked() {
     let head = node.client().head();
     user.refused(
         "import t t.csv",
-        "t.csv: line 1503: line 3 has the same key and other values\nt.csv: line 1504, n: \"abc\"",
+        "t.csv: line 1503: line 3 has the same key but different values\nt.csv: line 1504, n: \"abc\"",
     );
     user.refused("import t t.csv --rejects t.csv", "exists with other content");
     assert_eq!(node.client().head(), head);

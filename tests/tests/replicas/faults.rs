@@ -94,7 +94,9 @@ fn a_fork_with_valid_signatures_is_named_and_not_applied() {
     let twin = Start::new(&twin_home).arg("--trust-vote-store").serve();
     let fork = "another history: block 1 is";
     // The twin is first behind the replica, then at the same height, then ahead.
-    for (height, trouble) in ["it is at height 0, this copy at 1", fork, fork].into_iter().enumerate() {
+    for (height, trouble) in
+        ["it is at height 0, behind the local height 1", fork, fork].into_iter().enumerate()
+    {
         let replica = follow(&replica_home, &home, twin.client().url()).serve();
         wait_for_words(replica.client(), "/status", trouble);
         let log = replica.stop();

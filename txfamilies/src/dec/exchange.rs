@@ -101,7 +101,7 @@ fn part(transaction: &Transaction) -> Result<(Payload, AccountId), &'static str>
     let header = &transaction.header;
     check(header.family_name == "dec" && header.family_version == "1.0", "it is not of the family dec")?;
     let payload = Payload::decode(&transaction.payload).map_err(|_| "its payload is invalid")?;
-    check(payload.now, "it may be a mere approval")?;
+    check(payload.now, "it does not set `now`, so it may be only an approval")?;
     let account = payload.by.unwrap_or_else(|| AccountId::of_key(&transaction.signer));
     Ok((payload, account))
 }

@@ -107,7 +107,7 @@ export const settingMeanings = new Map([
   ['sawtooth.consensus.algorithm.name', 'The consensus algorithm'],
   ['sawtooth.consensus.algorithm.version', 'The version of the consensus algorithm'],
   ['sawtooth.identity.allowed_keys', 'The keys that can change policies and roles'],
-  ['sawtooth.publisher.max_batches_per_block', 'The most batches in a block; 0 for no limit'],
+  ['sawtooth.publisher.max_batches_per_block', 'The maximum number of batches in a block; 0 for no limit'],
   ['sawtooth.settings.vote.approval_threshold', 'How many keys must accept a change'],
   ['sawtooth.settings.vote.authorized_keys', 'The keys that can propose and vote'],
   ['sawtooth.settings.vote.proposals', 'The open proposals'],

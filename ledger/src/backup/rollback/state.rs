@@ -25,7 +25,12 @@ pub(super) fn check_root(file: &File, header: &BlockHeader) -> Result<(), crate:
     let stored = view.get(&schema::state_root(height))?;
     if root != header.state_root || stored != Some(&header.state_root.0[..]) {
         let record = format!("state root of height {height}");
-        return Err(StoreError::damaged(file.name(), record, "not the root in the block's header").into());
+        return Err(StoreError::damaged(
+            file.name(),
+            record,
+            "it differs from the state root in the block's header",
+        )
+        .into());
     }
     Ok(())
 }

@@ -65,9 +65,9 @@ impl<'a> BlockCheck<'a> {
         let transactions: usize = block.batches().map(|batch| batch.transactions.len()).sum();
         let rules = [
             (block.id() == *id, "the header does not hash to the id"),
-            (header.height == height, "the header is of another height"),
+            (header.height == height, "the header has a different height"),
             (header.parent == self.parent, "the parent is not the block below"),
-            (header.network_id == self.lineage.of_height(height), "the header is of another network"),
+            (header.network_id == self.lineage.of_height(height), "the header belongs to another network"),
             (
                 self.lineage.agreed(height).is_none_or(|agreed| agreed == *id),
                 "not the block of the agreed rollback",

@@ -17,9 +17,9 @@ impl EpochCheck {
     /// Checks the next block (SPEC 3.16 E2). `audits` covers the file that contains the block, and all later files.
     pub(super) fn check(&mut self, audits: &mut [Audit<'_>], header: &BlockHeader) -> Result<(), StoreError> {
         let rules = [
-            (header.epoch == self.epochs.len() as u64, "the header is of another epoch"),
+            (header.epoch == self.epochs.len() as u64, "the header belongs to another epoch"),
             (self.cfg_hash.is_none_or(|hash| hash == header.cfg_hash), "the header names another committee"),
-            (header.height > 0 || !header.is_boundary(), "it cannot be a boundary"),
+            (header.height > 0 || !header.is_boundary(), "block 0 must not be a boundary"),
         ];
         if let Some((_, reason)) = rules.iter().find(|(holds, _)| !holds) {
             return Err(audits[0].damaged(format!("block {}", header.height), reason));

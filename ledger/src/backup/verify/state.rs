@@ -181,7 +181,7 @@ impl<'a> StateCheck<'a> {
             true => Ok(()),
             false => {
                 let record = format!("state node {height}/");
-                Err(self.audit.damaged(record, "not the root in the block's header"))
+                Err(self.audit.damaged(record, "it differs from the state root in the block's header"))
             }
         }
     }

@@ -62,7 +62,7 @@ impl NumberedStore {
                     source: ErrorKind::InvalidData.into(),
                 });
             }
-            tracing::info!(file = closed.file.name(), "checked, and its filter stored");
+            tracing::info!(file = closed.file.name(), "checked a closed file and stored its id filter");
         }
         Ok(())
     }

@@ -78,7 +78,7 @@ impl NumberedStore {
                 return Err(StoreError::damaged(
                     store.newest().name(),
                     "meta",
-                    "the last file cannot be closed",
+                    "it is marked as closed, but no file can follow it",
                 ));
             }
             (name, first_height) = (name.next(), store.last().head()?.height.saturating_add(1));

@@ -174,7 +174,7 @@ fn a_missing_file_is_reported_with_its_heights() {
         ("txn-receipts-03", "5 to 5"),
     ] {
         let (path, aside) = (folder.path().join(format!("{stem}.lmdb")), folder.path().join("aside"));
-        let words = format!("{stem}.lmdb is missing, with the heights from {heights}");
+        let words = format!("{stem}.lmdb is missing; it holds the heights from {heights}");
         fs::rename(&path, &aside).unwrap();
         assert_refused(folder.path(), &words);
         std::os::unix::fs::symlink("unmounted", &path).unwrap();

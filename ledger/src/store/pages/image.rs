@@ -111,7 +111,9 @@ impl Used {
         // their number.
         let most = image.pages().saturating_add(image.bytes / 8);
         if last_page < META_PAGES - 1 || last_page > most {
-            return Err(image.damaged(meta_page, format!("its last page {last_page} is impossible")));
+            return Err(
+                image.damaged(meta_page, format!("its last page number, {last_page}, is out of range"))
+            );
         }
         let words =
             usize::try_from(last_page / 64 + 1).map_err(|_| image.damaged(meta_page, "too many pages"))?;

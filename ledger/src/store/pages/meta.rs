@@ -115,7 +115,7 @@ fn describe(bytes: &[u8], at: usize) -> Result<Described, &'static str> {
     let counts = [described.branch_pages, described.leaf_pages, described.overflow_pages, described.entries];
     match described.root {
         None if described.depth != 0 || counts != [0; 4] => Err("an empty tree has pages"),
-        Some(_) if described.depth == 0 => Err("a tree has no depth"),
+        Some(_) if described.depth == 0 => Err("a non-empty tree has depth 0"),
         _ => Ok(described),
     }
 }

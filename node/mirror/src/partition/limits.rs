@@ -8,7 +8,7 @@ use std::cmp::Ordering;
 use super::sections::{PartitionError, PartitionResult, PartitionSection};
 
 const DIGITS: &[u8; 36] = b"0123456789abcdefghijklmnopqrstuvwxyz";
-/// The most digits in base 36 that fit into a `u128`.
+/// The maximum number of digits in base 36 that fit into a `u128`.
 const LONGEST_LIMIT: usize = 24;
 const LIMITS: [&str; 2] = ["MinLimit", "MaxLimit"];
 

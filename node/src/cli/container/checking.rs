@@ -87,7 +87,7 @@ impl<'a> RowChecker<'a> {
             Comparison::Absent => {}
             Comparison::Equal => self.skipped.repeated += 1,
             Comparison::Differs { line } => {
-                return Ok(Some(format!("line {line} has the same key and other values").into()));
+                return Ok(Some(format!("line {line} has the same key but different values").into()));
             }
         }
         Ok(None)

@@ -96,7 +96,7 @@ impl ImportRows {
         let mut check = |table: &GridDbTable, definition: &Definition| -> Result<CheckedRows> {
             let mut checker = RowChecker::new(definition, writer.now_ms(), rejects.as_mut())?;
             if table.numbers_rows() {
-                checker.protect_existing_rows("holds another export without a key");
+                checker.protect_existing_rows("already holds rows from a different keyless export");
             }
             table.read(&path.with_file_name(""), &self.times.clone().into(), |file, row| {
                 checker.check(file, row)

@@ -7,7 +7,7 @@ use txfamilies::container::{Definition, DefinitionSlot, Identifier};
 use crate::cli::client::Connection;
 use crate::cli::item::{bytes_at, text_at};
 
-/// The most values that nodes put into a page by default.
+/// The maximum number of values that nodes put into a page by default.
 pub(super) const LARGEST_PAGE: usize = 1_000;
 
 pub(super) fn slot(node: &Connection, name: &Identifier) -> Result<Option<DefinitionSlot>> {

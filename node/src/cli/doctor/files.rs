@@ -64,7 +64,7 @@ fn votes(data: &Path, genesis: &Genesis) -> Option<Finding> {
             Some(Finding::warning("after the next start, the node will not vote at once", advice))
         }
         Err(error) => {
-            Some(Finding::error(reason(&error), "follow this message, then run `dgt doctor` again"))
+            Some(Finding::error(reason(&error), "do what the message says, then run `dgt doctor` again"))
         }
     }
 }

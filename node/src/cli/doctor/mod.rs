@@ -183,7 +183,7 @@ fn examine_stopped(
 fn outside(committee: &Topology, seat: &Seat) -> Finding {
     match ed25519(&seat.net_key).ok().and_then(|key| committee.find_by_net_key(&NetKey(key))) {
         Some(place) => Finding::warning(
-            format!("the vote key that the newest block lists for {place} is not in the folder keys"),
+            format!("the vote key that the newest block lists for {place} is not in the keys/ folder"),
             "if the ledger is older than the last rotation, start the node; otherwise put that key back",
         ),
         None => Finding::warning(

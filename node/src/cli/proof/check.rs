@@ -24,7 +24,7 @@ pub(super) enum Refusal {
     /// The bytes are not the canonical encoding of a proof.
     #[error("invalid encoding of the proof: {0}")]
     Layout(&'static str),
-    #[error("the proof shows that there is a value and the answer has none, or the reverse")]
+    #[error("the proof and the answer disagree on whether the address has a value")]
     OtherKind,
     #[error("the leaf in the proof is not on the path of the address")]
     OffPath,

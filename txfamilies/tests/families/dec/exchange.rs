@@ -24,7 +24,7 @@ fn read(transfer: &Payload) -> Result<Offer, &'static str> {
 #[test]
 fn the_buyer_refuses_an_unsafe_offer() {
     for (transfer, problem) in [
-        (Payload { now: false, ..transfer() }, "it may be a mere approval"),
+        (Payload { now: false, ..transfer() }, "it does not set `now`, so it may be only an approval"),
         (Payload { network: None, ..transfer() }, "it was not signed for this network"),
         (Payload { by: Some(id(BOB)), ..transfer() }, "seller and buyer are the same account"),
         (Payload { timestamp_ms: 1, valid: 86_400, ..transfer() }, "it was not signed within the last hour"),
@@ -53,7 +53,7 @@ fn the_seller_refuses_any_other_payment() {
     assert_eq!(offer.check_payment(&signed(BOB, &offer.payment())), Ok(()));
     let honest = || Payload::decode(&offer.payment().payload).unwrap();
     for (payment, problem) in [
-        (Payload { now: false, ..honest() }, "it may be a mere approval"),
+        (Payload { now: false, ..honest() }, "it does not set `now`, so it may be only an approval"),
         (Payload { command: pay(ALICE, 49).into(), ..honest() }, "it does not pay the price to the seller"),
         (Payload { command: pay(MALLORY, 50).into(), ..honest() }, "it does not pay the price to the seller"),
         (Payload { by: Some(id(ALICE)), ..honest() }, "it is not from the buyer's account"),

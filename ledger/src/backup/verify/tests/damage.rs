@@ -148,7 +148,7 @@ fn an_intact_tree_of_another_state_is_detected() {
     let message = sample.verify().unwrap_err().to_string();
     assert_eq!(
         message,
-        "merkle-01.lmdb: record state node 1/ is damaged: not the root in the block's header"
+        "merkle-01.lmdb: record state node 1/ is damaged: it differs from the state root in the block's header"
     );
 }
 

@@ -50,7 +50,7 @@ fn a_value_and_its_absence_are_proven() {
         assert_eq!((claim["valid"].as_bool(), claim["block_num"].as_u64()), (Some(true), Some(3)));
         assert_eq!((&claim["value"], &claim["address"]), (&answer["value"], &answer["address"]));
         answer["value"] = if answer["value"].is_null() { base64(b"value") } else { Value::Null };
-        assert!(refusal(&answer).contains("or the reverse"));
+        assert!(refusal(&answer).contains("whether the address has a value"));
         answer["value"] = "no base64!".into();
         assert!(refusal(&answer).contains("base64"));
     }
