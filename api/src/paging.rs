@@ -20,7 +20,7 @@ pub(crate) struct ListFilter<'a, T> {
 
 /// An item of a list.
 pub(crate) trait Listed {
-    /// The item's position in `start` and `next_position`.
+    /// Identifies the item in the `start` parameter and in `paging.next_position`.
     fn position(&self) -> String;
     /// The approximate size of the item, which counts towards the size of a page.
     fn content_bytes(&self) -> usize;

@@ -1,4 +1,4 @@
-//! Twins: one validator of four runs twice, under every partition of the first four views.
+//! Twins: one of four validators runs as two processes, under every network partition in each of the first four views.
 //!
 //! By default a sample of the 262,144 scenarios runs. `DGT_TWINS=all` runs all of them, `DGT_TWINS=N` the first `N`.
 

@@ -64,7 +64,7 @@ impl Quorum {
         &self.shape
     }
 
-    /// How many signers of a cluster make its section a cluster certificate; 0 if the quorum is by nodes.
+    /// The minimum number of signers from this cluster for a cluster certificate; 0 if the quorum is by nodes.
     pub fn node_quorum(&self, cluster: u16) -> Option<usize> {
         let least = self.node_quorums.get(usize::from(cluster))?;
         Some(if self.rule == QuorumRule::Nodes { 0 } else { *least })

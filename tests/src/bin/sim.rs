@@ -44,8 +44,8 @@ enum Command {
         #[command(flatten)]
         family: FamilyArgs,
     },
-    /// Run the Twins scenarios: a network of four in which one validator runs twice, with every partition of the first
-    /// four views
+    /// Run the Twins scenarios: one of four validators runs as two processes, under every network partition in each of
+    /// the first four views
     Twins {
         /// Number of scenarios, at most 262,144; their order makes any number of them a fair sample
         #[arg(long, default_value_t = twins::SCENARIOS)]

@@ -118,7 +118,7 @@ rules! {
             "The account already exists"
         OpensConsortium "The consortium's account belongs to the coin's signers."
             "The consortium's account cannot be opened"
-        NoAccount { account: AccountId } "`opts` needs an account that was opened or paid."
+        NoAccount { account: AccountId } "`opts` needs an account that was opened or has received a payment."
             "There is no account {account}"
         LimitBound { bound: Decimal } "An account's limit is within its bound. Only without a bound may it be 0, for no limit."
             "The limit must be more than 0 and at most {bound}"

@@ -87,7 +87,7 @@ fn read_state_proof(mut bytes: &[u8]) -> Result<(End, Vec<Digest>), Refusal> {
         [0] => End::Present,
         [1] => End::Vacant,
         [2] => End::Other(take(&mut bytes)?, take(&mut bytes)?),
-        _ => return Err(Refusal::Layout("unknown kind of end")),
+        _ => return Err(Refusal::Layout("the first byte must be 0, 1 or 2")),
     };
     let count = usize::from(u16::from_be_bytes(take(&mut bytes)?));
     if count > 256 {
