@@ -81,9 +81,12 @@ fn main() -> Result<()> {
     }
     let nodes: Vec<_> =
         homes.iter().map(|home| settled(home, Duration::from_secs(arguments.settle))).collect();
-    for _ in 0..number_from_env("DGT_BENCH_RUNS", 3) {
-        for ((runs, home), node) in runs.iter_mut().zip(&homes).zip(&nodes) {
-            runs.extend([measure_reads(home, node.client())?, measure_commits(node.client())?]);
+    // All reads come first, because one node's commits keep the disk busy during the next node's turn.
+    for measure in [measure_reads, |_: &Home, client: &Client| measure_commits(client)] {
+        for _ in 0..number_from_env("DGT_BENCH_RUNS", 3) {
+            for ((runs, home), node) in runs.iter_mut().zip(&homes).zip(&nodes) {
+                runs.push(measure(home, node.client())?);
+            }
         }
     }
     nodes.into_iter().for_each(|node| drop(node.stop()));
