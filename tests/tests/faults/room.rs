@@ -12,20 +12,36 @@ use tests::faults::{Action, Operation, Rule};
 use tests::lmdb::{BLOCK, CONSENSUS, FILES, MERKLE, RECEIPTS};
 use tests::load::{key, set};
 use tests::node::{Home, Start};
+use tests::pairs::{self, Layout};
 use tests::stopped;
+use tests::testnet::wait;
 use txfamilies::sign_batch;
 
 use crate::{Rig, batch, check_committed, check_only_reads};
 
 #[test]
 fn a_node_stops_writing_on_a_full_disk_and_continues_after_a_restart_with_space() {
-    let mut rig = Rig::new();
+    check_failed_writes(Rig::new(), BLOCK, RECEIPTS);
+}
+
+#[test]
+fn a_node_with_a_closed_pair_stops_writing_on_a_full_disk_and_continues_after_a_restart() {
+    let rig = Rig::new();
+    pairs::close_at_every_mib(&rig.home);
+    let node = rig.start();
+    node.client().commit(&pairs::filling("full"));
+    node.stop();
+    check_failed_writes(rig, "block-02.lmdb", "txn-receipts-02.lmdb");
+}
+
+/// `block` and `receipts` name the files of the newest pair.
+fn check_failed_writes(mut rig: Rig, block: &'static str, receipts: &'static str) {
     let cases = [
         (CONSENSUS, Operation::Write, Action::Full, "No space left"),
         (CONSENSUS, Operation::Sync, Action::Full, "No space left"),
         (CONSENSUS, Operation::Write, Action::OverQuota, "quota"),
-        (BLOCK, Operation::Write, Action::Full, "No space left"),
-        (RECEIPTS, Operation::Write, Action::Full, "No space left"),
+        (block, Operation::Write, Action::Full, "No space left"),
+        (receipts, Operation::Write, Action::Full, "No space left"),
         (MERKLE, Operation::Write, Action::OverQuota, "quota"),
     ];
     for (number, (file, operation, action, words)) in cases.into_iter().enumerate() {
@@ -40,17 +56,37 @@ fn a_node_stops_writing_on_a_full_disk_and_continues_after_a_restart_with_space(
 
 #[test]
 fn a_node_notices_a_full_disk_before_it_damages_a_store() {
+    check_full_disk(Layout::OnePair);
+}
+
+#[test]
+fn a_node_with_a_closed_pair_notices_a_full_disk_before_it_damages_a_store() {
+    check_full_disk(Layout::PairPerMib);
+}
+
+fn check_full_disk(layout: Layout) {
     let home = Home::new();
     let Some(disk) = Mount::small_disk(&home.path()) else { return };
+    if layout == Layout::PairPerMib {
+        pairs::close_at_every_mib(&home);
+    }
     let node = home.start();
+    node.client().commit(&pairs::filling("full"));
     let first = batch("first");
     node.client().commit(&first);
     let committed = [first.header_signature];
+    if layout == Layout::PairPerMib {
+        // The filter is written in the background, through a temporary file whose removal would free space.
+        let is_stored = |name| home.file(name).exists().then_some(()).ok_or(format!("no {name}"));
+        wait("the closed pair has its filters", || {
+            ["block-01.filter", "txn-receipts-01.filter"].into_iter().try_for_each(is_stored)
+        });
+    }
     disk.fill_but(0);
     // The node refuses the batch, or accepts it and never commits it.
     let amid = batch("amid");
     let _ = node.client().try_submit(std::slice::from_ref(&amid));
-    check_only_reads(node, &committed, &["-01.lmdb", "must stay free"]);
+    check_only_reads(node, &committed, &[".lmdb", "must stay free"]);
     let refusal = home.refusal();
     // Lock files need space, too.
     assert!(refusal.contains("must stay free") || refusal.contains("No space left"), "{refusal}");
