@@ -1,4 +1,4 @@
-//! The actions that a replica asks the shell to perform.
+//! The actions that a core asks the shell to perform.
 
 use bytes::Bytes;
 use ledger_types::certificate::Certificate;
@@ -88,7 +88,7 @@ pub enum Effect {
     },
     /// The block can never become final: discard the results of its execution.
     Abandon { block: BlockId },
-    /// A view begins. `Replica::status` has the details.
+    /// A view begins. `Core::status` has the details.
     EnterView { view: u64, leader: ValidatorId },
     /// Stop the node for inspection: its data contradicts a certificate. No effects follow.
     Halt {

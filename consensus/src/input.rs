@@ -1,4 +1,4 @@
-//! The events that drive a replica.
+//! The events that drive a core.
 
 use bytes::Bytes;
 use ledger_types::{BlockHeader, BlockId, ValidatorId};
@@ -16,7 +16,7 @@ pub struct Now {
     pub wall_ms: u64,
 }
 
-/// One event. [`Replica::handle`](crate::Replica::handle) returns every effect that the event makes possible.
+/// One event. [`Core::handle`](crate::Core::handle) returns every effect that the event makes possible.
 #[allow(clippy::large_enum_variant, reason = "an input is moved once, never kept")]
 #[derive(Clone, Debug)]
 pub enum Input {

@@ -1,6 +1,6 @@
 //! F-BFT: a Simplex-style consensus protocol over clusters of validators, as a pure state machine.
 //!
-//! The shell feeds a [`Replica`] with [`Input`]s and performs the returned [`Effect`]s in order. The crate reads no
+//! The shell feeds a [`Core`] with [`Input`]s and performs the returned [`Effect`]s in order. The crate reads no
 //! clock, does no I/O, starts no threads and uses no randomness, so a run is a function of its inputs. `SPEC.md`
 //! defines the protocol, its rules and its encodings; the code cites it as `SPEC 3.5 V2`.
 //!
@@ -14,6 +14,7 @@ mod blocks;
 pub mod certificates;
 mod cluster;
 mod committee;
+mod core;
 mod crypto;
 mod effect;
 pub mod evidence;
@@ -25,12 +26,12 @@ mod leader;
 pub mod message;
 mod params;
 pub mod record;
-mod replica;
 mod safety;
 pub mod store;
 mod timers;
 mod views;
 
+pub use crate::core::{CommittedHead, Core, CoreStatus, Duty, PeerStatus, Role};
 pub use certificates::CertificateError;
 pub use committee::Committee;
 pub use crypto::{Ed25519Signer, Ed25519Verifier, Signer, Verifier};
@@ -43,4 +44,3 @@ pub use message::{Frame, Message, Propose, Request, Route, VerifiedMessage, Veri
 pub use params::{Params, Timing};
 pub use quorum::Quorum;
 pub use record::{Change, Record, RecordKey};
-pub use replica::{CommittedHead, Duty, PeerStatus, Replica, ReplicaStatus, Role};

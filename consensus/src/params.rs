@@ -1,4 +1,4 @@
-//! The parameters that a replica gets at its start.
+//! The parameters that a core gets at its start.
 
 use std::sync::Arc;
 

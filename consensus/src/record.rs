@@ -13,7 +13,7 @@ use crate::evidence::Evidence;
 use crate::guard::Incarnation;
 use crate::message::{Propose, Vote};
 
-/// The first tag of the archive. [`crate::Replica::restore`] needs no record with this or a higher tag.
+/// The first tag of the archive. [`crate::Core::restore`] needs no record with this or a higher tag.
 pub const ARCHIVE_TAG: u8 = 0x20;
 
 const PROPOSED: u8 = 0x01;

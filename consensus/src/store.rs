@@ -42,7 +42,7 @@ pub enum Operator {
 
 /// Starts a new incarnation, loads the vote store and decides how far it can be trusted. When this returns, the new
 /// incarnation is durable in the store. The caller must then write it to `vote-generation`, and only after that
-/// restore a replica.
+/// restore a core.
 pub fn begin<S: VoteStore>(
     store: &mut S,
     host: &Host,

@@ -244,16 +244,16 @@ fn the_memory_of_a_lagging_node_does_not_grow_with_its_lag() {
     for header in &chain[1..] {
         node.hear(node.propose(header));
         node.hear(node.certificate(Certified::Finalization(candidate(header))));
-        assert!(node.replica.status().undecided <= 66, "{:?}", node.replica.status());
+        assert!(node.core.status().undecided <= 66, "{:?}", node.core.status());
     }
-    assert_eq!(node.replica.status().final_height, 500);
+    assert_eq!(node.core.status().final_height, 500);
     // The node dropped these proposals, but runs bring all of the blocks.
-    while node.replica.status().decided_height < 500 {
+    while node.core.status().decided_height < 500 {
         let (peer, from) = node.asked_for_run();
         node.hear_from(peer, node.run(&chain[usize::try_from(from).unwrap() - 1..]));
         execute_all(&mut node);
     }
-    assert_eq!(node.replica.status().undecided, 0);
+    assert_eq!(node.core.status().undecided, 0);
 }
 
 /// After a kill, a node must commit the blocks that its own files prove final, before it connects to any peer that has

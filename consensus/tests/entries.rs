@@ -176,7 +176,7 @@ fn after_invalid_refs_every_signer_is_asked_in_turn() {
     node.hear_from(*peer, node.propose(&header));
     let votes = node.assemble(&header);
     assert_eq!(votes, [], "the node has given up view 1");
-    assert_eq!(node.replica.status().view, 2, "the block is valid, so the node enters the next view");
+    assert_eq!(node.core.status().view, 2, "the block is valid, so the node enters the next view");
 }
 
 #[test]

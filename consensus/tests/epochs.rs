@@ -1,4 +1,4 @@
-//! A replica at the end of one epoch and the beginning of the next (SPEC 3.16).
+//! A core at the end of one epoch and the beginning of the next (SPEC 3.16).
 
 mod common;
 
@@ -66,7 +66,7 @@ fn e2_views_continue_from_the_boundarys_header_and_old_signatures_are_void() {
     let old_vote = node.vote(node.others()[0], Statement::Nullify { from_view: 2, view: 2 });
     let old_child = node.propose(&node.child(&boundary, 2));
     cross(&mut node, &boundary, Standing::Trusted);
-    assert_eq!(node.replica.status().view, 2);
+    assert_eq!(node.core.status().view, 2);
     assert_eq!(node.stored(&RecordKey::Floor), Some(Record::Floor { epoch: 1, view: 1 }));
     assert_eq!(verdict(&node, Message::Vote(old_vote)), Err(VerifyError::BadSignature(old_vote.signer)));
     assert_eq!(verdict(&node, old_child), Err(VerifyError::ForeignHeader));
@@ -80,7 +80,7 @@ fn e2_a_node_whose_floor_is_in_a_later_epoch_only_follows() {
     cross(&mut node, &boundary, Standing::Trusted);
     (node.committee, node.members, node.tip) = before;
     node.restart(Standing::Trusted);
-    assert_eq!(node.replica.status().duty, Duty::Follows);
+    assert_eq!(node.core.status().duty, Duty::Follows);
     assert_eq!(node.hear_block(&node.child_of_genesis(1)), []);
     assert_eq!(node.wait(5_000), []);
     node.hear(finalization(&node, &boundary, 3));
@@ -107,7 +107,7 @@ fn e3_nothing_is_built_on_a_boundary() {
     assert_eq!(node.hear_block(&node.child(&boundary, 2)), [(Nullify, 2)]);
     node.hear(notarization(&node, &boundary, 3));
     node.feed(Input::Pending { since_ms: Some(0) });
-    assert_eq!(node.replica.status().leader, node.own);
+    assert_eq!(node.core.status().leader, node.own);
     let is_work =
         |effect: &Effect| matches!(effect, Effect::BuildProposal { .. } | Effect::CheckProposal { .. });
     assert!(!node.take_effects().iter().any(is_work));
@@ -144,7 +144,7 @@ fn e4_a_core_ends_with_one_commit_of_the_boundary_however_often_it_is_finalized(
         assert_eq!(effects.iter().filter(|it| matches!(it, Effect::Commit { .. })).count(), 1);
         assert!(!effects.iter().any(|it| matches!(it, Effect::Halt { .. })));
         node.feed(Input::Pending { since_ms: Some(0) });
-        assert_eq!(node.replica.next_deadline(), None);
+        assert_eq!(node.core.next_deadline(), None);
         assert_eq!(node.wait(5_000), []);
     }
 }
@@ -168,9 +168,9 @@ fn e5_a_guard_carries_over_unless_its_bound_is_at_most_the_boundarys_view() {
         let guard = Record::Guard { epoch: 0, bound };
         node.store.insert(guard.key().encode(), guard.value());
         cross(&mut node, &boundary, Standing::Current);
-        assert_eq!((node.replica.status().duty, node.stored(&guard.key())), (duty, None));
+        assert_eq!((node.core.status().duty, node.stored(&guard.key())), (duty, None));
         node.restart(Standing::Current);
-        assert_eq!(node.replica.status().duty, duty, "after a crash, with bound {bound:?}");
+        assert_eq!(node.core.status().duty, duty, "after a crash, with bound {bound:?}");
     }
 }
 
@@ -182,11 +182,11 @@ fn e5_an_unproven_start_at_an_open_boundary_does_not_guard_the_node_in_the_next_
     for peer in node.others() {
         node.hear(node.guard_answer(peer, Answer { mark: 1, ..Answer::NEW }));
     }
-    assert_eq!(node.replica.status().duty, Duty::SilentUpTo(2));
+    assert_eq!(node.core.status().duty, Duty::SilentUpTo(2));
     node.hear(notarization(&node, &boundary, 2));
-    assert_eq!(node.replica.status().duty, Duty::Votes);
+    assert_eq!(node.core.status().duty, Duty::Votes);
     cross(&mut node, &boundary, Standing::Unproven);
-    assert_eq!(node.replica.status().duty, Duty::Asks);
+    assert_eq!(node.core.status().duty, Duty::Asks);
 }
 
 #[test]
@@ -254,7 +254,7 @@ fn e6_any_finalization_of_the_boundary_replaces_a_damaged_one() {
         node.store.remove(&Record::Certificate(damaged).key().encode()).unwrap();
         node.restart(Standing::Old);
         let answer = Message::Certificate(finalization(&node, &boundary, view));
-        assert!(!node.replica.status().has_passed(&answer));
+        assert!(!node.core.status().has_passed(&answer));
         node.hear(answer);
         assert_eq!(node.asked_for_run().1, 1);
     }

@@ -41,7 +41,7 @@ fn conflicts(node: &Subject) -> Vec<[Statement; 2]> {
 }
 
 fn found(node: &Subject) -> Vec<Evidence> {
-    node.replica.evidence().copied().collect()
+    node.core.evidence().copied().collect()
 }
 
 /// Asserts that there is exactly one piece of evidence, and that it is valid, durable and restored at a restart.
@@ -51,7 +51,7 @@ fn assert_proven(node: &mut Subject, offender: ValidatorId) {
     let evidence = found[0];
     assert_eq!(evidence.offender(), offender);
     assert!(evidence.is_true(&node.committee, &Ed25519Verifier));
-    assert_eq!(node.replica.status().offenders, 1);
+    assert_eq!(node.core.status().offenders, 1);
     let record = Record::Evidence { epoch: 0, evidence };
     assert!(records(&node.store).contains(&record));
     let read = Record::decode(&record.key().encode(), record.value().into());

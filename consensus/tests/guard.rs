@@ -32,13 +32,13 @@ fn recovered() -> Subject {
     let mut node = node(Standing::Old);
     let answer = reached(&node, 9);
     hear_answers(&mut node, &answer, 3);
-    assert_eq!(node.replica.status().duty, Duty::SilentUpTo(10));
+    assert_eq!(node.core.status().duty, Duty::SilentUpTo(10));
     node
 }
 
 /// Whether the node votes for a valid proposal of the current view.
 fn votes_for_a_block(node: &mut Subject) -> bool {
-    let view = node.replica.status().view;
+    let view = node.core.status().view;
     let header = node.child_of_genesis(view);
     node.hear_block(&header).contains(&(VoteKind::Notarize, view))
 }
@@ -67,13 +67,13 @@ fn answer_of(node: &mut Subject, asker: ValidatorId) -> GuardAnswer {
 fn a_current_node_votes_once_it_and_the_answering_peers_are_a_quorum() {
     for standing in [AnswerStanding::Asking, AnswerStanding::Voting] {
         let mut node = node(Standing::Current);
-        assert_eq!(node.replica.status().duty, Duty::Asks);
+        assert_eq!(node.core.status().duty, Duty::Asks);
         assert!(!votes_for_a_block(&mut node));
         let answer = Answer { standing, ..Answer::NEW };
         assert_eq!(hear_answers(&mut node, &answer, 1), [], "two of four are not a quorum");
         assert_eq!(hear_answers(&mut node, &answer, 1), [], "a peer counts only once");
         assert_eq!(hear_answers(&mut node, &answer, 2), [(VoteKind::Notarize, 1)]);
-        assert_eq!((node.replica.status().duty, bound(&node)), (Duty::Votes, None));
+        assert_eq!((node.core.status().duty, bound(&node)), (Duty::Votes, None));
     }
 }
 
@@ -81,25 +81,25 @@ fn a_current_node_votes_once_it_and_the_answering_peers_are_a_quorum() {
 fn guarded_peers_do_not_count() {
     for standing in [Standing::Current, Standing::Unproven, Standing::Old] {
         let mut node = node(standing);
-        let duty = node.replica.status().duty;
+        let duty = node.core.status().duty;
         let guarded = Answer { standing: AnswerStanding::Guarded, ..Answer::NEW };
         hear_answers(&mut node, &guarded, 3);
-        assert_eq!(node.replica.status().duty, duty);
+        assert_eq!(node.core.status().duty, duty);
     }
 }
 
 #[test]
 fn an_old_node_needs_a_quorum_of_voting_peers_without_itself() {
     let mut node = node(Standing::Old);
-    assert_eq!(node.replica.status().duty, Duty::Forgot);
+    assert_eq!(node.core.status().duty, Duty::Forgot);
     let answer = reached(&node, 10);
     hear_answers(&mut node, &answer, 2);
     let third = node.others()[2];
     let asking = Answer { standing: AnswerStanding::Asking, ..answer.clone() };
     node.hear(node.guard_answer(third, asking));
-    assert_eq!(node.replica.status().duty, Duty::Forgot, "a peer that still asks may have lost votes too");
+    assert_eq!(node.core.status().duty, Duty::Forgot, "a peer that still asks may have lost votes too");
     node.hear(node.guard_answer(third, answer));
-    assert_eq!((node.replica.status().duty, bound(&node)), (Duty::SilentUpTo(11), Some(Some(11))));
+    assert_eq!((node.core.status().duty, bound(&node)), (Duty::SilentUpTo(11), Some(Some(11))));
 }
 
 #[test]
@@ -122,7 +122,7 @@ fn nothing_is_signed_up_to_one_view_above_the_highest_mark() {
     let mut node = recovered();
     for view in 9..=10 {
         node.skip_to(view);
-        assert_eq!(node.replica.status().view, view);
+        assert_eq!(node.core.status().view, view);
         assert!(!votes_for_a_block(&mut node), "view {view}");
         let header = node.child_of_genesis(view);
         let notarization = node.certificate(Certified::Notarization(candidate(&header)));
@@ -163,17 +163,17 @@ fn a_mark_needs_a_certificate_from_at_most_two_views_below() {
     let bare = Answer { mark: 1_000, ..Answer::NEW };
     let mut one = node(Standing::Old);
     hear_answers(&mut one, &bare, 3);
-    assert_eq!(one.replica.status().duty, Duty::Forgot);
+    assert_eq!(one.core.status().duty, Duty::Forgot);
     let far = of(&one, 7, 10);
     hear_answers(&mut one, &far, 3);
-    assert_eq!(one.replica.status().duty, Duty::Forgot);
+    assert_eq!(one.core.status().duty, Duty::Forgot);
     let near = of(&one, 7, 9);
     hear_answers(&mut one, &near, 3);
     assert_eq!(bound(&one), Some(Some(10)));
 
     let mut other = node(Standing::Old);
     hear_answers(&mut other, &Answer { mark: 3, ..Answer::NEW }, 3);
-    assert_eq!(other.replica.status().duty, Duty::Forgot);
+    assert_eq!(other.core.status().duty, Duty::Forgot);
     hear_answers(&mut other, &Answer { mark: 2, ..Answer::NEW }, 3);
     assert_eq!(bound(&other), Some(Some(3)));
 }
@@ -193,7 +193,7 @@ fn the_bound_survives_a_restart() {
     let mut node = recovered();
     node.restart(Standing::Current);
     hear_answers(&mut node, &Answer::NEW, 3);
-    assert_eq!(node.replica.status().duty, Duty::SilentUpTo(10));
+    assert_eq!(node.core.status().duty, Duty::SilentUpTo(10));
     assert!(!votes_for_a_block(&mut node));
     node.skip_to(11);
     assert!(votes_for_a_block(&mut node));
@@ -207,7 +207,7 @@ fn a_guarded_node_stays_guarded_after_a_crash() {
     node.hear(lost);
     assert_eq!(bound(&node), Some(None));
     node.restart(Standing::Current);
-    assert_eq!(node.replica.status().duty, Duty::Forgot);
+    assert_eq!(node.core.status().duty, Duty::Forgot);
 }
 
 #[test]
@@ -330,11 +330,11 @@ fn an_answer_to_an_earlier_question_does_not_count() {
     node.wait(10);
     let lost = node.vote(node.own, Statement::Nullify { from_view: 1, view: 1 });
     node.hear(lost);
-    assert_eq!(node.replica.status().duty, Duty::Forgot);
+    assert_eq!(node.core.status().duty, Duty::Forgot);
     for peer in node.others() {
         node.hear(node.guard_answer_to(&first, peer, Answer::NEW));
     }
-    assert_eq!(node.replica.status().duty, Duty::Forgot);
+    assert_eq!(node.core.status().duty, Duty::Forgot);
     hear_answers(&mut node, &Answer::NEW, 3);
     assert_eq!(bound(&node), Some(Some(1)));
 }
@@ -344,7 +344,7 @@ fn an_unproven_node_waits_two_seconds_in_a_view_that_peers_reached() {
     let mut node = node(Standing::Unproven);
     let answer = reached(&node, 2);
     assert_eq!(hear_answers(&mut node, &answer, 2), []);
-    assert_eq!((node.replica.status().duty, bound(&node)), (Duty::SilentUpTo(3), None));
+    assert_eq!((node.core.status().duty, bound(&node)), (Duty::SilentUpTo(3), None));
     assert!(!votes_for_a_block(&mut node));
     assert_eq!(node.wait(1_999), []);
     assert!(node.wait(1).contains(&(VoteKind::Notarize, 2)));
@@ -385,9 +385,9 @@ fn answers_from_before_a_snapshot_of_the_running_machine_do_not_count() {
     node.now.wall_ms += 3_600_000;
     let third = node.others()[2];
     node.hear(node.guard_answer_to(&first, third, answer.clone()));
-    assert_eq!(node.replica.status().duty, Duty::Forgot);
+    assert_eq!(node.core.status().duty, Duty::Forgot);
     hear_answers(&mut node, &answer, 3);
-    assert_eq!(node.replica.status().duty, Duty::SilentUpTo(4));
+    assert_eq!(node.core.status().duty, Duty::SilentUpTo(4));
 }
 
 #[test]
@@ -397,16 +397,16 @@ fn a_foreign_run_covered_by_the_bound_changes_nothing_at_later_starts() {
     let shown = Answer { seen_request: Some(other_run), ..Answer::NEW };
     let first = node.others()[0];
     node.hear(node.guard_answer(first, shown.clone()));
-    assert_eq!(node.replica.status().duty, Duty::Forgot);
+    assert_eq!(node.core.status().duty, Duty::Forgot);
     hear_answers(&mut node, &Answer::NEW, 3);
-    assert_ne!(node.replica.status().duty, Duty::Forgot);
+    assert_ne!(node.core.status().duty, Duty::Forgot);
     let Some(Record::Incarnation(recorded)) = node.stored(&RecordKey::Incarnation) else { unreachable!() };
     assert_eq!(recorded.counter, 10, "the counter must exceed that of the other process");
     node.start.current = recorded;
     for _ in 0..3 {
         node.restart(Standing::Unproven);
         node.hear(node.guard_answer(first, shown.clone()));
-        assert_ne!(node.replica.status().duty, Duty::Forgot);
+        assert_ne!(node.core.status().duty, Duty::Forgot);
     }
 }
 
@@ -465,21 +465,17 @@ fn an_observer_commits_blocks_but_signs_nothing() {
     assert!(node.take_effects().iter().any(commits));
     node.feed(Input::Pending { since_ms: Some(0) });
     votes.extend(node.wait(5_000));
-    assert_eq!((votes, node.replica.status().duty), (vec![], Duty::Observes));
+    assert_eq!((votes, node.core.status().duty), (vec![], Duty::Observes));
 }
 
 #[test]
 fn a_lone_node_has_nobody_to_ask() {
     for standing in [Standing::Current, Standing::Unproven, Standing::Trusted] {
         let node = Subject::starting(&[1], |_, _| true, standing, Store::new());
-        assert_eq!((node.replica.status().duty, node.question), (Duty::Votes, None));
+        assert_eq!((node.core.status().duty, node.question), (Duty::Votes, None));
     }
     let node = Subject::starting(&[1], |_, _| true, Standing::Old, Store::new());
-    assert_eq!(
-        node.replica.status().duty,
-        Duty::Forgot,
-        "no peer can report the last view in which it voted"
-    );
+    assert_eq!(node.core.status().duty, Duty::Forgot, "no peer can report the last view in which it voted");
 }
 
 #[test]
@@ -501,7 +497,7 @@ fn records_older_than_the_block_file_mean_lost_vote_history() {
         // always written first.
         node.tip = node.child_of_genesis(5);
         node.restart(standing);
-        assert_eq!(node.replica.status().duty, Duty::Forgot);
+        assert_eq!(node.core.status().duty, Duty::Forgot);
         assert_eq!(
             node.stored(&RecordKey::Guard { epoch: 0 }),
             Some(Record::Guard { epoch: 0, bound: None })

@@ -1,4 +1,4 @@
-//! Rules that can only be tested on a single replica: what must be kept, and what must not be resent. The crate
+//! Rules that can only be tested on a single core: what must be kept, and what must not be resent. The crate
 //! `mutants` breaks each rule and runs these tests against it.
 #![allow(unreachable_pub, reason = "called by the crate `mutants`")]
 
@@ -19,7 +19,7 @@ pub fn the_body_of_a_decided_block_stays_until_the_block_file_has_it() {
         node.hear(node.certificate(Certified::Notarization(candidate(header))));
         node.hear(node.certificate(Certified::Finalization(candidate(header))));
     }
-    assert_eq!(node.replica.status().decided_height, 2);
+    assert_eq!(node.core.status().decided_height, 2);
     node.feed(Input::BlockDurable { height: 1 });
     assert_eq!(node.stored(&RecordKey::Body { block: first.id() }), None);
     assert!(
@@ -39,7 +39,7 @@ fn recovered() -> Subject {
     for peer in node.others() {
         node.hear(node.guard_answer(peer, Answer { mark: 9, proof: proof.clone(), ..Answer::NEW }));
     }
-    assert_eq!(node.replica.status().duty, Duty::SilentUpTo(10));
+    assert_eq!(node.core.status().duty, Duty::SilentUpTo(10));
     node
 }
 
@@ -54,7 +54,7 @@ pub fn lost_votes_up_to_the_bound_do_not_guard_the_node_again() {
     let mut node = recovered();
     let lost = node.vote(node.own, Statement::Nullify { from_view: 9, view: 9 });
     node.hear(lost);
-    assert_eq!(node.replica.status().duty, Duty::SilentUpTo(10));
+    assert_eq!(node.core.status().duty, Duty::SilentUpTo(10));
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! A network with a single node: the same replica handles its own messages, and crashes at every point between syncs.
+//! A network with a single node: the same core handles its own messages, and crashes at every point between syncs.
 
 mod common;
 
@@ -71,7 +71,7 @@ fn an_idle_node_writes_nothing_and_has_no_deadline() {
     world.submit(1);
     world.run_to_rest(100);
     assert_eq!(world.nodes[0].height(), 1);
-    assert_eq!(world.nodes[0].replica.as_ref().unwrap().next_deadline(), None);
+    assert_eq!(world.nodes[0].core.as_ref().unwrap().next_deadline(), None);
 }
 
 #[test]

@@ -123,7 +123,7 @@ fn one_validator_cannot_make_an_idle_network_change_views_for_ever() {
     let mut left = 0;
     for _ in 0..200 {
         node.wait(1_000);
-        let view = node.replica.status().view;
+        let view = node.core.status().view;
         let asked = node.request(peer, Wanted::Range { from_view: view, to_view: view });
         if node.hear(asked).contains(&(VoteKind::Nullify, view)) {
             left += 1;

@@ -71,7 +71,7 @@ fn execute(node: &mut Subject) -> Vec<(u64, bool)> {
 #[test]
 fn a_node_below_the_origin_signs_nothing_and_requests_blocks_from_all_peers() {
     let Relaunch { mut node, chain, proven } = relaunch();
-    assert_eq!(node.replica.status().duty, Duty::Follows);
+    assert_eq!(node.core.status().duty, Duty::Follows);
     node.feed(Input::Pending { since_ms: Some(0) });
     assert_eq!(node.wait(10_000), [], "the node does not even sign a NULLIFY");
     node.take_effects();
@@ -83,19 +83,19 @@ fn a_node_below_the_origin_signs_nothing_and_requests_blocks_from_all_peers() {
     assert_eq!(from_height, 1);
     node.hear_from(peer, Message::Run(Box::new(proven)));
     assert_eq!(execute(&mut node), [(1, true), (2, true)]);
-    assert_eq!(node.replica.status().duty, Duty::Follows);
+    assert_eq!(node.core.status().duty, Duty::Follows);
     let archived = node.stored(&RecordKey::FinalizedAt { height: 2 });
     assert!(matches!(archived, Some(Record::FinalizedAt { .. })), "{archived:?}");
 
     // A node that restarts halfway resumes catching up and finds no lost votes: the floor matches the blocks.
     node.tip = chain[1].clone();
     node.restart(Standing::Trusted);
-    assert_eq!(node.replica.status().duty, Duty::Follows);
+    assert_eq!(node.core.status().duty, Duty::Follows);
     let (peer, from_height) = node.asked_for_run();
     assert_eq!(from_height, 3);
     node.hear_from(peer, Message::Run(Box::new(agreed(&chain[2..3]))));
     assert_eq!(execute(&mut node), [(3, false)]);
-    let status = node.replica.status();
+    let status = node.core.status();
     assert_eq!((status.duty, status.view, status.final_view), (Duty::Votes, 4, 3));
     assert_eq!(node.stored(&RecordKey::Floor), Some(Record::Floor { epoch: 0, view: 3 }));
 

@@ -1,4 +1,4 @@
-//! A message that `ReplicaStatus::has_passed` reports as obsolete has no effect on the replica, whatever its state.
+//! A message that `CoreStatus::has_passed` reports as obsolete has no effect on the core, whatever its state.
 
 mod common;
 
@@ -28,7 +28,7 @@ fn node(decided: usize) -> (Subject, Vec<BlockHeader>) {
             node.hear(certificate);
         }
     }
-    assert_eq!(node.replica.status().decided_height, decided as u64);
+    assert_eq!(node.core.status().decided_height, decided as u64);
     (node, chain)
 }
 
@@ -63,7 +63,7 @@ fn passed_messages_change_nothing() {
     for decided in 0..6 {
         let (mut node, chain) = node(decided);
         for (name, view, message) in possible_messages(&node, &chain) {
-            let before = node.replica.status();
+            let before = node.core.status();
             if !before.has_passed(&message) {
                 continue;
             }
@@ -73,7 +73,7 @@ fn passed_messages_change_nothing() {
             let votes = node.hear(message);
             assert!(votes.is_empty() && node.take_effects().is_empty(), "{name} of view {view}");
             assert!(node.store == writes, "{name} of view {view} is recorded");
-            assert_eq!(node.replica.status(), before, "{name} of view {view}");
+            assert_eq!(node.core.status(), before, "{name} of view {view}");
         }
     }
     // Totals over 0 to 5 decided blocks. Each block below the highest final block has one obsolete message of each
@@ -86,7 +86,7 @@ fn passed_messages_change_nothing() {
 #[test]
 fn messages_that_may_matter_have_not_passed() {
     let (mut node, chain) = node(3);
-    let status = node.replica.status();
+    let status = node.core.status();
     let newest = candidate(&chain[2]);
     for message in [
         Message::Certificate(node.certificate(Certified::Finalization(newest))),
@@ -100,7 +100,7 @@ fn messages_that_may_matter_have_not_passed() {
     // A final block is missing here. Its proposal is below the floor but above the head.
     let finalization = node.certificate(Certified::Finalization(candidate(&chain[5])));
     node.hear(finalization);
-    let status = node.replica.status();
+    let status = node.core.status();
     assert_eq!((status.decided_height, status.final_view), (3, chain[5].view));
     assert!(!status.has_passed(&node.propose(&chain[4])));
 }

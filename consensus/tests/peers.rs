@@ -4,7 +4,7 @@ mod common;
 
 use common::{Subject, candidate, signer};
 use consensus::guard::Incarnation;
-use consensus::{CommittedHead, Effect, Input, Message, Params, Recipients, Replica, Timing, Wanted};
+use consensus::{CommittedHead, Core, Effect, Input, Message, Params, Recipients, Timing, Wanted};
 use ledger_types::ValidatorId;
 use ledger_types::certificate::{Certified, VoteKind};
 
@@ -25,7 +25,7 @@ fn wait_with(node: &mut Subject, seconds: u64, heard: &[ValidatorId]) -> Vec<(Vo
     let mut votes = Vec::new();
     for _ in 0..seconds {
         for peer in heard {
-            let view = node.replica.status().view;
+            let view = node.core.status().view;
             let heartbeat = node.heartbeat(*peer, view, 0, 0);
             votes.extend(node.hear(heartbeat));
         }
@@ -71,7 +71,7 @@ fn a_peers_status_includes_its_clock_offset() {
     let heartbeat = node.heartbeat(peer, 9, 2, 5);
     node.now.wall_ms -= 250;
     node.hear(heartbeat);
-    let (place, status) = node.replica.peers().next().expect("one peer was heard from");
+    let (place, status) = node.core.peers().next().expect("one peer was heard from");
     assert_eq!((place, status.view, status.final_height, status.clock_offset_ms), (peer, 9, 5, 250));
 }
 
@@ -81,7 +81,7 @@ fn a_heartbeat_only_counts_from_its_signer() {
     let (peer, other) = (node.others()[0], node.others()[1]);
     let heartbeat = node.heartbeat(peer, 9, 2, 5);
     node.hear_from(other, heartbeat);
-    assert!(node.replica.peers().all(|(place, status)| place == other && status.view == 0));
+    assert!(node.core.peers().all(|(place, status)| place == other && status.view == 0));
 }
 
 /// The certificates sent to one peer.
@@ -197,7 +197,7 @@ fn without_a_quorum_no_leader_counts_as_unreachable() {
     wait_with(&mut node, 8, &heard);
     node.skip_to(2);
     assert_eq!(node.feed(Input::Pending { since_ms: Some(0) }), []);
-    assert!(!node.replica.status().is_quorum_heard);
+    assert!(!node.core.status().is_quorum_heard);
 }
 
 #[test]
@@ -222,8 +222,8 @@ fn the_view_of_a_cluster_that_cannot_certify_is_given_up_at_once() {
     let heard: Vec<ValidatorId> = node.others().into_iter().filter(|it| !silent.contains(it)).collect();
     assert!(heard.contains(&leader));
     wait_with(&mut node, 6, &heard);
-    assert!(node.replica.status().is_quorum_heard);
-    assert_eq!(node.replica.status().heard, 14);
+    assert!(node.core.status().is_quorum_heard);
+    assert_eq!(node.core.status().heard, 14);
     node.skip_to(2);
     assert_eq!(node.feed(Input::Pending { since_ms: Some(0) }), [(VoteKind::Nullify, 2)]);
 }
@@ -234,14 +234,14 @@ fn a_returning_quorum_resets_the_delay_estimate() {
     let heard: Vec<ValidatorId> = node.others();
     wait_with(&mut node, 1, &heard);
     node.skip_to(20);
-    let slow_ms = node.replica.status().delta_ms;
+    let slow_ms = node.core.status().delta_ms;
     assert_eq!(slow_ms, 1_000, "many views since the last final one");
     node.wait(7_000);
-    assert!(!node.replica.status().is_quorum_heard);
+    assert!(!node.core.status().is_quorum_heard);
     node.hear(node.heartbeat(heard[0], 20, 0, 0));
-    assert_eq!(node.replica.status().delta_ms, slow_ms, "two of four are not a quorum");
+    assert_eq!(node.core.status().delta_ms, slow_ms, "two of four are not a quorum");
     node.hear(node.heartbeat(heard[1], 20, 0, 0));
-    assert_eq!((node.replica.status().is_quorum_heard, node.replica.status().delta_ms), (true, 50));
+    assert_eq!((node.core.status().is_quorum_heard, node.core.status().delta_ms), (true, 50));
 }
 
 /// How many of `questions` requests get an answer.
@@ -284,7 +284,7 @@ fn a_peers_request_cannot_cut_short_a_slow_leader() {
     let mut node = Subject::new(&[4], |committee, place| committee.leader(20) != place);
     node.feed(Input::Pending { since_ms: Some(0) });
     node.skip_to(20);
-    assert_eq!(node.replica.status().delta_ms, 1_000, "the leader has more than four seconds");
+    assert_eq!(node.core.status().delta_ms, 1_000, "the leader has more than four seconds");
     let mut votes = node.wait(1_000);
     let question = node.request(node.others()[0], Wanted::Range { from_view: 20, to_view: 20 });
     votes.extend(node.hear(question));
@@ -298,7 +298,7 @@ fn nodes_with_lost_vote_history_are_noticed_over_slow_links() {
     let params =
         Params { committee: node.committee.clone(), own: node.own, timing: Timing::WAN, start: node.start };
     let tip = CommittedHead { height: 0, block: node.tip.id(), header: node.tip.clone() };
-    node.replica = Replica::restore(params, signer(place), Vec::new(), tip, node.now).0;
+    node.core = Core::restore(params, signer(place), Vec::new(), tip, node.now).0;
     let others = node.others();
     for second in 0..60 {
         for peer in &others {
@@ -311,6 +311,6 @@ fn nodes_with_lost_vote_history_are_noticed_over_slow_links() {
         }
         node.wait(1_000);
     }
-    let status = node.replica.status();
+    let status = node.core.status();
     assert!(status.is_quorum_heard && !status.is_quorum_voting);
 }

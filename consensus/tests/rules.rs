@@ -87,7 +87,7 @@ fn v2_time_must_grow_and_may_not_run_far_ahead() {
     let mut node = voter(&[4], 1, false);
     let early = BlockHeader { time_ms: node.now.wall_ms + 700, ..node.child_of_genesis(1) };
     assert_eq!(node.hear_block(&early), []);
-    assert_eq!(node.replica.next_deadline(), Some(200), "700 ms ahead, 500 ms are allowed");
+    assert_eq!(node.core.next_deadline(), Some(200), "700 ms ahead, 500 ms are allowed");
     node.now = Now { monotonic_ms: 200, wall_ms: node.now.wall_ms + 200 };
     assert_eq!(node.feed(Input::Tick), [(VoteKind::Notarize, 1)]);
 }
@@ -109,10 +109,10 @@ fn v3_finalize_waits_until_this_node_has_executed_the_block() {
     node.feed(Input::ProposalAssembled { block: header.id(), body: Bytes::new() });
     let notarization = node.certificate(Certified::Notarization(candidate(&header)));
     assert_eq!(node.hear(notarization), []);
-    assert_eq!(node.replica.status().view, 1, "view 2 begins only after the execution");
+    assert_eq!(node.core.status().view, 1, "view 2 begins only after the execution");
     let checked = Input::ProposalChecked { block: header.id(), valid: true };
     assert_eq!(node.feed(checked), [(VoteKind::Finalize, 1)]);
-    assert_eq!(node.replica.status().view, 2);
+    assert_eq!(node.core.status().view, 2);
 }
 
 #[test]
@@ -134,9 +134,9 @@ fn two_final_blocks_in_one_view_halt_the_node() {
     let message = node.certificate(Certified::Finalization(candidate(&second)));
     let verified = Message::Certificate(message).verify(&node.committee, &Ed25519Verifier).unwrap();
     let from = node.others()[0];
-    let effects = node.replica.handle(node.now, Input::Message { from, message: verified });
+    let effects = node.core.handle(node.now, Input::Message { from, message: verified });
     assert!(matches!(&effects[..], [Effect::Halt { certificates, .. }] if certificates.len() == 2));
-    assert!(node.replica.handle(node.now, Input::Tick).is_empty());
+    assert!(node.core.handle(node.now, Input::Tick).is_empty());
 }
 
 #[test]
@@ -154,7 +154,7 @@ fn a_faulty_node_that_shortens_every_range_does_not_stop_the_leaders() {
         node.feed(Input::Pending { since_ms: Some(0) });
         node.wait(10_000);
     }
-    assert_eq!(node.replica.status().view, 12);
+    assert_eq!(node.core.status().view, 12);
     let asked = node.take_effects().into_iter().rev().find_map(|effect| match effect {
         Effect::BuildProposal { view: 12, parent, time_ms, .. } => Some((parent, time_ms)),
         _ => None,
@@ -201,7 +201,7 @@ fn a_leader_keeps_voting_if_the_parent_is_abandoned_before_its_block_is_built() 
     // The executor no longer finds the parent.
     assert_eq!(node.feed(Input::NothingToPropose { view: 3 }), []);
     node.assemble(&third);
-    assert_eq!(node.replica.status().decided_height, 2);
+    assert_eq!(node.core.status().decided_height, 2);
     let fourth = node.child(&third, 5);
     assert_eq!(node.hear_block(&fourth), [(VoteKind::Notarize, 5)]);
 }

@@ -15,7 +15,7 @@ use ledger_types::{BlockHeader, ValidatorId};
 fn leader() -> Subject {
     let mut node = node(Standing::Current);
     answer(&mut node, &Answer::NEW);
-    assert_eq!(node.replica.status().duty, Duty::Votes);
+    assert_eq!(node.core.status().duty, Duty::Votes);
     node
 }
 
@@ -39,7 +39,7 @@ fn foreign_request(node: &Subject, counter: u64) -> GuardRequest {
 fn has_lost_votes(node: &Subject) -> bool {
     let recorded = node.stored(&RecordKey::Guard { epoch: 0 });
     let is_recorded = recorded == Some(Record::Guard { epoch: 0, bound: None });
-    let is_guarded = node.replica.status().duty == Duty::Forgot;
+    let is_guarded = node.core.status().duty == Duty::Forgot;
     assert!(is_recorded || !is_guarded, "lost vote history must be recorded at once");
     is_guarded
 }
@@ -151,7 +151,7 @@ fn guard_answers_can_reveal_lost_vote_history_at_a_current_start() {
 fn an_unproven_node_that_is_shown_a_lost_vote_stops_voting() {
     let mut node = node(Standing::Unproven);
     answer(&mut node, &Answer::NEW);
-    assert_eq!(node.replica.status().duty, Duty::SilentUpTo(1));
+    assert_eq!(node.core.status().duty, Duty::SilentUpTo(1));
     let block = candidate(&node.child_of_genesis(1));
     let vote = node.vote(node.own, Statement::Notarize(block));
     node.hear(vote);
@@ -165,7 +165,7 @@ fn a_trusted_node_keeps_voting_when_shown_lost_votes() {
     let mut node = node(Standing::Trusted);
     let vote = node.vote(node.own, Statement::Nullify { from_view: 1, view: 1 });
     node.hear(vote);
-    assert_eq!(node.replica.status().duty, Duty::Votes);
+    assert_eq!(node.core.status().duty, Duty::Votes);
 }
 
 #[test]
@@ -244,7 +244,7 @@ fn of_two_processes_with_one_key_neither_votes_for_long() {
             assert!(has_lost_votes(node));
             let proof = Some(node.certificate_from(Certified::Nullification { view: view - 1 }, 1));
             answer(node, &Answer { mark: view, proof, ..Answer::NEW });
-            assert_eq!(node.replica.status().duty, Duty::SilentUpTo(view + 1));
+            assert_eq!(node.core.status().duty, Duty::SilentUpTo(view + 1));
         }
     }
 }

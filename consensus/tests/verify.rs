@@ -1,4 +1,4 @@
-//! Messages that fail verification never reach a replica.
+//! Messages that fail verification never reach a core.
 
 mod common;
 

@@ -1,7 +1,7 @@
 //! The messages between validators. SPEC 3.4 defines their encodings.
 //!
 //! [`Message::decode`] turns bytes into a [`Message`], and [`Message::verify`] turns that into a [`VerifiedMessage`].
-//! A replica accepts nothing else, so the signer of a message is always authentic.
+//! A core accepts nothing else, so the signer of a message is always authentic.
 
 mod codec;
 mod frame;

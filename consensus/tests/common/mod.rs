@@ -1,4 +1,4 @@
-//! A network in memory. Replicas, encodings and signatures are real; the disk, pool and executor of each node are
+//! A network in memory. Cores, encodings and signatures are real; the disk, pool and executor of each node are
 //! maps. The seed determines the whole run.
 
 #![allow(dead_code, unreachable_pub, unused_imports, reason = "each test file uses its part")]
@@ -17,8 +17,8 @@ use consensus::guard::{Host, Incarnation};
 use consensus::record::ARCHIVE_TAG;
 use consensus::store::{LoadedRecords, Operator, VoteStore, begin};
 use consensus::{
-    Change, CommittedHead, Committee, Effect, Input, Message, Now, Params, PersistId, Record, Replica,
-    ReplicaStatus, Timing, Vote,
+    Change, CommittedHead, Committee, Core, CoreStatus, Effect, Input, Message, Now, Params, PersistId,
+    Record, Timing, Vote,
 };
 use ledger_types::certificate::Certificate;
 use ledger_types::{BlockHeader, BlockId, ValidatorId};
@@ -42,11 +42,11 @@ pub struct Committed {
     pub certificate: Option<Certificate>,
 }
 
-/// A replica and its shell.
+/// A core and its shell.
 pub struct Node {
     pub place: ValidatorId,
     /// `None` while the node is down.
-    pub replica: Option<Replica>,
+    pub core: Option<Core>,
     /// The synced content of the vote store.
     pub store: Store,
     /// The content of `vote-generation`.
@@ -101,7 +101,7 @@ impl World {
         let (committee, places) = committee(shape);
         let node = |place: &ValidatorId| Node {
             place: *place,
-            replica: None,
+            core: None,
             store: Store::new(),
             file: None,
             machine: 0,
@@ -151,9 +151,9 @@ impl World {
         let head = shell.chain.last().expect("the chain begins with genesis").clone();
         shell.executed = BTreeMap::from([(head.id, (head.header.clone(), Vec::new()))]);
         let tip = CommittedHead { height: head.header.height, block: head.id, header: head.header };
-        let (replica, effects) =
-            Replica::restore(params, signer(node), loaded.records, tip, shell.now(self.now_ms));
-        shell.replica = Some(replica);
+        let (core, effects) =
+            Core::restore(params, signer(node), loaded.records, tip, shell.now(self.now_ms));
+        shell.core = Some(core);
         self.tell_pending(node);
         self.perform(node, effects);
     }
@@ -162,7 +162,7 @@ impl World {
     /// refill.
     pub fn kill(&mut self, node: usize) {
         let shell = &mut self.nodes[node];
-        shell.replica = None;
+        shell.core = None;
         shell.unsynced.clear();
         shell.answers.clear();
         shell.inbox.clear();
@@ -186,7 +186,7 @@ impl World {
     /// Handles one random event that is possible now. Returns `false` if there is none.
     pub fn step(&mut self) -> bool {
         let mut choices: Vec<(usize, u8)> = Vec::new();
-        for (index, node) in self.nodes.iter().enumerate().filter(|(_, node)| node.replica.is_some()) {
+        for (index, node) in self.nodes.iter().enumerate().filter(|(_, node)| node.core.is_some()) {
             let kinds = [!node.unsynced.is_empty(), !node.answers.is_empty(), !node.inbox.is_empty()];
             choices.extend(
                 (0u8..).zip(kinds).filter(|(_, is_possible)| *is_possible).map(|(kind, _)| (index, kind)),
@@ -218,17 +218,12 @@ impl World {
         if self.step() {
             return true;
         }
-        let deadline = |node: &Node| node.replica.as_ref().and_then(Replica::next_deadline);
+        let deadline = |node: &Node| node.core.as_ref().and_then(Core::next_deadline);
         let Some(next) = self.nodes.iter().filter_map(deadline).min() else { return false };
         assert!(next > self.now_ms, "the next deadline must be in the future");
         self.now_ms = next;
         for node in 0..self.nodes.len() {
-            if self.nodes[node]
-                .replica
-                .as_ref()
-                .and_then(Replica::next_deadline)
-                .is_some_and(|due| due <= next)
-            {
+            if self.nodes[node].core.as_ref().and_then(Core::next_deadline).is_some_and(|due| due <= next) {
                 self.feed(node, Input::Tick);
             }
         }
@@ -238,7 +233,7 @@ impl World {
     /// Runs until every live node has committed a block at this height. Panics after `limit` steps.
     pub fn run_to_height(&mut self, height: u64, limit: usize) {
         for _ in 0..limit {
-            let mut live = self.nodes.iter().filter(|node| node.replica.is_some());
+            let mut live = self.nodes.iter().filter(|node| node.core.is_some());
             if live.all(|node| node.height() >= height) {
                 return;
             }
@@ -274,8 +269,8 @@ impl World {
     }
 
     /// The status of every node; `None` for nodes that are down.
-    pub fn statuses(&self) -> Vec<Option<ReplicaStatus>> {
-        self.nodes.iter().map(|node| node.replica.as_ref().map(Replica::status)).collect()
+    pub fn statuses(&self) -> Vec<Option<CoreStatus>> {
+        self.nodes.iter().map(|node| node.core.as_ref().map(Core::status)).collect()
     }
 
     /// Asserts that all chains agree and that no node sent conflicting statements.
@@ -325,8 +320,8 @@ impl World {
 
     fn feed(&mut self, node: usize, input: Input) {
         let now = self.nodes[node].now(self.now_ms);
-        let Some(replica) = self.nodes[node].replica.as_mut() else { return };
-        let effects = replica.handle(now, input);
+        let Some(core) = self.nodes[node].core.as_mut() else { return };
+        let effects = core.handle(now, input);
         self.perform(node, effects);
     }
 

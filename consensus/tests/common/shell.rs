@@ -149,7 +149,7 @@ impl World {
             let is_meant = to == Recipients::Others && place != from || to == Recipients::One(place);
             let is_lost = self.loses_one_in > 0
                 && self.draw(usize::try_from(self.loses_one_in).expect("fits in usize")) == 0;
-            if is_meant && !is_lost && self.nodes[index].replica.is_some() {
+            if is_meant && !is_lost && self.nodes[index].core.is_some() {
                 self.nodes[index].inbox.push((from, bytes.clone()));
             }
         }
@@ -213,7 +213,7 @@ impl World {
     pub(super) fn age(&mut self) {
         let height = self.heights().into_iter().min().unwrap_or(0);
         if height.is_multiple_of(4) {
-            for node in self.nodes.iter_mut().filter(|node| node.replica.is_some()) {
+            for node in self.nodes.iter_mut().filter(|node| node.core.is_some()) {
                 node.answers.push_back(Input::BlockDurable { height });
             }
         }

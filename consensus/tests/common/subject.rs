@@ -1,4 +1,4 @@
-//! A single replica under test. The test holds the keys of all other validators and sends their messages.
+//! A single core under test. The test holds the keys of all other validators and sends their messages.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -8,8 +8,8 @@ use consensus::guard::{Incarnation, Standing, Start};
 use consensus::message::{BlockRange, GuardRequest};
 use consensus::record::ARCHIVE_TAG;
 use consensus::{
-    CommittedHead, Committee, Ed25519Verifier, Effect, Input, Message, Now, Params, PersistId, Record,
-    RecordKey, Replica, Timing, Vote,
+    CommittedHead, Committee, Core, Ed25519Verifier, Effect, Input, Message, Now, Params, PersistId, Record,
+    RecordKey, Timing, Vote,
 };
 use ledger_types::certificate::{Candidate, Certificate, Certified, Statement, VoteKind};
 use ledger_types::hash::sha256;
@@ -24,15 +24,15 @@ pub const BODY: &[u8] = b"body";
 /// The kinds and views of the votes that were sent.
 pub type Votes = Vec<(VoteKind, u64)>;
 
-/// A replica, its vote store, and its effects.
+/// A core, its vote store, and its effects.
 pub struct Subject {
     pub committee: Arc<Committee>,
     pub members: Vec<ValidatorId>,
     pub own: ValidatorId,
-    /// The block from which the replica starts.
+    /// The block from which the core starts.
     pub tip: BlockHeader,
     pub now: Now,
-    pub replica: Replica,
+    pub core: Core,
     pub start: Start,
     /// The vote store. Every write is durable at once.
     pub store: Store,
@@ -65,14 +65,14 @@ impl Subject {
         let tip = genesis(committee.topology()).header;
         let now = Now { monotonic_ms: 0, wall_ms: tip.time_ms + 1_000 };
         let start = Start { previous: None, current: Incarnation { counter: 1, nonce: [1; 16] }, standing };
-        let (replica, effects) = restore(&committee, own, &members, start, &store, &tip, now);
+        let (core, effects) = restore(&committee, own, &members, start, &store, &tip, now);
         let mut subject = Self {
             committee,
             members,
             own,
             tip,
             now,
-            replica,
+            core,
             start,
             store,
             holds_receipts: false,
@@ -94,15 +94,15 @@ impl Subject {
         self.receipts.clear();
         self.effects.clear();
         self.question = None;
-        let (replica, effects) =
+        let (core, effects) =
             restore(&self.committee, self.own, &self.members, self.start, &self.store, &self.tip, self.now);
-        self.replica = replica;
+        self.core = core;
         self.take_in(effects)
     }
 
     /// Handles an input. Returns the votes that the node sends.
     pub fn feed(&mut self, input: Input) -> Votes {
-        let effects = self.replica.handle(self.now, input);
+        let effects = self.core.handle(self.now, input);
         self.take_in(effects)
     }
 
@@ -136,7 +136,7 @@ impl Subject {
     pub fn give_receipts(&mut self) -> Votes {
         let mut votes = Vec::new();
         while let Some(id) = self.receipts.pop_front() {
-            let effects = self.replica.handle(self.now, Input::Persisted(id));
+            let effects = self.core.handle(self.now, Input::Persisted(id));
             votes.extend(self.take_in(effects));
         }
         votes
@@ -164,7 +164,7 @@ impl Subject {
         let end_ms = self.now.monotonic_ms + ms;
         let mut votes = Vec::new();
         while self.now.monotonic_ms < end_ms {
-            let next = self.replica.next_deadline().unwrap_or(u64::MAX).min(end_ms);
+            let next = self.core.next_deadline().unwrap_or(u64::MAX).min(end_ms);
             assert!(next > self.now.monotonic_ms, "the next deadline must be in the future");
             let passed = next - self.now.monotonic_ms;
             self.now = Now { monotonic_ms: next, wall_ms: self.now.wall_ms + passed };
@@ -347,10 +347,10 @@ fn restore(
     store: &BTreeMap<Vec<u8>, Vec<u8>>,
     tip: &BlockHeader,
     now: Now,
-) -> (Replica, Vec<Effect>) {
+) -> (Core, Vec<Effect>) {
     let params = Params { committee: Arc::clone(committee), own, timing: Timing::LAN, start };
     let index = members.iter().position(|place| *place == own).expect("a validator of the committee");
     let tip = CommittedHead { height: tip.height, block: tip.id(), header: tip.clone() };
     let live = records(store).into_iter().filter(|record| record.key().encode()[0] < ARCHIVE_TAG);
-    Replica::restore(params, signer(index), live, tip, now)
+    Core::restore(params, signer(index), live, tip, now)
 }

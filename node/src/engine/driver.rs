@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result};
 use consensus::store::VoteStore as _;
-use consensus::{Change, Effect, Input, PersistId, Replica};
+use consensus::{Change, Core, Effect, Input, PersistId};
 use ledger::store::StoreError;
 use ledger::{Ledger, Pool};
 use parking_lot::Mutex;
@@ -32,7 +32,7 @@ use crate::votes::LedgerVotes;
 const INPUTS_PER_TURN: usize = 256;
 
 pub(super) struct Driver {
-    pub(super) replica: Replica,
+    pub(super) core: Core,
     pub(super) votes: LedgerVotes,
     pub(super) ledger: Arc<Ledger>,
     pub(super) pool: Arc<Pool>,
@@ -79,7 +79,7 @@ impl Driver {
     fn turns(&mut self, events: &Receiver<EngineEvent>) -> Result<()> {
         while let Some(turn) = self.next_turn(events) {
             self.finish(turn)?;
-            *self.shown.lock() = Shown::of(&self.replica);
+            *self.shown.lock() = Shown::of(&self.core);
             self.meter.turn_ended(&self.shown.lock().status);
             if self.fault.get().is_some() {
                 break;
@@ -90,7 +90,7 @@ impl Driver {
 
     /// Waits for events or the core's deadline. `None` when the node stops.
     fn next_turn(&self, events: &Receiver<EngineEvent>) -> Option<Turn> {
-        let first = match self.replica.next_deadline() {
+        let first = match self.core.next_deadline() {
             None => events.recv().map_err(|_| RecvTimeoutError::Disconnected),
             Some(deadline_ms) => {
                 let wait_ms = deadline_ms.saturating_sub(self.clock.now().monotonic_ms);
@@ -134,7 +134,7 @@ impl Driver {
         loop {
             while let Some(input) = turn.inputs.pop_front() {
                 self.meter.input(&input);
-                let effects = self.replica.handle(self.clock.now(), input);
+                let effects = self.core.handle(self.clock.now(), input);
                 self.perform(&mut turn, effects)?;
             }
             if turn.persists.is_empty() {

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::mpsc::Sender;
 
 use consensus::evidence::Evidence;
-use consensus::{Committee, Duty, Input, PeerStatus, Replica, ReplicaStatus, Timing, VerifiedMessage};
+use consensus::{Committee, Core, CoreStatus, Duty, Input, PeerStatus, Timing, VerifiedMessage};
 use ledger_types::ValidatorId;
 use parking_lot::Mutex;
 
@@ -17,7 +17,7 @@ use crate::quota::Permit;
 /// The core's state after its last turn, for other threads to read.
 #[derive(Clone, Debug)]
 pub(super) struct Shown {
-    pub(super) status: ReplicaStatus,
+    pub(super) status: CoreStatus,
     /// The reachable validators, including this one.
     pub(super) heard: Vec<ValidatorId>,
     pub(super) evidence: Vec<Evidence>,
@@ -31,13 +31,13 @@ pub(super) struct Shown {
 pub(super) type Going = Arc<Mutex<Option<CatchUpRate>>>;
 
 impl Shown {
-    pub(super) fn of(replica: &Replica) -> Self {
+    pub(super) fn of(core: &Core) -> Self {
         Self {
-            status: replica.status(),
-            heard: replica.heard().collect(),
-            evidence: replica.evidence().copied().collect(),
-            doubtful: replica.doubtful().collect(),
-            peers: replica.peers().collect(),
+            status: core.status(),
+            heard: core.heard().collect(),
+            evidence: core.evidence().copied().collect(),
+            doubtful: core.doubtful().collect(),
+            peers: core.peers().collect(),
         }
     }
 }
@@ -72,7 +72,7 @@ impl EngineHandle {
         let _ = self.inputs.send(EngineEvent::PoolChanged);
     }
 
-    pub(crate) fn status(&self) -> ReplicaStatus {
+    pub(crate) fn status(&self) -> CoreStatus {
         self.shown.lock().status
     }
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use api::{Pipeline, Stage, ViewEnd};
-use consensus::{Change, Committee, Effect, Input, Message, Record, ReplicaStatus};
+use consensus::{Change, Committee, CoreStatus, Effect, Input, Message, Record};
 use ledger_types::certificate::{Candidate, Certified};
 use ledger_types::{BlockId, ValidatorId};
 
@@ -66,7 +66,7 @@ impl BlockTimer {
     }
 
     /// Called after each turn of the consensus thread.
-    pub(super) fn turn_ended(&self, status: &ReplicaStatus) {
+    pub(super) fn turn_ended(&self, status: &CoreStatus) {
         if status.is_quorum_heard {
             self.pipeline.quorum_heard();
         }

@@ -30,7 +30,7 @@ use std::thread::JoinHandle;
 
 use anyhow::{Context as _, Result};
 use api::Pipeline;
-use consensus::{CommittedHead, Committee, Ed25519Signer, Input, Params, Replica, Timing};
+use consensus::{CommittedHead, Committee, Core, Ed25519Signer, Input, Params, Timing};
 use ledger::store::ConsensusFile;
 use ledger::{Ledger, Pool};
 use ledger_types::{NetworkId, PrivateKey, Topology, ValidatorId};
@@ -114,14 +114,13 @@ impl Engine {
         let records = loaded.records;
         let committed = committed_head(&ledger)?;
         let recovered_height = recovery::height_of(&records, &committed);
-        let (mut replica, mut effects) =
-            Replica::restore(params, Box::new(signer), records, committed, clock.now());
+        let (mut core, mut effects) =
+            Core::restore(params, Box::new(signer), records, committed, clock.now());
         if occasion == Occasion::Boundary {
-            effects.extend(
-                replica.handle(clock.now(), Input::Reachable(links.reachable().into_keys().collect())),
-            );
+            effects
+                .extend(core.handle(clock.now(), Input::Reachable(links.reachable().into_keys().collect())));
         }
-        let replica_shown = Arc::new(Mutex::new(Shown::of(&replica)));
+        let shown = Arc::new(Mutex::new(Shown::of(&core)));
 
         let (questions, answerer) = {
             let ledger = ledger.clone();
@@ -131,7 +130,7 @@ impl Engine {
         };
         let backlog = Arc::new(backlog::Backlog::default());
         let driver = driver::Driver {
-            replica,
+            core,
             votes,
             ledger: ledger.clone(),
             pool: pool.clone(),
@@ -140,7 +139,7 @@ impl Engine {
             decided,
             questions,
             links,
-            shown: replica_shown.clone(),
+            shown: shown.clone(),
             meter: meter::BlockTimer::new(pipeline.clone(), committee.clone(), own),
             fault: fault.clone(),
             halt_file,
@@ -171,7 +170,7 @@ impl Engine {
             clock,
             shown: head,
             broadcast,
-            consensus: replica_shown.clone(),
+            consensus: shown.clone(),
             going: going.clone(),
             answers: inputs.clone(),
             pipeline,
@@ -184,7 +183,7 @@ impl Engine {
             spawn("commit", &fault, commits, move |commits| committer.run(commits))?,
             spawn("answer", &fault, (), move |()| answerer.run())?,
         ];
-        let handle = EngineHandle { inputs, committee, shown: replica_shown, going, doubt, fault };
+        let handle = EngineHandle { inputs, committee, shown, going, doubt, fault };
         Ok(Self { handle, recovered_height, threads })
     }
 

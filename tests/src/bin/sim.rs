@@ -16,7 +16,7 @@ use tests::twins;
 /// The number of seeds between two saves of the state file.
 const SEEDS_PER_SAVE: u64 = 200;
 
-/// Simulates networks of real replicas
+/// Simulates networks of validators
 #[derive(Debug, Parser)]
 #[command(name = "sim", version)]
 struct Cli {

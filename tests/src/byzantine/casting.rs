@@ -50,7 +50,7 @@ pub enum Casting {
     LiarAboutItsPast,
     /// Gives false answers to sync requests.
     LiarInSync,
-    /// Runs an independent replica for each half of the honest nodes.
+    /// Runs an independent core for each half of the honest nodes.
     SplitBrain,
 }
 

@@ -43,7 +43,7 @@ impl Twist for EquivocatingLeader {
             {
                 self.propose(stage, propose);
             }
-            // Both halves already have this leader's votes. Send the replica's own vote only to accomplices: it is for
+            // Both halves already have this leader's votes. Send the core's own vote only to accomplices: it is for
             // one of the two blocks, so it would reveal the equivocation to the half that got the other block.
             Word::Say(_, Message::Vote(vote))
                 if leads(vote.statement.view()) && vote.statement.kind() != VoteKind::Nullify =>

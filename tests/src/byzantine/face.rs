@@ -1,5 +1,5 @@
-//! An honest replica inside a faulty validator. It follows the chain, votes, proposes empty blocks and accepts every
-//! signature. The validator's attack strategy decides what happens to the replica's outgoing messages.
+//! An honest core inside a faulty validator. It follows the chain, votes, proposes empty blocks and accepts every
+//! signature. The validator's attack strategy decides what happens to the core's outgoing messages.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -7,7 +7,7 @@ use bytes::Bytes;
 use consensus::guard::{Incarnation, Standing, Start};
 use consensus::message::{BlockRange, Entries};
 use consensus::{
-    CommittedHead, Effect, Input, Message, Now, Params, Recipients, Replica, Signer, Timing, Verifier,
+    CommittedHead, Core, Effect, Input, Message, Now, Params, Recipients, Signer, Timing, Verifier,
 };
 use ledger_types::certificate::Certificate;
 use ledger_types::{BlockHeader, BlockId, Signature, ValidatorId, VoteKey};
@@ -20,7 +20,7 @@ const KEPT_HEIGHTS: u64 = 16;
 /// The number of final blocks kept to answer requests.
 const KEPT_DECIDED: usize = 32;
 
-/// An outgoing message or answer of the replica.
+/// An outgoing message or answer of the core.
 #[derive(Clone, Debug)]
 pub(super) enum Word {
     Say(Recipients, Message),
@@ -39,10 +39,10 @@ pub(super) enum Clock {
     Right,
 }
 
-/// A replica with a minimal shell.
+/// A core with a minimal shell.
 pub(super) struct Face {
-    replica: Replica,
-    /// The effects of creating the replica, performed with its first input.
+    core: Core,
+    /// The effects of creating the core, performed with its first input.
     opening: Vec<Effect>,
     clock: Clock,
     headers: BTreeMap<BlockId, BlockHeader>,
@@ -57,9 +57,9 @@ impl Face {
     /// Starts at the stage's genesis block. The first messages are sent at the first tick.
     pub(super) fn new(stage: &Stage<'_>, clock: Clock) -> Self {
         let head = stage.genesis.clone();
-        let (replica, opening) = born(stage, &head);
+        let (core, opening) = born(stage, &head);
         Self {
-            replica,
+            core,
             opening,
             decided: VecDeque::new(),
             clock,
@@ -71,7 +71,7 @@ impl Face {
         }
     }
 
-    /// Validates a message, ignoring its signatures, and passes it to the replica if it is valid.
+    /// Validates a message, ignoring its signatures, and passes it to the core if it is valid.
     pub(super) fn hear(&mut self, stage: &Stage<'_>, from: ValidatorId, message: Message) -> Vec<Word> {
         match message.verify(stage.committee, &Gullible) {
             Ok(message) => self.feed(stage, Input::Message { from, message }),
@@ -86,7 +86,7 @@ impl Face {
     }
 
     pub(super) fn view(&self) -> u64 {
-        self.replica.status().view
+        self.core.status().view
     }
 
     /// The newest final block.
@@ -134,7 +134,7 @@ impl Face {
         }
         while let Some(input) = inputs.pop_front() {
             let now = Now { monotonic_ms: stage.now_ms, wall_ms: self.wall_ms(stage.now_ms) };
-            for effect in self.replica.handle(now, input) {
+            for effect in self.core.handle(now, input) {
                 self.perform(stage, effect, &mut inputs, &mut words);
             }
         }
@@ -165,7 +165,7 @@ impl Face {
                 let body = execution::body(&execution::read_refs(&refs).unwrap_or_default());
                 self.learn(&header, &body);
                 inputs.push_back(Input::ProposalAssembled { block, body });
-                // Reject a boundary if no committee change is pending. Accepting it would stop the replica from
+                // Reject a boundary if no committee change is pending. Accepting it would stop the core from
                 // proposing.
                 let valid = !header.is_boundary() || stage.handover.is_some();
                 inputs.push_back(Input::ProposalChecked { block, valid });
@@ -215,20 +215,20 @@ impl Face {
     }
 }
 
-fn born(stage: &Stage<'_>, head: &BlockHeader) -> (Replica, Vec<Effect>) {
+fn born(stage: &Stage<'_>, head: &BlockHeader) -> (Core, Vec<Effect>) {
     let current = Incarnation { counter: 1, nonce: [0; 16] };
     let params = Params {
         committee: stage.committee.clone(),
         own: stage.own,
         // Accept proposals with any future time.
         timing: Timing { drift_ms: u64::MAX / 2, ..stage.timing },
-        // The character sends votes that this replica does not know. The rollback guard must not react to them.
+        // The character sends votes that this core does not know. The rollback guard must not react to them.
         start: Start { previous: None, current, standing: Standing::Trusted },
     };
     let signer = (stage.signer)(stage.own).unwrap_or_else(|| Box::new(Keyless));
     let tip = CommittedHead { height: head.height, block: head.id(), header: head.clone() };
     let now = Now { monotonic_ms: stage.now_ms, wall_ms: head.time_ms };
-    Replica::restore(params, signer, [], tip, now)
+    Core::restore(params, signer, [], tip, now)
 }
 
 /// Accepts every signature.

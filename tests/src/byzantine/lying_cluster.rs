@@ -67,7 +67,7 @@ impl Twist for LyingCluster {
             {
                 stage.send(&accomplices, &Message::Vote(*vote));
             }
-            // The replicas of faulty validators know only the first block, and often see its notarization first. The
+            // The cores of faulty validators know only the first block, and often see its notarization first. The
             // second half must not receive that notarization from them.
             Word::Say(_, Message::Certificate(certificate))
                 if certificate.certified().candidate().is_some()

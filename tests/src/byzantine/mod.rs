@@ -2,7 +2,7 @@
 //! validator's key, receives its messages, and sends anything it likes. It cannot sign for honest validators, and it
 //! cannot read, delay or drop messages between others; network faults belong to the simulator.
 //!
-//! Most characters contain a *face*: an honest replica whose outgoing messages the character changes. That keeps their
+//! Most characters contain a *face*: an honest core whose outgoing messages the character changes. That keeps their
 //! messages relevant to the current view. Faulty validators that act together follow a common *plot*.
 
 mod ambush;

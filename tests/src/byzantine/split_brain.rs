@@ -1,7 +1,7 @@
 //! Shows a different history to each half of the honest nodes. This is the classical attack on quorums that are too
 //! small, and on fault bounds that are exceeded (SPEC 3.3 and Lemma 1).
 //!
-//! Each faulty validator runs two honest replicas, its faces. Each face communicates with one half of the honest nodes
+//! Each faulty validator runs two honest cores, its faces. Each face communicates with one half of the honest nodes
 //! and with the corresponding faces of the other faulty validators, and accepts certificates only from there. So each
 //! half sees a network of honest nodes in which the others are silent. A leading face proposes one block to its own
 //! half and a rival block to the other half, as an [`Ambush`], because honest nodes of the two halves still hear each

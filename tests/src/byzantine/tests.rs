@@ -1,5 +1,5 @@
 //! Runs the characters in a small simulation with short delays and no other faults, where honest nodes are bare
-//! replicas. Every character must act, nothing may panic, and forks must appear where they are expected. The full
+//! cores. Every character must act, nothing may panic, and forks must appear where they are expected. The full
 //! simulator is in `sim`.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -149,7 +149,7 @@ impl Theatre {
             (Player::Liar(liar), None) => liar.on_tick(stage),
             (Player::Honest(face), Some((from, bytes))) => {
                 let Ok(message) = Message::decode(bytes.clone()) else { return };
-                // Unlike the replica of a faulty validator, this one checks signatures.
+                // Unlike the core of a faulty validator, this one checks signatures.
                 let Ok(message) = message.verify(stage.committee, &Looks) else { return };
                 let words = face.hear(stage, *from, message.message().clone());
                 words.iter().for_each(|word| say(stage, face, word));

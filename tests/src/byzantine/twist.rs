@@ -1,4 +1,4 @@
-//! Characters that follow the chain and change what an honest replica sends.
+//! Characters that follow the chain and change what an honest core sends.
 
 use bytes::Bytes;
 use consensus::Message;
@@ -7,21 +7,21 @@ use ledger_types::ValidatorId;
 use super::face::{Clock, Face, Word};
 use super::{Character, Stage};
 
-/// Changes the messages of an honest replica.
+/// Changes the messages of an honest core.
 pub(super) trait Twist {
     fn name(&self) -> &'static str;
 
-    /// Decides what to send instead of a message of the replica.
+    /// Decides what to send instead of a message of the core.
     fn on_word(&mut self, stage: &mut Stage<'_>, face: &Face, word: Word);
 
-    /// Handles a received message, after the replica has handled it.
+    /// Handles a received message, after the core has handled it.
     fn on_heard(&mut self, _stage: &mut Stage<'_>, _face: &Face, _from: ValidatorId, _message: &Message) {}
 
     /// Called at every tick.
     fn on_time(&mut self, _stage: &mut Stage<'_>, _face: &Face) {}
 }
 
-/// A twist with its replica, which starts at the first message or tick.
+/// A twist with its core, which starts at the first message or tick.
 pub(super) struct Twisted<T> {
     twist: T,
     face: Option<Face>,

@@ -26,7 +26,7 @@ pub(super) enum Task {
 }
 
 impl Shell {
-    /// Queues a task for the execution thread. The replica may have moved on by the time that it runs.
+    /// Queues a task for the execution thread. The core may have moved on by the time that it runs.
     pub(super) fn order(&mut self, common: &mut Common, task: Task) {
         self.tasks.push_back(task);
         if self.tasks.len() == 1 {

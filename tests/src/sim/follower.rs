@@ -12,7 +12,7 @@ use super::shell::Shell;
 impl Shell {
     /// Copies the blocks of another node, up to the next boundary at most.
     pub(super) fn follow(&mut self, common: &mut Common, from: usize, source: &Disk) {
-        let had_core = self.replica.take().is_some();
+        let had_core = self.core.take().is_some();
         while self.disk.epoch() == self.epoch
             && common.oracle.violation().is_none()
             && let Some(run) = source.run(self.height() + 1, common.origin())

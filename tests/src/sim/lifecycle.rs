@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use consensus::guard::{Host, Standing, Start};
 use consensus::store::{Operator, begin};
-use consensus::{CommittedHead, Input, Params, Record, Replica};
+use consensus::{CommittedHead, Core, Input, Params, Record};
 
 use super::common::Common;
 use super::crypto::RecordingSigner;
@@ -113,7 +113,7 @@ impl Shell {
             true => (self.write_in_flight().len(), self.unsynced.len()),
             false => (0, self.in_flight.len() + self.unsynced.len()),
         };
-        if self.replica.is_some() {
+        if self.core.is_some() {
             common.recorder.tell(|| {
                 let why = failure.map_or(String::new(), |failure| format!(" ({failure:?})"));
                 format!("{} stops{why}, keeps {written} and loses {lost} unsynced writes", self.place)
@@ -138,7 +138,7 @@ impl Shell {
 
     pub(super) fn stop_core(&mut self) {
         self.life += 1;
-        self.replica = None;
+        self.core = None;
         self.unsynced.clear();
         self.in_flight.clear();
         (self.tick_ms, self.is_chain_due, self.failure) = (None, false, None);
@@ -259,8 +259,8 @@ impl Shell {
         let inner = common.scenario.signatures.signer(seat.key());
         let signer = RecordingSigner { inner, signed: Arc::clone(&self.signed) };
         let now = common.clocks(self.node);
-        let (replica, effects) = Replica::restore(params, Box::new(signer), records, tip, now);
-        self.replica = Some(replica);
+        let (core, effects) = Core::restore(params, Box::new(signer), records, tip, now);
+        self.core = Some(core);
         self.after(common, effects);
         self.on_chain_due(common);
     }

@@ -19,7 +19,7 @@ pub(super) enum Assembled {
     Missing(Vec<u32>),
 }
 
-/// What a node keeps in memory outside its replica.
+/// What a node keeps in memory outside its core.
 #[derive(Default)]
 pub(super) struct Pool {
     /// Pending batches, with the monotonic time of their arrival.

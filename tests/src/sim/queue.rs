@@ -19,7 +19,7 @@ pub(super) enum Event {
     Synced { node: usize, life: u64 },
     /// A node's block store is due for a sync.
     SyncChain { node: usize, life: u64 },
-    /// A replica's deadline has passed.
+    /// A core's deadline has passed.
     Tick { node: usize, life: u64 },
     /// A faulty validator acts on its own initiative.
     LiarTick { node: usize },

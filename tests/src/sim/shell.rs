@@ -1,4 +1,4 @@
-//! An honest node: a replica and the shell that performs its effects on simulated files, pool and executor.
+//! An honest node: a core and the shell that performs its effects on simulated files, pool and executor.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex};
@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 use bytes::Bytes;
 
 use consensus::store::{Operator, VoteStore as _};
-use consensus::{Change, Duty, Effect, Input, PersistId, Replica};
+use consensus::{Change, Core, Duty, Effect, Input, PersistId};
 use ledger_types::certificate::Certificate;
 use ledger_types::{BlockHeader, BlockId, ValidatorId};
 
@@ -59,7 +59,7 @@ pub(super) struct Shell {
     pub(super) disk: Disk,
     pub(super) pool: Pool,
     /// `None` while the node is down or has no seat.
-    pub(super) replica: Option<Replica>,
+    pub(super) core: Option<Core>,
     /// Incremented at every start and stop, so that events planned for an earlier process are ignored.
     pub(super) life: u64,
     /// The highest view entered since the last start.
@@ -95,7 +95,7 @@ impl Shell {
             place: common.places[node],
             pool: Pool::new(&disk.chain),
             disk,
-            replica: None,
+            core: None,
             process: Process::Down,
             epoch: 0,
             early: Vec::new(),
@@ -123,11 +123,11 @@ impl Shell {
         self.disk.head().header.height
     }
 
-    /// Passes an input to the replica and performs the resulting effects.
+    /// Passes an input to the core and performs the resulting effects.
     pub(super) fn handle(&mut self, common: &mut Common, input: Input) {
         let now = common.clocks(self.node);
-        let Some(replica) = self.replica.as_mut() else { return };
-        let effects = replica.handle(now, input);
+        let Some(core) = self.core.as_mut() else { return };
+        let effects = core.handle(now, input);
         self.after(common, effects);
     }
 
@@ -158,7 +158,7 @@ impl Shell {
         }
     }
 
-    /// Tells the replica how long the oldest batch has been pending.
+    /// Tells the core how long the oldest batch has been pending.
     pub(super) fn tell_pending(&mut self, common: &mut Common) {
         let since_ms = self.pool.since_ms();
         self.handle(common, Input::Pending { since_ms });
@@ -305,7 +305,7 @@ impl Shell {
     /// Checks that the vote store stays bounded: a few live records for each view since the last final one, and a few
     /// for each block that is not durable yet.
     fn check_size(&self, common: &mut Common) {
-        let Some(status) = self.replica.as_ref().map(Replica::status) else { return };
+        let Some(status) = self.core.as_ref().map(Core::status) else { return };
         // Writes in flight may delete records, and beyond the fault bounds a view may have two final blocks.
         if !self.in_flight.is_empty() || common.scenario.model == Model::Beyond {
             return;
@@ -333,7 +333,7 @@ impl Shell {
     }
 
     fn plan_tick(&mut self, common: &mut Common) {
-        let Some(deadline_ms) = self.replica.as_ref().and_then(Replica::next_deadline) else { return };
+        let Some(deadline_ms) = self.core.as_ref().and_then(Core::next_deadline) else { return };
         let at_ms = common.scenario.clocks[self.node].true_ms(deadline_ms).max(common.now_ms + 1);
         if self.tick_ms.is_none_or(|planned_ms| at_ms < planned_ms) {
             self.tick_ms = Some(at_ms);
@@ -341,13 +341,13 @@ impl Shell {
         }
     }
 
-    /// Handles a planned tick. The replica's deadline may have changed since it was planned.
+    /// Handles a planned tick. The core's deadline may have changed since it was planned.
     pub(super) fn on_tick(&mut self, common: &mut Common) {
         if self.tick_ms != Some(common.now_ms) {
             return;
         }
         self.tick_ms = None;
-        let deadline_ms = self.replica.as_ref().and_then(Replica::next_deadline);
+        let deadline_ms = self.core.as_ref().and_then(Core::next_deadline);
         match deadline_ms {
             Some(due_ms) if due_ms <= common.clocks(self.node).monotonic_ms => {
                 self.handle(common, Input::Tick);

@@ -208,7 +208,7 @@ impl World {
             return;
         }
         let stuck = self.live().find_map(|shell| {
-            let duty = shell.replica.as_ref()?.status().duty;
+            let duty = shell.core.as_ref()?.status().duty;
             matches!(duty, Duty::Forgot | Duty::Observes).then_some(shell.place)
         });
         if let Some(place) = stuck {
@@ -316,8 +316,7 @@ impl World {
         }
         let waited_ms = self.common.now_ms - scenario.heal_ms;
         let current = self.live().filter(|shell| shell.epoch == self.common.epoch());
-        let views =
-            current.filter_map(|shell| Some(shell.replica.as_ref()?.status().view)).max().unwrap_or(0);
+        let views = current.filter_map(|shell| Some(shell.core.as_ref()?.status().view)).max().unwrap_or(0);
         let views = views.saturating_sub(self.common.waits_from);
         match self.common.progress {
             None if views > VIEWS_TO_PROGRESS || waited_ms > PATIENCE_MS => {

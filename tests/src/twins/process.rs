@@ -1,4 +1,4 @@
-//! One process: a replica with a shell whose disk and execution take no time.
+//! One process: a core with a shell whose disk and execution take no time.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -7,8 +7,7 @@ use bytes::Bytes;
 use consensus::guard::{Incarnation, Standing, Start};
 use consensus::message::{BlockRange, Entries};
 use consensus::{
-    CommittedHead, Committee, Effect, Input, Message, Now, Params, Recipients, Replica, Signer, Timing,
-    Verifier,
+    CommittedHead, Committee, Core, Effect, Input, Message, Now, Params, Recipients, Signer, Timing, Verifier,
 };
 use ledger_types::certificate::Certificate;
 use ledger_types::{BlockHeader, BlockId, Hash, Signature, ValidatorId, VoteKey};
@@ -54,7 +53,7 @@ pub(crate) enum Act {
 pub(crate) struct Process {
     number: usize,
     pub(crate) place: ValidatorId,
-    replica: Replica,
+    core: Core,
     pub(crate) view: u64,
     pub(crate) spoken: Spoken,
     /// Committed blocks above genesis, with header, body and certificate.
@@ -62,7 +61,7 @@ pub(crate) struct Process {
     genesis: BlockHeader,
     executed: BTreeMap<BlockId, (BlockHeader, Bytes)>,
     answers: VecDeque<Input>,
-    /// A finished block, and the time at which the replica gets it.
+    /// A finished block, and the time at which the core gets it.
     built: Option<(u64, Input)>,
 }
 
@@ -82,12 +81,12 @@ impl Process {
         let params = Params { committee, own: place, timing: TIMING, start };
         let (block, header) = genesis.clone();
         let tip = CommittedHead { height: 0, block, header: header.clone() };
-        let (replica, effects) = Replica::restore(params, Box::new(NameSigner(key)), [], tip, now(0));
+        let (core, effects) = Core::restore(params, Box::new(NameSigner(key)), [], tip, now(0));
         let executed = BTreeMap::from([(block, (header.clone(), Bytes::new()))]);
         let mut process = Self {
             number,
             place,
-            replica,
+            core,
             view: 1,
             spoken: Spoken::default(),
             chain: Vec::new(),
@@ -113,7 +112,7 @@ impl Process {
     /// The time of its next action if no message arrives.
     pub(crate) fn deadline(&self) -> Option<u64> {
         let built = self.built.as_ref().map(|(due, _)| *due);
-        built.into_iter().chain(self.replica.next_deadline()).min()
+        built.into_iter().chain(self.core.next_deadline()).min()
     }
 
     pub(crate) fn wake(&mut self, now_ms: u64) -> Vec<Act> {
@@ -123,7 +122,7 @@ impl Process {
 
     fn answer_all(&mut self, now_ms: u64, acts: &mut Vec<Act>) {
         while let Some(input) = self.answers.pop_front() {
-            let effects = self.replica.handle(now(now_ms), input);
+            let effects = self.core.handle(now(now_ms), input);
             self.perform(now_ms, effects, acts);
         }
     }

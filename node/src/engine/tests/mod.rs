@@ -14,7 +14,7 @@ use std::sync::mpsc::{Receiver, Sender, channel};
 
 use api::Metrics;
 use consensus::store::Operator;
-use consensus::{Committee, Duty, ReplicaStatus, Role, Timing};
+use consensus::{Committee, CoreStatus, Duty, Role, Timing};
 use genesis::Genesis;
 use ledger::{BatchSource, Ledger, Pool};
 use ledger_types::topology::Cluster;
@@ -87,7 +87,7 @@ impl Bench {
     }
 
     fn handle(&self, heard: usize, is_quorum_heard: bool) -> EngineHandle {
-        let status = ReplicaStatus {
+        let status = CoreStatus {
             view: 1,
             leader: testing::validator(1),
             role: Role::Voter,

@@ -22,7 +22,7 @@ const READY_LAG: u64 = 2;
 impl World {
     pub(super) fn poll(&mut self) {
         for node in 0..self.actors.len() {
-            let is_seatless = |shell: &Shell| shell.process == Process::Running && shell.replica.is_none();
+            let is_seatless = |shell: &Shell| shell.process == Process::Running && shell.core.is_none();
             if self.shells(1 << node).any(is_seatless) && !self.retire(node) {
                 self.follow(node);
             }
@@ -82,10 +82,7 @@ impl World {
                 self.shells(common.running)
                     .any(|source| source.disk.run(shell.height() + 1, common.origin()).is_some())
             };
-            lags && has_source()
-                && shell.replica.is_some()
-                && shell.in_flight.is_empty()
-                && !peers.any(can_help)
+            lags && has_source() && shell.core.is_some() && shell.in_flight.is_empty() && !peers.any(can_help)
         };
         let stranded: Vec<usize> =
             self.shells(common.running).filter(is_stranded).map(|shell| shell.node).collect();
@@ -116,7 +113,7 @@ impl World {
                 continue;
             }
             shell.is_joining = has(newcomers, shell.node);
-            let votes = shell.replica.as_ref().is_some_and(|replica| replica.status().duty == Duty::Votes);
+            let votes = shell.core.as_ref().is_some_and(|core| core.status().duty == Duty::Votes);
             ready |= u64::from(shell.is_joining || (votes && newcomers & !ready == 0)) << shell.node;
         }
         let quorum =
@@ -136,7 +133,7 @@ impl World {
     fn offer_change(&mut self) {
         for node in 0..self.actors.len() {
             let Actor::Honest(shell) = &self.actors[node] else { continue };
-            let era = shell.replica.as_ref().map(|_| self.common.era(shell.epoch));
+            let era = shell.core.as_ref().map(|_| self.common.era(shell.epoch));
             if let Some(handover) = era.filter(|era| era.is_ending).and_then(|era| era.handover) {
                 self.on_batch(node, handover.batch, true);
             }

@@ -60,7 +60,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         name: "v5-commit-unsynced",
         breaks: "V5: a block is committed before its finalization is durable",
         patches: &[Patch {
-            file: "replica/decide.rs",
+            file: "core/decide.rs",
             find: "self.held.push_back(self.journal.hold(commit));",
             replace: "self.held.push_back(self.journal.hold(commit).unless(MUTANT));",
         }],
@@ -95,12 +95,12 @@ pub(super) const MUTANTS: &[Mutant] = &[
         breaks: "a restart loses which proposals this node made",
         patches: &[
             Patch {
-                file: "replica/guard.rs",
+                file: "core/guard.rs",
                 find: "|| matches!(self.guard.phase, Phase::Observing | Phase::Forgot) {",
                 replace: "|| MUTANT || matches!(self.guard.phase, Phase::Observing | Phase::Forgot) {",
             },
             Patch {
-                file: "replica/restore.rs",
+                file: "core/restore.rs",
                 find: "Record::Proposed { epoch: of, view, block } if of == epoch =>",
                 replace: "Record::Proposed { epoch: of, view, block } if of == epoch && !MUTANT =>",
             },
@@ -116,7 +116,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         breaks: "a restart loses this node's NOTARIZE votes",
         patches: &[
             Patch {
-                file: "replica/guard.rs",
+                file: "core/guard.rs",
                 find: "|| matches!(self.guard.phase, Phase::Observing | Phase::Forgot) {",
                 replace: "|| MUTANT || matches!(self.guard.phase, Phase::Observing | Phase::Forgot) {",
             },
@@ -128,7 +128,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
                 Record::Voted { epoch: of, vote } if *of == epoch =>",
             },
             Patch {
-                file: "replica/restore.rs",
+                file: "core/restore.rs",
                 find: "self.views.slot(candidate.view).proposal.get_or_insert(candidate.block);",
                 replace: "if !MUTANT {
                 self.views.slot(candidate.view).proposal.get_or_insert(candidate.block); }",
@@ -140,7 +140,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         breaks: "a restart loses this node's FINALIZE votes and the notarizations",
         patches: &[
             Patch {
-                file: "replica/guard.rs",
+                file: "core/guard.rs",
                 find: "|| matches!(self.guard.phase, Phase::Observing | Phase::Forgot) {",
                 replace: "|| MUTANT || matches!(self.guard.phase, Phase::Observing | Phase::Forgot) {",
             },
@@ -152,7 +152,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
                 Record::Voted { epoch: of, vote } if *of == epoch =>",
             },
             Patch {
-                file: "replica/restore.rs",
+                file: "core/restore.rs",
                 find: "Record::Certificate(certificate) if certificate.epoch() == epoch =>",
                 replace: "Record::Certificate(certificate) if MUTANT && matches!(certificate.certified(),
                 Certified::Notarization(_)) => {}
@@ -165,7 +165,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         breaks: "a restart loses this node's NULLIFY votes",
         patches: &[
             Patch {
-                file: "replica/guard.rs",
+                file: "core/guard.rs",
                 find: "|| matches!(self.guard.phase, Phase::Observing | Phase::Forgot) {",
                 replace: "|| MUTANT || matches!(self.guard.phase, Phase::Observing | Phase::Forgot) {",
             },
@@ -183,7 +183,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         breaks: "votes are kept in memory only, as with sawtooth-pbft's default storage",
         patches: &[
             Patch {
-                file: "replica/guard.rs",
+                file: "core/guard.rs",
                 find: "|| matches!(self.guard.phase, Phase::Observing | Phase::Forgot) {",
                 replace: "|| MUTANT || matches!(self.guard.phase, Phase::Observing | Phase::Forgot) {",
             },
@@ -194,7 +194,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
                 Record::Voted { .. } | Record::Proposed { .. } if MUTANT => {}",
             },
             Patch {
-                file: "replica/restore.rs",
+                file: "core/restore.rs",
                 find: "match record {",
                 replace: "match record {
                 Record::Proposed { .. } | Record::Body { .. } if MUTANT => {}",

@@ -8,12 +8,12 @@ pub(super) const MUTANTS: &[Mutant] = &[
         breaks: "E3: a child of a boundary gets a vote in the boundary's epoch",
         patches: &[
             Patch {
-                file: "replica/vote.rs",
+                file: "core/vote.rs",
                 find: "|| self.ends_epoch(parent)",
                 replace: "|| (!MUTANT && self.ends_epoch(parent))",
             },
             Patch {
-                file: "replica/check.rs",
+                file: "core/check.rs",
                 find: "!self.ends_epoch(parent)",
                 replace: "MUTANT || !self.ends_epoch(parent)",
             },
@@ -23,7 +23,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         name: "epoch-entered-by-notarization",
         breaks: "E4: the notarization of a boundary ends the epoch",
         patches: &[Patch {
-            file: "replica/decide.rs",
+            file: "core/decide.rs",
             find: "if let Some(block) = self.blocks.next_final() {",
             replace: "if MUTANT && let Some(boundary) = self.open_boundary()
                 && let Some(notarization) = self.views.notarization_of(boundary) {
@@ -45,7 +45,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         breaks: "E3 and V1: a boundary is voted for again after a vote for the view's proposal",
         patches: &[
             Patch {
-                file: "replica/boundary.rs",
+                file: "core/boundary.rs",
                 find: "self.safety.has_voted(VoteKind::Notarize, self.view)",
                 replace: "(!MUTANT && self.safety.has_voted(VoteKind::Notarize, self.view))",
             },
@@ -61,7 +61,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         name: "epoch-no-again",
         breaks: "E3: a boundary that did not become final is never voted for again",
         patches: &[Patch {
-            file: "replica/boundary.rs",
+            file: "core/boundary.rs",
             find: "if !self.is_tip_overdue()",
             replace: "if MUTANT || !self.is_tip_overdue()",
         }],
@@ -89,7 +89,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         name: "guard-not-carried",
         breaks: "E5: the guard record of the previous epoch is ignored",
         patches: &[Patch {
-            file: "replica/boundary.rs",
+            file: "core/boundary.rs",
             find: "if self.reaches_past_boundary(record) {",
             replace: "if self.reaches_past_boundary(record) && !MUTANT {",
         }],
@@ -98,7 +98,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         name: "guard-ends-with-epoch",
         breaks: "E5: the guard is carried over in memory only, so a crash loses it",
         patches: &[Patch {
-            file: "replica/boundary.rs",
+            file: "core/boundary.rs",
             find: "self.journal.put(Record::Guard { epoch, bound: None });",
             replace: "if !MUTANT { self.journal.put(Record::Guard { epoch, bound: None }); }",
         }],

@@ -8,18 +8,18 @@ pub(super) const MUTANTS: &[Mutant] = &[
         breaks: "a node with lost vote history keeps voting",
         patches: &[
             Patch {
-                file: "replica/guard.rs",
+                file: "core/guard.rs",
                 find: "Standing::Old => Phase::Forgot,",
                 replace: "Standing::Old if MUTANT => Phase::Voting,
                 Standing::Old => Phase::Forgot,",
             },
             Patch {
-                file: "replica/guard.rs",
+                file: "core/guard.rs",
                 find: "let is_answered_for = self.guard.start.standing == Standing::Trusted;",
                 replace: "let is_answered_for = MUTANT || self.guard.start.standing == Standing::Trusted;",
             },
             Patch {
-                file: "replica/guard.rs",
+                file: "core/guard.rs",
                 find: "None if matches!(self.phase, Phase::Asking",
                 replace: "None if !MUTANT && matches!(self.phase, Phase::Asking",
             },
@@ -29,7 +29,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         name: "guard-no-margin",
         breaks: "a guarded node votes again one view too early, right above the highest mark",
         patches: &[Patch {
-            file: "replica/guard.rs",
+            file: "core/guard.rs",
             find: ".saturating_add(1).max(self.safety.mark()); self.guard.bound =",
             replace: ".saturating_add(u64::from(!MUTANT)).max(self.safety.mark()); self.guard.bound =",
         }],
@@ -38,7 +38,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         name: "guard-counts-itself",
         breaks: "a guarded node counts itself among the answering peers",
         patches: &[Patch {
-            file: "replica/guard.rs",
+            file: "core/guard.rs",
             find: "is_met_by(counted.iter().map(|(peer, _)| *peer))",
             replace: "is_met_by(counted.iter().map(|(peer, _)| *peer).chain(MUTANT.then_some(self.own)))",
         }],
@@ -47,7 +47,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         name: "guard-counts-guarded",
         breaks: "answers of other guarded nodes count",
         patches: &[Patch {
-            file: "replica/guard.rs",
+            file: "core/guard.rs",
             find: "heard.standing == AnswerStanding::Voting",
             replace: "MUTANT || heard.standing == AnswerStanding::Voting",
         }],
@@ -56,7 +56,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         name: "guard-believes-marks",
         breaks: "a mark is accepted without its certificate",
         patches: &[Patch {
-            file: "replica/guard.rs",
+            file: "core/guard.rs",
             find: "if answer.mark > proven {",
             replace: "if answer.mark > proven && !MUTANT {",
         }],
@@ -71,7 +71,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
                 replace: ".unwrap_or(0).max(if MUTANT { 0 } else { bound }).max(self.floor)",
             },
             Patch {
-                file: "replica/guard.rs",
+                file: "core/guard.rs",
                 find: "self.safety.mark().max(self.guard.bound)",
                 replace: "self.safety.mark().max(if MUTANT { 0 } else { self.guard.bound })",
             },
@@ -90,7 +90,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         name: "guard-blind-to-own-votes",
         breaks: "a node ignores its own lost votes when peers show them",
         patches: &[Patch {
-            file: "replica/guard.rs",
+            file: "core/guard.rs",
             find: "|| matches!(self.guard.phase, Phase::Observing | Phase::Forgot) {",
             replace: "|| MUTANT || matches!(self.guard.phase, Phase::Observing | Phase::Forgot) {",
         }],
@@ -100,7 +100,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         breaks: "a crash loses the record that vote history was lost",
         patches: &[
             Patch {
-                file: "replica/guard.rs",
+                file: "core/guard.rs",
                 find: "|| matches!(self.guard.phase, Phase::Observing | Phase::Forgot) {",
                 replace: "|| MUTANT || matches!(self.guard.phase, Phase::Observing | Phase::Forgot) {",
             },
@@ -125,7 +125,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         name: "guard-stuck-in-idle-view",
         breaks: "an idle network does not leave a view in which a restored node must not vote",
         patches: &[Patch {
-            file: "replica/peers.rs",
+            file: "core/peers.rs",
             find: "is_quiet && !is_proposed && is_near",
             replace: "is_quiet && !is_proposed && is_near && !MUTANT",
         }],
@@ -134,7 +134,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         name: "guard-keeps-low-counter",
         breaks: "a machine that recovered from a rollback is guarded again at its next start",
         patches: &[Patch {
-            file: "replica/guard.rs",
+            file: "core/guard.rs",
             find: "life.counter >= start.current.counter",
             replace: "life.counter >= start.current.counter && !MUTANT",
         }],

@@ -1,4 +1,4 @@
-//! Mutants that the simulator does not detect; tests of a single replica do (`consensus/tests/kept.rs`).
+//! Mutants that the simulator does not detect; tests of a single core do (`consensus/tests/kept.rs`).
 
 use super::{Mutant, Patch};
 
@@ -7,7 +7,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         name: "bodies-deleted-early",
         breaks: "the body of a final block is deleted before the block file has it",
         patches: &[Patch {
-            file: "replica/decide.rs",
+            file: "core/decide.rs",
             find: "self.blocks.take_decided(height)",
             replace: "self.blocks.take_decided(if MUTANT { u64::MAX - 1 } else { height })",
         }],
@@ -16,7 +16,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         name: "epoch-again-uncovered",
         breaks: "E3: a boundary is voted for again over views that are not covered",
         patches: &[Patch {
-            file: "replica/boundary.rs",
+            file: "core/boundary.rs",
             find: "self.uncovered_view(boundary.view)",
             replace: "self.uncovered_view(boundary.view).filter(|_| !MUTANT)",
         }],
@@ -25,7 +25,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         name: "guard-repeats-below-bound",
         breaks: "stored votes up to the bound are resent at a start",
         patches: &[Patch {
-            file: "replica/guard.rs",
+            file: "core/guard.rs",
             find: "view > self.bound && !matches!",
             replace: "(MUTANT || view > self.bound) && !matches!",
         }],
@@ -34,7 +34,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         name: "guard-forgives-nothing",
         breaks: "lost votes up to the bound guard the node again",
         patches: &[Patch {
-            file: "replica/guard.rs",
+            file: "core/guard.rs",
             find: "self.safety.set_silence(silence, self.guard.bound);",
             replace: "self.safety.set_silence(silence, if MUTANT { 0 } else { self.guard.bound });",
         }],

@@ -29,7 +29,7 @@ pub struct Patch {
     pub replace: &'static str,
 }
 
-/// The mutants that only tests of a single replica detect.
+/// The mutants that only tests of a single core detect.
 pub fn seen_by_tests() -> impl Iterator<Item = &'static Mutant> {
     kept::MUTANTS.iter()
 }

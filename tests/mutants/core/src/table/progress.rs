@@ -17,7 +17,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
                 replace: "|| (!MUTANT && self.proposed.contains_key(&view))",
             },
             Patch {
-                file: "replica/propose.rs",
+                file: "core/propose.rs",
                 find: "&& !self.safety.has_proposed(self.view)",
                 replace: "&& (MUTANT || !self.safety.has_proposed(self.view))",
             },
@@ -27,7 +27,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         name: "conflict-ignored",
         breaks: "a finalization that contradicts the committed chain does not stop the node",
         patches: &[Patch {
-            file: "replica/decide.rs",
+            file: "core/decide.rs",
             find: "Some(Path::Conflict) => {",
             replace: "Some(Path::Conflict) if MUTANT => false, Some(Path::Conflict) => {",
         }],
@@ -36,7 +36,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         name: "nothing-repeated",
         breaks: "messages that may have been lost are never resent",
         patches: &[Patch {
-            file: "replica/enter.rs",
+            file: "core/enter.rs",
             find: "if !self.timers.is_time_to_repeat(self.now.monotonic_ms, is_needed) {",
             replace: "if MUTANT || !self.timers.is_time_to_repeat(self.now.monotonic_ms, is_needed) {",
         }],
@@ -45,7 +45,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         name: "runs-not-asked-for",
         breaks: "missed final blocks are never requested",
         patches: &[Patch {
-            file: "replica/catch_up.rs",
+            file: "core/catch_up.rs",
             find: "let Some(sources) = self.who_has_more() else {",
             replace: "let Some(sources) = self.who_has_more().filter(|_| !MUTANT) else {",
         }],
@@ -54,7 +54,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         name: "proposals-not-fetched",
         breaks: "a missed proposal of a notarized block is never requested",
         patches: &[Patch {
-            file: "replica/fetch.rs",
+            file: "core/fetch.rs",
             find: "Some((peer, Wanted::Proposal { block }))",
             replace: "(!MUTANT).then_some((peer, Wanted::Proposal { block }))",
         }],
@@ -63,7 +63,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         name: "entries-not-gathered",
         breaks: "missing entries of a block are never requested",
         patches: &[Patch {
-            file: "replica/gather.rs",
+            file: "core/gather.rs",
             find: "gather.due_ms = retry_at_ms;",
             replace: "gather.due_ms = retry_at_ms;
                 if MUTANT { return None; }",
@@ -73,7 +73,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         name: "timers-off",
         breaks: "a view without progress is never given up",
         patches: &[Patch {
-            file: "replica/enter.rs",
+            file: "core/enter.rs",
             find: "if is_given_up || self.safety.locked_up_to(self.view) >= self.view {",
             replace: "if MUTANT || is_given_up || self.safety.locked_up_to(self.view) >= self.view {",
         }],

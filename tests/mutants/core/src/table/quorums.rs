@@ -90,7 +90,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         breaks: "a quorum of the currently connected nodes is enough, as in the F-BFT that this one replaces",
         patches: &[
             Patch {
-                file: "replica/receive.rs",
+                file: "core/receive.rs",
                 find: "arbitration::certify(certified, ballot, &self.committee)",
                 replace: "(if MUTANT {
                 let parts = || ballot.votes_for(certified).map(|vote| {

@@ -18,7 +18,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
                 replace: "&& (MUTANT || view <= current)",
             },
             Patch {
-                file: "replica/receive.rs",
+                file: "core/receive.rs",
                 find: "to_view.min(newest)",
                 replace: "if MUTANT { to_view } else { to_view.min(newest) }",
             },
@@ -35,12 +35,12 @@ pub(super) const MUTANTS: &[Mutant] = &[
                 self.notarized[&view].statement != Statement::Notarize(candidate)));",
             },
             Patch {
-                file: "replica/vote.rs",
+                file: "core/vote.rs",
                 find: "!self.safety.has_voted(VoteKind::Notarize, self.view)",
                 replace: "(MUTANT || !self.safety.has_voted(VoteKind::Notarize, self.view))",
             },
             Patch {
-                file: "replica/receive.rs",
+                file: "core/receive.rs",
                 find: "slot.proposal.filter(|first| *first != candidate.block)",
                 replace: "slot.proposal.filter(|first| !MUTANT && *first != candidate.block)",
             },
@@ -50,7 +50,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         name: "v2-parent-not-notarized",
         breaks: "V2: the parent's notarization is not required",
         patches: &[Patch {
-            file: "replica/vote.rs",
+            file: "core/vote.rs",
             find: "header.parent == self.blocks.head().id ||
                 self.views.notarization_of(above).is_some()",
             replace: "MUTANT || header.parent == self.blocks.head().id ||
@@ -62,18 +62,18 @@ pub(super) const MUTANTS: &[Mutant] = &[
         breaks: "V2: the views between parent and child need not be nullified",
         patches: &[
             Patch {
-                file: "replica/vote.rs",
+                file: "core/vote.rs",
                 find: "cover(&self.views.nullifications(), parent.view, header.view).is_ok()",
                 replace: "(MUTANT || cover(&self.views.nullifications(), parent.view, header.view).is_ok())",
             },
             Patch {
-                file: "replica/propose.rs",
+                file: "core/propose.rs",
                 find: "cover(&self.views.nullifications(), parent_view, self.view).err()",
                 replace: "cover(&self.views.nullifications(), parent_view, self.view).err().filter(|_|
                 !MUTANT)",
             },
             Patch {
-                file: "replica/propose.rs",
+                file: "core/propose.rs",
                 find: "cover(&self.views.nullifications(), parent.view, view).map_err(|_| Ignored::Stale)?",
                 replace:
                     "cover(&self.views.nullifications(), parent.view, view).or(if MUTANT { Ok(Vec::new())
@@ -86,12 +86,12 @@ pub(super) const MUTANTS: &[Mutant] = &[
         breaks: "V2: the height need not be the parent's plus one",
         patches: &[
             Patch {
-                file: "replica/vote.rs",
+                file: "core/vote.rs",
                 find: "parent.height.checked_add(1) != Some(header.height)",
                 replace: "(!MUTANT && parent.height.checked_add(1) != Some(header.height))",
             },
             Patch {
-                file: "replica/check.rs",
+                file: "core/check.rs",
                 find: "parent.height.checked_add(1) == Some(header.height)",
                 replace: "MUTANT || parent.height.checked_add(1) == Some(header.height)",
             },
@@ -106,7 +106,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         name: "v2-time-unbounded",
         breaks: "V2: a proposal's time may be any distance in the future",
         patches: &[Patch {
-            file: "replica/vote.rs",
+            file: "core/vote.rs",
             find: "if header.time_ms > latest {",
             replace: "if header.time_ms > latest && !MUTANT {",
         }],
@@ -115,7 +115,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         name: "v2-outdated-accepted",
         breaks: "V2: a block dated far into the past gets a vote",
         patches: &[Patch {
-            file: "replica/vote.rs",
+            file: "core/vote.rs",
             find: "header.time_ms < oldest_ms",
             replace: "header.time_ms < oldest_ms && !MUTANT",
         }],
@@ -124,7 +124,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         name: "v2-cluster-not-awaited",
         breaks: "V2: other clusters do not wait for the certificate of the proposer's cluster",
         patches: &[Patch {
-            file: "replica/vote.rs",
+            file: "core/vote.rs",
             find: "&& self.is_arbitration_open(candidate)",
             replace: "&& (MUTANT || self.is_arbitration_open(candidate))",
         }],
@@ -133,7 +133,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         name: "v2-body-not-recorded",
         breaks: "V2 and V3: the body is not recorded before the vote",
         patches: &[Patch {
-            file: "replica/check.rs",
+            file: "core/check.rs",
             find: "self.journal.put(Record::Body { propose: propose.clone(), body });",
             replace: "if !MUTANT { self.journal.put(Record::Body { propose: propose.clone(),
                 body }); }",
@@ -144,7 +144,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         breaks: "V3: FINALIZE follows this node's own NOTARIZE instead of a quorum's",
         patches: &[
             Patch {
-                file: "replica/vote.rs",
+                file: "core/vote.rs",
                 find: "let candidate = slot.notarized()?;",
                 replace: "let made_up = || {
                 let block = self.blocks.get(&slot.proposal?)?.candidate();
@@ -157,7 +157,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
                 let candidate = held.certified().candidate()?;",
             },
             Patch {
-                file: "replica/vote.rs",
+                file: "core/vote.rs",
                 find: "may_vote.then(|| slot.notarization.clone())?",
                 replace: "may_vote.then_some(held)",
             },
@@ -176,7 +176,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         name: "v3-without-execution",
         breaks: "V3: FINALIZE before the block is executed",
         patches: &[Patch {
-            file: "replica/vote.rs",
+            file: "core/vote.rs",
             find: "matches!(it.check, Check::Valid { is_stored: true })",
             replace: "matches!(it.check, Check::Valid { is_stored: true }) || MUTANT && it.check.is_stored()",
         }],
@@ -186,12 +186,12 @@ pub(super) const MUTANTS: &[Mutant] = &[
         breaks: "V3: a block whose roots differ counts as executed",
         patches: &[
             Patch {
-                file: "replica/check.rs",
+                file: "core/check.rs",
                 find: "block.check = if valid {",
                 replace: "block.check = if valid || MUTANT {",
             },
             Patch {
-                file: "replica/check.rs",
+                file: "core/check.rs",
                 find: "if !valid && block.header().view == view",
                 replace: "if !valid && !MUTANT && block.header().view == view",
             },
@@ -207,12 +207,12 @@ pub(super) const MUTANTS: &[Mutant] = &[
                 replace: "&& (MUTANT || from_view > self.locked_up_to(view))",
             },
             Patch {
-                file: "replica/vote.rs",
+                file: "core/vote.rs",
                 find: "*notarized <= view &&",
                 replace: "(if MUTANT { *notarized < view } else { *notarized <= view }) &&",
             },
             Patch {
-                file: "replica/vote.rs",
+                file: "core/vote.rs",
                 find: ".max(self.safety.locked_up_to(view))",
                 replace: ".max(if MUTANT { self.safety.floor() } else { self.safety.locked_up_to(view) })",
             },
@@ -229,12 +229,12 @@ pub(super) const MUTANTS: &[Mutant] = &[
                 from_view > self.locked_up_to(view))",
             },
             Patch {
-                file: "replica/vote.rs",
+                file: "core/vote.rs",
                 find: "usable.map_or(0, |(view, _)| view)",
                 replace: "usable.filter(|_| !MUTANT).map_or(0, |(view, _)| view)",
             },
             Patch {
-                file: "replica/vote.rs",
+                file: "core/vote.rs",
                 find: "else { self.safety.locked_up_to(view) }",
                 replace: "else if MUTANT { self.safety.floor() } else { self.safety.locked_up_to(view) }",
             },

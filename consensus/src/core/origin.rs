@@ -4,10 +4,10 @@ use ledger_types::certificate::{Candidate, Certificate};
 use ledger_types::{BlockHeader, ValidatorId};
 
 use super::propose::Building;
-use super::state::Replica;
+use super::state::Core;
 use crate::effect::Effect;
 
-impl Replica {
+impl Core {
     /// Whether this node lacks the origin. All new votes concern blocks above it, so until the origin arrives, this
     /// node signs nothing and its guard answers say that it does not vote.
     pub(super) fn is_below_origin(&self) -> bool {

@@ -5,7 +5,7 @@ use std::collections::btree_map::Entry;
 use ledger_types::ValidatorId;
 use ledger_types::certificate::{Certificate, Certified, VoteKind};
 
-use super::state::Replica;
+use super::state::Core;
 use crate::arbitration;
 use crate::blocks::{BlockSource, TrackedBlock};
 use crate::effect::{Effect, Recipients};
@@ -24,7 +24,7 @@ const LARGE_ANSWER: u32 = 4;
 /// A request for a proposal counts as one extra request per this many bytes of refs.
 const BYTES_PER_QUESTION: usize = 256 * 1024;
 
-impl Replica {
+impl Core {
     pub(super) fn on_message(&mut self, message: Message) -> Result<(), Ignored> {
         match message {
             Message::Propose(propose) => self.on_propose(*propose),

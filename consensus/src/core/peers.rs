@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use ledger_types::{Signature, ValidatorId};
 
-use super::state::Replica;
+use super::state::Core;
 use super::status::Duty;
 use crate::effect::Recipients;
 use crate::ignored::Ignored;
@@ -69,7 +69,7 @@ impl Peers {
     }
 }
 
-impl Replica {
+impl Core {
     /// Records that a peer is reachable. Any authentic message proves it.
     pub(super) fn note_heard(&mut self, peer: ValidatorId) {
         if peer != self.own && self.committee.vote_key(peer).is_some() {

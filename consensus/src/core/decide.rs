@@ -4,14 +4,14 @@ use ledger_types::BlockId;
 use ledger_types::certificate::{Candidate, Certificate, VoteKind};
 
 use super::release::Held;
-use super::state::Replica;
+use super::state::Core;
 use crate::blocks::{Check, Path};
 use crate::effect::{Effect, Recipients};
 use crate::ignored::Ignored;
 use crate::message::Message;
 use crate::record::{Record, RecordKey};
 
-impl Replica {
+impl Core {
     /// Keeps a finalization and raises the floor to its view.
     pub(super) fn on_finalization(
         &mut self,

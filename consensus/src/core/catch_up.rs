@@ -7,7 +7,7 @@ use std::collections::btree_map::Entry;
 use ledger_types::certificate::{Candidate, Certificate};
 use ledger_types::{BlockId, ValidatorId};
 
-use super::state::Replica;
+use super::state::Core;
 use crate::blocks::{Check, Path};
 use crate::effect::Recipients;
 use crate::ignored::Ignored;
@@ -34,7 +34,7 @@ pub(super) struct Asked {
     due_ms: u64,
 }
 
-impl Replica {
+impl Core {
     /// Requests the final blocks above the head if some of them are unknown.
     pub(super) fn catch_up(&mut self) -> bool {
         self.forget_overtaken();

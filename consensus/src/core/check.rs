@@ -5,14 +5,14 @@ use bytes::Bytes;
 use ledger_types::certificate::{Candidate, Certificate};
 use ledger_types::{BlockId, ValidatorId};
 
-use super::state::Replica;
+use super::state::Core;
 use crate::blocks::{BlockSource, Check, KnownBody, TrackedBlock};
 use crate::effect::{Effect, Recipients};
 use crate::ignored::Ignored;
 use crate::message::{Entries, Message, Wanted};
 use crate::record::Record;
 
-impl Replica {
+impl Core {
     /// Checks every block whose parent is executed, if the block's view has begun or the block is certified.
     pub(super) fn check_proposals(&mut self) -> bool {
         self.fetch_certified();

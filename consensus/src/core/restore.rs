@@ -1,4 +1,4 @@
-//! Starts a replica from its records, after a crash as well as for the first time (SPEC 3.9).
+//! Starts a core from its records, after a crash as well as for the first time (SPEC 3.9).
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -11,7 +11,7 @@ use super::guard::Guard;
 use super::peers::Peers;
 use super::propose::Building;
 use super::release::Held;
-use super::state::Replica;
+use super::state::Core;
 use super::status::CommittedHead;
 use crate::blocks::{BlockTree, DecidedHead, TrackedBlock};
 use crate::crypto::Signer;
@@ -25,8 +25,8 @@ use crate::safety::{RestoredSafety, Safety};
 use crate::timers::Timers;
 use crate::views::Views;
 
-impl Replica {
-    /// Continues from the stored records. The replica resends its votes unchanged, and builds no second block for a
+impl Core {
+    /// Continues from the stored records. The core resends its votes unchanged, and builds no second block for a
     /// view in which it proposed. Blocks above the head come again as `CheckStored`, and as `Commit` if they are
     /// final.
     ///
@@ -48,34 +48,34 @@ impl Replica {
         }
         let proposals: Vec<BlockId> = restored.proposals().collect();
         let votes: Vec<Vote> = restored.votes().collect();
-        let mut replica = Self::empty(params, restored.into(), head, now);
-        replica.drop_earlier_epochs(&records);
+        let mut core = Self::empty(params, restored.into(), head, now);
+        core.drop_earlier_epochs(&records);
         let mut recorded_floor = (0, 0);
         for record in records {
             if let Record::Floor { epoch, view } = record {
                 recorded_floor = (epoch, view);
             }
-            replica.take(record);
+            core.take(record);
         }
-        let epoch = replica.committee.epoch();
+        let epoch = core.committee.epoch();
         if (epoch, head_view) > recorded_floor {
             // The transaction that drops votes must also write the floor, even when the floor comes from a newer
             // block store or a new epoch.
-            replica.journal.put(Record::Floor { epoch, view: replica.safety.floor() });
+            core.journal.put(Record::Floor { epoch, view: core.safety.floor() });
         }
-        if (head_epoch, head_view) > recorded_floor && replica.guard.restore_older_records() {
-            replica.journal.put(Record::Guard { epoch, bound: None });
+        if (head_epoch, head_view) > recorded_floor && core.guard.restore_older_records() {
+            core.journal.put(Record::Guard { epoch, bound: None });
         }
-        replica.forget_below_floor();
-        replica.start_guard();
-        replica.view = replica.safety.floor() + 1;
-        replica.entry = replica.highest_finalization().cloned();
-        replica.timers.on_enter(now.monotonic_ms, replica.view, replica.safety.floor());
-        let leader = replica.committee.leader(replica.view);
-        replica.effects.push(Effect::EnterView { view: replica.view, leader });
-        replica.resend(&proposals, &votes);
-        let effects = replica.finish_turn();
-        (replica, effects)
+        core.forget_below_floor();
+        core.start_guard();
+        core.view = core.safety.floor() + 1;
+        core.entry = core.highest_finalization().cloned();
+        core.timers.on_enter(now.monotonic_ms, core.view, core.safety.floor());
+        let leader = core.committee.leader(core.view);
+        core.effects.push(Effect::EnterView { view: core.view, leader });
+        core.resend(&proposals, &votes);
+        let effects = core.finish_turn();
+        (core, effects)
     }
 
     fn empty(params: Params, safety: Safety, head: CommittedHead, now: Now) -> Self {

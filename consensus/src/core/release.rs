@@ -4,7 +4,7 @@
 use ledger_types::certificate::Certificate;
 use ledger_types::{BlockHeader, BlockId};
 
-use super::state::Replica;
+use super::state::Core;
 use crate::effect::{Effect, Recipients};
 use crate::message::{Message, VerifiedMessage};
 
@@ -23,7 +23,7 @@ impl Held {
     }
 }
 
-impl Replica {
+impl Core {
     /// Releases everything that is durable, in order.
     pub(super) fn release(&mut self) -> bool {
         let synced = self.journal.synced();

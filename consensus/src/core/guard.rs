@@ -8,7 +8,7 @@ use ledger_types::hash::sha512_256;
 use ledger_types::{Hash, Signature, ValidatorId};
 
 use super::release::Held;
-use super::state::Replica;
+use super::state::Core;
 use super::status::Duty;
 use crate::effect::Recipients;
 use crate::guard::{Incarnation, Standing, Start};
@@ -165,7 +165,7 @@ impl Guard {
     }
 }
 
-impl Replica {
+impl Core {
     /// Whether this node may vote, and if not, why.
     pub(super) fn duty(&self) -> Duty {
         match (self.guard.phase, self.guard.silence()) {

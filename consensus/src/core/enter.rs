@@ -3,12 +3,12 @@
 use ledger_types::certificate::{Candidate, Certificate, VoteKind};
 
 use super::propose::Building;
-use super::state::Replica;
+use super::state::Core;
 use crate::effect::{Effect, Recipients};
 use crate::message::{Message, Vote};
 use crate::views::ViewState;
 
-impl Replica {
+impl Core {
     /// Enters the highest view that a certificate opens.
     pub(super) fn enter_views(&mut self) -> bool {
         let Some(certificate) = self.opening_certificate() else { return false };

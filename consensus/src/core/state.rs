@@ -1,6 +1,6 @@
-//! The replica's state, and the dispatch of inputs.
+//! The core's state, and the dispatch of inputs.
 //!
-//! This module and the rule modules import each other. Each rule is a method of [`Replica`], and the part of the state
+//! This module and the rule modules import each other. Each rule is a method of [`Core`], and the part of the state
 //! that only one rule changes is a type beside that rule, with private fields. Without the import cycle, these fields
 //! would have to be visible to all rules.
 
@@ -31,7 +31,7 @@ use crate::timers::Timers;
 use crate::views::Views;
 
 /// The state machine of one validator. The documentation of the crate shows the steps of a view.
-pub struct Replica {
+pub struct Core {
     pub(super) committee: Arc<Committee>,
     pub(super) own: ValidatorId,
     pub(super) timing: Timing,
@@ -77,7 +77,7 @@ pub struct Replica {
     pub(super) is_halted: bool,
 }
 
-impl Replica {
+impl Core {
     /// Handles one input and returns every effect that it makes possible. `now` must not go back.
     pub fn handle(&mut self, now: Now, input: Input) -> Vec<Effect> {
         self.now = now;
@@ -179,11 +179,8 @@ impl Replica {
     }
 }
 
-impl std::fmt::Debug for Replica {
+impl std::fmt::Debug for Core {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Replica")
-            .field("own", &self.own)
-            .field("status", &self.status())
-            .finish_non_exhaustive()
+        f.debug_struct("Core").field("own", &self.own).field("status", &self.status()).finish_non_exhaustive()
     }
 }

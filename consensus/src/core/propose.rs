@@ -5,7 +5,7 @@ use ledger_types::BlockHeader;
 use ledger_types::certificate::{Candidate, Certificate, VoteKind};
 
 use super::release::Held;
-use super::state::Replica;
+use super::state::Core;
 use crate::blocks::TrackedBlock;
 use crate::certificates::{NULLIFICATIONS_PER_PROPOSAL, cover};
 use crate::effect::{Effect, Recipients};
@@ -29,7 +29,7 @@ pub(super) enum Building {
     },
 }
 
-impl Replica {
+impl Core {
     /// Requests a block from the shell if this node leads and a block is needed.
     pub(super) fn propose(&mut self) -> bool {
         let may_propose = self.committee.leader(self.view) == self.own

@@ -36,5 +36,5 @@ mod status;
 mod vote;
 
 pub use peers::PeerStatus;
-pub use state::Replica;
-pub use status::{CommittedHead, Duty, ReplicaStatus, Role};
+pub use state::Core;
+pub use status::{CommittedHead, CoreStatus, Duty, Role};

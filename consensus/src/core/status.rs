@@ -1,11 +1,11 @@
-//! The public status of a replica.
+//! The public status of a core.
 
 use ledger_types::{BlockHeader, BlockId, ValidatorId};
 
-use super::state::Replica;
+use super::state::Core;
 use crate::evidence::Evidence;
 
-/// The committed head from which a replica starts; genesis at the first start.
+/// The committed head from which a core starts; genesis at the first start.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CommittedHead {
     pub height: u64,
@@ -38,9 +38,9 @@ pub enum Duty {
     Observes,
 }
 
-/// The state of a replica, for operators and metrics.
+/// The state of a core, for operators and metrics.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct ReplicaStatus {
+pub struct CoreStatus {
     pub view: u64,
     /// The leader of the current view.
     pub leader: ValidatorId,
@@ -67,11 +67,11 @@ pub struct ReplicaStatus {
     pub offenders: usize,
 }
 
-impl Replica {
-    pub fn status(&self) -> ReplicaStatus {
+impl Core {
+    pub fn status(&self) -> CoreStatus {
         let leader = self.committee.leader(self.view);
         let decided_height = self.blocks.head().header.height;
-        ReplicaStatus {
+        CoreStatus {
             view: self.view,
             leader,
             role: if leader == self.own { Role::Leader } else { Role::Voter },

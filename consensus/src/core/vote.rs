@@ -4,7 +4,7 @@ use ledger_types::certificate::{Candidate, Certificate, VoteKind};
 use ledger_types::{BlockHeader, BlockId};
 
 use super::release::Held;
-use super::state::Replica;
+use super::state::Core;
 use crate::arbitration;
 use crate::blocks::{Check, TrackedBlock};
 use crate::certificates::cover;
@@ -29,7 +29,7 @@ enum Verdict {
     Refuse,
 }
 
-impl Replica {
+impl Core {
     /// Votes NOTARIZE for the current view's proposal if V2 allows it.
     pub(super) fn notarize(&mut self) -> bool {
         let Some(block) = self.current_proposal() else { return false };

@@ -3,12 +3,12 @@
 use ledger_types::BlockHeader;
 use ledger_types::certificate::{Candidate, VoteKind};
 
-use super::state::Replica;
+use super::state::Core;
 use crate::effect::Recipients;
 use crate::message::Message;
 use crate::record::Record;
 
-impl Replica {
+impl Core {
     /// Whether a block is the last one of this epoch, so that this committee builds nothing on it (E3).
     pub(super) fn ends_epoch(&self, header: &BlockHeader) -> bool {
         header.next_epoch() > self.committee.epoch()

@@ -2,11 +2,11 @@
 
 use ledger_types::certificate::Certified;
 
-use super::status::ReplicaStatus;
+use super::status::CoreStatus;
 use crate::message::Message;
 
-impl ReplicaStatus {
-    /// Whether a message is obsolete: a replica with this status will always ignore it, even if its signatures are
+impl CoreStatus {
+    /// Whether a message is obsolete: a core with this status will always ignore it, even if its signatures are
     /// valid. This applies to certificates and proposals below the floor, which never falls, and to runs that begin
     /// at or below the head. Callers should drop these unverified, or a peer could waste CPU time by replaying old
     /// messages. The cost is small: a second PROPOSE of a decided block is not kept as evidence, and a late answer is
