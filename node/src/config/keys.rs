@@ -2,6 +2,8 @@
 
 use std::ops::RangeInclusive;
 
+use strsim::levenshtein;
+
 use super::field::Field;
 use super::settings::Settings;
 
@@ -42,7 +44,7 @@ impl SettingKey {
         let last = name.rsplit('.').next().unwrap_or(name);
         let distance = |key: &&SettingKey| {
             let own_last = key.name.rsplit('.').next().unwrap_or(key.name);
-            edits(name, key.name).min(1 + edits(last, own_last))
+            levenshtein(name, key.name).min(1 + levenshtein(last, own_last))
         };
         KEYS.iter().min_by_key(distance).filter(|key| distance(key) <= 3).map(|key| key.name)
     }
@@ -55,21 +57,6 @@ impl SettingKey {
     pub(super) fn field<'a>(&self, settings: &'a mut Settings) -> Field<'a> {
         (self.field)(settings)
     }
-}
-
-/// The Levenshtein distance.
-fn edits(a: &str, b: &str) -> usize {
-    let b: Vec<char> = b.chars().collect();
-    let mut row: Vec<usize> = (0..=b.len()).collect();
-    for (i, x) in a.chars().enumerate() {
-        let mut diagonal = std::mem::replace(&mut row[0], i + 1);
-        for (j, y) in b.iter().enumerate() {
-            let replaced = diagonal + usize::from(x != *y);
-            diagonal = row[j + 1];
-            row[j + 1] = replaced.min(row[j] + 1).min(diagonal + 1);
-        }
-    }
-    row[b.len()]
 }
 
 pub(crate) const KEYS: &[SettingKey] = &[
