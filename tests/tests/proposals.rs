@@ -48,6 +48,28 @@ fn governed(home: &Home, keys: &[&str], threshold: &str) -> Node {
 }
 
 #[test]
+fn a_mistyped_key_is_applied_with_a_warning() {
+    let home = Home::new();
+    let node = home.start();
+    let warnings = |setting| {
+        let ran = proposal(&home, &node, &["create", setting]);
+        assert!(ran.code == Some(0) && ran.stdout.starts_with("applied "), "{ran:?}");
+        ran.stderr
+    };
+    assert_eq!(
+        warnings("dgt.consensus.delta_max=5000"),
+        "warning: this version of dgt ignores the setting \"dgt.consensus.delta_max\"; \
+         did you mean dgt.consensus.delta_max_ms?\n"
+    );
+    assert_eq!(
+        warnings("dgt.colour=red"),
+        "warning: this version of dgt ignores the setting \"dgt.colour\"\n"
+    );
+    assert_eq!(warnings("dgt.consensus.delta_max_ms=5000"), "");
+    assert_eq!(warnings("example.colour=red"), "");
+}
+
+#[test]
 fn the_key_of_a_new_node_changes_settings() {
     let home = Home::new();
     let node = home.start();

@@ -42,6 +42,19 @@ pub const TOPOLOGY: &str = "dgt.topology";
 /// The validators' `HOST:PORT` by name, as JSON. This entry is stored at the address of [`TOPOLOGY`].
 pub const TOPOLOGY_ADDRESSES: &str = "dgt.topology.addresses";
 
+/// The settings that members can propose under the prefix `dgt.`.
+pub const DGT_KEYS: [&str; 9] = [
+    BLOCK_MAX_BYTES,
+    DELTA0_MS,
+    DELTA_MAX_MS,
+    RETAIN_HEIGHTS,
+    DEC_FAUCET,
+    CONTAINER_ADMINS,
+    KEEP_VERSIONS,
+    PROTOCOL,
+    TOPOLOGY,
+];
+
 /// An element of [`TRANSACTION_FAMILIES`].
 #[derive(Clone, Debug, Deserialize)]
 pub struct PermittedFamily {

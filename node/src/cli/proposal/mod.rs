@@ -125,6 +125,7 @@ impl Proposal {
 impl VoteChecks {
     /// Checks a proposal before the user's key accepts it.
     fn check(&self, out: &mut dyn Write, connection: &Connection, key: &str, value: &str) -> Result<()> {
+        warn_if_mistyped(key);
         match change_in(key, value) {
             Some(change) => topology::review(out, connection, &change, self.force),
             None => self.check_protocol(key, value),
@@ -143,6 +144,18 @@ impl VoteChecks {
             _ => Ok(()),
         }
     }
+}
+
+/// The network accepts any key, so a mistyped one would be adopted and then silently have no effect.
+fn warn_if_mistyped(key: &str) {
+    let lower = key.to_ascii_lowercase();
+    if !lower.starts_with("dgt.") || setting::DGT_KEYS.contains(&key) {
+        return;
+    }
+    let distance = |known: &&str| strsim::levenshtein(&lower, known);
+    let nearest = setting::DGT_KEYS.into_iter().min_by_key(distance).filter(|known| distance(known) <= 3);
+    let suggestion = nearest.map(|known| format!("; did you mean {known}?")).unwrap_or_default();
+    eprintln!("warning: this version of dgt ignores the setting {key:?}{suggestion}");
 }
 
 impl Voting {
