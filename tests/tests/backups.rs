@@ -175,6 +175,29 @@ fn damaged_incomplete_mixed_and_foreign_sets_are_refused() {
 }
 
 #[test]
+fn a_manifest_with_another_head_is_refused_with_both_ids() {
+    let (home, _) = stopped::node();
+    let set = make(&home, "set", &[]);
+    let path = set.join("manifest.json");
+    let text = std::fs::read_to_string(&path).unwrap();
+    let manifest: serde_json::Value = serde_json::from_str(&text).unwrap();
+    let head = manifest["block_id"].as_str().unwrap();
+    let other = "7".repeat(head.len());
+    std::fs::write(&path, text.replace(head, &other)).unwrap();
+    let output = backup(&home, &[&"restore", &set, &"--home", &home.path(), &"--replace"]).failed(1);
+    assert!([path.to_str().unwrap(), head, &other].iter().all(|part| output.contains(part)), "{output}");
+}
+
+#[test]
+fn verifying_an_empty_folder_reports_that_it_has_no_ledger() {
+    let home = Home::new();
+    let empty = home.scratch("empty");
+    std::fs::create_dir_all(&empty).unwrap();
+    let output = home.dgt([OsStr::new("verify"), empty.as_os_str()]).failed(1);
+    assert!(output.contains(&format!("there is no ledger in {}", empty.display())), "{output}");
+}
+
+#[test]
 fn stores_of_different_moments_cannot_be_backed_up() {
     let (home, _) = stopped::node();
     let older = home.scratch("older");

@@ -18,6 +18,8 @@ pub enum LedgerError {
     /// Some of the four stores exist, but not all.
     #[error("{missing} is missing, but {present} exists: {advice}")]
     Missing { missing: &'static str, present: String, advice: &'static str },
+    #[error("there is no ledger in {}", .0.display())]
+    NoLedger(PathBuf),
     /// A file has blocks that the block store does not have.
     #[error(
         "{file} is at height {height}, ahead of the block file at {blocks}: was an older block file restored? \

@@ -64,7 +64,7 @@ impl Restoring<'_> {
                 |done| _ = progress(SetProgress::records("loading", &file.dump, done, file.records));
             load(dump, &file.file.path_in(staged.folder()), Replace::No, &mut report)?;
         }
-        staged.check()?;
+        staged.check(self.set)?;
         Ok(staged)
     }
 
@@ -113,7 +113,7 @@ impl Staged {
     }
 
     /// Checks that the new files match the manifest.
-    fn check(&self) -> Result<(), SetError> {
+    fn check(&self, set: &Path) -> Result<(), SetError> {
         let lock = FileLock::take(&self.folder().join("node.lock"))?;
         let files = Files::open(lock, self.folder(), None)?;
         let found = files.lineage.current();
@@ -125,10 +125,11 @@ impl Staged {
         let head = moment::head_of(&files)?;
         let (height, id) = self.manifest.dumped_head();
         if (head.height, head.id) != (height, id) {
-            let path = Manifest::path(self.folder());
-            let found = head.height;
-            let reason = format!("says height {height}, but the block store is at {found}");
-            return Err(SetError::Manifest { path, reason });
+            let reason = format!(
+                "names block {id} at height {height} as the head, but the dumps end with block {} at height {}",
+                head.id, head.height
+            );
+            return Err(SetError::Manifest { path: Manifest::path(set), reason });
         }
         Ok(())
     }

@@ -68,11 +68,14 @@ impl Files {
 /// Fails if one of the four stores is missing.
 pub(in crate::backup) fn check_presence(directory: &Path) -> Result<(), LedgerError> {
     let Some(missing) = FileName::missing_stores(directory).into_iter().next() else { return Ok(()) };
-    let (present, advice) = match FileName::any_in(directory) {
-        Some(name) => (name.to_string(), "the ledger is not complete"),
-        None => ("any other file".to_owned(), "there is no ledger in this directory"),
+    let Some(present) = FileName::any_in(directory) else {
+        return Err(LedgerError::NoLedger(directory.to_owned()));
     };
-    Err(LedgerError::Missing { missing: missing.file_name(), present, advice })
+    Err(LedgerError::Missing {
+        missing: missing.file_name(),
+        present: present.to_string(),
+        advice: "the ledger is not complete",
+    })
 }
 
 /// Checks the meta record of each store's newest file. `files` must be in the order of [`FileKind::ALL`].
