@@ -149,7 +149,7 @@ fn with_64_validators_the_page_stays_small() {
     network.proxy.send("status", &json!({"node": status}));
     browser.see("at block 9,000,000 of 10,012,000, 1,690 blocks a second. Time left: 10 min.");
     browser
-        .until("/has a fault.*32 MiB.*Byzantine: c1-3.*clock differs on c1-2.*-4.2 sec/.test(probe.text())");
+        .until("/has a fault.*32 MiB.*Byzantine: c1-3.*clock is off on c1-2.*-4.2 sec/.test(probe.text())");
     browser.see("Lagging: c1-4.");
     browser.screenshots("network-catching-up-with-faults");
 }

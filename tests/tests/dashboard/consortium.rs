@@ -91,7 +91,7 @@ fn ten_questions(browser: &mut Browser, client: &Client, sample: &Sample) {
         it.click("Network").see("This node, c1-1, is healthy and votes.");
     });
     ask("Can the network decide, and how many more nodes may fail?", "check", &|it| {
-        it.click("Network").see("STABLE The network decides, and 1 more validator may fail. 8 of 8");
+        it.click("Network").see("STABLE The network has a quorum and can tolerate 1 more failure. 8 of 8");
     });
     ask("Who is down, behind, Byzantine, or has a wrong clock?", "check", &|it| {
         it.click("Network").until(r"probe.text().match(/(voter|leader) up 0 -?\d/g)?.length === 7");
@@ -180,7 +180,7 @@ fn by_keyboard(browser: &mut Browser, sample: &Sample) {
 
 fn lose_the_quorum(browser: &mut Browser, network: &mut Testnet) {
     network.stop(7);
-    browser.see("UNSTABLE The network decides, but the next failure can stop it. 7 of 8");
+    browser.see("UNSTABLE The network has a quorum, but the next failure can stop it. 7 of 8");
     browser.see("No link to c2-4.");
     // Commit enough blocks for the stopped node to become leader once.
     (0..16).for_each(|n| network.commit(0, &signed(&[set(&format!("unstable-{n}"), n)])));
@@ -196,14 +196,14 @@ fn lose_the_quorum(browser: &mut Browser, network: &mut Testnet) {
     browser.see(
         " WAIT No quorum: writes are refused, reads still work. Cluster c2 has 2 validators up and needs 3.",
     );
-    browser.see("6 of 8 validators are heard");
+    browser.see("6 of 8 validators are reachable");
     browser.screenshots("network-wait");
     let status = network.home(0).dgt(["status", "--url", network.client(0).url()]).ok();
     assert!(status.contains("\nstate      WAIT\n"), "{status}");
     browser.search("alice").see("Value 64");
     browser.go("").see("No quorum");
     network.start_all();
-    browser.see(" STABLE The network decides");
+    browser.see(" STABLE The network has a quorum");
 }
 
 fn lose_the_node(browser: &mut Browser, network: &mut Testnet) {
@@ -216,6 +216,6 @@ fn lose_the_node(browser: &mut Browser, network: &mut Testnet) {
     network.start_node(0);
     network.commit(1, &signed(&[set("back", 1)]));
     browser.see(&format!("Height {} ", network.wait_same_head().height));
-    browser.see(" STABLE The network decides");
+    browser.see(" STABLE The network has a quorum");
     assert_eq!(browser.count(".stale, aside *"), 0);
 }

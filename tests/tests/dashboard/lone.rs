@@ -162,7 +162,7 @@ fn a_ledger_is_followed_from_empty_to_pruned() {
     client.submit(std::slice::from_ref(&waiting));
     browser
         .search(&waiting.header_signature[..12])
-        .see("PENDING The batch waits for a block. Reason The dependency");
+        .see("PENDING The batch is waiting for a block. Reason The dependency");
     browser.screenshots("batch-pending");
 
     lone.dgt("proposal create dgt.state.keep_versions=64").ok();

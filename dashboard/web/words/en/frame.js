@@ -53,10 +53,10 @@ export const labels = {
 };
 
 export const frame = {
-  searchHint: 'Search a height, id, address, key or name',
+  searchHint: 'Search by height, id, address, key or name',
   version: 'dgt {0} · network {1}',
   rest: 'REST interface',
-  commands: 'The same on the command line',
+  commands: 'Equivalent commands',
   copy: 'Copy',
   copied: 'Copied',
   download: 'Download',

@@ -13,10 +13,10 @@ export const ledger = {
   decidedBy: 'Who decided it',
   signed: 'Voted FINALIZE',
   notSigned: 'Not included',
-  signers: '{0} of {1} validators signed. A certificate is complete at the quorum, so others may just have been late.',
+  signers: '{0} of {1} validators signed. A certificate needs only a quorum, so the others may just have been late.',
   byDescendant: ' They signed block {0}, which makes its ancestors final.',
   genesis:
-    'Block 0 has no certificate: nobody votes on it. It follows from the network file that the members agreed on.',
+    'Block 0 has no certificate: nobody votes on it. It is derived from the network file that the members agreed on.',
   noTransactions: 'This block committed no transactions.',
   rejections: 'Rejected batches',
   invalidTransaction: 'Invalid transaction',
@@ -29,7 +29,7 @@ export const ledger = {
   statuses: {
     COMMITTED: 'The batch is final.',
     INVALID: 'The batch was rejected. None of its transactions took effect.',
-    PENDING: 'The batch waits for a block.',
+    PENDING: 'The batch is waiting for a block.',
     UNKNOWN: 'This node does not know the batch. It is safe to submit it again.',
   },
   namespaces: 'Namespaces',
@@ -97,7 +97,7 @@ export const families = {
 };
 
 export const settingMeanings = new Map([
-  ['dgt.consensus.block_max_bytes', 'The largest size of a block'],
+  ['dgt.consensus.block_max_bytes', 'The maximum block size'],
   ['dgt.consensus.delta0_ms', 'The initial estimate of the network delay'],
   ['dgt.consensus.delta_max_ms', 'The largest estimate of the network delay'],
   ['dgt.dec.faucet', 'How many coins anyone can take from the sale pool at once'],

@@ -2,14 +2,14 @@
 
 export const network = {
   mayFail: [
-    'The network decides, but the next failure can stop it.',
-    'The network decides, and 1 more validator may fail.',
-    'The network decides, and {0} more validators may fail.',
+    'The network has a quorum, but the next failure can stop it.',
+    'The network has a quorum and can tolerate 1 more failure.',
+    'The network has a quorum and can tolerate {0} more failures.',
   ],
   cannotDecide: 'No quorum: writes are refused, reads still work.',
-  heard: '{0} of {1} validators are heard; {2} must vote.',
+  heard: '{0} of {1} validators are reachable; {2} must vote.',
   clusterQuorum: 'Clusters need their own quorum, too: {0} has {1} and needs {2}.',
-  shortCluster: 'Cluster {0} has {1} validators up and needs {2}. In all, {3} of {4} validators are heard.',
+  shortCluster: 'Cluster {0} has {1} validators up and needs {2}. In all, {3} of {4} validators are reachable.',
   replica: 'REPLICA',
   follows: 'This copy of the chain is at most {0} behind.',
   thisNode: 'This node, {0}, {1}.',
@@ -17,8 +17,8 @@ export const network = {
   faulty: 'has a fault',
   duties: {
     votes: 'is ready to vote',
-    asks: 'has just started and asks its peers for its last votes',
-    forgot: 'has lost its vote history and waits for its peers',
+    asks: 'has just started and is asking its peers for its last votes',
+    forgot: 'has lost its vote history and is waiting for its peers',
     silent: 'may have lost votes and will vote again in a later view',
     follows: 'follows the chain without voting',
     observes: 'does not vote, because its vote store is damaged',
@@ -27,7 +27,7 @@ export const network = {
   faultFix: '. Run “dgt doctor” on this node’s machine.',
   joining: 'Joining:',
   leaving: 'Leaving:',
-  change: 'A change of the committee waits:',
+  change: 'Pending committee change:',
   catchingUp: 'Catching up:',
   progress: 'at block {0} of {1}, {2} blocks a second. Time left: {3}.',
   offenders: [
@@ -36,7 +36,7 @@ export const network = {
   ],
   unlinked: ['No link to {0}.', 'Start the nodes that are down, or check their addresses and the firewall.'],
   lagging: ['Lagging: {0}.', 'If the gap does not shrink, run “dgt doctor” there.'],
-  clocks: ['The clock differs on {0}.', 'Check the time service (NTP) there and on this node.'],
+  clocks: ['The clock is off on {0}.', 'Check the time service (NTP) there and on this node.'],
   source: 'Cannot follow {0}:',
   pause: 'Pause',
   resume: 'Resume live updates',
@@ -50,7 +50,7 @@ export const network = {
   agreement: 'How the nodes agree',
   newestBlocks: 'Newest blocks',
   idle: 'Nothing to show yet: blocks are made only when there are transactions. Try one:',
-  noVotes: 'A replica hears no votes. Open the dashboard of a validator to watch them.',
+  noVotes: 'A replica receives no votes. Open the dashboard of a validator to watch them.',
   self: 'this node',
   up: 'up',
   down: 'down',
@@ -58,8 +58,8 @@ export const network = {
   votes: 'voter',
   byzantine: 'Byzantine',
   columns:
-    'Behind: blocks, as reported once a second; up to {0} is normal. Clock: ahead of this node’s; up to {1} either way is normal.',
-  missed: ' Missed: views without its vote, of the last {0}.',
+    'Behind: lag in blocks, reported once a second; up to {0} is normal. Clock: offset from this node’s clock; up to {1} either way is normal.',
+  missed: ' Missed: in how many of the last {0} views it did not vote.',
   noOffenders: 'No validator is known to be Byzantine.',
 };
 
@@ -78,7 +78,7 @@ export const rings = {
     'A quorum of the whole network, over two thirds, agrees: the outer ring closes. All now vote FINALIZE.',
   ],
   final: ['Final', 'A quorum has voted FINALIZE: both rings double. No other block can take its place.'],
-  nullified: ['Nullified', 'A quorum gives up this view, and the next leader tries. Silent: {2}.'],
+  nullified: ['Nullified', 'A quorum abandons this view, and the next leader tries. Silent: {2}.'],
   undecided: ['Undecided', 'More votes are needed. Silent: {2}.'],
   legend: ['NOTARIZE', 'FINALIZE', 'NULLIFY', 'not heard'],
   earlier: '← Earlier',

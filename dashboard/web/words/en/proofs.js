@@ -34,11 +34,11 @@ export const checks = {
 export const reasons = {
   json: 'The file is not JSON, or is larger than 64 MiB.',
   encoding: 'This is not a proof: a field is missing or malformed.',
-  trust: 'This node’s network is not the one of your network file. After a rollback, use the new file.',
+  trust: 'This node’s network does not match your network file. After a rollback, use the new file.',
   network: 'The block belongs to another network, or was rolled back.',
   committee: 'The block belongs to another committee.',
   epoch:
-    'Changes of the committee are missing; nodes cut very long lists short. Save the pages of /network?from_epoch=N, and pass each to dgt with --epochs.',
+    'Committee changes are missing, because nodes truncate very long lists. Save the pages of /network?from_epoch=N, and pass each to dgt with --epochs.',
   chain: 'The headers are not consecutive.',
   genesis: 'There is no certificate, and the network file does not define this block.',
   certificate: 'The certificate is not a finalization of this block.',
