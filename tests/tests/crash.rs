@@ -166,7 +166,7 @@ fn check_rebuild(home: &Home, answered: &BTreeMap<String, Outcome>) {
 /// Simulates the loss of recent writes: the block, receipt and state stores go back to an earlier copy, while the vote
 /// store stays intact. The node must recover the lost blocks from its vote store.
 #[test]
-fn no_committed_batch_is_lost_with_unsynced_stores() {
+fn lost_blocks_are_recovered_from_the_vote_store() {
     lmdb::require_tools();
     let home = Home::new();
     home.start().stop();

@@ -43,8 +43,8 @@ fn only_clients_that_trust_the_certificate_connect_over_tls() {
     let url = node.client().url().to_owned();
     assert!(url.starts_with("https://"), "{url}");
     let known = [std::ffi::OsStr::new("--cacert"), chain.as_os_str()];
-    for version in ["--tlsv1.2", "--tlsv1.3"] {
-        let arguments = [&known[..], &[std::ffi::OsStr::new(version)]].concat();
+    for version in [["--tlsv1.2", "--tls-max", "1.2"], ["--tlsv1.3", "--tls-max", "1.3"]] {
+        let arguments = [&known[..], &version.map(std::ffi::OsStr::new)].concat();
         let status = curl(&arguments, &format!("{url}/status")).ok();
         assert!(status.contains(&format!("\"link\": \"{url}/status\"")), "{status}");
     }

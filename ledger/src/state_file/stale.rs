@@ -110,7 +110,7 @@ mod tests {
             };
             let parts = stale.encode();
             let mut read = Stale::default();
-            assert!(parts.iter().all(|part| part.len() <= PART_BYTES && part.len() + 45 > 0));
+            assert!(parts.iter().all(|part| (1..=PART_BYTES).contains(&part.len())));
             assert!(parts.iter().all(|part| read.extend(part).is_some()));
             assert_eq!(read, stale);
             assert_eq!(read.encode(), parts);

@@ -258,7 +258,7 @@ fn save(
 ) -> Result<()> {
     let value = json!({
         "from": seeds.start,
-        "changes": family.changes,
+        "family": format!("{family:?}"),
         "next": next,
         "sums": summary.sums,
         "distributions": summary.distributions,
@@ -277,12 +277,8 @@ fn load(path: &Path, seeds: &std::ops::Range<u64>, family: &Family) -> Result<(u
     if value["from"] != seeds.start {
         bail!("{}: belongs to a run with another first seed", path.display());
     }
-    if value["changes"].as_bool().unwrap_or(false) != family.changes {
-        bail!(
-            "{}: belongs to a run {} --changes",
-            path.display(),
-            if family.changes { "without" } else { "with" }
-        );
+    if value["family"] != format!("{family:?}") {
+        bail!("{}: belongs to a run with other options", path.display());
     }
     let next = value["next"].as_u64().context("next")?;
     let summary = Summary {

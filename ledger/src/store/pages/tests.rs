@@ -209,7 +209,9 @@ fn swapped_zeroed_truncated_and_stale_pages_are_detected() {
         }
     }
     let count = read(&newer).unwrap().0;
-    assert!(unseen.iter().all(|unseen| *unseen <= count.all), "{unseen:?} of {count:?}");
+    // Only the two meta pages and free pages may change unnoticed. A stale page often equals the current one.
+    let [zeroed, swapped, _stale] = unseen;
+    assert!(zeroed.max(swapped) <= 2 + count.free, "{unseen:?} of {count:?}");
     assert!(!is_sound(newer[..newer.len() / 2].to_vec()), "half of the file");
     assert!(!is_sound(Vec::new()) && !is_sound(vec![0; 8192]) && !is_sound(newer[..100].to_vec()));
 }

@@ -189,9 +189,9 @@ impl Tally {
             Some((first, _)) if first.block != block => {
                 self.violate(format!("V1: {} voted twice in view {view}, kind {kind}", self.name(node)));
             }
-            Some((first, _)) if kind == NULLIFY && first.from_view < from_view => {
+            Some(earlier) if kind == NULLIFY && earlier.0.from_view < from_view => {
                 // The earlier NULLIFY covers more views and still binds the node, so keep its range.
-                past.votes.insert((kind, view), (first, signature));
+                past.votes.insert((kind, view), earlier);
             }
             _ => {}
         }
