@@ -1,4 +1,4 @@
-// The types that the modules share. Those of the node's responses are in rest.d.ts.
+// Types shared by the modules. The types of the node's responses are in rest.d.ts.
 
 type Bytes = Uint8Array;
 /** Anything that can be put into an element. Strings become text; false, null and undefined are left out. */
@@ -10,21 +10,21 @@ type Tone = 'good' | 'warn' | 'bad' | 'plain';
 type Column<Row> = [string, (row: Row) => Content, string?];
 type Fact = [string, Content];
 
-/** One visit of a page, whose address is `#/PAGE/ITEM?QUERY`. */
+/** One visit to a page. The page's URL is `#/PAGE/ITEM?QUERY`. */
 interface Visit {
   item: string;
   query: Record<string, string | undefined>;
-  /** Fires when the page is left. */
+  /** Fires when the user leaves the page. */
   signal: AbortSignal;
   get(path: string, query?: Query): Promise<any>;
-  /** This page's address with some parameters changed. */
+  /** This page's URL with some parameters changed. */
   with(changes: Query): string;
 }
 type Page = (visit: Visit) => Content;
 
 type NodeStatus = Rest.Node['node'];
 type Validator = Rest.Validator & { cluster: string };
-/** Why the live stream is down, and when the node was last heard. */
+/** A live stream outage: whether the node is reachable, when its last status arrived, and the retry delay. */
 type Outage = { isReachable: boolean; heardAt: number | undefined; retrySeconds: number };
 interface LiveEvents {
   status: Rest.Node;
@@ -36,19 +36,19 @@ interface LiveEvents {
 /** The decoders of a transaction family. They may throw on invalid input. */
 interface Family {
   names: string[];
-  /** What a transaction does, in a sentence. */
+  /** Describes in one sentence what a transaction does. */
   payload(bytes: Bytes): string;
   state?: {
     namespace: string;
     title: string;
-    /** The names and values at an address. */
+    /** Decodes the bytes at an address into [name, value] pairs. */
     entries(bytes: Bytes, address: string): string[][];
-    /** Where something with this name would be stored. */
+    /** The addresses at which an item with this name could be stored. */
     addresses(name: string): string[];
   };
 }
 
-/** The lines of `dgt genesis show` that identify a network. */
+/** The values that identify a network, as printed by `dgt genesis show`. */
 type Trust = { network: string; committee: string; genesis: string };
 type Topology = Rest.HistoryAnswer['data']['topology'];
 type Committee = { epoch: bigint; topology: Topology; hash: string; boundary?: Header };
@@ -59,7 +59,7 @@ type Header = ReturnType<typeof import('./web/proof/header.js').decodeHeader>;
 /** `data` is base64, or null if the address has no value. */
 type StateValue = { address: string; data: string | null };
 type ProvenTransaction = { batch: string; family: string; signer: string; payload: string };
-/** What a proof proves. */
+/** The facts that a proof establishes. */
 interface Claim {
   header: Header;
   signers: string[];

@@ -1,5 +1,5 @@
-# The static binary, built in a container, for machines without a Rust toolchain: `docker/build --in-container`.
-# The context is the repository.
+# Builds the static binary in a Docker container, for machines without a Rust toolchain. Used by `docker/build
+# --in-container`. The build context is the repository.
 ARG RUST=rust:1.95-bookworm
 FROM ${RUST} AS build
 WORKDIR /src
@@ -11,5 +11,5 @@ RUN host=$(rustc -vV | sed -n 's/^host: //p') \
 
 FROM scratch
 COPY --from=build /dgt /dgt
-# Never run, but `docker create` requires a command.
+# This command is never run, but `docker create` requires one.
 CMD ["/dgt"]

@@ -1,6 +1,6 @@
 //! The query parameter `after=BATCH_ID` makes a read wait until that batch is committed on this node. Nodes commit the
-//! same block at slightly different times, so a client that writes through one node might otherwise not find its batch
-//! on the next.
+//! same block at slightly different times. Without the wait, a client that writes through one node and reads from
+//! another might not see its own batch.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,5 +1,5 @@
-//! Limits the memory for large responses that clients have not read yet. An unread response stays in memory until the
-//! connection's write timeout, so without a limit slow readers could fill the memory.
+//! Limits the memory used by large responses that clients have not read yet. An unread response stays in memory until
+//! the connection's write timeout, so without a limit, slow readers could exhaust the node's memory.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -15,16 +15,16 @@ use http_body::{Frame, SizeHint};
 use crate::error::{ApiError, ErrorKind};
 use crate::shared::ApiContext;
 
-/// Responses up to this size are not counted, because the limit on connections bounds them.
+/// Responses up to this size are not counted, because the connection limit already bounds their total size.
 const SMALL_BYTES: u64 = 64 * 1024;
 /// How much of a large response is passed to the connection at a time.
 const PART_BYTES: usize = 64 * 1024;
 
-/// Reserves memory for a large response, or replaces it with `Busy`. It does not wait for memory, because the
-/// response is already in memory.
+/// Reserves memory for a large response. If too little is free, the response is replaced with the error `Busy`. Waiting
+/// would not help, because the response already occupies its memory.
 pub(crate) async fn hold(State(shared): State<Arc<ApiContext>>, request: Request, next: Next) -> Response {
     let response = next.run(request).await;
-    // Streams have no exact size. They have limits of their own.
+    // Streams have no exact size and are not counted here. They have their own limits.
     let Some(bytes) = response.body().size_hint().exact().filter(|bytes| *bytes > SMALL_BYTES) else {
         return response;
     };
@@ -45,13 +45,13 @@ pub(crate) struct GuardedBody<T> {
 }
 
 impl<T> GuardedBody<T> {
-    /// Keeps `until_then` until the body is dropped.
+    /// Wraps `body`, and keeps the guard `until_then` alive until the body is dropped.
     pub(crate) fn new(body: Body, until_then: T) -> Self {
         Self { body, part_bytes: usize::MAX, rest: Bytes::new(), _until_then: until_then }
     }
 
     /// Sends the content in small parts, as the client reads them. A single large part would move into the connection's
-    /// buffer at once, and its memory would be released too early.
+    /// buffer at once, and the guard would be dropped while the content was still in memory.
     fn in_parts(self) -> Self {
         Self { part_bytes: PART_BYTES, ..self }
     }

@@ -100,7 +100,7 @@ impl AuditNote {
         self.update(|fields| fields.sql = Some(truncated(sql)));
     }
 
-    /// Records what an admin request changes, in cases where the path does not show it.
+    /// Records what an admin request changes, when that is not evident from the path.
     pub(crate) fn detail(&self, detail: &str) {
         self.update(|fields| fields.detail = Some(truncated(detail)));
     }
@@ -135,7 +135,7 @@ async fn observe(
     response
 }
 
-/// A request's category, or `None` for the probes of monitoring programs, which are not audited.
+/// A request's category, or `None` for health checks and metrics scrapes, which are not audited.
 fn category_of(port: AuditedPort, request: &Request) -> Option<AuditCategory> {
     let path = request.uri().path();
     match (port, path.strip_prefix("/legacy").unwrap_or(path)) {

@@ -18,13 +18,13 @@ use crate::error::{ApiError, ApiResult, ErrorKind};
 use crate::query::parse_ids;
 use crate::shared::ApiContext;
 
-/// A body, and the memory reserved for it. Keep both until the content is passed on.
+/// A body, and the memory reserved for it. Keep this value alive until the content has been passed on.
 pub(crate) struct HeldBody {
     pub(crate) bytes: Bytes,
     _memory: OwnedSemaphorePermit,
 }
 
-/// Whether the content type is exactly `wanted`. Like Sawtooth, this accepts no parameters after it.
+/// Whether the content type is exactly `wanted`. As in Sawtooth, parameters such as `charset` are not accepted.
 pub(crate) fn has_content_type(headers: &HeaderMap, wanted: &str) -> bool {
     headers.get(CONTENT_TYPE).is_some_and(|value| value == wanted)
 }
@@ -36,7 +36,7 @@ pub(crate) async fn read(shared: &ApiContext, headers: &HeaderMap, body: Body) -
     read_up_to(shared, headers, body, usize::MAX).await
 }
 
-/// As [`read`], for a route with a lower limit.
+/// Like [`read`], but for a route with a lower size limit.
 pub(crate) async fn read_up_to(
     shared: &ApiContext,
     headers: &HeaderMap,

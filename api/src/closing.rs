@@ -1,4 +1,4 @@
-//! Signals a shutdown of the server to tasks that would otherwise run forever.
+//! Signals the server's shutdown to tasks that would otherwise run forever.
 
 use tokio::sync::watch;
 

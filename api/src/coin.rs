@@ -1,4 +1,4 @@
-//! The interface through which the API reads the records of the family dec. This crate does not know their format.
+//! The interface through which the API reads the records of the `dec` family. This crate does not know their format.
 
 use ledger::Reader;
 use ledger::reader::ReadError;
@@ -34,7 +34,7 @@ pub trait CoinSource: Send + Sync + 'static {
     fn account_of(&self, key: &VoteKey) -> String;
 }
 
-/// The state after the block at a height.
+/// The state after the block at `height`.
 #[derive(Clone, Copy)]
 pub struct StateAtHeight<'a> {
     pub reader: &'a Reader,
@@ -51,7 +51,7 @@ impl StateAtHeight<'_> {
 pub struct AccountChange {
     /// A JSON object.
     pub fields: Value,
-    /// The transaction of the previous entry.
+    /// The transaction that caused the previous entry.
     pub previous: Option<TransactionId>,
 }
 

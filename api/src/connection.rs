@@ -28,8 +28,8 @@ use crate::limits::ApiLimits;
 use crate::socket::{ClientSocket, RequestCounter};
 use crate::tls::{OverTls, Tls};
 
-/// The size of a connection's buffer. It fits the longest request line that the parser accepts, 64 KiB, and the
-/// headers.
+/// The size of a connection's buffer. It has room for the headers plus the longest request line that the parser accepts
+/// (64 KiB).
 const BUFFER_BYTES: usize = 128 * 1024;
 
 /// Serves requests until `shutdown` completes. Then it closes subscriptions and gives requests in progress

@@ -46,16 +46,16 @@ pub struct PageBounds<'a> {
 #[derive(Debug, Default)]
 pub struct JsonPage {
     pub items: Vec<Value>,
-    /// The start of the next page. Even an empty page can have one.
+    /// The start of the next page. It may be set even if this page is empty.
     pub next: Option<String>,
 }
 
-/// What a container holds for a key.
+/// The result of looking up a key in a container, and the addresses needed to prove that result.
 #[derive(Debug)]
 pub struct RowClaim {
     /// A JSON object.
     pub fields: Value,
-    /// The addresses whose values determine the fields.
+    /// The state addresses whose values determine `fields`.
     pub addresses: Vec<Address>,
 }
 

@@ -1,4 +1,4 @@
-//! Decides which web pages of other origins may call this node from a browser.
+//! Decides which cross-origin web pages may call this node from a browser.
 
 use axum::http::header::{CONTENT_TYPE, HOST, HeaderName, HeaderValue, ORIGIN};
 use axum::http::{HeaderMap, Method};
@@ -26,13 +26,13 @@ impl Cors {
         )
     }
 
-    /// Whether the web page behind a request may open a WebSocket. Browsers send no preflight request for WebSockets,
-    /// but they always send the page's origin.
+    /// Whether the web page that sent a request may open a WebSocket. Browsers send no preflight request for
+    /// WebSockets, but they always send the page's origin.
     pub(crate) fn permits(&self, headers: &HeaderMap) -> bool {
         let Some(origin) = headers.get(ORIGIN) else { return true };
         let Ok(origin) = origin.to_str() else { return false };
-        // Behind a proxy, `Host` may be an internal name, and a forwarded header has the name that the browser uses.
-        // Web pages cannot set either of them.
+        // Behind a proxy, `Host` may be an internal name, and the name that the browser uses is in a forwarding header.
+        // Web pages cannot set either header.
         let host = headers.get(HOST).and_then(|host| host.to_str().ok());
         let is_own = [host, forwarded_host(headers)].into_iter().flatten().any(|host| is_at(origin, host));
         is_own

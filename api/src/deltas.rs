@@ -21,7 +21,7 @@ const CHANGE_BYTES: usize = 128;
 /// The approximate JSON size of a message without its changes.
 const MESSAGE_BYTES: usize = 512;
 
-/// A block's state changes. It has only the last change of each address, newest first.
+/// A block's state changes, newest first. Only the last change to each address is included.
 pub(crate) struct BlockDelta {
     height: u64,
     id: BlockId,
@@ -36,7 +36,7 @@ pub(crate) struct Deltas(Mutex<Option<Arc<BlockDelta>>>);
 
 impl Deltas {
     /// Returns the delta of a committed block, loading it with `read`. Requests for the newest block share one delta
-    /// and wait while it is read. A subscriber that is catching up reads its own.
+    /// and wait while it is read. A subscriber that is catching up on older blocks reads a separate copy.
     pub(crate) async fn at(
         &self,
         height: u64,
@@ -90,7 +90,7 @@ impl BlockDelta {
         self.changes(prefixes).map(|(_, value)| CHANGE_BYTES + bytes(value)).sum::<usize>() + MESSAGE_BYTES
     }
 
-    /// The message with the changes.
+    /// The message that lists the changes matching `prefixes`.
     pub(crate) fn message(&self, prefixes: &[String]) -> String {
         let change = |(address, value): &(Address, Option<Bytes>)| ChangeShape {
             address: *address,
@@ -105,7 +105,7 @@ impl BlockDelta {
         })
     }
 
-    /// The message about the commit, without the changes.
+    /// The message that announces the block's commit. It contains no changes.
     pub(crate) fn commit(&self) -> String {
         to_line(&CommitShape {
             block_id: self.id,
@@ -118,7 +118,7 @@ impl BlockDelta {
 
 /// JSON on a single line.
 fn to_line(value: &impl Serialize) -> String {
-    serde_json::to_string(value).expect("invariant: shapes have string keys and always serialize")
+    serde_json::to_string(value).expect("invariant: response types have string keys and always serialize")
 }
 
 #[derive(Serialize)]

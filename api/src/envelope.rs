@@ -27,7 +27,7 @@ pub(crate) struct Envelope<T> {
     paging: Option<Paging>,
 }
 
-/// The `paging` object: the client's request, and the next page if there is one.
+/// The `paging` object: the `start` and `limit` that the client requested, and the next page if there is one.
 #[derive(Debug, Serialize)]
 pub(crate) struct Paging {
     pub(crate) limit: Option<u64>,

@@ -1,4 +1,4 @@
-//! The proofs that lead a light client from the committee in the network file to later ones (SPEC 3.16 E10).
+//! Proofs that let a light client verify later committees, starting from the one in the network file (SPEC 3.16 E10).
 
 use std::ops::RangeInclusive;
 
@@ -19,13 +19,13 @@ pub(crate) struct EpochShape {
     /// this boundary.
     certificate: Option<Base64<Vec<u8>>>,
     epoch: String,
-    /// The boundary that ends the previous epoch.
+    /// The header of the boundary block that ends the previous epoch.
     header: Base64<Vec<u8>>,
     topology: Topology,
 }
 
 impl EpochShape {
-    /// The epochs with these numbers. The list ends early when it reaches the size limit of a page.
+    /// The proofs of the epochs in `numbers`. The list is cut short when it reaches the size limit of a page.
     pub(crate) fn list(shared: &ApiContext, numbers: RangeInclusive<u64>) -> ApiResult<Vec<Self>> {
         let mut shapes = Vec::new();
         let mut bytes = 0;

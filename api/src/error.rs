@@ -1,5 +1,5 @@
-//! Every error that a client can receive, in one table. Codes, titles and messages below 100 are those of Sawtooth 1.2
-//! and must not change, because clients compare them. The codes from 100 on are our own:
+//! Every error that a client can receive, in one table. Errors with a code below 100 come from Sawtooth 1.2. Their
+//! codes, titles and messages must not change, because clients compare them. Codes 100 and above are our own:
 //!
 //! | code | HTTP | when |
 //! |---|---|---|
@@ -8,11 +8,11 @@
 //! | 102 | 400 | the request has too many ids |
 //! | 103 | 400 | the items requested by id are too large for one response |
 //! | 104 | 408 | the request body did not arrive in time, or the client disconnected |
-//! | 105 | 503 | other clients use all the memory for requests or for unread responses |
+//! | 105 | 503 | the memory budget for requests or for unread responses is used up |
 //! | 106 | 404 | this node has no certificate for the block; the first block never has one |
 //! | 107 | 400 | a height is not a decimal number, or is above the head |
-//! | 108 | 503 | the node accepts no batches, because it has a fault or reaches too few validators; reads still work |
-//! | 109 | 503 | other clients use all the subscriptions that the node serves |
+//! | 108 | 503 | the node accepts no batches, as it has a fault or can reach too few validators; reads still work |
+//! | 109 | 503 | the node already serves its maximum number of subscriptions |
 //! | 110 | 400 | the request does not ask for a WebSocket |
 //! | 111 | 403 | web pages of this origin may not open a WebSocket |
 //! | 112 | 400 | the log filter is invalid (admin port) |
@@ -32,7 +32,7 @@
 //! | 126 | 503 | the SQL file is not ready, or too many queries are running |
 //! | 127 | 404 | SQL is turned off |
 //! | 128 | 401 | the operator's token is missing or unknown (admin port) |
-//! | 129 | 403 | the sender lacks the role, or may not use the route from where it is (admin port) |
+//! | 129 | 403 | the sender lacks the role, or may not use the route from its address or origin (admin port) |
 //! | 130 | 400 | the body or a name is malformed (admin port) |
 //! | 131 | 409 | a name is taken or unknown, or a backup is running (admin port) |
 //! | 132 | 500 | the operation failed (admin port) |
@@ -52,7 +52,7 @@ const ID_CHARS: usize = 128;
 
 macro_rules! error_table {
     ($($name:ident $code:literal $status:ident $title:literal $message:literal)*) => {
-        /// The kinds of errors. Those below 100 have Sawtooth's names.
+        /// The kinds of errors. Those with a code below 100 use Sawtooth's names.
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         pub(crate) enum ErrorKind { $($name),* }
 
@@ -250,7 +250,7 @@ impl From<ErrorKind> for ApiError {
     }
 }
 
-/// Clients only learn that the node's storage has failed. The details are logged.
+/// Clients receive only a generic error for a storage failure. The details are logged.
 impl From<ReadError> for ApiError {
     fn from(error: ReadError) -> Self {
         if let ReadError::NoState { oldest, .. } = error {
@@ -283,7 +283,7 @@ struct ErrorShape {
     title: &'static str,
 }
 
-/// The response if a handler panics. The panic itself is logged.
+/// The response that is sent when a handler panics. The panic itself is logged.
 #[allow(clippy::needless_pass_by_value, reason = "the layer defines the signature")]
 pub(crate) fn of_panic(_panic: Box<dyn Any + Send>) -> Response {
     ApiError::from(ErrorKind::UnknownValidatorError).into_response()
@@ -305,7 +305,7 @@ mod tests {
 
     use super::{ApiError, ErrorKind};
 
-    /// `DGT_BLESS=1` updates the page. Review the diff before you commit it.
+    /// Run with `DGT_BLESS=1` to update `docs/errors.md`. Review the diff before you commit it.
     #[test]
     fn the_error_page_matches_the_table() {
         let mut found = String::from(PAGE_HEAD);

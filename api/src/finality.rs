@@ -7,12 +7,12 @@ use crate::committed::header_at;
 use crate::error::{ApiResult, ErrorKind};
 use crate::shared::ApiContext;
 
-/// The maximum number of headers in the evidence for a block. A committee that is making progress finalizes within a
-/// few blocks.
+/// The maximum number of headers in the evidence for a block. This is ample: a committee that is making progress never
+/// goes more than a few blocks without a finalization.
 const HEADERS: u64 = 256;
 
 pub(crate) struct FinalityProof {
-    /// `None` for the first block, which members agree on before anybody votes.
+    /// `None` for the first block, which the members agree on before voting starts.
     pub(crate) certificate: Option<Certificate>,
     /// The header of the block, then those of its descendants up to the block that the certificate names.
     pub(crate) headers: Vec<BlockHeader>,
@@ -28,7 +28,7 @@ impl FinalityProof {
             Some(certificate) => certificate.certified().candidate().map(|candidate| candidate.height),
             None => (height == 0).then_some(0),
         };
-        // A final block that is not committed yet has a certificate, but no readable header.
+        // The certificate may name a block that is final but not committed yet, so its header cannot be read.
         let end = api.reader.head().height.min(height.saturating_add(HEADERS - 1));
         let near = last.filter(|last| (height..=end).contains(last));
         let last = near.ok_or(ErrorKind::CertificateNotFound)?;

@@ -1,4 +1,4 @@
-//! Pages of lists that have one item for each block.
+//! Paging for lists that have one item per block.
 
 use ledger::reader::ReadError;
 

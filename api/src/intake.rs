@@ -32,7 +32,7 @@ pub enum IntakeError {
     /// A signature is invalid, or the batch breaks a rule. The reason is for the client.
     #[error("batch {batch}: {reason}")]
     Invalid { batch: BatchId, reason: String },
-    /// The node to which the batches were forwarded found them invalid, for this reason.
+    /// The batches were forwarded to another node, which found them invalid. Contains that node's reason.
     #[error("{0}")]
     InvalidList(String),
     /// The node never accepts batches, so clients should not retry.

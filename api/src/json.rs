@@ -1,6 +1,6 @@
 //! Writes JSON exactly as Python's `json.dumps(value, indent=2, separators=(',', ': '), sort_keys=True)` does.
-//! Everything except printable ASCII is escaped. Keys are sorted because the shapes declare their fields in
-//! alphabetical order.
+//! Everything except printable ASCII is escaped. Keys come out sorted because the response types declare their fields
+//! in alphabetical order.
 
 use std::io;
 
@@ -12,19 +12,19 @@ use serde_json::ser::{Formatter, PrettyFormatter, Serializer};
 
 /// A response with a value as its body.
 pub(crate) fn response(status: StatusCode, value: &impl Serialize) -> Response {
-    let text = to_text(value).expect("invariant: shapes have string keys and always serialize");
+    let text = to_text(value).expect("invariant: response types have string keys and always serialize");
     let content_type = HeaderValue::from_static("application/json; charset=utf-8");
     (status, [(CONTENT_TYPE, content_type)], text).into_response()
 }
 
-/// Fails only if the value's `Serialize` fails. The shapes of this crate never do.
+/// Fails only if the value's `Serialize` implementation fails, which never happens for this crate's response types.
 fn to_text(value: &impl Serialize) -> serde_json::Result<Vec<u8>> {
     let mut text = Vec::with_capacity(1024);
     value.serialize(&mut Serializer::with_formatter(&mut text, AsciiPretty(PrettyFormatter::new())))?;
     Ok(text)
 }
 
-/// Indents with two spaces, and writes every character beyond `~` as `\uXXXX`.
+/// Indents with two spaces, and writes every character above `~` as `\uXXXX`.
 struct AsciiPretty<'a>(PrettyFormatter<'a>);
 
 impl Formatter for AsciiPretty<'_> {

@@ -4,7 +4,7 @@
 //! [`BatchIntake`], and reads everything else through [`ledger::Reader`]. [`ApiLimits`] bounds the memory and the work
 //! that clients can cause.
 //!
-//! A response is made in four steps: `call` reads the request line and headers, a handler in `routes` reads the ledger,
+//! Four modules produce a response: `call` reads the request line and headers, a handler in `routes` reads the ledger,
 //! `shapes` defines the JSON form of the values, and `json` writes them like Python's `json.dumps`.
 #![forbid(unsafe_code)]
 

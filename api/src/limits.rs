@@ -1,4 +1,4 @@
-//! The limits that a node sets for its clients. They are settings of the node, so nodes of a network may differ.
+//! The limits that a node sets for its clients. They are local settings, so they may differ between nodes.
 
 use std::time::Duration;
 
@@ -28,7 +28,7 @@ pub struct ApiLimits {
     pub page_max: usize,
     /// The content size at which a page ends early. The first item is always included.
     pub page_bytes: usize,
-    /// The maximum number of list reads and large submission decodes that run concurrently. Others wait.
+    /// How many heavy operations (reading a list, decoding a large submission) may run concurrently. Others wait.
     pub concurrent_heavy: usize,
     /// The longest time that a request may wait for the status of a batch.
     pub wait_max: Duration,
@@ -36,8 +36,8 @@ pub struct ApiLimits {
     pub connections: usize,
     /// How long the header of a request may take to arrive, and how long a new connection may stay silent.
     pub header_timeout: Duration,
-    /// How long a connection may stay open between two requests. Proxies usually close idle connections after 60 s, and
-    /// should be the first to close: if the node closes a connection, the next request may already be on its way.
+    /// How long a connection may stay open between two requests. Proxies usually close idle connections after 60 s, so
+    /// this should be longer: if the node closes first, the proxy's next request may already be on its way.
     pub idle_timeout: Duration,
     /// The maximum number of concurrent subscriptions (WebSockets and event streams). Others are refused.
     pub streams: usize,
@@ -56,7 +56,7 @@ pub struct ApiLimits {
     pub dashboard: bool,
 }
 
-/// Which web pages of other origins may call this node from a browser.
+/// Which cross-origin web pages may call this node from a browser.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Cors {
     Off,

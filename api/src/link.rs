@@ -1,4 +1,4 @@
-//! Links in Sawtooth's format. The query begins with head, start and limit, followed by the other parameters in
+//! Links in Sawtooth's format. The query begins with `head`, `start` and `limit`, followed by the other parameters in
 //! alphabetical order. Parameters without a value have no `=`, and nothing is percent-encoded.
 
 use std::collections::BTreeMap;
@@ -13,7 +13,7 @@ const LEADING: [&str; 3] = ["head", "start", "limit"];
 /// The headers in which a proxy forwards the address that the client uses.
 pub(crate) const FORWARDED: &str = "forwarded, x-forwarded-host, x-forwarded-path, x-forwarded-proto";
 
-/// `scheme://host`, and the path prefix that a proxy in front of the node removes.
+/// `scheme://host`, followed by the path prefix, if any, that a reverse proxy strips from requests.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct BaseUrl(String);
 
@@ -53,8 +53,8 @@ pub(crate) fn forwarded_host(headers: &HeaderMap) -> Option<&str> {
     forwarded(headers, "host", "x-forwarded-host")
 }
 
-/// A forwarded value: `key=value` or `key="value"` in `Forwarded`, otherwise the value of `header`. If there are
-/// several proxies, the first value wins, because it comes from the proxy nearest to the client.
+/// A value forwarded by a proxy. It is taken from `key=value` or `key="value"` in `Forwarded`, otherwise from `header`.
+/// If there are several proxies, the first value wins, because it comes from the proxy nearest to the client.
 fn forwarded<'a>(headers: &'a HeaderMap, key: &str, header: &str) -> Option<&'a str> {
     let text = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
     let first = |list: &'a str| list.split(',').next().unwrap_or(list).trim();

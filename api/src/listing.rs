@@ -1,5 +1,5 @@
-//! Lists of the batches or transactions in all blocks: newest block first, and in block order within a block. The
-//! reversed list is the exact reverse.
+//! Lists of the batches or transactions in all blocks. The newest block comes first, and the items of a block keep
+//! their order. Reversing a list also reverses the items within each block.
 
 use std::fmt::Display;
 use std::str::FromStr;
@@ -72,11 +72,11 @@ fn items_at<T: InBlock>(reader: &Reader, height: u64, order: SortOrder) -> Vec<R
     }
 }
 
-/// A page of the items with these ids, in the client's order. Ids that are unknown or above the pinned block are left
-/// out.
+/// A page of the items with these ids, in the order requested. Unknown ids, and items in blocks above the pinned block,
+/// are left out.
 ///
 /// # Errors
-/// `PagingInvalid` if the page starts at an id that is not among them.
+/// `PagingInvalid` if the page starts at an id that is not in the resulting list.
 pub(crate) fn page_of_ids<T: InBlock>(
     reader: &Reader,
     ids: &[T::Id],

@@ -7,7 +7,7 @@ use ledger_types::family::FamilyDescription;
 use ledger_types::{Lineage, ValidatorId};
 use serde::Serialize;
 
-/// The properties of a node that do not change while it runs.
+/// The properties of a node that do not change while it runs, and a handle for reading its epochs.
 #[derive(Clone)]
 pub struct NodeDescription {
     /// The address at which other nodes reach this one, for example `tcp://127.0.0.1:8101`.
@@ -41,8 +41,8 @@ pub trait StatusSource: Send + Sync + 'static {
 
 /// Provides certificates. The node implements this trait, because consensus stores them.
 pub trait FinalitySource: Send + Sync + 'static {
-    /// The finalization of the block at a height, or of its nearest descendant that has one. `None` for the first
-    /// block, and if this node has none.
+    /// The finalization of the block at a height, or of its nearest descendant that has one. Returns `None` for the
+    /// first block, or if this node has no such finalization.
     fn finalization(&self, height: u64) -> Result<Option<Certificate>, ReadError>;
 }
 
@@ -51,7 +51,7 @@ pub trait FinalitySource: Send + Sync + 'static {
 pub struct NodeStatus {
     /// The links to the other validators, in the topology's order.
     pub links: Vec<Link>,
-    /// The node's clock, milliseconds since 1970.
+    /// The node's clock, in milliseconds since 1970.
     pub time_ms: u64,
     /// The current view of consensus.
     pub view: u64,
@@ -72,9 +72,9 @@ pub struct NodeStatus {
     pub duty: VotingState,
     /// How many validators have been heard from recently, including this one.
     pub heard: usize,
-    /// Whether these validators form a quorum.
+    /// Whether the validators counted in `heard` form a quorum.
     pub is_quorum_heard: bool,
-    /// How many more validators may fail, whichever they are. `None` without a quorum.
+    /// How many more validators can fail, in the worst case, without loss of the quorum. `None` if there is no quorum.
     pub may_fail: Option<usize>,
     /// Validators with a proven equivocation.
     pub offenders: Vec<Offender>,
@@ -110,8 +110,8 @@ pub struct SeatStatus {
     pub place: Option<ValidatorId>,
     pub joining: Option<Transition>,
     pub leaving: Option<Transition>,
-    /// Why an agreed committee change has not taken effect yet. Refers to the oldest change in which this validator
-    /// keeps its seat.
+    /// Why an agreed committee change has not taken effect yet. If there are several, this describes the oldest change
+    /// in which this validator keeps its seat.
     pub change: Option<String>,
 }
 
@@ -167,7 +167,8 @@ pub struct Link {
     /// The validator's address, for example `tcp://127.0.0.1:8102`.
     pub endpoint: String,
     pub is_up: bool,
-    /// Why the link is down, or why only the peer can open it, if known.
+    /// Why the link is down, or why this node cannot dial the peer although the link is up. `None` if no problem is
+    /// known.
     pub trouble: Option<String>,
     /// The validator's last report. `None` while the link is down.
     pub heartbeat: Option<PeerReport>,
@@ -182,7 +183,7 @@ pub struct PeerReport {
     pub clock_offset_ms: i64,
 }
 
-/// The traffic on all links together. A frame contains one message or several batches.
+/// The total traffic on all links. A frame contains one message or several batches.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct LinkTraffic {
     pub sent_frames: u64,
@@ -193,12 +194,12 @@ pub struct LinkTraffic {
     pub dropped_frames: u64,
 }
 
-/// Whether a node may vote, according to its rollback guard.
+/// Whether a node may vote. The rollback guard forbids voting if the node may have lost vote history (SPEC 3.10).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum VotingState {
     Votes,
-    /// The node has just started and is asking its peers for its latest votes.
+    /// The node has just started and is asking its peers which votes it last cast.
     Asks,
     /// The node may have lost vote history. It signs nothing until its peers have reported the highest view it voted
     /// in.

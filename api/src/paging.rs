@@ -1,4 +1,4 @@
-//! Pages of lists, with the link to the next page.
+//! Splits lists into pages, each with a link to the next page.
 
 use std::time::{Duration, Instant};
 
@@ -11,10 +11,11 @@ use crate::call::Call;
 use crate::envelope::{Envelope, Paging};
 use crate::query::PageRequest;
 
-/// Selects items of a list.
+/// A filter for the items of a list.
 pub(crate) struct ListFilter<'a, T> {
     pub(crate) accepts: &'a dyn Fn(&T) -> bool,
-    /// After this time the page ends, even if it is empty, and links to the first item that was not examined.
+    /// The time allowed for filtering. When it runs out, the page ends, even if it is empty, and links to the first
+    /// unexamined item.
     pub(crate) time_limit: Duration,
 }
 
@@ -30,8 +31,8 @@ pub(crate) trait Listed {
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Page<T> {
     items: Vec<T>,
-    /// `start` and `limit` are the position and the effective limit, as they appear in the response's link. They are
-    /// empty and 0 if the response is not paged.
+    /// `start` is the position of the page and `limit` its effective item limit, as they appear in the response's link.
+    /// In an unpaged response, `start` is empty and `limit` is 0.
     start: String,
     limit: usize,
     next: Option<String>,
@@ -93,7 +94,7 @@ impl<T: Listed> Page<T> {
 }
 
 impl<T> Page<T> {
-    /// Wraps items that their source has already limited to one page. `next` is where the next page begins.
+    /// Builds a page from items that the source has already paged. `next` is where the next page begins.
     pub(crate) fn of(items: Vec<T>, next: Option<String>, request: &PageRequest) -> Self {
         Self { items, start: request.start.clone().unwrap_or_default(), limit: request.items, next }
     }
@@ -102,7 +103,7 @@ impl<T> Page<T> {
         &self.items
     }
 
-    /// The response with the page. `shapes` has its items in their JSON form.
+    /// Builds the response for this page. `shapes` contains the page's items in their JSON form.
     pub(crate) fn respond<S: Serialize>(
         &self,
         shapes: Vec<S>,

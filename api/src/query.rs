@@ -1,4 +1,4 @@
-//! Parses the query string, with Sawtooth's errors.
+//! Parses the query string. Invalid parameters produce the same errors as in Sawtooth.
 
 use std::collections::BTreeMap;
 use std::str::FromStr;
@@ -83,7 +83,7 @@ impl Query {
         Self(self.iter().map(|(name, value)| (encode(name), encode(value))).collect())
     }
 
-    /// The page that the parameters `start` and `limit` request.
+    /// The page requested by the `start` and `limit` parameters.
     ///
     /// # Errors
     /// `CountInvalid` if `limit` is not a positive integer.
@@ -95,12 +95,12 @@ impl Query {
         }
     }
 
-    /// The id in the parameter `head`, if it is set. `InvalidResourceId` if it is invalid.
+    /// The id in the `head` parameter, if present. Fails with `InvalidResourceId` if the id is malformed.
     pub(crate) fn head<T: FromStr>(&self) -> ApiResult<Option<T>> {
         self.get("head").map(parse_id).transpose()
     }
 
-    /// The ids in `id`, in the client's order.
+    /// The ids in the `id` parameter, in the order given.
     ///
     /// # Errors
     /// `InvalidResourceId` for the first invalid id, `TooManyIds` if there are too many.
@@ -108,8 +108,8 @@ impl Query {
         self.get("id").map(|list| parse_ids(list.split(','), limits)).transpose()
     }
 
-    /// The order in `reverse`. An empty value or the sort key of the route reverses the list, `false` does not, and any
-    /// other value fails with `SortInvalid`.
+    /// The sort order requested by the `reverse` parameter. The list is reversed if the value is empty or equals
+    /// `sort_key`. `false` keeps the default order, and any other value fails with `SortInvalid`.
     pub(crate) fn order(&self, sort_key: &str) -> ApiResult<SortOrder> {
         match self.get("reverse") {
             None => Ok(SortOrder::Usual),
@@ -135,10 +135,10 @@ impl Query {
         Ok(number.map_err(|_| ErrorKind::EpochInvalid)?.max(1))
     }
 
-    /// The prefixes of state addresses in `address`. An empty list stands for all addresses.
+    /// The state address prefixes in the `address` parameter. An empty list means all addresses.
     ///
     /// # Errors
-    /// `InvalidStateAddress` if one is not a valid prefix, `TooManyIds` if there are too many.
+    /// `InvalidStateAddress` if a prefix is invalid, `TooManyIds` if there are too many prefixes.
     pub(crate) fn prefixes(&self, limits: &ApiLimits) -> ApiResult<Vec<String>> {
         let list = self.get("address").unwrap_or_default();
         let prefixes: Vec<_> = list.split(',').filter(|prefix| !prefix.is_empty()).collect();
@@ -148,13 +148,13 @@ impl Query {
         prefixes.into_iter().map(|prefix| Ok(parse_prefix(prefix)?.to_string())).collect()
     }
 
-    /// Whether a parameter is set: it has no value, or the value `true`.
+    /// Whether a flag is set, meaning that the parameter is present and is either empty or `true`.
     pub(crate) fn asks_for(&self, name: &str) -> bool {
         self.get(name).is_some_and(|value| value.is_empty() || value.eq_ignore_ascii_case("true"))
     }
 
-    /// How long the client wants to wait, in whole seconds and up to the limit. As in Sawtooth, an empty value or one
-    /// that is not an integer means 95 % of the limit.
+    /// How long the client wants to wait: the `wait` parameter in whole seconds, capped at `wait_max`. As in Sawtooth,
+    /// an empty or non-integer value means 95% of `wait_max`.
     pub(crate) fn wait(&self, limits: &ApiLimits) -> Option<Duration> {
         let text = self.get("wait").filter(|text| !text.eq_ignore_ascii_case("false"))?;
         let wanted = text.trim().parse().map_or(limits.wait_max * 95 / 100, Duration::from_secs);

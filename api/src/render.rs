@@ -1,4 +1,4 @@
-//! Converts parts of a ledger to the JSON that the routes return, for other interfaces such as the command line.
+//! Renders ledger data as the same JSON that the routes return. Used by other interfaces, such as the command line.
 
 use bytes::Bytes;
 use ledger_types::receipt::Receipt;
@@ -14,7 +14,7 @@ pub fn block(block: &Block, topology: &Topology) -> Option<Value> {
 
 /// A receipt, as in `/receipts`.
 pub fn receipt(receipt: &Receipt) -> Value {
-    // This could only fail for keys that are not strings, which the shapes do not have.
+    // Serialization fails only on non-string map keys, and a receipt has none.
     serde_json::to_value(ReceiptShape::of(receipt)).unwrap_or_default()
 }
 

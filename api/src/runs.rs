@@ -8,13 +8,13 @@ use bytes::Bytes;
 use ledger::reader::ReadError;
 use thiserror::Error;
 
-/// The response headers of `GET /runs/{height}`. Unlike the run, they are unproven claims.
+/// The response headers of `GET /runs/{height}`. Unlike the run in the body, their values come with no proof.
 pub mod run_headers {
     /// The height of the node's newest block.
     pub const HEIGHT: &str = "dgt-height";
-    /// The id of that block.
+    /// The id of the node's newest block.
     pub const HEAD: &str = "dgt-head";
-    /// The time since that block was last known to be the network's newest. Absent if unknown.
+    /// Milliseconds since the node's newest block was last known to be the newest in the network. Absent if unknown.
     pub const BEHIND_MS: &str = "dgt-behind-ms";
 }
 
@@ -27,9 +27,9 @@ pub trait RunSource: Send + Sync + 'static {
 
 #[derive(Debug, Error)]
 pub enum RunError {
-    #[error("too many runs are requested")]
+    #[error("too many concurrent requests for runs")]
     Busy,
-    #[error("the receipts of a block exceed the limit of a run")]
+    #[error("a block's receipts exceed the size limit for a run")]
     TooLarge,
     #[error(transparent)]
     Read(#[from] ReadError),

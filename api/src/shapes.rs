@@ -38,7 +38,7 @@ pub(crate) struct BlockShape<'a> {
     batches: Vec<BatchShape<'a>>,
     header: BlockHeaderShape<'a>,
     header_signature: BlockId,
-    /// Not in the header, which has exactly the fields of Sawtooth's protobuf message.
+    /// This field is outside `header`, so that the header has exactly the fields of Sawtooth's protobuf message.
     time_ms: String,
 }
 
@@ -54,7 +54,8 @@ struct BlockHeaderShape<'a> {
 
 impl<'a> BlockShape<'a> {
     /// # Errors
-    /// `ResourceHeaderInvalid` if the block's leader is not in the topology. Then the block is not from this network.
+    /// `ResourceHeaderInvalid` if the block's leader is not in the topology, which means that the block is from another
+    /// network.
     pub(crate) fn of(block: &'a Block, topology: &'a Topology) -> ApiResult<Self> {
         let header = &block.header;
         let leader = topology.validator(header.proposer).ok_or(ErrorKind::ResourceHeaderInvalid)?;

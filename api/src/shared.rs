@@ -27,8 +27,8 @@ const PERMIT_BYTES: usize = 1024;
 pub struct ApiState {
     pub reader: Reader,
     pub intake: Arc<dyn BatchIntake>,
-    /// The height of the newest readable block. It changes after every commit, once the intake has dropped the batches
-    /// that the commit decided. Requests that wait for a status check it again only then.
+    /// The height of the newest readable block. It is updated after every commit, once `intake` has dropped the batches
+    /// that the commit decided. Requests that wait for a batch status recheck the status only when this height changes.
     pub head: watch::Receiver<u64>,
     pub finality: Arc<dyn FinalitySource>,
     pub runs: Arc<dyn RunSource>,
@@ -48,7 +48,7 @@ pub(crate) struct ApiContext {
     pub(crate) permissions: HeadPermissions,
     /// Memory for request bodies, in permits of [`PERMIT_BYTES`].
     bodies: Arc<Semaphore>,
-    /// Memory for unread responses, in permits of [`PERMIT_BYTES`].
+    /// Memory for responses that clients have not read yet, in permits of [`PERMIT_BYTES`].
     answers: Arc<Semaphore>,
     /// Slots for blocking, memory-intensive tasks.
     heavy: Arc<Semaphore>,
@@ -86,14 +86,15 @@ impl ApiContext {
         permit.map_err(|_closed| ErrorKind::Busy.into())
     }
 
-    /// Reserves memory for a response, or returns `None` if there is not enough now. A response above the limit takes
-    /// all of the memory.
+    /// Reserves memory for a response, or returns `None` if not enough is free. A response larger than the memory
+    /// budget reserves the whole budget.
     pub(crate) fn reserve_answer(&self, bytes: usize) -> Option<OwnedSemaphorePermit> {
         let wanted = permits(bytes).min(permits(self.limits.answers_bytes));
         Arc::clone(&self.answers).try_acquire_many_owned(wanted).ok()
     }
 
-    /// Waits until there is memory for a message to a subscriber. A message above the limit takes all of the memory.
+    /// Waits until there is memory for a message to a subscriber. A message larger than the memory budget reserves the
+    /// whole budget.
     pub(crate) async fn reserve_message(&self, bytes: usize) -> ApiResult<OwnedSemaphorePermit> {
         let wanted = permits(bytes).clamp(1, permits(self.limits.stream_bytes).max(1));
         let permit = Arc::clone(&self.messages).acquire_many_owned(wanted).await;
@@ -106,8 +107,8 @@ impl ApiContext {
         slot.map_err(|_full| ApiError::limit(ErrorKind::TooManyStreams, self.limits.streams))
     }
 
-    /// Runs work that would block a thread of the runtime. The work keeps its slot in `heavy` until it ends, even if
-    /// the client disconnects earlier.
+    /// Runs `work` on a blocking thread, so that it does not stall the async runtime. The work keeps its slot in the
+    /// `heavy` semaphore until it finishes, even if the client disconnects first.
     pub(crate) async fn heavy<T: Send + 'static>(
         self: Arc<Self>,
         work: impl FnOnce(&Self) -> ApiResult<T> + Send + 'static,
@@ -118,7 +119,7 @@ impl ApiContext {
             work(&self)
         });
         task.await.unwrap_or_else(|error| {
-            tracing::error!(%error, "the work for a request did not finish");
+            tracing::error!(%error, "a request's blocking task panicked or was cancelled");
             Err(ErrorKind::UnknownValidatorError.into())
         })
     }
@@ -132,7 +133,7 @@ impl ApiContext {
     /// Pins a response to the block with the requested id, or by default to the newest block.
     ///
     /// # Errors
-    /// `missing` if no committed block has the id.
+    /// The error given as `missing` if no committed block has the id.
     pub(crate) fn pin(&self, wanted: Option<BlockId>, missing: ErrorKind) -> ApiResult<Pin> {
         let Some(id) = wanted else {
             let Head { height, id, .. } = self.api.reader.head();
@@ -142,7 +143,7 @@ impl ApiContext {
         Ok(Pin { height, id })
     }
 
-    /// Like [`Self::pin`], with the state after that block.
+    /// Like [`Self::pin`], but also returns the state as of the pinned block.
     pub(crate) fn state_at(&self, wanted: Option<BlockId>) -> ApiResult<(Pin, StateAtHeight<'_>)> {
         let pin = self.pin(wanted, ErrorKind::HeadNotFound)?;
         Ok((pin, StateAtHeight { reader: &self.api.reader, height: pin.height }))

@@ -17,8 +17,8 @@ use tokio::time::{Sleep, sleep};
 use crate::closing::Closing;
 use crate::limits::ApiLimits;
 
-/// How long a client may continue to send after the last response. If the connection closed while a client was still
-/// sending a body, the client might never read the error.
+/// How long a client may continue to send after the last response. If the connection were closed while the client was
+/// still sending a body, the client might never read the error response.
 const LINGER: Duration = Duration::from_secs(10);
 /// A client that sends nothing for this long is assumed to have finished.
 const SILENCE: Duration = Duration::from_secs(1);
@@ -33,11 +33,11 @@ pub(crate) struct RequestCounter(Arc<Count>);
 #[derive(Debug, Default)]
 struct Count {
     turns: AtomicU64,
-    /// The task that reads from the client. The end of a response wakes it, because a different timeout applies then.
+    /// Wakes the task that reads from the client when a response ends, because the read timeout changes at that point.
     reader: AtomicWaker,
 }
 
-/// A request in progress. It ends when this is dropped.
+/// A guard that marks a request as in progress until the guard is dropped.
 pub(crate) struct RequestInProgress(Option<RequestCounter>);
 
 impl RequestCounter {
@@ -73,7 +73,7 @@ pub(crate) struct ClientSocket {
     stream: TcpStream,
     reading: ReadTimeouts,
     writing: Patience,
-    /// The timers for [`LINGER`] and [`SILENCE`], once all responses are written.
+    /// The timers for [`LINGER`] and [`SILENCE`]. `None` until all responses are written.
     lingering: Option<(Patience, Patience)>,
     closing: Closing,
     _slot: OwnedSemaphorePermit,
@@ -94,7 +94,7 @@ impl ClientSocket {
             awaited: Awaited::Head,
             head: limits.header_timeout,
             request: limits.idle_timeout,
-            // Includes `wait_max`, because a client sends nothing while it waits for a batch's status.
+            // The body timeout includes `wait_max`, because a client sends nothing while it waits for a batch's status.
             body: limits.wait_max + limits.body_timeout,
             patience: Patience::new(limits.header_timeout),
         };
@@ -102,7 +102,7 @@ impl ClientSocket {
         Self { stream, reading, writing, lingering: None, closing, _slot: slot }
     }
 
-    /// Discards what the client still sends, within the time limits.
+    /// Discards further input until the client closes the connection or a timer expires.
     fn poll_linger(&mut self, context: &mut Context<'_>) -> Poll<()> {
         let begin = || (Patience::new(LINGER), Patience::new(SILENCE));
         let (linger, silence) = self.lingering.get_or_insert_with(begin);
@@ -128,7 +128,7 @@ enum Awaited {
     Head,
     /// The next request.
     Request,
-    /// A body or nothing, while a request is in progress.
+    /// The body, if any, of the request in progress.
     Body,
 }
 

@@ -18,7 +18,7 @@ pub trait SqlSource: Send + Sync + 'static {
     /// Builds the indexes that were too large to build automatically, and returns their names.
     fn reindex(&self) -> SqlFuture<'_, Vec<String>>;
 
-    /// The height of the SQL file, if there is one.
+    /// The height of the newest block in the SQL file, or `None` if the file is unavailable.
     fn height(&self) -> Option<u64>;
 }
 

@@ -1,4 +1,4 @@
-//! TLS for nodes without a proxy in front of them, from a certificate chain and its key in PEM files.
+//! TLS for nodes that are not behind a proxy. The certificate chain and its key come from PEM files.
 
 use std::sync::Arc;
 
@@ -20,12 +20,12 @@ pub enum TlsError {
     #[error("no private key: {0}")]
     Key(String),
     /// The key does not belong to the certificate, or its type is not supported.
-    #[error("certificate and key: {0}")]
+    #[error("cannot use the key with the certificate: {0}")]
     Pair(#[from] rustls::Error),
 }
 
 impl Tls {
-    /// The chain must begin with the node's own certificate. `key` is its private key.
+    /// `chain` must begin with the node's own certificate, and `key` must be that certificate's private key.
     pub fn from_pem(chain: &[u8], key: &[u8]) -> Result<Self, TlsError> {
         let chain = CertificateDer::pem_slice_iter(chain).collect::<Result<Vec<_>, _>>();
         let chain = chain.map_err(|error| TlsError::Certificate(error.to_string()))?;

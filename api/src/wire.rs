@@ -1,14 +1,14 @@
-//! Splits a protobuf message into its submessages without decoding them. This allows counting them first: an empty
-//! submessage of 2 bytes takes some 90 bytes of memory when decoded.
+//! Splits a protobuf message into its submessages without decoding them, so that they can be counted first. The count
+//! must be limited, because an empty 2-byte submessage takes about 90 bytes of memory once decoded.
 
 use bytes::{Buf as _, Bytes};
 use prost::decode_length_delimiter as varint;
 
-/// The bytes are not a protobuf message, or the field has another type.
+/// The bytes are not a protobuf message, or the requested field has the wrong wire type.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct InvalidMessage;
 
-/// The submessages in the field with this number, in order, as slices of the message. Ends after the first error.
+/// Iterates over the submessages in field `number`, in order, as slices of `message`. Ends after the first error.
 pub(crate) fn submessages(
     mut message: Bytes,
     number: u32,
@@ -41,7 +41,7 @@ fn next_field(message: &mut Bytes, wanted: u32) -> Result<Option<Bytes>, Invalid
         1 => 8,
         2 => take_varint(message)?,
         5 => 4,
-        // Groups, which are deprecated, and invalid types.
+        // The remaining wire types are either deprecated (groups) or invalid.
         _ => return Err(InvalidMessage),
     };
     if len > message.remaining() || number == 0 {

@@ -1,5 +1,5 @@
-//! The second step of a vote. Once the proposing cluster has certified a block, the other clusters vote on it, and
-//! the sections of all clusters form a certificate.
+//! The second stage of voting. Once the proposing cluster has certified a block, the other clusters vote on it. Each
+//! cluster's votes are one section of the resulting certificate.
 
 use ledger_types::certificate::{Candidate, Certificate, CertificateVote, Certified};
 
@@ -7,17 +7,17 @@ use crate::cluster::Ballot;
 use crate::committee::Committee;
 use crate::message::Vote;
 
-/// Whether a node of `cluster` may vote NOTARIZE (SPEC 3.5 V2, last clause): it belongs to the proposing cluster, or
-/// the certificate of that cluster is known.
+/// Whether a node in `cluster` may vote NOTARIZE (SPEC 3.5 V2, last clause). It may if it belongs to the proposing
+/// cluster, or if the proposing cluster has already certified the block.
 pub(crate) fn is_open(cluster: u16, candidate: Candidate, notarize: &Ballot, committee: &Committee) -> bool {
     let proposing = committee.leader(candidate.view).cluster;
     cluster == proposing
         || notarize.has_section(proposing, Certified::Notarization(candidate), committee.quorum())
 }
 
-/// Builds the certificate of an outcome if its votes are a quorum. A notarization or finalization includes every known
-/// vote. A nullification includes only as many votes as a quorum needs, the widest ranges first, so that a short range
-/// cannot narrow it.
+/// Builds the certificate for an outcome if the votes for it form a quorum. A notarization or finalization includes
+/// every known vote. A nullification includes only as many votes as a quorum needs, starting with those that cover the
+/// most views, because a vote with a short range of views would narrow the certificate's range.
 pub(crate) fn certify(certified: Certified, ballot: &Ballot, committee: &Committee) -> Option<Certificate> {
     let mut votes: Vec<&Vote> = ballot.votes_for(certified).collect();
     votes.sort_by_key(|vote| vote.statement.from_view());

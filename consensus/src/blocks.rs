@@ -14,7 +14,7 @@ use crate::message::Propose;
 pub(crate) struct TrackedBlock {
     pub(crate) source: BlockSource,
     pub(crate) check: Check,
-    /// Whether the block came in a run, which proved it final.
+    /// Whether the block arrived in a run, which proves that it is final.
     pub(crate) is_final: bool,
 }
 
@@ -27,24 +27,25 @@ pub(crate) enum BlockSource {
     HeaderOnly(Box<BlockHeader>),
 }
 
-/// The progress of a block's check. `is_stored` tells whether the vote store has the body.
+/// How far the check of a block has progressed. `is_stored` is true if the block's body is in the vote store.
 #[derive(Debug)]
 pub(crate) enum Check {
-    /// Its parent is not checked yet, or its view has not begun. Without a body, the shell must assemble one.
+    /// The check has not begun: the parent is not checked yet, or the block's view has not started. If the body is
+    /// `None`, the shell will have to assemble it.
     Waiting(Option<KnownBody>),
     /// The shell is assembling the body.
     Assembling,
-    /// The shell is executing the body that it assembled. The vote store has it.
+    /// The shell is executing the body that it assembled. The body is in the vote store.
     ExecutingAssembled,
     /// The shell is executing a body that this node already had.
     ExecutingKnown { is_stored: bool },
     /// Executed, and all roots match.
     Valid { is_stored: bool },
-    /// Executed or decoded, and found invalid.
+    /// The block was found to be invalid during decoding or execution.
     Invalid { is_stored: bool },
 }
 
-/// A body that was restored or received in a run.
+/// A body that was restored from the vote store or received in a run.
 #[derive(Debug)]
 pub(crate) struct KnownBody {
     pub(crate) body: Bytes,
@@ -130,14 +131,14 @@ pub(crate) struct DecidedHead {
     pub(crate) header: BlockHeader,
 }
 
-/// Where the path from a block down to the head ends.
+/// The result of following parent links from a block down to the head.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Path {
-    /// At the head. Contains the blocks above the head up to the requested one, in height order.
+    /// The path reaches the head. Contains the blocks above the head up to the requested one, in height order.
     Complete(Vec<BlockId>),
-    /// At an unknown block.
+    /// The path stops at this block, which is unknown.
     Missing(BlockId),
-    /// On a different branch than the head.
+    /// The block is not a descendant of the head.
     Conflict,
 }
 
@@ -204,7 +205,7 @@ impl BlockTree {
         }
     }
 
-    /// Whether blocks of a run are still undecided.
+    /// Whether any block that arrived in a run is still undecided.
     pub(crate) fn has_run(&self) -> bool {
         self.by_id.values().any(|block| block.is_final)
     }
@@ -215,9 +216,9 @@ impl BlockTree {
         self.by_id.iter().find(|(_, block)| follows(block)).map(|(id, _)| *id)
     }
 
-    /// Drops the unexecuted blocks of a run; they can be requested again. Blocks in the vote store are kept because
-    /// this node may have voted for them, unless the stored body is invalid. Returns the dropped blocks, and whether
-    /// each has a stored body.
+    /// Drops the unexecuted blocks of a run; they can be requested again. A block whose body is in the vote store is
+    /// kept, because this node may have voted for it. The exception is the block being executed, whose body has turned
+    /// out to be invalid. Returns the dropped blocks, and whether each has a stored body.
     pub(crate) fn drop_run(&mut self) -> Vec<(BlockId, bool)> {
         let mut dropped = Vec::new();
         for (id, block) in self.by_id.iter_mut().filter(|(_, block)| block.is_final) {
@@ -232,7 +233,7 @@ impl BlockTree {
         dropped.into_iter().map(take).collect()
     }
 
-    /// The proposals up to `view` whose check has not begun and that are not part of a run.
+    /// The blocks proposed in views up to `view` whose check has not begun. Excludes blocks that arrived in a run.
     pub(crate) fn untouched_up_to(&self, view: u64) -> impl Iterator<Item = BlockId> {
         let is_untouched = move |block: &TrackedBlock| {
             block.header().view <= view && matches!(block.check, Check::Waiting(None)) && !block.is_final
@@ -254,7 +255,7 @@ impl BlockTree {
         }
     }
 
-    /// Whether the state after this block is available.
+    /// Whether the block was executed successfully, so that its resulting state is available.
     pub(crate) fn is_executed(&self, id: &BlockId) -> bool {
         let is_valid = |block: &TrackedBlock| matches!(block.check, Check::Valid { .. });
         *id == self.head.id || self.by_id.get(id).is_some_and(is_valid)
@@ -284,8 +285,8 @@ impl BlockTree {
         Path::Complete(path)
     }
 
-    /// Makes a child of the head the new head. Returns the blocks that can never be decided any more (other
-    /// branches), and whether each has a recorded body.
+    /// Makes a child of the head the new head. Returns the blocks on other branches, which can no longer be decided,
+    /// and whether each has a stored body.
     pub(crate) fn advance(&mut self, id: BlockId) -> Vec<(BlockId, bool)> {
         let Some(block) = self.by_id.remove(&id) else { return Vec::new() };
         let header = block.header().clone();
@@ -296,7 +297,7 @@ impl BlockTree {
         self.prune()
     }
 
-    /// Removes the blocks decided up to a height, and returns their ids.
+    /// Removes the decided blocks up to `height` and returns their ids.
     pub(crate) fn take_decided(&mut self, height: u64) -> Vec<BlockId> {
         let kept = self.decided.split_off(&(height.saturating_add(1), BlockId::ZERO));
         std::mem::replace(&mut self.decided, kept).into_keys().map(|(_, id)| id).collect()
@@ -311,7 +312,7 @@ impl BlockTree {
             let Some(block) = self.by_id.get(&id) else { continue };
             let parent = block.header().parent;
             let next = self.head.header.height + 1;
-            // A descendant of the head is higher and was proposed in a later view.
+            // A descendant of the head must have a greater height and a later view than the head.
             let is_late = block.header().view <= self.head.header.view;
             let is_beside = height < next || is_late || (height == next && parent != self.head.id);
             if is_beside || removed.contains(&parent) {

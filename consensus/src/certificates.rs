@@ -13,7 +13,7 @@ pub const NULLIFICATIONS_PER_PROPOSAL: usize = 8;
 /// Why a certificate is invalid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum CertificateError {
-    #[error("certificate of epoch {found}, expected {expected}")]
+    #[error("the certificate is for epoch {found}, expected epoch {expected}")]
     Epoch { found: u64, expected: u64 },
     #[error("{0} is not in the committee")]
     UnknownSigner(ValidatorId),
@@ -33,8 +33,8 @@ pub fn check(
     check_under(committee.network_id(), certificate, committee, verifier)
 }
 
-/// Like [`check`], for the finalization of a block that may be older than a rollback: verifies it under the network
-/// id that applied at the block's height.
+/// Like [`check`], but for the finalization of a block that may predate a rollback. Uses the network id that applied at
+/// the block's height.
 pub fn check_history(
     certificate: &Certificate,
     committee: &Committee,
@@ -77,7 +77,7 @@ fn check_under(
 /// Selects the fewest nullifications that cover every view strictly between `parent` and `child`, newest first.
 ///
 /// # Errors
-/// The highest view that is not covered.
+/// Returns the highest view that no nullification covers.
 pub(crate) fn cover<'a>(
     nullifications: &(impl Iterator<Item = &'a Certificate> + Clone),
     parent: u64,

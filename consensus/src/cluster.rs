@@ -1,4 +1,4 @@
-//! The votes of one kind in one view, and whether a cluster's votes form a cluster certificate.
+//! Collects the votes of one kind in one view, and checks whether a cluster's votes form a cluster certificate.
 
 use std::collections::BTreeMap;
 

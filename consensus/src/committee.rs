@@ -24,8 +24,8 @@ pub struct Committee {
 }
 
 impl Committee {
-    /// Creates the committee of an epoch under the current id of `lineage`. `first_block` begins the epoch: genesis
-    /// for epoch 0.
+    /// Creates the committee of an epoch, using the current network id in `lineage`. `first_block` is the block that
+    /// starts the epoch; for epoch 0 it is the genesis block.
     pub fn new(lineage: impl Into<Lineage>, epoch: u64, topology: Topology, first_block: &BlockId) -> Self {
         Self {
             lineage: lineage.into(),
@@ -51,8 +51,8 @@ impl Committee {
         &self.lineage
     }
 
-    /// The block of the last rollback. It is final by agreement of the members; new signatures only concern later
-    /// blocks.
+    /// The block to which the network was last rolled back. It is final because the members agreed on it. New
+    /// signatures apply only to later blocks.
     pub fn origin(&self) -> Option<Rollback> {
         self.lineage.origin()
     }
@@ -93,8 +93,8 @@ impl Committee {
         writer.finish()
     }
 
-    /// Begins the signed bytes with the fields that bind them to a purpose, a network, an epoch and a committee (SPEC
-    /// 3.4).
+    /// Starts encoding the bytes to sign. Writes the fields that bind a signature to a purpose, a network, an epoch and
+    /// a committee (SPEC 3.4).
     pub(crate) fn signed_bytes(&self, kind: u8) -> Encoder {
         self.begin(self.network_id(), kind)
     }

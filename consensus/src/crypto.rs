@@ -1,5 +1,5 @@
-//! Traits for signing and verifying, so that the simulator can use a fast substitute. Real signatures follow one rule
-//! everywhere: strict ed25519.
+//! Traits for signing and verifying, so that the simulator can use a fast substitute. Real signatures are always
+//! checked with strict ed25519 verification.
 
 use ledger_types::signature::Curve;
 use ledger_types::{PrivateKey, PublicKey, Signature, VoteKey};
@@ -18,7 +18,7 @@ pub trait Verifier: Send + Sync {
 pub struct Ed25519Signer(PrivateKey);
 
 impl Ed25519Signer {
-    /// Returns `None` if the key belongs to another curve.
+    /// Returns `None` if the key is not an ed25519 key.
     pub fn new(key: PrivateKey) -> Option<Self> {
         (key.public_key().curve() == Curve::Ed25519).then_some(Self(key))
     }
@@ -30,7 +30,7 @@ impl Signer for Ed25519Signer {
     }
 }
 
-/// Verifies with the strict ed25519 rule.
+/// Uses strict ed25519 verification.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Ed25519Verifier;
 

@@ -25,12 +25,12 @@ pub enum Effect {
     BuildProposal {
         /// The view to write into the header.
         view: u64,
-        /// The committed head, or a block above it that was checked or built here.
+        /// The committed head, or a block above it that this node has checked or built.
         parent: BlockId,
         height: u64,
         /// The new block's time, in milliseconds since 1970.
         time_ms: u64,
-        /// Whether to build a block without entries if no batch is pending. Such a block serves to make the parent
+        /// Whether to build an empty block if no batch is pending. The purpose of an empty block is to make its parent
         /// final.
         allow_empty: bool,
     },
@@ -40,7 +40,8 @@ pub enum Effect {
         header: BlockHeader,
         /// The proposer's references to the entries.
         refs: Bytes,
-        /// Entries from a peer that were missing in the pool; empty at first. Unverified and opaque to the core.
+        /// Entries that the pool lacked and a peer has supplied; empty on the first attempt. Unverified and opaque to
+        /// the core.
         entries: Bytes,
     },
     /// Execute a block whose body was restored or came from a peer. Answer `ProposalChecked`, or `ProposalMissing` if
@@ -50,23 +51,23 @@ pub enum Effect {
         /// The encoded block.
         body: Bytes,
     },
-    /// Answer a peer's request with an ENTRIES message if the block is executed or committed here.
+    /// Answer a peer's request with an ENTRIES message if this node has executed or committed the block.
     SendEntries {
         to: ValidatorId,
         block: BlockId,
-        /// The indices of the entries, ascending. They may lie beyond the end of the block.
+        /// The indices of the entries, ascending. They may be out of range.
         indices: Vec<u32>,
     },
-    /// Answer a peer's request with a RUN message from the block store: the committed blocks from a height up
-    /// to one that has its own finalization, with as many bodies as fit.
+    /// Answer a peer's request with a RUN message from the block store. The run starts at `from_height`, ends at a
+    /// committed block that has its own finalization, and includes as many bodies as fit.
     SendRun {
         to: ValidatorId,
-        /// The first height. It may lie beyond the head.
+        /// The first height. It may be above the head.
         from_height: u64,
     },
-    /// Write these changes in one transaction, sync it, then answer `Persisted`. Several may be outstanding, and one
-    /// sync may serve all of them, but they are written and answered in order. If one fails, stop the process:
-    /// nothing that depends on it has been sent.
+    /// Write these changes in one transaction, sync it, then answer `Persisted`. Several `Persist`s may be outstanding
+    /// and may share one sync, but they must be written and answered in order. If one fails, stop the process; nothing
+    /// that depends on it has been sent.
     Persist {
         /// The number to return in `Persisted`, counted from 1 at each start.
         id: PersistId,
@@ -75,15 +76,17 @@ pub enum Effect {
     },
     /// Send a message. Every record that it depends on is already durable.
     Send { to: Recipients, message: Message },
-    /// Make this block the committed head. It is final, its finalization is durable, and it was built or checked here.
-    /// Commits come in height order without gaps. A restart repeats them for the blocks above the restored head.
+    /// Make this block the committed head. It is final, its finalization is durable, and this node has built or checked
+    /// it. Commits come in height order without gaps. After a restart, they are repeated for the blocks above the
+    /// restored head.
     ///
-    /// A boundary is the last commit of this core: sync it, then restore a new core on it (SPEC 3.16 E4).
+    /// A boundary is the last block that this core commits. Sync it, then restore a new core with the boundary as its
+    /// head (SPEC 3.16 E4).
     Commit {
         block: BlockId,
         header: BlockHeader,
         /// The finalization of the block or of its nearest descendant that has one. `None` if the block is final only
-        /// by the members' agreement on a rollback.
+        /// because the members agreed on a rollback.
         certificate: Option<Certificate>,
     },
     /// The block can never become final: discard the results of its execution.
@@ -94,7 +97,7 @@ pub enum Effect {
     Halt {
         /// Describes the contradiction to the operator.
         reason: String,
-        /// The certificates that prove it.
+        /// The certificates that prove the contradiction.
         certificates: Vec<Certificate>,
     },
 }

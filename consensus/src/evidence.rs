@@ -1,5 +1,5 @@
-//! Proof that a validator is faulty: two signed statements that no honest node signs together. It contains nothing
-//! but the signed statements, so every node judges it alike.
+//! Proof that a validator is faulty: two signed statements that an honest node would never both sign. The proof
+//! contains only the signed statements, so every node reaches the same verdict.
 
 use ledger_types::certificate::Statement;
 use ledger_types::codec::{CodecError, Decoder, Encoder};
@@ -77,8 +77,9 @@ impl Evidence {
         }
     }
 
-    /// Encodes the evidence: a kind u8 and its fields. Kind 1 has two votes. Kind 2 has cluster u16, node u16 and
-    /// view u64, then for each of the two proposals block(64), hash of refs(32) and signature(64).
+    /// Encodes the evidence as a kind (u8) followed by its fields. Kind 1 has two votes. Kind 2 has the cluster (u16),
+    /// node (u16) and view (u64), then for each of the two proposals the block id (64 bytes), the hash of the refs (32
+    /// bytes) and the signature (64 bytes).
     pub fn encode(&self, writer: &mut Encoder) {
         match self {
             Self::Votes(votes) => {

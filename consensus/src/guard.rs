@@ -6,18 +6,20 @@ use ledger_types::codec::{CodecError, Decoder, Encoder};
 /// incarnation to the vote store and then to `vote-generation`, a file that backups exclude.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Incarnation {
-    /// Grows with each start.
+    /// Increases with each start.
     pub counter: u64,
-    /// 8 random bytes, which tell apart two incarnations with the same counter, then the id of the vote store.
+    /// 8 random bytes followed by the id of the vote store. The random bytes distinguish incarnations with the same
+    /// counter.
     pub nonce: [u8; 16],
 }
 
 /// Facts about the vote store that do not come from its records.
 #[derive(Clone, Copy, Debug)]
 pub struct Host {
-    /// The incarnation in `vote-generation`, a file beside the keys that no backup contains.
+    /// The incarnation in `vote-generation`. This file is stored next to the keys and is excluded from backups.
     pub file: Option<Incarnation>,
-    /// Differs between a store and every copy of it, such as a restored backup, a loaded dump or a copied file.
+    /// Identifies the store. Any copy has a different id, whether it is a restored backup, a loaded dump or a copied
+    /// file.
     pub store_id: [u8; 8],
     /// Fresh random bytes.
     pub random: [u8; 8],
@@ -50,10 +52,11 @@ pub enum Standing {
     /// The store and `vote-generation` agree. The store has all votes unless both were rolled back together, which
     /// only peers can detect.
     Current,
-    /// The file is missing or behind the store, and the store is not a copy. Nothing shows whether the store is old.
+    /// `vote-generation` is missing or behind the store, and the store is not a copy. There is no way to tell whether
+    /// the store is outdated.
     Unproven,
-    /// The store is older than the file, is a copy of unknown age or has lost records, or the operator says that it
-    /// was restored.
+    /// The store is older than `vote-generation`, is a copy of unknown age, or has lost records. Also used when the
+    /// operator says that the store was restored.
     Old,
     /// The store is damaged. This node signs nothing until the operator acts.
     Observer,
@@ -61,7 +64,7 @@ pub enum Standing {
     Trusted,
 }
 
-/// What the vote store and `vote-generation` say about a start.
+/// The result of comparing the vote store with `vote-generation` at startup.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Start {
     /// The incarnation that the store contained.
@@ -81,7 +84,7 @@ impl Start {
         nonce[8..].copy_from_slice(&host.store_id);
         let current = Incarnation { counter: last.saturating_add(1), nonce };
         // The file's counter is one behind the store's in two cases: after a crash between the two writes, and after an
-        // unproven start whose guard never recorded a result.
+        // `Unproven` start for which the rollback guard never recorded a result.
         let may_be_newest =
             host.file.is_none_or(|file| stored.is_some_and(|stored| stored.counter > file.counter));
         let is_copy = has_votes && stored.is_some_and(|life| life.nonce[8..] != host.store_id);

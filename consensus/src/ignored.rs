@@ -10,11 +10,11 @@ pub enum Ignored {
     TooFarAhead,
     /// Conflicts with an earlier statement of the same signer; the first one counts.
     Conflicting,
-    /// Answers a request that this node did not send.
+    /// The input is unexpected, such as an answer to a request that this node did not send.
     Unasked,
-    /// A peer claims to have signed in a view that is too far above both the certificate it sent and this node's floor.
+    /// A guard answer claims a view too far above both the attached certificate and this node's floor.
     Unproven,
-    /// The peer exceeded its limit of requests.
+    /// The peer exceeded its request limit.
     TooMany,
     Halted,
 }

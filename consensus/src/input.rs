@@ -10,17 +10,17 @@ use crate::params::Timing;
 /// The shell's clocks at the moment of an input.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Now {
-    /// A clock that never goes back. Drives the timers.
+    /// A clock that never goes backwards. Drives the timers.
     pub monotonic_ms: u64,
     /// This node's clock, in milliseconds since 1970. Only compared with the times of proposals.
     pub wall_ms: u64,
 }
 
-/// One event. [`Core::handle`](crate::Core::handle) returns every effect that the event makes possible.
+/// One event. [`Core::handle`](crate::Core::handle) returns all effects that result from it.
 #[allow(clippy::large_enum_variant, reason = "an input is moved once, never kept")]
 #[derive(Clone, Debug)]
 pub enum Input {
-    /// The pool changed. Send it again whenever a batch arrives that the last proposal did not include.
+    /// The pool changed. Send this input again whenever a batch arrives that the last proposal did not include.
     Pending {
         /// The monotonic arrival time of the oldest pending batch, or `None` if there is none. A batch is pending if
         /// it is valid on the committed head and not final yet.
@@ -43,7 +43,7 @@ pub enum Input {
         /// The view from `BuildProposal`.
         view: u64,
     },
-    /// First answer to `CheckProposal`: all entries are here, and their root matches the header.
+    /// First answer to `CheckProposal`: all entries are available, and their root matches the header.
     ProposalAssembled {
         block: BlockId,
         /// The encoded block; opaque to the core.
@@ -68,15 +68,15 @@ pub enum Input {
         from: ValidatorId,
         message: VerifiedMessage,
     },
-    /// All records up to and including those of this `Persist` survive a crash. Must arrive in order.
+    /// Confirms that this `Persist` and all earlier ones are durable. Confirmations must arrive in order.
     Persisted(PersistId),
-    /// The block store is synced up to this height, so the bodies recorded up to there can be deleted.
+    /// The block store is synced up to this height, so the vote store's copies of those blocks can be deleted.
     BlockDurable { height: u64 },
     /// The members changed the delay estimates.
     Timing(Timing),
     /// The peers whose links are up when a running node enters an epoch. Without this input, the new core would
     /// consider all peers unreachable at first.
     Reachable(Vec<ValidatorId>),
-    /// Time has passed. Send it when `next_deadline` is reached.
+    /// Time has passed. Send this input when `next_deadline` is reached.
     Tick,
 }

@@ -1,9 +1,9 @@
 //! The records written in a turn (the handling of one input), and the values that must wait until those records are
 //! durable.
 //!
-//! Every signature that needs a record is created inside an [`Unsynced`]. Opening it takes a [`Synced`] that covers the
-//! record, and only the shell's `Persisted` produces that proof. Sending a vote before it is durable is therefore a
-//! type error (SPEC 3.5 V5).
+//! Every signature that needs a record is created inside an [`Unsynced`]. Opening an `Unsynced` requires a [`Synced`]
+//! that covers the record, and only the shell's `Persisted` input produces one. Sending a vote before it is durable is
+//! therefore a type error (SPEC 3.5 V5).
 
 use crate::record::{Change, Record, RecordKey};
 
@@ -25,7 +25,7 @@ impl<T> Unsynced<T> {
         if self.needs <= synced.0 { Ok(self.value) } else { Err(self) }
     }
 
-    /// Tests the value without opening it.
+    /// Applies a predicate to the value without releasing it.
     pub(crate) fn is(&self, kind: impl FnOnce(&T) -> bool) -> bool {
         kind(&self.value)
     }

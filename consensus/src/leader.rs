@@ -4,7 +4,8 @@
 use ledger_types::hash::sha512_256;
 use ledger_types::{BlockId, Hash, ValidatorId};
 
-/// The order of leaders in an epoch: the clusters in turn, each with its validators in turn.
+/// The order of leaders in an epoch: round-robin over the clusters, and round-robin over the validators of each
+/// cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Schedule(Vec<Vec<ValidatorId>>);
 
@@ -29,7 +30,7 @@ impl Schedule {
 
 fn pick<T>(order: &[T], turn: u64) -> &T {
     let index =
-        usize::try_from(turn % order.len() as u64).expect("invariant: the index is below a usize length");
+        usize::try_from(turn % order.len() as u64).expect("invariant: an index into a slice fits in usize");
     &order[index]
 }
 

@@ -1,8 +1,8 @@
 //! F-BFT: a Simplex-style consensus protocol over clusters of validators, as a pure state machine.
 //!
-//! The shell feeds a [`Core`] with [`Input`]s and performs the returned [`Effect`]s in order. The crate reads no
-//! clock, does no I/O, starts no threads and uses no randomness, so a run is a function of its inputs. `SPEC.md`
-//! defines the protocol, its rules and its encodings; the code cites it as `SPEC 3.5 V2`.
+//! The shell feeds a [`Core`] with [`Input`]s and performs the returned [`Effect`]s in order. The crate reads no clock,
+//! does no I/O, starts no threads and uses no randomness, so its behaviour depends only on its inputs. `SPEC.md`
+//! defines the protocol, its rules and its encodings. Comments cite it in the form `SPEC 3.5 V2`.
 //!
 //! One view, step by step: [`Effect::BuildProposal`] → [`Input::ProposalBuilt`] → [`Effect::Persist`] →
 //! [`Input::Persisted`] → [`Effect::Send`] → votes in [`Input::Message`] → notarization → [`Effect::EnterView`] and

@@ -1,4 +1,4 @@
-//! The parameters that a core gets at its start.
+//! The parameters with which a core is started.
 
 use std::sync::Arc;
 
@@ -14,11 +14,11 @@ pub struct Params {
     /// This node's seat in the committee.
     pub own: ValidatorId,
     pub timing: Timing,
-    /// How far this start can trust the vote store.
+    /// The result of the startup check: how far the vote store can be trusted.
     pub start: Start,
 }
 
-/// Delays, in milliseconds. They affect how fast views pass, never safety.
+/// Delays, in milliseconds. They affect how quickly views advance, but never safety.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Timing {
     /// The initial estimate of the message delay between connected nodes.

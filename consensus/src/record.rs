@@ -1,8 +1,8 @@
 //! The records of the vote store: their keys and values (SPEC 3.9).
 //!
-//! Keys begin with a tag byte; 0x00 is reserved for the owner of the file. Tags below 0x20 are *live*: there are few
-//! such records, and every start reads them all. Tags from 0x20 on are an archive that grows with the chain and is
-//! never needed to resume after a restart.
+//! Keys begin with a tag byte; 0x00 is reserved for the code that manages the store's file. Records with a tag below
+//! 0x20 are *live*: there are few of them, and all are read at every start. Records with a tag of 0x20 or higher form
+//! an archive, which grows with the chain and is never needed to resume after a restart.
 
 use bytes::Bytes;
 use ledger_types::certificate::{Certificate, VoteKind};
@@ -35,7 +35,7 @@ pub enum RecordKey {
         epoch: u64,
         view: u64,
     },
-    /// This node's vote of a kind in a view.
+    /// This node's vote of the given kind in the given view.
     Voted {
         kind: VoteKind,
         epoch: u64,
@@ -70,7 +70,7 @@ pub enum RecordKey {
 }
 
 impl RecordKey {
-    /// The tag, then the fields.
+    /// Encodes the key as the tag followed by the fields.
     pub fn encode(&self) -> Vec<u8> {
         let mut writer = Encoder::new();
         match self {
@@ -94,7 +94,7 @@ impl RecordKey {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Record {
-    /// This node proposed the block in the view and will propose no other there.
+    /// This node proposed the block in the view and will not propose another in that view.
     Proposed {
         epoch: u64,
         view: u64,
@@ -113,18 +113,19 @@ pub enum Record {
         /// The encoded block; opaque to the core.
         body: Bytes,
     },
-    /// This node holds the finalization of this view and signs nothing in it or below, nor in earlier epochs.
+    /// This node holds the finalization of this view. It signs nothing in this view, in lower views or in earlier
+    /// epochs.
     Floor { epoch: u64, view: u64 },
-    /// The incarnation that is running, written before it sends anything.
+    /// The running incarnation. It is written before the node sends anything.
     Incarnation(Incarnation),
-    /// This node lost vote history of the epoch.
+    /// This node lost vote history in this epoch.
     Guard {
         epoch: u64,
         /// The node signs nothing in this view or below. With `None` it signs nothing at all, until its peers have
         /// reported the last view in which it may have voted.
         bound: Option<u64>,
     },
-    /// Proof that a validator is faulty. Only the first one is kept.
+    /// Proof that a validator is faulty. Only the first proof per validator is kept.
     Evidence { epoch: u64, evidence: Evidence },
     /// A certificate that is still needed to resume after a restart.
     Certificate(Certificate),
@@ -199,7 +200,7 @@ impl Record {
     /// Decodes a record. The shell has already verified its checksum.
     ///
     /// # Errors
-    /// When no record has this key and this value.
+    /// When the key and value are not a valid encoding of a record.
     pub fn decode(key: &[u8], value: Bytes) -> Result<Self, CodecError> {
         let mut keys = Decoder::new(Bytes::copy_from_slice(key));
         let mut values = Decoder::new(value);
@@ -245,7 +246,7 @@ impl Record {
 }
 
 /// One change to the vote store.
-#[allow(clippy::large_enum_variant, reason = "changes are few and written at once")]
+#[allow(clippy::large_enum_variant, reason = "changes are few and short-lived")]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Change {
     /// Writes a record, replacing an older one with the same key.

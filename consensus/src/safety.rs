@@ -1,6 +1,6 @@
-//! The only owner of the vote key. It enforces V0, V1, V3, V4 and V6 of SPEC 3.5, whatever the caller believes. The
-//! caller ensures V2, and what V3 says about execution and bodies. Votes and proposals are returned only inside
-//! [`Unsynced`], which stays closed until their records are durable (V5).
+//! The sole owner of the vote key. It enforces V0, V1, V3, V4 and V6 of SPEC 3.5, regardless of what the caller
+//! requests. The caller is responsible for V2, and for the parts of V3 that concern execution and bodies. Votes and
+//! proposals are returned only inside [`Unsynced`], which stays closed until their records are durable (V5).
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -18,7 +18,7 @@ use crate::message::{
 };
 use crate::record::{Record, RecordKey};
 
-/// Where the rollback guard forbids votes and proposals (SPEC 3.10).
+/// The views in which the rollback guard forbids votes and proposals (SPEC 3.10).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Silence {
     /// In every view.
@@ -27,8 +27,9 @@ pub(crate) enum Silence {
     UpTo(u64),
 }
 
-/// What this node signed before its last start. All of it is durable, so it may be read and resent. To sign anything
-/// new, convert this into a [`Safety`]. That type does not expose its votes, because new ones may not be durable yet.
+/// Everything that this node signed before it restarted. All of it is durable, so it may be read and resent. To sign
+/// anything new, convert this into a [`Safety`]. `Safety` does not expose its votes, because new ones may not be
+/// durable yet.
 pub(crate) struct RestoredSafety(Safety);
 
 /// The vote key, and everything that this node signed above the floor.
@@ -37,13 +38,13 @@ pub(crate) struct Safety {
     own: ValidatorId,
     signer: Box<dyn Signer>,
     floor: u64,
-    /// Whether the recorded floor belongs to a later epoch, because only the block store was restored. The votes of
-    /// this epoch were deleted when that floor was written, so nothing may be signed in this epoch, and the floor's
-    /// record must not be overwritten (V6).
+    /// Whether the recorded floor belongs to a later epoch, which happens when only the block store was restored. The
+    /// votes of this epoch were deleted when that floor was written. The node must therefore sign nothing in this epoch
+    /// and must not overwrite the floor's record (V6).
     has_left_epoch: bool,
     silence: Silence,
-    /// Votes up to this view may have been lost, and this node never signs there again. Seeing such a vote therefore
-    /// does not trigger the rollback guard again.
+    /// Votes up to this view may have been lost, and this node never signs in those views again. Seeing one of the lost
+    /// votes therefore does not trigger the rollback guard again.
     forgiven: u64,
     proposed: BTreeMap<u64, BlockId>,
     notarized: BTreeMap<u64, Vote>,
@@ -127,7 +128,8 @@ impl Safety {
         self.has_left_epoch
     }
 
-    /// Sets where the rollback guard forbids signing, and up to which view lost votes are already accounted for.
+    /// Sets the views in which the rollback guard forbids signing, and the view up to which lost votes are already
+    /// accounted for.
     pub(crate) fn set_silence(&mut self, silence: Silence, forgiven: u64) {
         let silence = if self.has_left_epoch { Silence::All } else { silence };
         (self.silence, self.forgiven) = (silence, forgiven);
@@ -141,7 +143,8 @@ impl Safety {
         }
     }
 
-    /// The highest view in which this node may have signed: its newest signature, the guard's bound or the floor.
+    /// The highest view in which this node may have signed: the maximum of its last signed view, the rollback guard's
+    /// bound and the floor.
     pub(crate) fn mark(&self) -> u64 {
         let signed =
             [&self.notarized, &self.finalized, &self.nullified].map(|votes| votes.keys().next_back());
@@ -176,7 +179,8 @@ impl Safety {
         self.proposed.contains_key(&view)
     }
 
-    /// Whether this node signed a vote of a kind in a view. Does not return the vote, which may not be durable yet.
+    /// Whether this node signed a vote of this kind in this view. Does not return the vote, which may not be durable
+    /// yet.
     pub(crate) fn has_voted(&self, kind: VoteKind, view: u64) -> bool {
         self.votes(kind).contains_key(&view)
     }
@@ -192,7 +196,8 @@ impl Safety {
         locked.max(bound).max(self.floor)
     }
 
-    /// Whether FINALIZE may be signed in a view: this node has signed none there, and no NULLIFY that covers it.
+    /// Whether this node may sign FINALIZE in a view. It must not have signed a FINALIZE in that view already, nor a
+    /// NULLIFY that covers it.
     pub(crate) fn may_finalize(&self, view: u64) -> bool {
         let is_given_up = self
             .nullified
@@ -259,7 +264,7 @@ impl Safety {
         from_view: u64,
         view: u64,
     ) -> Option<Unsynced<Vote>> {
-        // SPEC 3.5 V0 (no view that was not entered), V4 over the whole range, V6.
+        // SPEC 3.5 V0 (never nullify a future view), V4 for the whole range, and V6.
         let is_allowed = from_view <= view
             && view <= current
             && from_view > self.locked_up_to(view)
@@ -267,13 +272,13 @@ impl Safety {
         is_allowed.then(|| self.sign_vote(journal, Statement::Nullify { from_view, view }))
     }
 
-    /// Signs a request. It commits this node to nothing, so it needs no record.
+    /// Signs a request. A request is not binding, so it needs no record.
     pub(crate) fn request(&self, wanted: Wanted) -> Request {
         let signature = self.signer.sign(&request_bytes(&self.committee, &wanted));
         Request { signer: self.own, wanted, signature }
     }
 
-    /// Signs a heartbeat. It commits this node to nothing.
+    /// Signs a heartbeat. A heartbeat is not binding, so it needs no record.
     pub(crate) fn heartbeat(&self, unsigned: Heartbeat) -> Heartbeat {
         let signature = self.signer.sign(&heartbeat_bytes(&self.committee, &unsigned));
         Heartbeat { signature, ..unsigned }
@@ -285,14 +290,15 @@ impl Safety {
         GuardRequest { signature, ..unsigned }
     }
 
-    /// Signs a guard answer. It commits this node to nothing: what it reports is either durable or not sent yet.
+    /// Signs a guard answer. The answer is not binding: every signature that it reflects is either durable or has not
+    /// been sent yet.
     pub(crate) fn guard_answer(&self, unsigned: GuardAnswer) -> GuardAnswer {
         let signature = self.signer.sign(&answer_bytes(&self.committee, &unsigned));
         GuardAnswer { signature, ..unsigned }
     }
 
-    /// Raises the floor to a view whose finalization is held, and drops the votes and proposals up to there in the
-    /// same transaction (SPEC 3.5 V6).
+    /// Raises the floor to a view whose finalization is held. Drops the votes and proposals up to that view in the same
+    /// transaction (SPEC 3.5 V6).
     pub(crate) fn raise_floor(&mut self, journal: &mut Journal, view: u64) {
         if view <= self.floor {
             return;
@@ -398,7 +404,7 @@ mod tests {
         assert!(door.notarize(&mut journal, 5, candidate(4, 1)).is_none());
         assert!(door.notarize(&mut journal, 5, candidate(6, 1)).is_none());
         assert!(door.nullify(&mut journal, 5, 6, 6).is_none());
-        assert!(door.nullify(&mut journal, 5, 4, 4).is_some(), "a view already left");
+        assert!(door.nullify(&mut journal, 5, 4, 4).is_some(), "a past view may be nullified");
         assert!(door.notarize(&mut journal, 5, candidate(5, 1)).is_some());
     }
 
@@ -435,7 +441,7 @@ mod tests {
         let (mut door, mut journal) = door();
         let vote = door.notarize(&mut journal, 5, candidate(5, 1)).unwrap();
         let vote = vote.open(&journal.synced()).unwrap_err();
-        let (id, _) = journal.close_turn().expect("a vote is recorded");
+        let (id, _) = journal.close_turn().expect("voting should write a record");
         let vote = vote.open(&journal.synced()).unwrap_err();
         journal.on_persisted(id);
         assert!(vote.open(&journal.synced()).is_ok());

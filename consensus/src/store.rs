@@ -1,5 +1,5 @@
-//! The interface of the vote store, and the only way to start a node from it. The node implements it on LMDB, the
-//! simulator in memory.
+//! The interface of the vote store, and the only way to start a node from that store. The node implements the interface
+//! on LMDB; the simulator implements it in memory.
 
 use crate::guard::{Host, Incarnation, Standing, Start};
 use crate::record::{Change, Record};
@@ -61,8 +61,8 @@ pub fn begin<S: VoteStore>(
         Operator::Restored => start.standing = Standing::Old,
         Operator::Trusts => start.standing = Standing::Trusted,
     }
-    // Keep the store's counter one ahead of `vote-generation`, so that the next start is unproven too unless the guard
-    // records a result for this start.
+    // After an `Unproven` start, keep the store's counter one ahead of `vote-generation`. The next start is then
+    // `Unproven` too, unless the rollback guard records a result first.
     let ahead = u64::from(start.standing == Standing::Unproven);
     let counter = start.current.counter.saturating_add(ahead);
     let mut changes = Vec::new();

@@ -49,22 +49,22 @@ impl Timers {
         self.doublings = self.doublings.saturating_sub(1);
     }
 
-    /// Arms the timers of the view unless they are running already, or disarms them.
+    /// Arms the view's timers if `is_needed` is set, and disarms them otherwise. Running timers are not restarted.
     pub(crate) fn arm(&mut self, now_ms: u64, is_needed: bool) {
         self.armed_ms = is_needed.then(|| self.armed_ms.unwrap_or(now_ms));
     }
 
-    /// When this node gives up a view without a proposal.
+    /// The deadline for receiving a proposal, after which this node gives up the view.
     pub(crate) fn proposal_deadline(&self) -> Option<u64> {
         self.after_arming(4)
     }
 
-    /// When this node gives up a view without a usable notarization.
+    /// The deadline for obtaining a usable notarization, after which this node gives up the view.
     pub(crate) fn view_deadline(&self) -> Option<u64> {
         self.after_arming(8)
     }
 
-    /// When a tip that is still not final needs a child.
+    /// The deadline for the tip to become final. After that, a child block is needed to finalize it.
     pub(crate) fn tip_deadline(&self) -> u64 {
         self.entered_ms.saturating_add(2 * self.delta_ms())
     }
@@ -88,7 +88,7 @@ impl Timers {
         is_due
     }
 
-    /// The longest time that a view with work to do can last.
+    /// The maximum duration of a view with pending work.
     pub(crate) fn longest_view_ms(&self) -> u64 {
         self.wait_ms(8)
     }

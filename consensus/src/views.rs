@@ -14,7 +14,7 @@ use crate::record::{Record, RecordKey};
 
 /// Votes more than this many views ahead of the current one are dropped.
 pub(crate) const VOTE_WINDOW: u64 = 64;
-/// The same limit for proposals. It is lower because they are larger than votes.
+/// Like [`VOTE_WINDOW`], but for proposals. The limit is lower because proposals are larger than votes.
 pub(crate) const PROPOSAL_WINDOW: u64 = 8;
 
 #[derive(Debug, Default)]
@@ -43,8 +43,8 @@ impl ViewState {
     }
 }
 
-/// The known views from the floor on. Votes reach at most [`VOTE_WINDOW`] views ahead. Certificates have no such
-/// limit, because only a quorum can create them.
+/// The known views at or above the floor. Votes are kept for at most [`VOTE_WINDOW`] views ahead. Certificates have no
+/// such limit, because only a quorum can create them.
 #[derive(Debug, Default)]
 pub(crate) struct Views {
     slots: BTreeMap<u64, ViewState>,
@@ -65,7 +65,7 @@ impl Views {
         self.slots.iter().map(|(view, slot)| (*view, slot))
     }
 
-    /// Adds a vote. The caller has checked that it lies within the window.
+    /// Adds a vote. The caller has checked that its view is within [`VOTE_WINDOW`].
     pub(crate) fn add_vote(&mut self, vote: Vote) -> Result<(), Ignored> {
         let slot = self.slot(vote.statement.view());
         match vote.statement.kind() {
@@ -124,7 +124,8 @@ impl Views {
         self.slots.values().filter_map(|slot| slot.nullification.as_ref())
     }
 
-    /// The first notarization of a block from the candidate's view on. Only a boundary can have one in a later view.
+    /// The block's first notarization in the candidate's view or later. Only a boundary can be notarized in a later
+    /// view.
     pub(crate) fn notarization_of(&self, candidate: Candidate) -> Option<&Certificate> {
         let mut slots = self.slots.range(candidate.view..);
         let (_, slot) =

@@ -1,4 +1,4 @@
-//! A lagging node requests the final blocks that it missed, in runs from any peer (SPEC 3.11).
+//! A lagging node requests the final blocks that it missed. Any peer can supply them in runs (SPEC 3.11).
 
 mod common;
 
@@ -49,7 +49,8 @@ fn committed(effects: &[Effect]) -> Vec<u64> {
     effects.iter().filter_map(height).collect()
 }
 
-/// Reports every block as valid until there are no more. Returns the committed heights.
+/// Answers each `CheckStored` until none is left. A block is valid if its body is `BODY`. Returns the committed
+/// heights.
 fn execute_all(node: &mut Subject) -> Vec<u64> {
     let mut heights = Vec::new();
     loop {
@@ -94,7 +95,7 @@ fn a_run_is_requested_and_committed_in_order() {
     node.hear_from(peer, node.run(&chain));
     assert_eq!(execute_all(&mut node), [1, 2, 3, 4, 5]);
     node.wait(5_000);
-    assert_eq!(node.take_questions(), [], "nothing is missing now");
+    assert_eq!(node.take_questions(), [], "a node that has caught up should send no requests");
 }
 
 #[test]
@@ -114,7 +115,7 @@ fn an_invalid_body_is_dropped_and_the_next_peer_asked_at_once() {
     assert_eq!(execute_all(&mut node), [1], "the valid block is kept");
     let questions = node.take_questions();
     let [(Recipients::One(next), Wanted::Blocks { from_height: 2 })] = questions[..] else {
-        unreachable!("one request at once: {questions:?}")
+        unreachable!("expected one immediate request from height 2: {questions:?}")
     };
     assert_ne!(next, faulty);
     node.hear_from(next, node.run(&chain[1..]));
@@ -194,10 +195,10 @@ fn a_run_that_does_not_extend_the_head_halts_the_node() {
     node.hear_from(peer, node.run(&fork));
     let effects = node.take_effects();
     let [Effect::Halt { certificates, .. }] = &effects[..] else {
-        unreachable!("the node halts: {effects:?}")
+        unreachable!("expected a single Halt effect: {effects:?}")
     };
     let proves = |header| certificates.iter().any(|it| it.certified().candidate() == Some(candidate(header)));
-    assert!(proves(&fork[1]), "the proof is included");
+    assert!(proves(&fork[1]), "Halt should include the fork's finalization");
 }
 
 #[test]
@@ -247,7 +248,7 @@ fn the_memory_of_a_lagging_node_does_not_grow_with_its_lag() {
         assert!(node.core.status().undecided <= 66, "{:?}", node.core.status());
     }
     assert_eq!(node.core.status().final_height, 500);
-    // The node dropped these proposals, but runs bring all of the blocks.
+    // The node dropped most of these proposals, but runs deliver all the blocks.
     while node.core.status().decided_height < 500 {
         let (peer, from) = node.asked_for_run();
         node.hear_from(peer, node.run(&chain[usize::try_from(from).unwrap() - 1..]));
@@ -256,8 +257,8 @@ fn the_memory_of_a_lagging_node_does_not_grow_with_its_lag() {
     assert_eq!(node.core.status().undecided, 0);
 }
 
-/// After a kill, a node must commit the blocks that its own files prove final, before it connects to any peer that has
-/// the later blocks.
+/// After being killed and restarted, a node must commit the blocks that its own files prove final. It must not wait for
+/// a connection to a peer that has the later blocks.
 #[test]
 fn a_restarted_node_commits_its_own_blocks_without_waiting_for_higher_ones() {
     let mut node = node();

@@ -1,5 +1,5 @@
-//! The time of a block must not be ahead of the voters' clocks, nor so far behind that expired batches become valid
-//! again (SPEC 3.5, V2).
+//! A block's time must not be ahead of the voters' clocks, nor so far behind that expired batches become valid again
+//! (SPEC 3.5, V2).
 
 mod common;
 
@@ -12,7 +12,7 @@ const HOUR_MS: u64 = 3_600_000;
 /// After the network has been idle for this long, a block dated right after its parent is too old.
 const IDLE_MS: u64 = 20_000;
 
-/// One of seven nodes. It leads none of the first four views.
+/// A node in a seven-node network that does not lead any of the first four views.
 fn voter() -> Subject {
     let fits = |committee: &consensus::Committee, place| (1..=4).all(|view| committee.leader(view) != place);
     Subject::starting(&[7], fits, Standing::Trusted, Store::new())
@@ -26,7 +26,7 @@ fn after_an_idle_hour() -> Subject {
     node
 }
 
-/// Receives a block that its leader dates one millisecond after its parent.
+/// Feeds the node a block dated one millisecond after its parent. Returns the node's votes.
 fn hear_backdated(node: &mut Subject, view: u64) -> Votes {
     let header = BlockHeader { time_ms: node.tip.time_ms + 1, ..node.child_of_genesis(view) };
     node.hear_block(&header)
@@ -45,7 +45,7 @@ fn a_notarized_block_is_accepted_whatever_its_time() {
 #[test]
 fn outdated_blocks_of_enough_leaders_show_that_the_nodes_own_clock_is_ahead() {
     let mut node = after_an_idle_hour();
-    // Two of seven nodes may be faulty.
+    // Two of seven nodes may be faulty, so it takes three leaders to be sure that one is honest.
     let mut view = 1;
     let mut refused = std::collections::BTreeSet::new();
     while refused.len() < 3 {
@@ -95,8 +95,8 @@ fn clocks_an_hour_apart_do_not_stop_a_network() {
 fn a_backdated_block_ends_the_view() {
     for is_backdated in [true, false] {
         let mut node = Subject::new(&[4], |committee, place| committee.leader(1) != place);
-        // The network was idle for an hour. Batches that expired since would become valid again in a block dated
-        // right after its parent.
+        // The network was idle for an hour. Batches that expired during that hour would become valid again in a block
+        // dated right after its parent.
         node.now.monotonic_ms += HOUR_MS;
         node.now.wall_ms += HOUR_MS;
         let mut header = node.child_of_genesis(1);

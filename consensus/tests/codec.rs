@@ -46,7 +46,7 @@ fn certificates() -> impl Strategy<Value = Certificate> {
         let from_view = |from: u64| if certified.statement(from).is_some() { from } else { view };
         let vote = |(from, signature)| CertificateVote { from_view: from_view(from), signature };
         let votes = votes.into_iter().map(|(signer, part)| (signer, vote(part)));
-        Certificate::new(epoch, certified, votes).expect("within the limits")
+        Certificate::new(epoch, certified, votes).expect("the signers fit in a certificate")
     })
 }
 
@@ -186,7 +186,7 @@ fn signed_proposals() -> impl Strategy<Value = SignedProposal> {
     })
 }
 
-/// Evidence of each kind: two conflicting votes of one signer, or two proposals.
+/// Evidence of each kind: two conflicting votes from one signer, or two conflicting proposals.
 fn evidence() -> impl Strategy<Value = Evidence> {
     let of_votes = (validators(), candidates(), any::<u64>(), 0..3u8, [signatures(), signatures()]);
     let of_votes = of_votes.prop_map(|(signer, block, until, kind, signatures)| {
@@ -201,7 +201,7 @@ fn evidence() -> impl Strategy<Value = Evidence> {
         };
         let [first, second] =
             [0, 1].map(|index| Vote { signer, statement: statements[index], signature: signatures[index] });
-        Evidence::votes(first, second).expect("they conflict")
+        Evidence::votes(first, second).expect("the votes conflict")
     });
     let of_proposals = (validators(), any::<u64>(), signed_proposals(), signed_proposals());
     let of_proposals =

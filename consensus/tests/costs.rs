@@ -9,7 +9,7 @@ use ledger_types::ValidatorId;
 use ledger_types::codec::CodecError;
 use ledger_types::limits::BLOCK_BYTES;
 
-/// A node that leads no early view, and the leader of view 2.
+/// Returns a node that leads none of views 1 to 3, along with the leader of view 2.
 fn follower() -> (Subject, ValidatorId) {
     let node = Subject::new(&[4], |committee, place| (1..=3).all(|view| committee.leader(view) != place));
     let leader = node.committee.leader(2);
@@ -22,7 +22,7 @@ fn propose(node: &Subject, entry_count: u32, refs: usize) -> Message {
     node.propose_with(&header, Bytes::from(vec![7; refs]), None)
 }
 
-/// How many of 16 requests for the same proposal, all within one delta, get an answer.
+/// Sends 16 requests for the same proposal within one rate-limit window (delta). Returns how many are answered.
 fn answers(entry_count: u32, refs: usize) -> usize {
     let (mut node, leader) = follower();
     let propose = propose(&node, entry_count, refs);
@@ -39,8 +39,8 @@ fn answers(entry_count: u32, refs: usize) -> usize {
 #[test]
 fn fewer_requests_are_answered_for_larger_proposals() {
     assert_eq!(answers(3, 40), 16);
-    assert_eq!(answers(100_000, 1 << 20), 3, "each counts as five requests");
-    assert_eq!(answers(100_000, BLOCK_BYTES), 1, "the largest one can still be fetched");
+    assert_eq!(answers(100_000, 1 << 20), 3, "each request costs five times as much");
+    assert_eq!(answers(100_000, BLOCK_BYTES), 1, "the largest proposal can still be fetched");
 }
 
 #[test]

@@ -1,4 +1,5 @@
-//! Missing entries and proposals: which peers are asked, and what an invalid answer does (SPEC 3.5).
+//! Missing entries and proposals: which peers the node asks, and how it handles an invalid response (SPEC 3.5). A
+//! proposal's refs are the data that a peer needs to assemble the block's entries.
 
 mod common;
 
@@ -13,7 +14,8 @@ use ledger_types::{BlockHeader, ValidatorId};
 
 const MISSING: [u32; 2] = [0, 2];
 
-/// One of seven nodes, which leads no early view, and a block of view 1 that lacks entries.
+/// Returns a node and a block of view 1 for which the node is missing entries. The node is one of seven, and leads none
+/// of views 1 to 3.
 fn waiting() -> (Subject, BlockHeader) {
     let mut node = Subject::new(&[7], |committee, place| (1..=3).all(|view| committee.leader(view) != place));
     let header = node.child_of_genesis(1);
@@ -27,7 +29,7 @@ fn miss(node: &mut Subject, header: &BlockHeader) {
     node.feed(Input::ProposalMissing { block: header.id(), missing: MISSING.into() });
 }
 
-/// The entries that the node passes to the shell with a block.
+/// The entries that the node passes to the shell in each `CheckProposal` for this block.
 fn checks(node: &mut Subject, header: &BlockHeader) -> Vec<Bytes> {
     let entries = |effect| match effect {
         Effect::CheckProposal { header: of, entries, .. } if of == *header => Some(entries),
@@ -50,7 +52,7 @@ fn entries(header: &BlockHeader, entries: &'static [u8]) -> Message {
     Message::Entries(Entries { block: header.id(), entries: Bytes::from_static(entries) })
 }
 
-/// Receives votes for the block from up to `count` validators. Returns these validators.
+/// Delivers NOTARIZE votes for the block from up to `count` validators. Returns the voters.
 fn support(node: &mut Subject, header: &BlockHeader, count: usize) -> Vec<ValidatorId> {
     let mut supporters = node.others();
     supporters.retain(|place| *place != header.proposer);
@@ -81,7 +83,7 @@ fn one_peer_is_asked_every_two_delta() {
     support(&mut node, &header, 2);
     assert_eq!(asked(&mut node, &header).len(), 1);
     node.wait(99);
-    // Votes and another report of the missing entries change nothing.
+    // Neither a new vote nor a second `ProposalMissing` triggers an early request.
     let supporter = node.others()[5];
     let vote = node.vote(supporter, Statement::Notarize(candidate(&header)));
     node.hear(vote);
@@ -113,7 +115,7 @@ fn unrequested_entries_are_ignored() {
     for _ in 0..3 {
         node.hear_from(asked[0], entries(&header, b"entries"));
     }
-    assert_eq!(checks(&mut node, &header).len(), 1, "one answer per request");
+    assert_eq!(checks(&mut node, &header).len(), 1, "only one response per request is accepted");
 }
 
 #[test]
@@ -160,22 +162,22 @@ fn after_invalid_refs_every_signer_is_asked_in_turn() {
         node.wait(50);
     }
     let distinct: BTreeSet<ValidatorId> = peers.iter().copied().collect();
-    assert_eq!(distinct.into_iter().collect::<Vec<_>>(), node.others(), "all signers in turn");
-    // The proposer could send invalid refs for ever, so only requested proposals are accepted from now on.
+    assert_eq!(distinct.into_iter().collect::<Vec<_>>(), node.others(), "every signer must be asked");
+    // The proposer could keep sending invalid refs forever, so the node now accepts only proposals that it requested.
     node.wait(1_000);
     let questions = node.take_questions();
-    let Some((Recipients::One(peer), _)) = questions.last() else { panic!("nobody is asked") };
+    let Some((Recipients::One(peer), _)) = questions.last() else { panic!("no request was sent to a peer") };
     let others: Vec<ValidatorId> = node.others().into_iter().filter(|other| other != peer).collect();
     let bad = node.propose_with(&header, Bytes::from_static(b"worse"), None);
     node.hear_from(others[0], bad);
     assert_eq!(
         node.feed(Input::ProposalMissing { block, missing: Vec::new() }),
         [],
-        "the proposal was ignored"
+        "the unrequested proposal must be ignored"
     );
     node.hear_from(*peer, node.propose(&header));
     let votes = node.assemble(&header);
-    assert_eq!(votes, [], "the node has given up view 1");
+    assert_eq!(votes, [], "the node has already given up on view 1");
     assert_eq!(node.core.status().view, 2, "the block is valid, so the node enters the next view");
 }
 
@@ -198,7 +200,7 @@ fn entries_of_a_final_block_are_requested_from_its_finalizers() {
         node.wait(100);
     }
     peers.remove(&header.proposer);
-    assert!(!peers.is_empty(), "the proposer may be unreachable");
+    assert!(!peers.is_empty(), "other peers must be asked, as the proposer may be unreachable");
 }
 
 #[test]
@@ -206,7 +208,7 @@ fn if_no_peer_has_the_entries_the_proposal_is_requested_again() {
     let (mut node, header) = waiting();
     let block = header.id();
     node.hear(node.certificate(Certified::Notarization(candidate(&header))));
-    // The peers send the entries of the block, but the refs name other entries, which stay missing.
+    // The peers send the block's entries, but the refs point to different entries, which are therefore still missing.
     let mut asked_for_proposal = BTreeSet::new();
     for _ in 0..100 {
         for (to, wanted) in node.take_questions() {
@@ -226,7 +228,10 @@ fn if_no_peer_has_the_entries_the_proposal_is_requested_again() {
         }
         node.wait(100);
     }
-    assert!(asked_for_proposal.len() > 1, "another signer may have better refs: {asked_for_proposal:?}");
+    assert!(
+        asked_for_proposal.len() > 1,
+        "several signers must be asked for the refs: {asked_for_proposal:?}"
+    );
 }
 
 #[test]

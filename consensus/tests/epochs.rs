@@ -18,7 +18,8 @@ use ledger_types::{BlockHeader, BlockId, Epoch, NetworkId, Rollback, Topology, V
 /// Twice the initial delay estimate.
 const TIP_MS: u64 = 100;
 
-/// The leader of view 4 among four validators, and a boundary of view 1 that adds a fifth.
+/// Returns a node and a boundary block. The node is one of four validators and leads view 4. The boundary is proposed
+/// in view 1 and adds a fifth validator.
 fn before_boundary() -> (Subject, BlockHeader) {
     let node = Subject::new(&[4], |committee, place| committee.leader(4) == place);
     let boundary = BlockHeader { next_cfg_hash: Some(topology(&[5]).cfg_hash()), ..node.child_of_genesis(1) };
@@ -46,7 +47,7 @@ fn nullification(node: &Subject, view: u64) -> Certificate {
     node.certificate(Certified::Nullification { view })
 }
 
-/// Finalizes the boundary in view 3, and restarts the node on it.
+/// Finalizes the boundary in view 3, and restarts the node in the next epoch with the boundary as its head.
 fn cross(node: &mut Subject, boundary: &BlockHeader, standing: Standing) {
     node.hear(finalization(node, boundary, 3));
     let epoch = Epoch::after(boundary, topology(&[5])).expect("the boundary names this topology");
@@ -91,7 +92,8 @@ fn e2_a_node_whose_floor_is_in_a_later_epoch_only_follows() {
 fn e3_a_repeated_vote_comes_with_the_notarization_that_peers_may_have_missed() {
     let (mut node, boundary) = before_boundary();
     node.hear_block(&boundary);
-    // Without a FINALIZE of its own, the node has no other reason to send the notarization again.
+    // Let view 1 time out, so that the node sends no FINALIZE. A FINALIZE would give it another reason to resend the
+    // notarization.
     assert_eq!(node.wait(1_000).first(), Some(&(Nullify, 1)));
     node.hear(notarization(&node, &boundary, 1));
     node.hear(nullification(&node, 2));
@@ -214,8 +216,8 @@ fn e6_frames_are_routed_by_the_epochs_of_sender_and_subject() {
     let (run, heartbeat) = (node.run(&[child]), node.heartbeat(node.own, 2, 1, 1));
     let request = node.request(node.own, Wanted::Blocks { from_height: 1 });
     let (send_run, send_boundary) = (Route::SendRun { from_height: 1 }, Route::SendBoundary { epoch: 0 });
-    // Each case has the sender's epoch, a message, and two expected routes: one for when both nodes are validators of
-    // epoch 1, and one for when they are not.
+    // Each case lists the sender's epoch, a message, and two expected routes. The first route applies if both nodes are
+    // validators in epoch 1, the second otherwise.
     let cases = [
         (0, &heartbeat, [send_boundary; 2]),
         (1, &heartbeat, [Route::Core, Route::Drop]),

@@ -1,4 +1,4 @@
-//! Evidence of equivocation is detected and kept, and never found against an honest validator (SPEC 3.12).
+//! Equivocation is detected and the evidence is stored. Honest validators are never accused (SPEC 3.12).
 
 mod common;
 
@@ -15,7 +15,7 @@ fn node() -> Subject {
     Subject::new(&[4], |committee, place| committee.leader(1) != place)
 }
 
-/// The faulty validator. It is the last of the others, so that certificates do not need it.
+/// The faulty validator. It is the last of the other validators, so that certificates do not need its vote.
 fn faulty(node: &Subject) -> ValidatorId {
     node.others()[2]
 }
@@ -27,7 +27,7 @@ fn blocks(node: &Subject) -> [BlockHeader; 2] {
     [first, second]
 }
 
-/// Pairs of statements that no honest validator signs together, in both orders.
+/// Pairs of conflicting statements, each pair in both orders. No honest validator signs both statements of a pair.
 fn conflicts(node: &Subject) -> Vec<[Statement; 2]> {
     let [first, second] = blocks(node).map(|header| candidate(&header));
     let pairs = [
@@ -44,10 +44,10 @@ fn found(node: &Subject) -> Vec<Evidence> {
     node.core.evidence().copied().collect()
 }
 
-/// Asserts that there is exactly one piece of evidence, and that it is valid, durable and restored at a restart.
+/// Asserts that there is exactly one piece of evidence, and that it is valid, is stored, and survives a restart.
 fn assert_proven(node: &mut Subject, offender: ValidatorId) {
     let found = found(node);
-    assert_eq!(found.len(), 1, "one piece of evidence: {found:?}");
+    assert_eq!(found.len(), 1, "expected one piece of evidence: {found:?}");
     let evidence = found[0];
     assert_eq!(evidence.offender(), offender);
     assert!(evidence.is_true(&node.committee, &Ed25519Verifier));
@@ -133,7 +133,7 @@ fn forged_evidence_is_invalid() {
     let elsewhere = Committee::new(NetworkId([9; 32]), 0, node.committee.topology().clone(), &BlockId::ZERO);
     for [first, second] in conflicts(&node) {
         let votes = [first, second].map(|statement| node.vote(faulty, statement));
-        let evidence = Evidence::votes(votes[0], votes[1]).expect("they conflict");
+        let evidence = Evidence::votes(votes[0], votes[1]).expect("the votes conflict");
         assert!(evidence.is_true(&node.committee, &Ed25519Verifier));
         assert!(!evidence.is_true(&elsewhere, &Ed25519Verifier), "evidence is invalid in another network");
         for index in 0..2 {
@@ -141,7 +141,10 @@ fn forged_evidence_is_invalid() {
             forged[index] =
                 Vote { signature: node.vote(node.own, votes[index].statement).signature, ..votes[index] };
             let forged = Evidence::votes(forged[0], forged[1]).expect("well-formed");
-            assert!(!forged.is_true(&node.committee, &Ed25519Verifier), "signed by another validator");
+            assert!(
+                !forged.is_true(&node.committee, &Ed25519Verifier),
+                "a forged signature must be detected"
+            );
         }
         let framed = votes.map(|vote| Vote { signer: node.own, ..vote });
         let framed = Evidence::votes(framed[0], framed[1]).expect("well-formed");

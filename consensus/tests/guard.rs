@@ -1,4 +1,8 @@
-//! The rollback guard of a single node: when it allows votes (SPEC 3.10).
+//! Tests when a single node's rollback guard allows it to vote (SPEC 3.10).
+//!
+//! A node that lost vote history is *guarded*: it signs nothing and sends guard requests. Each peer answers with its
+//! *mark*, the highest view in which it may have signed or has seen a finalization. From the marks the node derives its
+//! *bound*, the highest view in which it must not sign.
 
 mod common;
 
@@ -21,13 +25,13 @@ fn reached(node: &Subject, view: u64) -> Answer {
     Answer { mark: view, proof: Some(node.certificate_from(before, 1)), ..Answer::NEW }
 }
 
-/// Receives an answer from each of the first `count` peers.
+/// Delivers `answer` to the node from each of the first `count` peers.
 fn hear_answers(node: &mut Subject, answer: &Answer, count: usize) -> Votes {
     let others = node.others();
     others.iter().take(count).flat_map(|peer| node.hear(node.guard_answer(*peer, answer.clone()))).collect()
 }
 
-/// A node with an old vote store. Its peers have reached view 9, so it must not sign up to view 10.
+/// A node with an old vote store. Its peers have reached view 9, so it must not sign in any view up to 10.
 fn recovered() -> Subject {
     let mut node = node(Standing::Old);
     let answer = reached(&node, 9);
@@ -70,7 +74,7 @@ fn a_current_node_votes_once_it_and_the_answering_peers_are_a_quorum() {
         assert_eq!(node.core.status().duty, Duty::Asks);
         assert!(!votes_for_a_block(&mut node));
         let answer = Answer { standing, ..Answer::NEW };
-        assert_eq!(hear_answers(&mut node, &answer, 1), [], "two of four are not a quorum");
+        assert_eq!(hear_answers(&mut node, &answer, 1), [], "two of four nodes are not a quorum");
         assert_eq!(hear_answers(&mut node, &answer, 1), [], "a peer counts only once");
         assert_eq!(hear_answers(&mut node, &answer, 2), [(VoteKind::Notarize, 1)]);
         assert_eq!((node.core.status().duty, bound(&node)), (Duty::Votes, None));
@@ -97,7 +101,7 @@ fn an_old_node_needs_a_quorum_of_voting_peers_without_itself() {
     let third = node.others()[2];
     let asking = Answer { standing: AnswerStanding::Asking, ..answer.clone() };
     node.hear(node.guard_answer(third, asking));
-    assert_eq!(node.core.status().duty, Duty::Forgot, "a peer that still asks may have lost votes too");
+    assert_eq!(node.core.status().duty, Duty::Forgot, "a peer that is `Asking` may have lost votes too");
     node.hear(node.guard_answer(third, answer));
     assert_eq!((node.core.status().duty, bound(&node)), (Duty::SilentUpTo(11), Some(Some(11))));
 }
@@ -151,7 +155,7 @@ fn a_leader_proposes_nothing_up_to_its_bound() {
     node.skip_to(11);
     assert!(!builds(&mut node));
     node.skip_to(15);
-    assert!(builds(&mut node), "one of four leads every fourth view");
+    assert!(builds(&mut node), "the node leads view 15 too, which is above its bound");
 }
 
 #[test]
@@ -262,11 +266,11 @@ fn an_answer_shows_the_askers_newest_vote_and_request() {
         node.hear(Message::GuardRequest(request));
     }
     let answer = answer_of(&mut node, asker);
-    assert_eq!(answer.seen_vote, Some(votes[1]), "the vote of the highest view");
+    assert_eq!(answer.seen_vote, Some(votes[1]), "expected the vote with the highest view");
     assert_eq!(
         answer.seen_request.map(|it| it.current),
         Some(incarnation(9)),
-        "the request of the highest incarnation"
+        "expected the request with the highest incarnation"
     );
 }
 
@@ -312,7 +316,7 @@ fn a_nullify_never_reaches_down_to_the_bound() {
     node.skip_to(13);
     node.feed(Input::Pending { since_ms: Some(0) });
     node.take_effects();
-    assert!(!node.wait(10_000).is_empty(), "the node gives up view 13");
+    assert!(!node.wait(10_000).is_empty(), "the node must give up on view 13");
     let asker = node.others()[0];
     for to_view in [3, 10, 11, 12] {
         node.wait(100);
@@ -381,7 +385,7 @@ fn answers_from_before_a_snapshot_of_the_running_machine_do_not_count() {
     let mut node = node(Standing::Old);
     let (first, answer) = (node.question.expect("a guard request was sent"), reached(&node, 3));
     hear_answers(&mut node, &answer, 2);
-    // The snapshot is restored an hour later. Only the wall clock has moved on.
+    // A snapshot of the running machine is restored an hour later. Only the wall clock has advanced.
     node.now.wall_ms += 3_600_000;
     let third = node.others()[2];
     node.hear(node.guard_answer_to(&first, third, answer.clone()));
@@ -401,7 +405,7 @@ fn a_foreign_run_covered_by_the_bound_changes_nothing_at_later_starts() {
     hear_answers(&mut node, &Answer::NEW, 3);
     assert_ne!(node.core.status().duty, Duty::Forgot);
     let Some(Record::Incarnation(recorded)) = node.stored(&RecordKey::Incarnation) else { unreachable!() };
-    assert_eq!(recorded.counter, 10, "the counter must exceed that of the other process");
+    assert_eq!(recorded.counter, 10, "the counter must exceed the other incarnation's counter");
     node.start.current = recorded;
     for _ in 0..3 {
         node.restart(Standing::Unproven);
@@ -429,7 +433,7 @@ fn an_unproven_node_keeps_its_bound_after_passing_it() {
     node.skip_to(9);
     node.feed(Input::Pending { since_ms: Some(0) });
     node.take_effects();
-    assert!(!node.wait(10_000).is_empty(), "the node gives up view 9");
+    assert!(!node.wait(10_000).is_empty(), "the node must give up on view 9");
     let asker = node.others()[0];
     for to_view in [2, 5, 6] {
         node.wait(100);
@@ -456,7 +460,7 @@ fn a_node_that_may_not_vote_does_not_busy_loop() {
 #[test]
 fn an_observer_commits_blocks_but_signs_nothing() {
     let mut node = node(Standing::Observer);
-    assert_eq!(node.question, None, "an observer asks nothing");
+    assert_eq!(node.question, None, "an observer sends no guard request");
     let header = node.child_of_genesis(1);
     let mut votes = node.hear_block(&header);
     votes.extend(node.hear(node.certificate(Certified::Notarization(candidate(&header)))));
@@ -475,7 +479,7 @@ fn a_lone_node_has_nobody_to_ask() {
         assert_eq!((node.core.status().duty, node.question), (Duty::Votes, None));
     }
     let node = Subject::starting(&[1], |_, _| true, Standing::Old, Store::new());
-    assert_eq!(node.core.status().duty, Duty::Forgot, "no peer can report the last view in which it voted");
+    assert_eq!(node.core.status().duty, Duty::Forgot, "a lone node has no peers to get a bound from");
 }
 
 #[test]
@@ -493,8 +497,8 @@ fn records_older_than_the_block_file_mean_lost_vote_history() {
     for standing in [Standing::Current, Standing::Unproven] {
         let mut node = node(Standing::Trusted);
         assert!(votes_for_a_block(&mut node));
-        // A head above the recorded floor shows that the vote store is older than the block store, because the floor is
-        // always written first.
+        // The floor is always written before the block. A head above the recorded floor therefore shows that the vote
+        // store is older than the block store.
         node.tip = node.child_of_genesis(5);
         node.restart(standing);
         assert_eq!(node.core.status().duty, Duty::Forgot);

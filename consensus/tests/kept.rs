@@ -1,5 +1,5 @@
-//! Rules that can only be tested on a single core: what must be kept, and what must not be resent. The crate
-//! `mutants` breaks each rule and runs these tests against it.
+//! Rules that can only be tested on a single core: what must be kept, and what must not be resent. The `mutants` crate
+//! breaks each rule and checks that these tests catch the fault.
 #![allow(unreachable_pub, reason = "called by the crate `mutants`")]
 
 mod common;
@@ -24,11 +24,11 @@ pub fn the_body_of_a_decided_block_stays_until_the_block_file_has_it() {
     assert_eq!(node.stored(&RecordKey::Body { block: first.id() }), None);
     assert!(
         node.stored(&RecordKey::Body { block: second.id() }).is_some(),
-        "this is the node's only durable copy"
+        "the vote store must keep the only durable copy of the second block"
     );
 }
 
-/// A node that voted in view 1, then lost vote history, and must not vote up to view 10.
+/// A node that voted in view 1 and then lost vote history. It must not vote in any view up to 10.
 fn recovered() -> Subject {
     let fits = |committee: &consensus::Committee, place| committee.leader(1) != place;
     let mut node = Subject::starting(&[4], fits, Standing::Trusted, Store::new());

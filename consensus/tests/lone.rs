@@ -1,4 +1,5 @@
-//! A network with a single node: the same core handles its own messages, and crashes at every point between syncs.
+//! A single-node network. It runs the same core as a larger network, and the core handles its own messages. The tests
+//! crash the node at every point between syncs.
 
 mod common;
 
@@ -8,7 +9,7 @@ use ledger_types::certificate::{Statement, VoteKind};
 
 const SHAPE: &[usize] = &[1];
 
-/// The kinds of the records that a write puts, in order.
+/// The kind of each record that the changes insert, in order.
 fn kinds(changes: &[Change]) -> Vec<&'static str> {
     let kind = |change: &Change| match change {
         Change::Put(Record::Proposed { .. }) => Some("proposed"),
@@ -41,14 +42,14 @@ fn a_block_costs_three_syncs_with_these_records() {
         let mut written = Vec::new();
         while world.nodes[0].height() < height {
             while world.nodes[0].unsynced.is_empty() {
-                assert!(world.step(), "the node continues without a timer");
+                assert!(world.step(), "the node must make progress without a timer");
             }
             let sent = world.sent.len();
             written.push(kinds(&world.nodes[0].unsynced[0].1));
             world.sync(0);
             assert!(
                 world.sent.len() > sent || world.nodes[0].height() == height,
-                "the sync must release a message or the commit"
+                "each sync must be followed by a message or the commit"
             );
         }
         let expected: [&[&str]; 3] = [
@@ -57,7 +58,7 @@ fn a_block_costs_three_syncs_with_these_records() {
             &["finalization", "floor", "finalized at"],
         ];
         assert_eq!(written, expected);
-        assert_eq!(world.now_ms, 0, "no timer was needed");
+        assert_eq!(world.now_ms, 0, "the block must commit without waiting for a timer");
         world.run_to_rest(100);
     }
     world.assert_safe();
@@ -83,14 +84,14 @@ fn records_of_decided_blocks_are_dropped_once_the_block_file_has_them() {
     }
     assert_eq!(world.nodes[0].height(), 20);
     let live: Vec<u8> = world.nodes[0].store.keys().map(|key| key[0]).filter(|tag| *tag < 0x20).collect();
-    assert_eq!(live, [0x06, 0x07, 0x12], "the floor, its finalization and the incarnation");
+    assert_eq!(live, [0x06, 0x07, 0x12], "only the floor, its finalization and the incarnation may remain");
     assert!(
         (1..=20).all(|height| world.nodes[0].store.contains_key(&RecordKey::FinalizedAt { height }.encode()))
     );
 }
 
-/// Runs to 12 blocks and kills the node at its `crash`-th sync, either before the write, or between the write
-/// and its acknowledgement.
+/// Runs to height 12 and kills the node at sync number `crash`: after the write but before its acknowledgement if
+/// `is_written` is set, otherwise before the write. Returns whether that sync was reached.
 fn crash_at(crash: u64, is_written: bool) -> bool {
     let mut world = World::new(SHAPE, crash + 1);
     for batch in 0..24 {
@@ -109,12 +110,12 @@ fn crash_at(crash: u64, is_written: bool) -> bool {
             world.start(0);
             has_crashed = true;
         }
-        assert!(world.step_or_wait(), "the node continues by itself");
+        assert!(world.step_or_wait(), "the node must make progress without new input");
     }
     assert_eq!(world.nodes[0].height(), 12, "crash {crash}, written: {is_written}");
     world.assert_safe();
     let nullified = |message: &Message| matches!(message, Message::Vote(vote) if matches!(vote.statement, Statement::Nullify { .. }));
-    assert!(!world.sent.iter().any(|(_, message)| nullified(message)), "no view is lost by a crash");
+    assert!(!world.sent.iter().any(|(_, message)| nullified(message)), "a crash must not nullify a view");
     has_crashed
 }
 
@@ -122,7 +123,7 @@ fn crash_at(crash: u64, is_written: bool) -> bool {
 fn a_crash_between_any_two_syncs_causes_no_loss_and_no_conflicting_votes() {
     for is_written in [false, true] {
         let crashes = (0..100).take_while(|crash| crash_at(*crash, is_written)).count();
-        assert!(crashes >= 24, "only {crashes} syncs to crash at");
+        assert!(crashes >= 24, "only {crashes} crash points were tested");
     }
 }
 

@@ -1,5 +1,5 @@
-//! Nodes restored from backups on new machines, without `vote-generation`, which would show the age of the vote store
-//! (SPEC 3.10).
+//! Nodes restored from backups onto new machines (SPEC 3.10). A backup lacks `vote-generation`, the file that would
+//! show whether the vote store is out of date.
 
 mod common;
 
@@ -70,7 +70,7 @@ fn two_restored_nodes_cannot_replace_decided_blocks() {
         assert_eq!(duties(&world)[..2], [Some(Duty::Forgot); 2]);
         for node in [0, 1, 3] {
             let status = world.statuses()[node].expect("the node is up");
-            assert!(!status.is_quorum_voting, "node {node} must report that no quorum votes");
+            assert!(!status.is_quorum_voting, "node {node} must report that too few nodes are voting");
         }
         // Node 2 has the blocks that were reported to clients as committed.
         world.start(2);
@@ -106,7 +106,7 @@ fn an_idle_network_reports_when_too_few_nodes_may_vote() {
     let backups = [0, 1].map(|node| backup(&world, node));
     for (node, backup) in backups.into_iter().enumerate() {
         restore(&mut world, node, backup);
-        // Long enough for the peers to answer, but too short to leave the view.
+        // Wait long enough for the peers to answer, but not long enough for the view to change.
         world.run_for(100);
     }
     world.run_for(30_000);
@@ -130,7 +130,7 @@ fn one_validator_cannot_make_an_idle_network_change_views_for_ever() {
             node.skip_to(view + 1);
         }
     }
-    assert_eq!(left, 64, "the memory for past views is bounded");
+    assert_eq!(left, 64, "an idle node must skip at most 64 views on request, to bound its memory use");
 }
 
 #[test]
@@ -152,7 +152,7 @@ fn a_node_restored_once_restarts_like_any_other() {
         world.run_for(1_000);
     }
     assert_eq!(duties(&world), [Some(Duty::Votes); 4]);
-    // One of four nodes may be down while another restarts with all its files.
+    // The network must make progress with one of its four nodes down, even if another restarts with its files intact.
     world.kill(3);
     world.submit(300);
     world.run_for(30_000);

@@ -1,11 +1,11 @@
-//! Whole committees in memory commit blocks.
+//! Checks that whole committees commit blocks on the in-memory network.
 
 mod common;
 
 use common::World;
 use consensus::Message;
 
-/// Submits batches at once, so that consecutive blocks overlap, and runs until `height` blocks are final.
+/// Submits all batches up front, so that consecutive blocks are pipelined, and runs until `height` blocks are final.
 fn grow(world: &mut World, height: u64) {
     for batch in 0..2 * height {
         world.submit(batch);
@@ -110,5 +110,5 @@ fn an_idle_network_sends_heartbeats_and_writes_nothing() {
     world.run_for(10_000);
     let heartbeats = world.sent.split_off(sent);
     assert!(heartbeats.iter().all(|(_, message)| matches!(message, Message::Heartbeat(_))));
-    assert_eq!((heartbeats.len(), world.nodes[0].syncs), (40, syncs), "one per second from each node");
+    assert_eq!((heartbeats.len(), world.nodes[0].syncs), (40, syncs), "one heartbeat per node per second");
 }

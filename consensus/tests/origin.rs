@@ -14,11 +14,11 @@ use ledger_types::{BlockHeader, Lineage, Rollback, ValidatorId};
 
 /// A network after a rollback.
 struct Relaunch {
-    /// A node of the new network with an empty chain. It leads none of the first views.
+    /// A node of the new network. Its chain is empty, and it leads none of views 1 to 4.
     node: Subject,
     /// The blocks from before the rollback.
     chain: Vec<BlockHeader>,
-    /// A run of the first two blocks, with the finalization of the second one under the old id.
+    /// A run of the first two blocks. It includes the second block's finalization, signed under the old network id.
     proven: BlockRange,
 }
 
@@ -43,8 +43,8 @@ fn agreed(chain: &[BlockHeader]) -> BlockRange {
     }
 }
 
-/// Executes all blocks that the node passes to the shell. Returns the committed heights, and whether each has a
-/// certificate.
+/// Executes all blocks that the node passes to the shell. Returns the height of each committed block, and whether its
+/// commit has a certificate.
 fn execute(node: &mut Subject) -> Vec<(u64, bool)> {
     let mut committed = Vec::new();
     loop {
@@ -87,7 +87,8 @@ fn a_node_below_the_origin_signs_nothing_and_requests_blocks_from_all_peers() {
     let archived = node.stored(&RecordKey::FinalizedAt { height: 2 });
     assert!(matches!(archived, Some(Record::FinalizedAt { .. })), "{archived:?}");
 
-    // A node that restarts halfway resumes catching up and finds no lost votes: the floor matches the blocks.
+    // If the node restarts halfway, it resumes catching up. It detects no lost votes, because its floor matches its
+    // blocks.
     node.tip = chain[1].clone();
     node.restart(Standing::Trusted);
     assert_eq!(node.core.status().duty, Duty::Follows);
@@ -99,7 +100,7 @@ fn a_node_below_the_origin_signs_nothing_and_requests_blocks_from_all_peers() {
     assert_eq!((status.duty, status.view, status.final_view), (Duty::Votes, 4, 3));
     assert_eq!(node.stored(&RecordKey::Floor), Some(Record::Floor { epoch: 0, view: 3 }));
 
-    // From here on the node votes, for a child of the origin under the new id.
+    // The node now votes again. The next block is a child of the origin and has the new network id.
     let network_id = node.committee.network_id();
     let next = BlockHeader { network_id, ..node.child(&chain[2], 4) };
     assert_eq!(node.hear_block(&next), [(VoteKind::Notarize, 4)]);
@@ -126,12 +127,12 @@ fn messages_from_before_a_rollback_are_invalid_after_it() {
     let on_fork =
         BlockRange { certificate: Some(certificate), ..agreed(&[chain[0].clone(), chain[1].clone(), fork]) };
     assert!(run(on_fork).is_err());
-    // Nobody can propose a block up to the origin again, under either id.
+    // No block at or below the origin can be proposed again, under either network id.
     for network_id in [node.committee.lineage().first(), node.committee.network_id()] {
         let again = BlockHeader { network_id, ..chain[2].clone() };
         assert!(verdict(node.propose(&again)).is_err());
     }
     let undone = node.certificate(Certified::Finalization(candidate(&chain[4])));
     let old = BlockRange { certificate: Some(undone), ..agreed(&chain[..5]) };
-    assert!(run(old).is_err(), "blocks above the origin must have the new id");
+    assert!(run(old).is_err(), "blocks above the origin must have the new network id");
 }

@@ -1,4 +1,5 @@
-//! A message that `CoreStatus::has_passed` reports as obsolete has no effect on the core, whatever its state.
+//! A message that `CoreStatus::has_passed` reports as obsolete has no effect on the core, whatever state the core is
+//! in.
 
 mod common;
 
@@ -9,8 +10,8 @@ use consensus::Message;
 use ledger_types::BlockHeader;
 use ledger_types::certificate::{Certified, Statement};
 
-/// A node that has decided the first blocks of a chain. The chain uses the even views, and the node leads only odd
-/// ones.
+/// A node that has decided the first `decided` blocks of a chain. The chain uses the even views, and the node leads
+/// only odd ones.
 fn node(decided: usize) -> (Subject, Vec<BlockHeader>) {
     let mut node = Subject::new(&[4], |committee, place| committee.leader(1) == place);
     let mut chain: Vec<BlockHeader> = Vec::new();
@@ -72,7 +73,7 @@ fn passed_messages_change_nothing() {
             let writes = node.store.clone();
             let votes = node.hear(message);
             assert!(votes.is_empty() && node.take_effects().is_empty(), "{name} of view {view}");
-            assert!(node.store == writes, "{name} of view {view} is recorded");
+            assert!(node.store == writes, "{name} of view {view} changed the vote store");
             assert_eq!(node.core.status(), before, "{name} of view {view}");
         }
     }
@@ -97,7 +98,8 @@ fn messages_that_may_matter_have_not_passed() {
     ] {
         assert!(!status.has_passed(&message), "{message:?}");
     }
-    // A final block is missing here. Its proposal is below the floor but above the head.
+    // Deliver a later finalization, so that the node is missing a final block. The missing block's proposal is below
+    // the floor but above the head.
     let finalization = node.certificate(Certified::Finalization(candidate(&chain[5])));
     node.hear(finalization);
     let status = node.core.status();

@@ -1,4 +1,4 @@
-//! Heartbeats, help for lagging peers, views that are given up at once, and limits on requests (SPEC 3.5 and 3.8).
+//! Heartbeats, help for lagging peers, giving up on a view immediately, and request limits (SPEC 3.5 and 3.8).
 
 mod common;
 
@@ -8,7 +8,7 @@ use consensus::{CommittedHead, Core, Effect, Input, Message, Params, Recipients,
 use ledger_types::ValidatorId;
 use ledger_types::certificate::{Certified, VoteKind};
 
-/// A node in clusters of these sizes. It leads none of the first three views.
+/// A node in a committee with these cluster sizes. It leads none of the first three views.
 fn node(shape: &[usize]) -> Subject {
     Subject::new(shape, |committee, place| (1..=3).all(|view| committee.leader(view) != place))
 }
@@ -93,7 +93,7 @@ fn help(node: &mut Subject, peer: ValidatorId) -> Vec<Certified> {
     node.take_messages().into_iter().filter_map(to_peer).collect()
 }
 
-/// A node in view 5 with a final block in view 1, and the finalization of that block.
+/// Returns a node that is in view 5 and has a final block from view 1, along with that block's finalization.
 fn ahead() -> (Subject, Certified) {
     let mut node = node(&[4]);
     let header = node.child_of_genesis(1);
@@ -125,7 +125,10 @@ fn a_peer_that_lags_behind_a_quiet_network_gets_help() {
     node.wait(2_000);
     node.take_effects();
     node.hear(node.heartbeat(peer, 5, 0, 0));
-    assert!(help(&mut node, peer).contains(&finalization), "the peer only lacks the final block");
+    assert!(
+        help(&mut node, peer).contains(&finalization),
+        "a peer that lacks only the final block gets help"
+    );
 }
 
 #[test]
@@ -208,7 +211,7 @@ fn an_idle_view_of_an_unreachable_leader_does_not_end() {
     wait_with(&mut node, 8, &heard);
     let mut votes = node.skip_to(2);
     votes.extend(wait_with(&mut node, 8, &heard));
-    assert_eq!(votes, [], "nothing is pending");
+    assert_eq!(votes, [], "the view must not end while no batch is pending");
 }
 
 #[test]
@@ -235,16 +238,16 @@ fn a_returning_quorum_resets_the_delay_estimate() {
     wait_with(&mut node, 1, &heard);
     node.skip_to(20);
     let slow_ms = node.core.status().delta_ms;
-    assert_eq!(slow_ms, 1_000, "many views since the last final one");
+    assert_eq!(slow_ms, 1_000, "many views without a finalization must raise the delay estimate");
     node.wait(7_000);
     assert!(!node.core.status().is_quorum_heard);
     node.hear(node.heartbeat(heard[0], 20, 0, 0));
-    assert_eq!(node.core.status().delta_ms, slow_ms, "two of four are not a quorum");
+    assert_eq!(node.core.status().delta_ms, slow_ms, "two of four nodes are not a quorum");
     node.hear(node.heartbeat(heard[1], 20, 0, 0));
     assert_eq!((node.core.status().is_quorum_heard, node.core.status().delta_ms), (true, 50));
 }
 
-/// How many of `questions` requests get an answer.
+/// Sends `questions` requests for blocks from `asker`. Returns how many are answered.
 fn answered(node: &mut Subject, asker: ValidatorId, questions: usize) -> usize {
     node.take_effects();
     for _ in 0..questions {
@@ -259,7 +262,7 @@ fn answered(node: &mut Subject, asker: ValidatorId, questions: usize) -> usize {
 fn a_peer_gets_four_answers_with_blocks_per_delta() {
     let mut node = node(&[4]);
     let (one, other) = (node.others()[0], node.others()[1]);
-    assert_eq!(answered(&mut node, one, 40), 4, "each counts as four requests");
+    assert_eq!(answered(&mut node, one, 40), 4, "a request for blocks counts as four requests");
     assert_eq!(answered(&mut node, other, 3), 3, "each peer has its own limit");
     node.wait(49);
     assert_eq!(answered(&mut node, one, 1), 0);
@@ -284,7 +287,7 @@ fn a_peers_request_cannot_cut_short_a_slow_leader() {
     let mut node = Subject::new(&[4], |committee, place| committee.leader(20) != place);
     node.feed(Input::Pending { since_ms: Some(0) });
     node.skip_to(20);
-    assert_eq!(node.core.status().delta_ms, 1_000, "the leader has more than four seconds");
+    assert_eq!(node.core.status().delta_ms, 1_000, "this delta gives the leader over 4 s to propose");
     let mut votes = node.wait(1_000);
     let question = node.request(node.others()[0], Wanted::Range { from_view: 20, to_view: 20 });
     votes.extend(node.hear(question));
@@ -304,7 +307,7 @@ fn nodes_with_lost_vote_history_are_noticed_over_slow_links() {
         for peer in &others {
             node.hear(node.heartbeat(*peer, 1, 0, 0));
         }
-        // Guard requests are repeated every 2 delta, with a delta of 2 s.
+        // Two peers repeat their guard requests every 4 s, which is twice the delay estimate of 2 s.
         for peer in others.iter().take(2).filter(|_| second % 4 == 0) {
             let incarnation = Incarnation { counter: 5, nonce: [5; 16] };
             node.hear(Message::GuardRequest(node.guard_request(*peer, None, incarnation)));

@@ -22,7 +22,7 @@ fn shapes(nodes: usize) -> Vec<Vec<usize>> {
     found
 }
 
-/// Thresholds that a test can change, to check that smaller ones fail.
+/// A copy of the quorum thresholds. A test can lower them to check that smaller values are unsafe.
 #[derive(Clone, Debug)]
 struct Thresholds {
     nodes: Vec<usize>,
@@ -34,14 +34,15 @@ fn thresholds(shape: &[usize]) -> Thresholds {
     let quorum = Quorum::new(shape.to_vec());
     let nodes = (0u16..)
         .take(shape.len())
-        .map(|cluster| quorum.node_quorum(cluster).expect("a cluster of the shape"))
+        .map(|cluster| quorum.node_quorum(cluster).expect("the cluster exists"))
         .collect();
     Thresholds { nodes, clusters: quorum.cluster_quorum(), flat: quorum.flat_quorum() }
 }
 
-/// The minimum total cost of the overlap, over all pairs of quorums. Only the number of nodes that a quorum takes from
-/// each cluster matters: if two quorums take `x` and `y` of a cluster's `n` nodes, their smallest overlap is
-/// `max(x + y - n, 0)`. Sums are capped at their threshold, which keeps the number of states small.
+/// The minimum cost of the overlap between any two quorums, where `cost(overlap, size)` is summed over the clusters.
+/// Only the number of nodes that a quorum takes from each cluster matters: if two quorums take `x` and `y` of a
+/// cluster's `n` nodes, their smallest overlap is `max(x + y - n, 0)`. Running totals are capped at their thresholds,
+/// which keeps the number of states small.
 fn least_overlap(shape: &[usize], least: &Thresholds, cost: impl Fn(usize, usize) -> usize) -> usize {
     let mut states = BTreeMap::from([((0, 0, 0, 0), 0)]);
     for (size, node_quorum) in shape.iter().zip(&least.nodes) {
@@ -64,13 +65,14 @@ fn least_overlap(shape: &[usize], least: &Thresholds, cost: impl Fn(usize, usize
     states[&(least.flat, least.flat, least.clusters, least.clusters)]
 }
 
-/// M1: with `f(N)` faulty nodes anywhere, two quorums share an honest node.
+/// Whether any two quorums share an honest node under fault model M1: `f(N)` nodes are faulty, in any clusters.
 fn holds_under_m1(shape: &[usize], least: &Thresholds) -> bool {
     least_overlap(shape, least, |overlap, _| overlap) > faulty(shape.iter().sum())
 }
 
-/// M2: `f(C)` clusters are entirely faulty, and every other cluster has `f(n_c)` faulty nodes. Two quorums share an
-/// honest node exactly if they share more than `f(n_c)` nodes in more than `f(C)` clusters.
+/// Whether any two quorums share an honest node under fault model M2: `f(C)` clusters are entirely faulty, and every
+/// other cluster has `f(n_c)` faulty nodes. This holds if and only if more than `f(C)` clusters each contain more than
+/// `f(n_c)` shared nodes.
 fn holds_under_m2(shape: &[usize], least: &Thresholds) -> bool {
     least_overlap(shape, least, |overlap, size| usize::from(overlap > faulty(size))) > faulty(shape.len())
 }
@@ -78,7 +80,7 @@ fn holds_under_m2(shape: &[usize], least: &Thresholds) -> bool {
 #[test]
 fn two_quorums_always_share_an_honest_node() {
     let all = shapes(16);
-    assert_eq!(all.len(), 914, "the partitions of 1 to 16");
+    assert_eq!(all.len(), 914, "the integers 1 to 16 have 914 partitions in total");
     for shape in all {
         let least = thresholds(&shape);
         assert!(holds_under_m1(&shape, &least), "M1 fails for {shape:?}");
@@ -98,7 +100,7 @@ fn no_threshold_can_be_lowered() {
     assert!(fails(|least| least.flat -= 1, holds_under_m1));
     assert!(fails(|least| least.clusters -= 1, holds_under_m2));
     assert!(fails(|least| least.nodes.iter_mut().for_each(|least| *least -= 1), holds_under_m2));
-    // With "2f + 1" of six nodes, two quorums may be disjoint.
+    // With six nodes, the usual threshold of 2f + 1 is only 3, so two quorums may be disjoint.
     let mut least = thresholds(&[6]);
     (least.flat, least.nodes) = (3, vec![3]);
     assert!(!holds_under_m1(&[6], &least));
@@ -109,7 +111,7 @@ fn is_met_matches_its_definition_for_all_counts() {
     for shape in shapes(16) {
         let quorum = Quorum::new(shape.clone());
         let nodes: usize = shape.iter().sum();
-        // The smallest numbers with the required property, found by search.
+        // Find the smallest valid thresholds by search.
         let least_flat = (0..).find(|q| 3 * q > 2 * nodes).unwrap();
         let least_of = |size: usize| (0..).find(|q| 2 * q > size + faulty(size)).unwrap();
         let least_clusters = least_of(shape.len());
@@ -133,7 +135,7 @@ fn members(shape: &[usize]) -> Vec<ValidatorId> {
         .collect()
 }
 
-/// Whether M1 or M2 allows exactly these nodes to be faulty.
+/// Whether fault model M1 or M2 allows exactly this set of nodes to be faulty.
 fn may_be_faulty(shape: &[usize], faulty_nodes: &[ValidatorId]) -> bool {
     let in_cluster = |cluster: u16| faulty_nodes.iter().filter(|node| node.cluster == cluster).count();
     let broken = (0u16..).zip(shape).filter(|(cluster, size)| in_cluster(*cluster) > faulty(**size)).count();
@@ -191,12 +193,12 @@ fn thresholds_match_the_specification() {
     assert_eq!((large(6, 6).flat, large(16, 16).flat, large(16, 16).clusters), (25, 171, 11));
 }
 
-/// The members whose bit is set.
+/// The validators selected by the bit mask `bits`.
 fn subset(members: &[ValidatorId], bits: usize) -> Vec<ValidatorId> {
     (0..members.len()).filter(|bit| bits >> bit & 1 == 1).map(|bit| members[bit]).collect()
 }
 
-/// A topology in which only some places have validators; `None` if it is not valid.
+/// A topology with validators only in the places `taken`, or `None` if that topology is invalid.
 fn occupied(shape: &[usize], taken: &[ValidatorId]) -> Option<Topology> {
     let cluster = |(index, size): (usize, &usize)| Cluster {
         name: format!("c{index}"),

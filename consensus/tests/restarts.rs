@@ -153,7 +153,7 @@ fn backups_restored_at_any_time_cause_no_conflicting_votes() {
             world.kill(node);
             (world.nodes[node].store, world.nodes[node].chain) = (store, chain);
             world.start_as(node, Operator::Restored);
-            // Of four nodes only one may be down, so wait until this one votes again.
+            // Only one of the four nodes may be down at a time, so wait until the restored node votes again.
             while duties(&world)[node] != Duty::Votes {
                 assert!(world.step_or_wait() && world.now_ms < round * 60_000, "seed {seed}");
             }
@@ -173,7 +173,7 @@ fn a_node_restored_with_all_its_files_learns_of_lost_votes_from_its_peers() {
         let node = world.draw(4);
         let ((store, chain), file) = (files(&world, node), world.nodes[node].file);
         world.run_to_height(6, 400_000);
-        // By now every message has arrived.
+        // Wait until every message has arrived.
         world.run_for(10_000);
         world.kill(node);
         (world.nodes[node].store, world.nodes[node].chain, world.nodes[node].file) = (store, chain, file);

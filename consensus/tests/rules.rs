@@ -1,5 +1,5 @@
-//! The rules of SPEC 3.5 that depend on more than the node's own votes. A single node gets inputs, and the test
-//! compares its effects.
+//! The rules of SPEC 3.5 that depend on more than the node's own votes. Each test feeds inputs to a single node and
+//! checks the resulting effects.
 
 mod common;
 
@@ -10,7 +10,7 @@ use ledger_types::certificate::{Certified, Statement, VoteKind};
 use ledger_types::hash::sha256;
 use ledger_types::{BlockHeader, BlockId, ValidatorId};
 
-/// The first node that does not lead `view` and is outside the leader's cluster if `is_outside` is set, inside it
+/// A node that does not lead `view`. It is outside the leader's cluster if `is_outside` is set, and inside it
 /// otherwise.
 fn voter(shape: &[usize], view: u64, is_outside: bool) -> Subject {
     Subject::new(shape, |committee, place| {
@@ -69,7 +69,7 @@ fn v2_another_cluster_waits_for_the_cluster_certificate() {
     };
     assert_eq!(hear(&mut node, proposing.next()), []);
     assert_eq!(hear(&mut node, proposing.next()), []);
-    assert_eq!(hear(&mut node, others.next()), [], "votes of another cluster do not count");
+    assert_eq!(hear(&mut node, others.next()), [], "only votes from the proposer's cluster count");
     assert_eq!(hear(&mut node, proposing.next()), [(VoteKind::Notarize, 1)]);
 }
 
@@ -81,13 +81,13 @@ fn v2_time_must_grow_and_may_not_run_far_ahead() {
     assert_eq!(
         node.hear_block(&stale),
         [(VoteKind::Nullify, 1)],
-        "the block is invalid, so the view is given up at once"
+        "the block is invalid, so the node must give up on the view immediately"
     );
 
     let mut node = voter(&[4], 1, false);
     let early = BlockHeader { time_ms: node.now.wall_ms + 700, ..node.child_of_genesis(1) };
     assert_eq!(node.hear_block(&early), []);
-    assert_eq!(node.core.next_deadline(), Some(200), "700 ms ahead, 500 ms are allowed");
+    assert_eq!(node.core.next_deadline(), Some(200), "the block is 700 ms ahead and the limit is 500 ms");
     node.now = Now { monotonic_ms: 200, wall_ms: node.now.wall_ms + 200 };
     assert_eq!(node.feed(Input::Tick), [(VoteKind::Notarize, 1)]);
 }
@@ -109,7 +109,7 @@ fn v3_finalize_waits_until_this_node_has_executed_the_block() {
     node.feed(Input::ProposalAssembled { block: header.id(), body: Bytes::new() });
     let notarization = node.certificate(Certified::Notarization(candidate(&header)));
     assert_eq!(node.hear(notarization), []);
-    assert_eq!(node.core.status().view, 1, "view 2 begins only after the execution");
+    assert_eq!(node.core.status().view, 1, "view 2 begins only after the block is executed");
     let checked = Input::ProposalChecked { block: header.id(), valid: true };
     assert_eq!(node.feed(checked), [(VoteKind::Finalize, 1)]);
     assert_eq!(node.core.status().view, 2);
@@ -145,7 +145,7 @@ fn a_faulty_node_that_shortens_every_range_does_not_stop_the_leaders() {
     let others = node.others();
     for view in 1..12 {
         for (index, signer) in others.iter().enumerate() {
-            // The faulty node votes first and shortens the range to one view.
+            // The faulty node votes first, and its NULLIFY covers only one view.
             let from_view = if index == 0 { view } else { 1 };
             let vote = node.vote(*signer, Statement::Nullify { from_view, view });
             node.hear(vote);
@@ -171,7 +171,7 @@ fn a_faulty_node_that_shortens_every_range_does_not_stop_the_leaders() {
     assert_eq!(proposed, Some(1), "one nullification covers all views");
 }
 
-/// Views 1 and 2 each have both a notarization and a nullification. Late votes are enough to cause that.
+/// Views 1 and 2 each have both a notarization and a nullification. This can happen simply because votes arrive late.
 #[test]
 fn a_leader_keeps_voting_if_the_parent_is_abandoned_before_its_block_is_built() {
     let mut node = Subject::new(&[4], |committee, place| committee.leader(3) == place);
@@ -198,7 +198,7 @@ fn a_leader_keeps_voting_if_the_parent_is_abandoned_before_its_block_is_built() 
         |effect: &Effect| matches!(effect, Effect::Abandon { block } if *block == first.id());
     assert!(node.take_effects().iter().any(abandons_first));
 
-    // The executor no longer finds the parent.
+    // The executor can no longer find the parent, so it builds no block.
     assert_eq!(node.feed(Input::NothingToPropose { view: 3 }), []);
     node.assemble(&third);
     assert_eq!(node.core.status().decided_height, 2);

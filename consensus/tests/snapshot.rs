@@ -1,5 +1,5 @@
-//! A running process that is restored from a snapshot never goes through a start. It detects its lost vote history
-//! when peers show it its own signatures (SPEC 3.10).
+//! A process that is restored from a machine snapshot resumes without running the startup checks. It detects its lost
+//! vote history when peers show it its own signatures (SPEC 3.10).
 
 mod common;
 
@@ -11,7 +11,7 @@ use ledger_types::certificate::{Certified, Statement, VoteKind};
 use ledger_types::hash::sha256;
 use ledger_types::{BlockHeader, ValidatorId};
 
-/// One of four nodes. It leads view 1 and already votes.
+/// One of four nodes. It leads view 1 and is ready to vote.
 fn leader() -> Subject {
     let mut node = node(Standing::Current);
     answer(&mut node, &Answer::NEW);
@@ -73,7 +73,7 @@ fn a_conflicting_own_vote_means_lost_vote_history() {
     assert_eq!(node.hear_block(&header), [(VoteKind::Notarize, 1)]);
     let own = node.vote(node.own, Statement::Notarize(candidate(&header)));
     node.hear(own);
-    assert!(!has_lost_votes(&node), "the node's own vote, echoed");
+    assert!(!has_lost_votes(&node), "an echo of its own vote must not activate the guard");
     let other = with_body(&header, b"other");
     let vote = node.vote(node.own, Statement::Notarize(candidate(&other)));
     node.hear(vote);
@@ -123,15 +123,15 @@ fn another_run_with_the_same_key_means_lost_vote_history() {
     let mut node = leader();
     let echoed = node.guard_request(node.own, None, own);
     node.hear_from(node.own, Message::GuardRequest(echoed));
-    assert!(!has_lost_votes(&node), "the node's own request, echoed");
+    assert!(!has_lost_votes(&node), "an echo of its own request must not activate the guard");
     node.restart(Standing::Current);
     answer(&mut node, &Answer::NEW);
     node.hear_from(node.own, Message::GuardRequest(echoed));
-    assert!(!has_lost_votes(&node), "the request of its previous incarnation");
+    assert!(!has_lost_votes(&node), "a request of its previous incarnation must not activate the guard");
     node.restart(Standing::Current);
     answer(&mut node, &Answer::NEW);
     node.hear_from(node.own, Message::GuardRequest(echoed));
-    assert!(!has_lost_votes(&node), "the request of an earlier incarnation");
+    assert!(!has_lost_votes(&node), "a request of an earlier incarnation must not activate the guard");
 }
 
 #[test]
@@ -143,7 +143,7 @@ fn guard_answers_can_reveal_lost_vote_history_at_a_current_start() {
         let peer = node.others()[0];
         let shown = Answer { seen_vote, seen_request, ..Answer::NEW };
         node.hear(node.guard_answer(peer, shown));
-        assert!(has_lost_votes(&node), "a vote: {is_vote}");
+        assert!(has_lost_votes(&node), "the guard must be active (is_vote: {is_vote})");
     }
 }
 
@@ -157,7 +157,7 @@ fn an_unproven_node_that_is_shown_a_lost_vote_stops_voting() {
     node.hear(vote);
     assert!(has_lost_votes(&node));
     node.feed(Input::Pending { since_ms: Some(0) });
-    assert_eq!(node.wait(5_000), [], "the wait in the view is over, but the node still must not vote");
+    assert_eq!(node.wait(5_000), [], "the node must not vote even after the view times out");
 }
 
 #[test]
@@ -179,7 +179,7 @@ fn a_foreign_run_shown_again_after_recovery_changes_nothing() {
     assert!(has_lost_votes(&node));
     let second = node.question.expect("a guard request was sent");
     answer(&mut node, &shown);
-    assert!(!has_lost_votes(&node), "enough peers have answered");
+    assert!(!has_lost_votes(&node), "the guard must be lifted once enough peers have answered");
     for question in [first, second] {
         node.hear(node.guard_answer_to(&question, peer, shown.clone()));
         assert!(!has_lost_votes(&node), "a late answer changes nothing");
@@ -204,15 +204,19 @@ fn votes_signed_before_the_discovery_are_not_sent() {
     answer(&mut node, &Answer::NEW);
     node.holds_receipts = true;
     let header = node.child_of_genesis(1);
-    assert_eq!(node.hear_block(&header), [], "signed, but not reported as durable");
+    assert_eq!(node.hear_block(&header), [], "the vote must not be sent before it is durable");
     let other = with_body(&header, b"other");
     let vote = node.vote(node.own, Statement::Notarize(candidate(&other)));
     node.hear(vote);
     assert!(has_lost_votes(&node));
-    assert_eq!(node.give_receipts(), [], "unsent votes could conflict with the lost vote");
+    assert_eq!(
+        node.give_receipts(),
+        [],
+        "unsent votes must be dropped: they may conflict with the lost vote"
+    );
 }
 
-/// Shows each of two processes the other one's votes. Returns whether both have detected lost vote history.
+/// Delivers each process's votes to the other. Returns whether both have detected lost vote history.
 fn meet(one: &mut Subject, other: &mut Subject) -> bool {
     let said = |node: &mut Subject| -> Vec<Message> {
         let messages = node.take_messages().into_iter().map(|(_, message)| message);

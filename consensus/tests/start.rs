@@ -1,5 +1,5 @@
-//! What the vote store, `vote-generation` and the operator say about a node's vote history before it asks any peer
-//! (SPEC 3.10).
+//! Tests how a node judges its vote history at startup, before it asks any peer. The inputs are the vote store, the
+//! file `vote-generation` and the operator's statement (SPEC 3.10).
 
 mod common;
 
@@ -10,7 +10,7 @@ use consensus::{Change, Record, RecordKey};
 
 const HOST: Host = Host { file: None, store_id: [1; 8], random: [9; 8], has_peers: true, epoch: 0 };
 
-/// An incarnation that began on the store of `HOST`.
+/// An incarnation whose nonce contains the store id of `HOST`.
 fn incarnation(counter: u64, random: u8) -> Incarnation {
     let mut nonce = [1; 16];
     nonce[..8].fill(random);
@@ -34,7 +34,7 @@ fn store_and_file_determine_the_standing() {
         (Some(incarnation(3, 1)), Some(incarnation(4, 1)), Standing::Old, 5),
         (Some(incarnation(4, 1)), Some(incarnation(3, 1)), Standing::Unproven, 5),
         (Some(incarnation(u64::MAX, 1)), Some(incarnation(u64::MAX, 1)), Standing::Current, u64::MAX),
-        // A copy is current only if the file proves it.
+        // A copied store is current only if its incarnation matches the file.
         (Some(copied), Some(copied), Standing::Current, 4),
         (Some(copied), Some(incarnation(2, 1)), Standing::Old, 4),
         (Some(copied), None, Standing::Old, 4),
@@ -50,12 +50,12 @@ fn store_and_file_determine_the_standing() {
 fn a_single_node_trusts_any_store_that_is_not_behind_the_file() {
     let copied = Incarnation { counter: 3, nonce: [7; 16] };
     let standing = |stored, file| Start::new(stored, true, &Host { has_peers: false, ..on(file) }).standing;
-    assert_eq!(standing(Some(copied), None), Standing::Current, "a new machine");
-    assert_eq!(standing(None, None), Standing::Current, "a new network");
+    assert_eq!(standing(Some(copied), None), Standing::Current, "a store copied to a new machine is current");
+    assert_eq!(standing(None, None), Standing::Current, "the empty store of a new network is current");
     assert_eq!(
         standing(Some(copied), Some(incarnation(4, 1))),
         Standing::Old,
-        "clients have seen newer blocks"
+        "a store behind the file is old, because clients have seen newer blocks"
     );
 }
 
@@ -132,7 +132,7 @@ fn damage_and_the_operator_override_the_file() {
         assert_eq!(guard_of(&store.store), guard, "{operator:?}, damaged: {is_damaged}");
         assert_eq!(loaded.damaged, store.damaged);
         let incarnation = Record::Incarnation(start.current);
-        assert!(records(&store.store).contains(&incarnation), "durable when `begin` returns");
+        assert!(records(&store.store).contains(&incarnation), "`begin` must store the new incarnation");
     }
 }
 

@@ -91,7 +91,7 @@ fn a_certificate_needs_a_full_quorum_and_valid_signatures() {
             let votes = certificate.votes().take(keep);
             Certificate::new(certificate.epoch(), certified, votes).expect("votes of a valid certificate")
         };
-        // Signers are sorted by cluster, so this takes the node quorum away from the second cluster.
+        // Signers are sorted by cluster, so keeping only the first five leaves the second cluster short of its quorum.
         let short = rebuilt(certificate.certified(), 5);
         let refused = Err(VerifyError::Certificate(CertificateError::NoQuorum));
         assert_eq!(verdict(&Message::Certificate(short), &committee), refused);
@@ -104,7 +104,7 @@ fn a_certificate_needs_a_full_quorum_and_valid_signatures() {
     assert!(checked > 0);
 }
 
-/// Correctly signed messages of every kind with a signer, all by the same validator.
+/// Correctly signed messages from one validator, covering each kind of request, heartbeat and guard message.
 fn signed(node: &Subject) -> Vec<Message> {
     let signer = node.others()[0];
     let incarnation = Incarnation { counter: 3, nonce: [4; 16] };
@@ -152,7 +152,7 @@ fn signed_bytes_match_the_specification_and_are_invalid_elsewhere() {
     }
 }
 
-/// The same message with another signer's name.
+/// Replaces the message's `signer` field but keeps its signature.
 fn under(message: Message, signer: ValidatorId) -> Message {
     match message {
         Message::Request(it) => Message::Request(consensus::Request { signer, ..it }),
@@ -237,7 +237,7 @@ fn an_answer_may_only_show_statements_signed_by_the_asker() {
         let message = node.guard_answer_to(&question, signer, answer);
         assert!(verdict(&message, &node.committee).is_err());
     }
-    // Signed by the asker, but with another validator's name.
+    // The vote is signed by the requesting node but names another validator as its signer.
     let renamed = consensus::Vote { signer: third, ..node.vote(node.own, said) };
     let message = node.guard_answer_to(&question, signer, Answer { seen_vote: Some(renamed), ..Answer::NEW });
     assert_eq!(verdict(&message, &node.committee), Err(VerifyError::MisplacedAnswer));
@@ -272,7 +272,7 @@ fn a_run_must_be_a_chain_that_ends_in_a_final_block() {
     let refused = Err(VerifyError::Certificate(CertificateError::NoQuorum));
     assert_eq!(said(BlockRange { certificate: Some(few), ..*good.clone() }), refused);
 
-    // A header of another epoch, one whose proposer does not lead its view, and one whose view does not grow.
+    // Three invalid headers: from another epoch, from a proposer that is not the leader, and with its parent's view.
     let foreign = BlockHeader { epoch: 1, ..chain[0].clone() };
     assert_eq!(said(with(&[&[foreign], &chain[1..]].concat())), Err(VerifyError::ForeignHeader));
     let proposer = node.committee.leader(2);

@@ -8,8 +8,8 @@ use std::sync::LazyLock;
 
 use rust_embed::Embed;
 
-/// The content security policy: the page runs only its own files, connects only to its node, and cannot turn text into
-/// markup.
+/// The content security policy: the page runs only its own scripts, connects only to its node, and cannot insert
+/// strings as HTML.
 pub const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; \
     connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; \
     require-trusted-types-for 'script'; trusted-types 'none'";
@@ -32,7 +32,8 @@ pub struct WebFile {
     pub content: Cow<'static, [u8]>,
 }
 
-/// The page itself. It lists all modules, so that the browser requests them at once instead of import by import.
+/// The HTML page. It preloads all modules, so that the browser fetches them in parallel instead of discovering them one
+/// import at a time.
 pub fn index() -> Option<WebFile> {
     let modules = WebFolder::iter().filter(|path| path.ends_with(".js"));
     let preloads: String =
@@ -43,7 +44,7 @@ pub fn index() -> Option<WebFile> {
     Some(WebFile { media_type: "text/html; charset=utf-8", content: page.into_bytes().into() })
 }
 
-/// A file by its URL relative to the page: `VERSION/PATH`.
+/// Looks up a file by its URL relative to the page, which has the form `VERSION/PATH`.
 pub fn file(address: &str) -> Option<WebFile> {
     let path = address.strip_prefix(VERSION.as_str())?.strip_prefix('/')?;
     let media_type = match path.rsplit_once('.')?.1 {

@@ -1,4 +1,4 @@
-// Decoders and parsers, against known answers.
+// Tests the decoders and parsers against known values.
 
 import assert from 'node:assert/strict';
 import test from 'node:test';

@@ -1,5 +1,5 @@
-// Compares hashes and signatures with those of Node.js, and tests forged proofs that cannot be produced by changing a
-// single byte.
+// Checks the hash and signature code against Node.js's crypto module. Also tests forged proofs that take more than a
+// single-byte change to produce.
 
 import assert from 'node:assert/strict';
 import crypto from 'node:crypto';
@@ -22,7 +22,7 @@ function newKey() {
   return { key, sign: message => concat(crypto.sign(null, message, privateKey)) };
 }
 
-/** A cluster is a text such as 'vv-v', where a dash is a vacant place. */
+/** Each cluster is given as a string such as 'vv-v', where 'v' is a validator and '-' is a vacant place. */
 function newCommittee(epoch, clusters, quorum) {
   const place = kind => {
     const { key, sign } = newKey();
@@ -31,7 +31,7 @@ function newCommittee(epoch, clusters, quorum) {
   return committeeOf(epoch, { clusters: clusters.map(it => ({ name: 'c', validators: [...it].map(place) })), quorum });
 }
 
-/** A block with a certificate. Each section is a cluster and its number of signers. */
+/** Builds a block and its certificate. Each section is a pair: [cluster index, number of signers]. */
 function finalize({ epoch, hash, topology }, sections, next) {
   const [height, committee] = [u64(epoch + 1n), fromHex(hash, 32)];
   const header = concat(

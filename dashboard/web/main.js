@@ -26,7 +26,7 @@ import { frame as words, labels } from './words/en.js';
 import { duration, fill } from './words/format.js';
 
 /**
- * The menu entries, each with its pages. An entry links to the first of them.
+ * The menu entries, each with its pages. An entry links to its first page.
  * @type {[string, Record<string, Page>][]}
  */
 const SECTIONS = [
@@ -76,7 +76,7 @@ function showPage() {
 /** @param {Outage | null} outage */
 function showOutage(outage) {
   const isLost = outage?.isReachable === false;
-  // When the outage ends, reload a page that failed to load during it.
+  // When the outage ends, reload the page if it had failed to load.
   if (!isLost && main.matches('.stale') && main.querySelector('.notice.bad button')) showPage();
   main.classList.toggle('stale', isLost);
   if (isLost) patch(identity, badge('bad', words.noAnswer));

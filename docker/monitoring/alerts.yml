@@ -1,5 +1,5 @@
-# Alerts that need action at once (severity: page), and those that can wait until the morning (severity: ticket).
-# docs/monitoring.md explains the metrics; a test compares the names and labels here with those that a node exports.
+# Alerts with `severity: page` need immediate action; those with `severity: ticket` can wait until the morning.
+# docs/monitoring.md explains the metrics. A test checks that a node exports the metrics and labels used here.
 groups:
   - name: dgt
     rules:
@@ -8,8 +8,8 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
-          description: "The process has ended, or its REST port cannot be reached. Read its log, then start it; `dgt doctor` finds what prevents a start."
+          summary: "{{ $labels.instance }} is not responding"
+          description: "The node has exited, or its REST port is unreachable. Read its log, then restart it. If that fails, run `dgt doctor`."
 
       - alert: DgtFault
         expr: dgt_fault == 1
@@ -33,7 +33,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "Batches are waiting at {{ $labels.instance }}, but no block is committed"
-          description: "Compare view, heard validators and duty of all nodes with `dgt status`. Then read their logs."
+          description: "Run `dgt status` on all nodes; compare view, heard validators and duty. Then read the logs."
 
       - alert: DgtNotReady
         expr: dgt_ready == 0
@@ -49,7 +49,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B of free disk space"
-          description: "Below 32 MiB the node stops voting, until it is restarted with more free space."
+          description: "Below 32 MiB the node stops voting. To recover, free some space and restart it."
 
       - alert: DgtLastSpareValidator
         expr: dgt_validators_heard < dgt_validators and dgt_validators_heard <= dgt_quorum
@@ -64,7 +64,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} has proof that a validator signed two conflicting statements"
-          description: "`dgt status` names it under offenders. Usually one vote key is used twice; see docs/recovery.md, Faulty validators."
+          description: "`dgt status` lists it under offenders. Usually two nodes share a vote key; see docs/recovery.md, Faulty validators."
 
       - alert: DgtLags
         expr: dgt_lag_blocks > 100
@@ -80,7 +80,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} does not vote"
-          description: "`dgt status` shows its duty; see docs/recovery.md, Restored nodes."
+          description: "`dgt status` shows the reason under `duty`; see docs/recovery.md, Restored nodes."
 
       - alert: DgtLinkDown
         expr: dgt_link_up == 0
@@ -95,8 +95,8 @@ groups:
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.validator }} misses {{ $value | humanizePercentage }} of the views, as {{ $labels.instance }} sees it"
-          description: "It is down, slow or badly connected. Ask the member who runs it."
+          summary: "{{ $labels.validator }} misses {{ $value | humanizePercentage }} of the views, as seen by {{ $labels.instance }}"
+          description: "The validator is down, slow or poorly connected. Contact the member that runs it."
 
       - alert: DgtViewsNullified
         expr: sum by (instance) (rate(dgt_views_ended_total{outcome="nullified"}[10m])) / sum by (instance) (rate(dgt_views_ended_total[10m])) > 0.2
@@ -112,7 +112,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "One block in a hundred takes {{ $value | humanizeDuration }} to become final at {{ $labels.instance }}"
-          description: "The dashboard's row \"Stages of a transaction\" shows which stage takes the time."
+          description: "The dashboard's row \"Stages of a transaction\" shows which stage is slow."
 
       - alert: DgtPoolNearlyFull
         expr: dgt_pool_batches > 16000 or dgt_pool_bytes > 53687091
@@ -144,14 +144,14 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The clocks of {{ $labels.instance }} and {{ $labels.validator }} differ by {{ $value | humanizeDuration }}"
-          description: "Other nodes do not vote for proposals of a node whose clock is wrong. Check NTP on both machines."
+          description: "Proposals from a node with a wrong clock get no votes from peers. Check NTP on both machines."
 
       - alert: DgtServerErrors
         expr: sum by (instance, route) (rate(dgt_http_requests_total{code=~"5.."}[5m])) > 0.1
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} answers {{ $labels.route }} with server errors"
+          summary: "{{ $labels.instance }} returns server errors for {{ $labels.route }}"
           description: "503 means that the node is not ready. The log explains other errors."
 
       - alert: DgtFramesDropped

@@ -6,7 +6,7 @@ rule_files:
 evaluation_interval: 10s
 
 tests:
-  - name: A node that goes down, and one that never answers a vote
+  - name: A node goes down, and a validator misses half of its votes
     interval: 10s
     input_series:
       - series: up{job="dgt", instance="a"}
@@ -30,8 +30,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, job: dgt, instance: a}
             exp_annotations:
-              summary: "a does not answer"
-              description: "The process has ended, or its REST port cannot be reached. Read its log, then start it; `dgt doctor` finds what prevents a start."
+              summary: "a is not responding"
+              description: "The node has exited, or its REST port is unreachable. Read its log, then restart it. If that fails, run `dgt doctor`."
       - eval_time: 9m
         alertname: DgtLinkDown
         exp_alerts: []
@@ -47,8 +47,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket, instance: b, validator: c1-1}
             exp_annotations:
-              summary: "c1-1 misses 50% of the views, as b sees it"
-              description: "It is down, slow or badly connected. Ask the member who runs it."
+              summary: "c1-1 misses 50% of the views, as seen by b"
+              description: "The validator is down, slow or poorly connected. Contact the member that runs it."
       - eval_time: 30m
         alertname: DgtViewsNullified
         exp_alerts: []
@@ -78,7 +78,7 @@ tests:
           - exp_labels: {severity: page, instance: stuck}
             exp_annotations:
               summary: "Batches are waiting at stuck, but no block is committed"
-              description: "Compare view, heard validators and duty of all nodes with `dgt status`. Then read their logs."
+              description: "Run `dgt status` on all nodes; compare view, heard validators and duty. Then read the logs."
 
   - name: How many more validators may fail
     interval: 10s
@@ -124,7 +124,7 @@ tests:
       # 40 GB free, shrinking by 1 GB an hour: full in less than two days.
       - series: dgt_disk_free_bytes{instance="a"}
         values: "42949672960-17895697x300"
-      # The same rate, but with only one hour of samples.
+      # The disk of `new` fills at the same rate, but has only one hour of samples.
       - series: dgt_disk_free_bytes{instance="new"}
         values: "_x240 42949672960-17895697x60"
       - series: dgt_store_bytes{instance="a", file="block-01.lmdb"}
@@ -159,4 +159,4 @@ tests:
           - exp_labels: {severity: ticket, instance: a, validator: c1-2}
             exp_annotations:
               summary: "The clocks of a and c1-2 differ by 700ms"
-              description: "Other nodes do not vote for proposals of a node whose clock is wrong. Check NTP on both machines."
+              description: "Proposals from a node with a wrong clock get no votes from peers. Check NTP on both machines."

@@ -6,7 +6,7 @@ url=$1 transaction=$2 network=$3
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
 
-# Verify that the transaction is in a final block, and show what it asks for.
+# Verify that the transaction is in a final block, and show its contents.
 curl -sSf "$url/transactions/$transaction/proof" -o "$folder/transaction.json"
 dgt verify-proof "$folder/transaction.json" --network "$network"
 

@@ -1,4 +1,4 @@
-"""Sets a name with the intkey family and reads it back: the Sawtooth SDK, unmodified.
+"""Sets an intkey value and reads it back, using the unmodified Sawtooth SDK.
 
 pip install sawtooth-sdk==1.2.5 'protobuf==3.20.3' cbor
 python first_transaction.py http://127.0.0.1:8108
@@ -51,6 +51,6 @@ link = json.load(urllib.request.urlopen(request))["link"]
 status = json.load(urllib.request.urlopen(link + "&wait=30"))["data"][0]
 assert status["status"] == "COMMITTED", status
 
-# Behind a load balancer another node may answer. `after` makes it wait until it has committed the batch.
+# Behind a load balancer, another node may serve this read. `after` makes that node wait until it commits the batch.
 state = json.load(urllib.request.urlopen(url + "/state/" + address + "?after=" + batch.header_signature))
 print(name, "is", cbor.loads(base64.b64decode(state["data"]))[name])

@@ -3,7 +3,7 @@
 set -eu
 url=$1
 
-# The newest block, and the one before it: a page, and its link to the next.
+# A page with the two newest blocks, and a link to the next page.
 curl -sSf "$url/blocks?limit=2"
 
 # All state of the settings family (namespace 000000), as addresses and base64 values.
@@ -12,5 +12,5 @@ curl -sSf "$url/state?address=000000"
 # The node's status.
 curl -sSf "$url/status"
 
-# An error has a code, a title and a message. This address is too short.
+# Provoke an error with an address that is too short. The response has a code, a title and a message.
 curl -sS "$url/state/000000"

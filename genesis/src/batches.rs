@@ -1,9 +1,9 @@
 //! Builds the signed batch that block 0 executes.
 //!
-//! The signers are keys derived from the network's id. Anybody can derive them, so they must lose all power within the
-//! batch. The settings family has no exception for genesis, so the batch follows its ordinary rules: it authorizes as
-//! many derived keys as the network's threshold, sets every setting, raises the threshold, and finally votes to replace
-//! the derived keys with the real ones.
+//! The batch is signed by keys derived from the network's id. Anybody can derive these keys, so they must have no
+//! authority left when the batch ends. The settings family makes no exception for genesis, so the batch follows the
+//! ordinary rules. It authorizes enough derived keys to meet the network's approval threshold, sets every setting,
+//! raises the threshold, and finally votes to replace the derived keys with the real ones.
 
 use ledger_types::hash::sha512_256;
 use ledger_types::setting::{APPROVAL_THRESHOLD, AUTHORIZED_KEYS, TOPOLOGY};
@@ -20,20 +20,20 @@ pub const ALGORITHM: (&str, &str) = ("fbft", "1.0");
 /// Everything that block 0 is made of.
 #[derive(Clone, Debug)]
 pub struct Genesis {
-    /// The source of all other fields.
+    /// The network file from which all other fields are derived.
     pub file: NetworkFile,
-    /// The network's ids: the first one, which is in block 0, and one for each agreed rollback.
+    /// The network's ids: the original id, which is in block 0, and a new id for each agreed rollback.
     pub lineage: Lineage,
     pub topology: Topology,
     /// The id of the first committee.
     pub cfg_hash: ConfigHash,
-    /// The time of block 0, milliseconds since 1970.
+    /// The time of block 0, in milliseconds since 1970.
     pub time_ms: u64,
     /// The batches of block 0, in order. Each is valid in the state produced by the previous ones.
     pub batches: Vec<Verified<Batch>>,
 }
 
-/// A transaction of the batch, with the setting that it concerns and the index of the derived key that signs it.
+/// A transaction of the genesis batch, with the setting that it changes and the index of the derived key that signs it.
 struct GenesisTransaction {
     setting: String,
     signer: usize,
@@ -105,5 +105,5 @@ impl NetworkFile {
 /// A key that anybody who knows the network's id can derive.
 fn derived_key(network_id: &NetworkId, index: u32) -> PrivateKey {
     let secret = sha512_256(&[b"dgt-genesis-key", network_id.as_bytes(), &index.to_be_bytes()]);
-    PrivateKey::from_bytes(Curve::Ed25519, secret.0).expect("invariant: any bytes make an ed25519 key")
+    PrivateKey::from_bytes(Curve::Ed25519, secret.0).expect("invariant: any 32 bytes are an ed25519 key")
 }

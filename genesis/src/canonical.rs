@@ -1,15 +1,15 @@
 //! The canonical encoding of a network file, from which the network's id is computed. It uses the ledger's codec:
-//! big-endian integers, and a `u32` length before bytes.
+//! integers are big-endian, and byte strings have a `u32` length prefix.
 //!
 //! | field | bytes |
 //! |---|---|
-//! | version | 1 byte, 1 |
+//! | version | 1 byte, always 1 |
 //! | name | length, UTF-8 |
 //! | time | 8 bytes, milliseconds |
-//! | topology | as in the committee's id |
-//! | authorized keys | 4 bytes count, then for each key: length, hex text |
+//! | topology | the encoding that is hashed for the committee's id |
+//! | authorized keys | 4-byte count, then for each key: length, hex text |
 //! | approval threshold | 4 bytes |
-//! | settings | 4 bytes count, then for each setting on the ledger, sorted by key: length, key, length, value |
+//! | settings | 4-byte count, then for each setting on the ledger, sorted by key: length, key, length, value |
 
 use ledger_types::NetworkId;
 use ledger_types::codec::Encoder;

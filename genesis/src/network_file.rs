@@ -23,7 +23,7 @@ pub struct NetworkFile {
 
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum NetworkFileError {
-    /// Not TOML, or unknown, missing or malformed keys. The message says where.
+    /// The file is not valid TOML, or has an unknown, missing or malformed key. The message gives the location.
     #[error("network file: {0}")]
     Layout(String),
     /// The name must be usable as a folder name.
@@ -123,7 +123,7 @@ impl NetworkFile {
         Self::new("lone", time_ms, NetworkSettings::new(vec![authorized_key]), vec![cluster])
     }
 
-    /// Writes the file as TOML. Parsing the result gives an equal network.
+    /// Serializes the file as TOML. Parsing the result gives an equal `NetworkFile`.
     pub fn to_toml(&self) -> String {
         let layout = Layout {
             name: self.name.clone(),
@@ -141,7 +141,7 @@ impl NetworkFile {
         &self.name
     }
 
-    /// The time of block 0, milliseconds since 1970.
+    /// The time of block 0, in milliseconds since 1970.
     pub fn time_ms(&self) -> u64 {
         self.time_ms
     }
@@ -165,7 +165,7 @@ impl NetworkFile {
         canonical::encode(self)
     }
 
-    /// The network's first id. It does not change with rollbacks, because block 0 contains it.
+    /// The network's original id. Rollbacks do not change it, because block 0 contains it.
     pub fn network_id(&self) -> NetworkId {
         canonical::network_id(&self.canonical())
     }
@@ -176,7 +176,7 @@ impl NetworkFile {
         Lineage::new(self.network_id(), self.rollbacks.iter().copied())
     }
 
-    /// The text to append to a network file for another rollback.
+    /// The TOML to append to a network file to record a rollback.
     pub fn rollback_toml(rollback: &Rollback) -> String {
         format!("\n[[rollback]]\nheight = {}\nblock = \"{}\"\n", rollback.height, rollback.block)
     }

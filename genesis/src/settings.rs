@@ -9,7 +9,7 @@ use txfamilies::settings::{ALGORITHM_NAME, ALGORITHM_VERSION, check_value};
 use crate::batches::ALGORITHM;
 use crate::network_file::NetworkFileError;
 
-/// The protocol of new networks. Members vote for later ones, one at a time.
+/// The protocol version with which new networks start. Members vote to upgrade, one version at a time.
 const FIRST_PROTOCOL: Protocol = Protocol::V2;
 
 /// The table `[settings]` of a network file.
@@ -19,28 +19,30 @@ pub struct NetworkSettings {
     /// The keys that may propose settings and vote on them once the network runs.
     #[serde(with = "hex_keys")]
     pub authorized_keys: Vec<PublicKey>,
-    /// How many authorized keys must agree.
+    /// How many authorized keys must approve a change to a setting.
     #[serde(default = "one")]
     pub approval_threshold: u32,
-    /// The maximum number of bytes of entries in a block. Larger batches are never included.
+    /// The maximum total size of a block's entries, in bytes. A batch that exceeds it is never included.
     #[serde(default = "block_max_bytes")]
     pub block_max_bytes: u64,
     /// The initial estimate of the network delay. The default suits a single site.
     #[serde(default = "delta0_ms")]
     pub delta0_ms: u64,
-    /// The largest estimate of the network delay. The default suits a single site.
+    /// The upper limit for the estimated network delay. The default suits a single site.
     #[serde(default = "delta_max_ms")]
     pub delta_max_ms: u64,
-    /// Has no effect: nodes keep all certificates. It stays valid because existing network files may contain it.
+    /// Has no effect: nodes keep all certificates. The key is still accepted because existing network files may contain
+    /// it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub retain_heights: Option<u64>,
-    /// How many versions of state stay readable. All by default.
+    /// How many versions of the state stay readable. By default, all versions do.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub keep_versions: Option<u64>,
     /// The maximum number of batches in a block. By default only `block_max_bytes` limits them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub max_batches_per_block: Option<u64>,
-    /// The version of the execution rules from block 1 on: 2, or absent in older networks, which use protocol 1.
+    /// The version of the execution rules, starting at block 1. If present, it must be 2. Older network files omit it
+    /// and begin with protocol 1.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub protocol: Option<u64>,
     /// Additional settings, keyed by their names on the ledger.
@@ -81,7 +83,7 @@ impl NetworkSettings {
         }
     }
 
-    /// The settings on the ledger, except for the topology, the authorized keys and the threshold.
+    /// The settings as they are stored on the ledger, except for the topology, the authorized keys and the threshold.
     pub(crate) fn on_ledger(&self) -> BTreeMap<String, String> {
         let numbers = [
             (setting::BLOCK_MAX_BYTES, Some(self.block_max_bytes)),

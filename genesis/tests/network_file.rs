@@ -1,4 +1,4 @@
-//! Parsing and checking network files, and the block 0 that they lead to.
+//! Tests the parsing and validation of network files, and the block 0 that is built from them.
 
 use std::collections::BTreeSet;
 
@@ -15,10 +15,10 @@ use txfamilies::{MemoryContext, registry};
 const EXAMPLE_1X1: &str = include_str!("../networks/example-1x1.toml");
 const EXAMPLE_2X4: &str = include_str!("../networks/example-2x4.toml");
 
-/// Derives a private key of the example networks, in the way that the files describe.
+/// Derives a private key of the example networks, as described in the comments of their files.
 fn example_key(purpose: &str) -> PrivateKey {
     let secret = sha256(&[b"dgt example key: ", purpose.as_bytes()]);
-    PrivateKey::from_bytes(Curve::Ed25519, secret.0).expect("any bytes make an ed25519 key")
+    PrivateKey::from_bytes(Curve::Ed25519, secret.0).expect("any 32 bytes are an ed25519 key")
 }
 
 fn ed25519(key: &PrivateKey) -> VoteKey {
@@ -52,12 +52,12 @@ fn network(shape: &[usize], keys: usize, threshold: u32) -> NetworkFile {
         .expect("a valid network")
 }
 
-/// The state after the batches of block 0.
+/// The state after executing the batches of block 0.
 fn executed(file: &NetworkFile) -> MemoryContext {
     let mut context = MemoryContext::new(file.time_ms());
     for batch in file.batches().expect("a valid genesis") {
         for transaction in &batch.transactions {
-            context.apply(&registry(), transaction).expect("each transaction is valid in order");
+            context.apply(&registry(), transaction).expect("each genesis transaction should succeed");
         }
     }
     context
@@ -233,15 +233,18 @@ fn block_0_applies_the_settings_and_authorizes_the_real_keys() {
 fn new_networks_begin_with_protocol_2_and_older_files_with_protocol_1() {
     let begins_with = |file: &NetworkFile| {
         let mut context = executed(file);
-        assert_eq!(context.protocol(), Protocol::V1, "block 0 has no parent");
+        assert_eq!(context.protocol(), Protocol::V1, "block 0 must always run under protocol 1");
         context.begin_block().unwrap();
         context.protocol()
     };
     let new = network(&[1], 1, 1);
-    assert!(new.to_toml().contains("\nprotocol = 2\n"), "older versions must refuse the file");
+    assert!(
+        new.to_toml().contains("\nprotocol = 2\n"),
+        "the key must be set, so older dgt versions refuse it"
+    );
     assert_eq!(begins_with(&new), Protocol::V2);
     assert_eq!(begins_with(&NetworkFile::parse(EXAMPLE_1X1).unwrap()), Protocol::V1);
-    // Older versions accept this key as an arbitrary setting that has no effect.
+    // `dgt.protocol` may also appear in `settings.other`, where older versions of dgt accept it and ignore it.
     for (value, protocol) in [("2", Protocol::V2), ("3", Protocol::V1)] {
         let other = format!("[settings]\nother = {{ \"dgt.protocol\" = \"{value}\" }}");
         let file = NetworkFile::parse(&EXAMPLE_1X1.replace("[settings]", &other)).unwrap();

@@ -81,7 +81,7 @@ impl Drop for TempFolder {
     }
 }
 
-/// `TARGET.tmp`, beside the target, because a rename works only within a file system.
+/// The path `TARGET.tmp`. It is in the target's folder, because a rename cannot cross file systems.
 pub(crate) fn temp_path(target: &Path) -> PathBuf {
     let mut name = target.file_name().unwrap_or_default().to_owned();
     name.push(".tmp");
@@ -165,7 +165,7 @@ mod tests {
             (names(place.path()), names(&target)),
             (vec!["set".to_owned()], vec!["second".to_owned()])
         );
-        assert!(fill("third").publish(&target).is_err(), "the target is not empty");
+        assert!(fill("third").publish(&target).is_err(), "publishing over a non-empty folder must fail");
         assert_eq!(
             (names(place.path()), names(&target)),
             (vec!["set".to_owned()], vec!["second".to_owned()])
@@ -181,7 +181,7 @@ mod tests {
 
     #[test]
     fn a_bare_file_name_is_in_the_current_folder() {
-        // Unique, since the tests of other processes may run in this folder, too.
+        // The name includes the process id, since other test processes may run in the same folder.
         let name = format!("durable-{}", std::process::id());
         let written = TempFile::create(Path::new(&name), 0o644).and_then(TempFile::publish);
         let removed = fs::remove_file(&name);

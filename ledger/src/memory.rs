@@ -3,10 +3,10 @@
 
 use std::path::Path;
 
-/// The memory that a node needs apart from the page cache: the top of the state tree, the newest ids and waiting
-/// batches.
+/// The memory that a node needs apart from the page cache: for the top levels of the state tree, the newest ids, and
+/// the batches in the pool.
 const PROCESS_BYTES: u64 = 768 << 20;
-/// The ratio of the block store's size to that of its index, whose pages change with every block.
+/// The block store is this many times as large as its index. The index pages change with every block.
 const BLOCKS_PER_INDEX: u64 = 3;
 
 /// The machine's memory, or the smallest limit of the process's control groups if that is lower. `None` if the system
@@ -15,7 +15,7 @@ pub fn limit_bytes() -> Option<u64> {
     limit_in(Path::new("/"))
 }
 
-/// The memory that a node whose newest block file has this size needs to be CPU-bound rather than I/O-bound.
+/// The memory that a node needs to be CPU-bound rather than I/O-bound, given the size of its newest block file.
 pub fn wanted_bytes(block_file_bytes: u64) -> u64 {
     PROCESS_BYTES + block_file_bytes / BLOCKS_PER_INDEX
 }
@@ -34,7 +34,8 @@ fn limit_of_group(root: &Path, line: &str) -> Option<u64> {
         "memory" => ("sys/fs/cgroup/memory", "memory.limit_in_bytes"),
         _ => return None,
     };
-    // In a container the path may be that of the host. The container then sees only its own group, as the root.
+    // Inside a Docker container, the path may be the host's, while the only visible group is the container's own,
+    // mounted as the root.
     let groups = Path::new(path.trim_start_matches('/')).ancestors();
     let limits = groups.filter_map(|group| {
         let text = std::fs::read_to_string(root.join(mount).join(group).join(file)).ok()?;
@@ -77,7 +78,7 @@ mod tests {
         assert_eq!(machine(&[MEMORY, unified, own]), Some(ALL));
         let above = ("sys/fs/cgroup/a.slice/memory.max", "1073741824\n");
         assert_eq!(machine(&[MEMORY, unified, own, above]), Some(1 << 30));
-        // The container sees its own group as the root.
+        // A Docker container sees its own group as the root.
         let container = ("sys/fs/cgroup/memory.max", "536870912\n");
         assert_eq!(machine(&[MEMORY, unified, container]), Some(1 << 29));
     }

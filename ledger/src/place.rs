@@ -48,7 +48,7 @@ pub struct TransactionPlace {
 impl BatchPlace {
     pub(crate) const LEN: usize = 12;
 
-    /// The committed batches of a block, in order, with their places.
+    /// The committed batches of a block, in order, with their positions.
     pub(crate) fn all(block: &Block) -> impl Iterator<Item = (Self, &Batch)> {
         let height = block.header.height;
         (0u32..).zip(&block.entries).filter_map(move |(entry, content)| match content {
@@ -73,7 +73,7 @@ impl BatchPlace {
 impl TransactionPlace {
     pub(crate) const LEN: usize = BatchPlace::LEN + 4;
 
-    /// The committed transactions of a block, in order, with their places.
+    /// The committed transactions of a block, in order, with their positions.
     pub(crate) fn all(block: &Block) -> impl Iterator<Item = (Self, &Transaction)> {
         BatchPlace::all(block).flat_map(|(batch, content)| {
             (0u32..).zip(&content.transactions).map(move |(index, it)| (Self { batch, index }, it))

@@ -1,5 +1,5 @@
-//! The pool: batches that wait for a block, bounded in number and bytes. A batch stays until a block that contains it,
-//! or its rejection, is committed. So if a proposed block does not become final, its batches are still here.
+//! The pool of batches that wait for a block. It is limited in batch count and in bytes. A batch stays in the pool
+//! until a committed block contains or rejects it, so no batch is lost if a proposed block does not become final.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
@@ -16,8 +16,8 @@ use crate::store::StoreError;
 /// Why a list of batches was not admitted.
 #[derive(Debug, Error)]
 pub enum AdmitError {
-    /// There is no room, either in the whole pool or among the batches that wait for a dependency.
-    #[error("the pool is full: {batches} batches of {bytes} bytes")]
+    /// The pool is full, or too many batches are waiting for a dependency.
+    #[error("the pool is full: {batches} batches, {bytes} bytes in total")]
     Full { batches: usize, bytes: usize },
     #[error(transparent)]
     Store(#[from] StoreError),
@@ -33,8 +33,8 @@ pub enum BatchSource {
 }
 
 impl BatchSource {
-    /// The pool size, in batches and bytes, above which the pool accepts no more from this source. The last quarter is
-    /// reserved for clients of this node, so that no peer can lock them out.
+    /// The pool size, in batches and in bytes, up to which batches from this source are admitted. The last quarter of
+    /// the pool is reserved for this node's clients, so that no peer can lock them out.
     pub fn limits(self) -> (usize, usize) {
         match self {
             Self::Client => (limits::POOL_BATCHES, limits::POOL_BYTES),
@@ -107,7 +107,7 @@ struct Inner {
 #[derive(Clone, Copy)]
 struct Since {
     ms: u64,
-    /// The committed height at that time.
+    /// The height of the head when the batch arrived.
     height: u64,
 }
 
@@ -128,9 +128,9 @@ impl Pool {
         Self::default()
     }
 
-    /// Admits all batches or none. Skips batches that are committed or in the pool already, so that a batch sent twice
-    /// is committed once. A batch that a client submits counts as a client's, even if a peer sent it before. `now_ms`
-    /// may come from any clock, as long as all calls use the same one.
+    /// Admits all batches or none. Skips batches that are already committed or in the pool, so that a batch sent twice
+    /// is committed only once. A batch submitted by a client counts as a client batch, even if a peer sent it first.
+    /// `now_ms` may come from any clock, as long as all calls use the same one.
     pub fn admit(
         &self,
         batches: Vec<Verified<Batch>>,
@@ -161,8 +161,8 @@ impl Pool {
         let mut admitted = Vec::with_capacity(new.len());
         for (batch, missing) in new {
             let missing = match missing.as_deref().map(str::parse::<TransactionId>) {
-                // A dependency is not missing if it was committed meanwhile, or if it is in the pool and so may precede
-                // the batch in the next block.
+                // The dependency no longer counts as missing if it was committed in the meantime. The same holds if it
+                // is in the pool, because it can then precede this batch in the next block.
                 Some(Ok(id))
                     if inner.transactions.contains(&id) || reader.transaction_place(&id)?.is_some() =>
                 {
@@ -202,8 +202,8 @@ impl Pool {
         self.inner.lock().batches.get(id).map(|pooled| pooled.batch.clone())
     }
 
-    /// At most `limit` batches that may go into a block. Batches of clients and of peers alternate, each in the
-    /// order of their arrival, so that a peer cannot delay this node's clients by sending many batches.
+    /// Up to `limit` batches that may go into a block. Client batches and peer batches alternate, so that a peer cannot
+    /// delay this node's clients by sending many batches. Each kind is in order of arrival.
     pub fn candidates(&self, limit: usize) -> Vec<PendingBatch> {
         let inner = self.inner.lock();
         let ready = inner.ready.in_turn().take(limit).map(|id| &inner.batches[id]);
@@ -222,7 +222,7 @@ impl Pool {
         inner.ready.first().map(|id| inner.batches[id].since.ms).min()
     }
 
-    /// The number of batches in the pool, and their bytes.
+    /// The number of batches in the pool, and their total size in bytes.
     pub fn size(&self) -> (usize, usize) {
         let inner = self.inner.lock();
         (inner.batches.len(), inner.bytes)
@@ -248,8 +248,8 @@ impl Pool {
         here.map(|pooled| now_ms.saturating_sub(pooled.since.ms)).collect()
     }
 
-    /// Removes the batches that a committed block contains or rejects, and wakes those that wait for one of its
-    /// transactions.
+    /// Removes the batches that a committed block contains or rejects, and wakes the batches that wait for one of the
+    /// block's transactions.
     pub fn remove_decided(&self, block: &Block) {
         let mut inner = self.inner.lock();
         block.entries.iter().for_each(|entry| inner.remove(&entry.batch_id()));
@@ -298,7 +298,7 @@ impl Inner {
         self.set_missing(&id, missing);
     }
 
-    /// Records that a client submitted a batch that a peer had sent before.
+    /// Reclassifies a batch as a client batch. Used when a client submits a batch that is already in the pool.
     fn mark_as_from_client(&mut self, id: &BatchId) {
         let Some(pooled) = self.batches.get_mut(id) else { return };
         pooled.source = BatchSource::Client;
@@ -345,8 +345,8 @@ impl Inner {
         }
     }
 
-    /// Requeues the batches that wait for `dependency`. Their other dependencies are checked when the next
-    /// block is built.
+    /// Requeues the batches that wait for a transaction in `dependency`. Their other dependencies are checked when the
+    /// next block is built.
     fn wake(&mut self, dependency: &Batch) {
         for transaction in &dependency.transactions {
             let Some(arrivals) = self.waiting_for.get(&transaction.id.to_string()) else { continue };
@@ -408,7 +408,7 @@ mod tests {
         pool.admit(vec![d.clone(), e.clone()], BatchSource::Client, &ledger.reader(), 2).unwrap();
         assert_eq!(candidate_ids(&pool), ids(&[&d, &a, &e, &b, &c]));
         assert_eq!(pool.pending_since_ms(), Some(1));
-        // A client submits a batch here that it first submitted to another node.
+        // A client submits a batch that this node has already received from a peer.
         pool.admit(vec![c.clone()], BatchSource::Client, &ledger.reader(), 3).unwrap();
         assert_eq!(candidate_ids(&pool), ids(&[&c, &a, &d, &b, &e]));
         pool.remove(&[c.id, a.id]);
@@ -436,7 +436,7 @@ mod tests {
         let executed = commit(&ledger, &[good.clone(), bad.clone()]);
         assert_eq!(pool.waited_ms(executed.block(), 70), [70, 70]);
         pool.remove_decided(executed.block());
-        assert!(pool.waited_ms(executed.block(), 70).is_empty(), "decided batches have left the pool");
+        assert!(pool.waited_ms(executed.block(), 70).is_empty(), "decided batches must leave the pool");
         assert_eq!((pool.size(), pool.pending_since_ms()), ((0, 0), None));
         pool.admit(vec![good, bad.clone()], BatchSource::Client, &ledger.reader(), 0).unwrap();
         assert_eq!(candidate_ids(&pool), ids(&[&bad]));
@@ -456,7 +456,7 @@ mod tests {
         assert_eq!(
             candidate_ids(&pool),
             ids(&[&second, &first]),
-            "building the block detects the wrong order"
+            "expected arrival order: checking the dependency order is left to the block builder"
         );
         assert_eq!(pool.missing_dependency(&second.id), None);
         pool.defer(&[second.id], &ledger.reader()).unwrap();
@@ -531,7 +531,7 @@ mod tests {
         let stale = pool.candidates(10);
         let first = build_of(&ledger, &stale);
         assert_eq!(first.block().rejections().count(), 1);
-        // On top of this block, committed or not, the same submission is not decided again.
+        // A child of this block does not reject the same submission again, whether or not this block is committed.
         assert_eq!(build_on(&ledger, &first, &stale).block().entries.len(), 0);
         ledger.commit(std::slice::from_ref(&first)).unwrap();
         assert_eq!(build_of(&ledger, &stale).block().entries.len(), 0);

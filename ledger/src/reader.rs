@@ -1,5 +1,5 @@
-//! Read access to committed data. Everything above the head is invisible, and state is read at a height, so an
-//! answer for a given height never changes.
+//! Read access to committed data. Everything above the head is invisible. State is always read at a given height, so
+//! the result of a read at that height never changes.
 
 mod epochs;
 mod history;
@@ -31,7 +31,7 @@ pub use history::Revision;
 pub use proofs::Inclusion;
 pub use search::ItemId;
 
-/// A storage fault of this node, never an error of the client.
+/// A failed read. The cause is always this node's storage, never a client's input.
 pub type ReadError = StoreError;
 
 /// The three stores that are identical on all nodes, and the height up to which they are readable.
@@ -40,11 +40,11 @@ pub(crate) struct CommittedStores {
     pub(crate) receipts: NumberedStore,
     pub(crate) merkle: File,
     pub(crate) head: RwLock<Option<Head>>,
-    /// The epoch after the newest readable boundary.
+    /// The epoch that follows the newest committed boundary. `None` during the first epoch.
     pub(crate) epoch: RwLock<Option<Arc<Epoch>>>,
-    /// The part of the index that is not written to the block store yet.
+    /// The in-memory index of the newest blocks. It includes every index record that is not in the block store yet.
     pub(crate) recent: Recent,
-    /// The top of the state tree at the head.
+    /// A cache of the top levels of the state tree at the head.
     pub(crate) top: Top,
     // Declared last, so that the data directory is unlocked only after the files are closed.
     pub(crate) _lock: FileLock,
@@ -97,7 +97,7 @@ impl Reader {
         Block::decode(body).map(Some).map_err(|error| self.damaged(height, error))
     }
 
-    /// The id and the encoded block, as they are stored; `None` above the head.
+    /// The block's id and its encoding, as stored; `None` above the head.
     pub fn block_record(&self, height: u64) -> Result<Option<(BlockId, Bytes)>, ReadError> {
         if !self.is_committed(height) {
             return Ok(None);
@@ -117,18 +117,18 @@ impl Reader {
         let view = self.0.block.at(height).read()?;
         let Some(record) = view.get(&schema::block_by_height(height))? else { return Ok(None) };
         let Some((id, body)) = record.split_first_chunk::<64>() else {
-            return Err(self.damaged(height, "shorter than an id"));
+            return Err(self.damaged(height, "too short to contain a block id"));
         };
         read(BlockId(*id), body).map(Some)
     }
 
-    /// As [`Reader::block_record`], but also above the head, for recovery.
+    /// Like [`Reader::block_record`], but also returns blocks above the head. Recovery needs those blocks.
     pub(crate) fn stored_block(&self, height: u64) -> Result<Option<(BlockId, Bytes)>, ReadError> {
         let Some(record) = self.0.block.at(height).read()?.get_copy(&schema::block_by_height(height))? else {
             return Ok(None);
         };
         let Some((id, _)) = record.split_first_chunk::<64>() else {
-            return Err(self.damaged(height, "shorter than an id"));
+            return Err(self.damaged(height, "too short to contain a block id"));
         };
         Ok(Some((BlockId(*id), record.slice(64..))))
     }
@@ -159,7 +159,7 @@ impl Reader {
         let mut batch = self.batch_at(place.batch)?;
         let index = place.index as usize;
         if index >= batch.transactions.len() {
-            return Err(self.damaged(place.height(), format!("the index of {id} points beyond its batch")));
+            return Err(self.damaged(place.height(), format!("the index places {id} outside its batch")));
         }
         Ok(Some(batch.transactions.swap_remove(index)))
     }
@@ -169,7 +169,7 @@ impl Reader {
         let (_, body) = self.stored_block(place.height)?.ok_or_else(|| damaged("missing"))?;
         match entry_of(body, place.entry) {
             Ok(Entry::Batch(batch)) => Ok(Arc::unwrap_or_clone(batch)),
-            Ok(Entry::Rejection(_)) => Err(damaged("an indexed entry is a rejection")),
+            Ok(Entry::Rejection(_)) => Err(damaged("the index points to a rejection instead of a batch")),
             Err(error) => Err(damaged(&error.to_string())),
         }
     }
@@ -221,12 +221,12 @@ impl Reader {
         Ok(self.newest_rejection(id)?.map(|(height, _)| height))
     }
 
-    /// The height and the encoded form of the newest rejection; `None` above the head.
+    /// The height and encoding of a batch's newest rejection; `None` if there is none or it is above the head.
     fn newest_rejection(&self, id: &BatchId) -> Result<Option<(u64, Bytes)>, ReadError> {
         let Some((file, value)) = self.0.receipts.find(&schema::rejection(id))? else { return Ok(None) };
         let Some((height, _)) = value.split_first_chunk::<8>() else {
             let record = format!("rejection of batch {id}");
-            return Err(StoreError::damaged(file.name(), record, "shorter than a height"));
+            return Err(StoreError::damaged(file.name(), record, "too short to contain a height"));
         };
         let height = u64::from_be_bytes(*height);
         Ok(self.is_committed(height).then(|| (height, value.slice(8..))))

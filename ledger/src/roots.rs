@@ -1,5 +1,5 @@
-//! Merkle roots of a block's entries and receipts: RFC 6962 trees over SHA-256, with a domain for each kind of
-//! list.
+//! Merkle roots of a block's entries and receipts. The trees follow RFC 6962 with SHA-256, and each kind of list has
+//! its own domain separator.
 
 use ledger_types::codec::Encoder;
 use ledger_types::hash::sha256;
@@ -9,8 +9,8 @@ use rs_merkle::{Hasher, MerkleTree};
 pub const ENTRIES: &[u8] = b"dgt-entries";
 pub const RECEIPTS: &[u8] = b"dgt-receipts";
 
-/// As in RFC 6962, the hashed bytes of a leaf start with byte 0 and those of an inner node with byte 1, so that
-/// neither can be mistaken for the other.
+/// The hasher of RFC 6962. It prefixes a leaf with byte 0 and an inner node with byte 1, so that neither can be
+/// mistaken for the other.
 #[derive(Clone)]
 struct Rfc6962;
 
@@ -29,11 +29,11 @@ impl Hasher for Rfc6962 {
 
 /// The hash of a leaf: SHA-256 of byte 0, the domain, the value's length (`u32`) and the value.
 pub fn leaf(domain: &[u8], value: &[u8]) -> Hash {
-    let len = u32::try_from(value.len()).expect("invariant: a leaf is at most a block long");
+    let len = u32::try_from(value.len()).expect("invariant: a leaf is never larger than a block");
     sha256(&[&[0], domain, &len.to_be_bytes(), value])
 }
 
-/// The root over the leaf hashes in order. Without leaves it is the SHA-256 of the empty string.
+/// The Merkle root of the leaf hashes, in the given order. The root of an empty list is SHA-256 of the empty string.
 pub fn root(leaves: &[Hash]) -> Hash {
     let leaves: Vec<[u8; 32]> = leaves.iter().map(|leaf| leaf.0).collect();
     MerkleTree::<Rfc6962>::from_leaves(&leaves).root().map_or_else(|| sha256(&[]), Hash)
@@ -71,8 +71,8 @@ impl EntryList {
     }
 }
 
-/// The audit path of a leaf as in RFC 6962: the hashes of the siblings on the way to the root, lowest level first.
-/// `None` if there is no such leaf.
+/// The audit path of a leaf, as defined in RFC 6962: the sibling hashes from the leaf to the root, lowest level first.
+/// `None` if `index` is out of range.
 pub fn path(leaves: &[Hash], index: usize) -> Option<Vec<Hash>> {
     if index >= leaves.len() {
         return None;
@@ -89,7 +89,7 @@ mod tests {
 
     use super::{leaf, path, root};
 
-    /// The literal definition in RFC 6962, section 2.1.
+    /// A direct implementation of the definition in RFC 6962, section 2.1.
     fn naive(leaves: &[Hash]) -> Hash {
         match leaves {
             [] => sha256(&[]),
@@ -110,7 +110,7 @@ mod tests {
         }
     }
 
-    /// The literal definition in RFC 6962, section 2.1.1.
+    /// A direct implementation of the definition in RFC 6962, section 2.1.1.
     fn naive_path(leaves: &[Hash], index: usize) -> Vec<Hash> {
         if leaves.len() == 1 {
             return Vec::new();

@@ -38,8 +38,7 @@ impl<'a> StateView<'a> {
         Self { view, top: Some(top) }
     }
 
-    /// Converts a state error into an error of the store. It is [`StoreError::NoState`] if the state of the height was
-    /// pruned.
+    /// Converts a state error into a store error. Returns [`StoreError::NoState`] if the requested height was pruned.
     pub(crate) fn fault(&self, error: StateError) -> StoreError {
         let file = self.view.file_name();
         match (error, oldest(self.view)) {
@@ -161,7 +160,7 @@ pub fn put(
     })
 }
 
-/// Converts a state error into an error of its store.
+/// Converts a state error into a store error for `file`.
 pub(crate) fn store_error(file: &str, error: &StateError) -> StoreError {
     match error {
         StateError::DamagedRecord { record, reason } => StoreError::damaged(file, record, reason),

@@ -22,8 +22,8 @@ use crate::{GenesisBlock, Ledger, OpenOptions};
 
 pub(crate) const NETWORK: NetworkId = NetworkId([7; 32]);
 
-/// The payload is an address of 35 bytes and a value. An empty value deletes, `refuse` is rejected, and `panic`
-/// panics.
+/// The payload is a 35-byte address followed by a value. An empty value deletes the entry at that address. The value
+/// `refuse` makes the transaction invalid, and the value `panic` causes a panic.
 struct Put;
 
 impl TransactionFamily for Put {
@@ -37,7 +37,7 @@ impl TransactionFamily for Put {
         };
         match value {
             b"refuse" => Err(ApplyError::invalid("refused")),
-            b"panic" => panic!("asked for"),
+            b"panic" => panic!("the payload requested a panic"),
             b"" => Ok(context.delete(Address(*address))?),
             value => Ok(context.set(Address(*address), Bytes::copy_from_slice(value))?),
         }
@@ -56,19 +56,19 @@ impl FamilyRegistry for OnlyPut {
     }
 }
 
-/// An address that ends with the number.
+/// An address whose last four bytes are `number`.
 pub(crate) fn address(number: u32) -> Address {
     let mut bytes = [0xab; 35];
     bytes[31..].copy_from_slice(&number.to_be_bytes());
     Address(bytes)
 }
 
-/// A signed batch with one transaction for each address, value and list of dependencies.
+/// A signed batch with one transaction for each `(address, value, dependencies)` tuple.
 pub(crate) fn batch(puts: &[(Address, &[u8], &[String])]) -> Verified<Batch> {
     batch_with_nonce(puts, "")
 }
 
-/// As [`batch`], with a nonce, so that the same puts can be signed again.
+/// Like [`batch`], but with a nonce, so that the same puts can form a different batch.
 pub(crate) fn batch_with_nonce(puts: &[(Address, &[u8], &[String])], nonce: &str) -> Verified<Batch> {
     let key = PrivateKey::from_bytes(Curve::Ed25519, [9; 32]).unwrap();
     let signer = key.public_key().to_string();
@@ -134,7 +134,7 @@ pub(crate) fn options(directory: &Path) -> OpenOptions {
     }
 }
 
-/// Builds a block of these batches on the head.
+/// Builds a block from these batches on top of the head.
 pub(crate) fn build(ledger: &Ledger, batches: &[Verified<Batch>]) -> Arc<Executed> {
     let since_height = ledger.head().height;
     let candidate = |batch: &Verified<Batch>| PendingBatch {
@@ -145,13 +145,13 @@ pub(crate) fn build(ledger: &Ledger, batches: &[Verified<Batch>]) -> Arc<Execute
     build_of(ledger, &batches.iter().map(candidate).collect::<Vec<_>>())
 }
 
-/// Builds a block of these candidates on the head.
+/// Builds a block from these candidates on top of the head.
 pub(crate) fn build_of(ledger: &Ledger, candidates: &[PendingBatch]) -> Arc<Executed> {
     let head = ledger.head();
     build_at(ledger, head.id, head.height + 1, candidates)
 }
 
-/// Builds a block of these candidates on an executed block.
+/// Builds a block from these candidates on top of `parent`.
 pub(crate) fn build_on(ledger: &Ledger, parent: &Executed, candidates: &[PendingBatch]) -> Arc<Executed> {
     build_at(ledger, parent.id(), parent.header().height + 1, candidates)
 }
@@ -160,7 +160,7 @@ fn build_at(ledger: &Ledger, parent: BlockId, height: u64, candidates: &[Pending
     ledger.build(&parent, &slot(height), candidates, usize::MAX).unwrap().0
 }
 
-/// The header fields of a block at this height that do not come from execution.
+/// The template for a block at this height: the header fields that do not come from execution.
 pub(crate) fn slot(height: u64) -> BlockTemplate {
     BlockTemplate {
         network_id: NETWORK,
@@ -172,20 +172,21 @@ pub(crate) fn slot(height: u64) -> BlockTemplate {
     }
 }
 
-/// Builds a block of these batches on the head, and commits it.
+/// Builds a block from these batches on top of the head, and commits it.
 pub(crate) fn commit(ledger: &Ledger, batches: &[Verified<Batch>]) -> Arc<Executed> {
     let executed = build(ledger, batches);
     ledger.commit(std::slice::from_ref(&executed)).unwrap();
     executed
 }
 
-/// A batch that puts several values, each given with the number of its address.
+/// A batch that puts several values. Each pair is a number for [`address`] and the value to put at that address.
 pub(crate) fn several(puts: &[(u32, &[u8])]) -> Verified<Batch> {
     let puts: Vec<_> = puts.iter().map(|(number, value)| (address(*number), *value, &[][..])).collect();
     batch(&puts)
 }
 
-/// The batches of the blocks above genesis. They include repeated rejections, deletes and an empty block.
+/// The batches of a short sample chain, one list per block after genesis. The chain includes repeated rejections,
+/// deletes and an empty block.
 pub(crate) fn history() -> Vec<Vec<Verified<Batch>>> {
     let refused = || put(9, b"refuse");
     vec![
@@ -197,12 +198,13 @@ pub(crate) fn history() -> Vec<Vec<Verified<Batch>>> {
     ]
 }
 
-/// The digests of the stores that are equal on all nodes.
+/// The digests of the three stores whose contents are the same on every node.
 pub(crate) fn digests(directory: &Path) -> [FileDigest; 3] {
     [FileKind::Block, FileKind::Merkle, FileKind::Receipts].map(|kind| digest_store(directory, kind).unwrap())
 }
 
-/// The batches of a block in a chain of any length. Rejections repeat, and some blocks are empty.
+/// The batches for the block at `height` in a generated chain. The same invalid batches recur, and some blocks are
+/// empty.
 pub(crate) fn batches_at(height: u32) -> Vec<Verified<Batch>> {
     match height % 7 {
         0 => Vec::new(),
@@ -210,7 +212,7 @@ pub(crate) fn batches_at(height: u32) -> Vec<Verified<Batch>> {
     }
 }
 
-/// A stopped ledger with the blocks of [`batches_at`].
+/// A folder with a closed ledger whose blocks up to `height` come from [`batches_at`].
 pub(crate) fn chain_of(height: u32, file_bytes: u64) -> tempfile::TempDir {
     let folder = tempfile::tempdir().unwrap();
     let ledger = Ledger::open(&OpenOptions { file_bytes, ..options(folder.path()) }).unwrap();

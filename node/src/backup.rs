@@ -22,15 +22,15 @@ use crate::follower::CertificateWriter;
 use crate::runs::{ChainSource, Cursor, RunReader, RunVerifier, export_runs};
 use crate::votes::finalization;
 
-/// Creates a full set of a running node.
+/// Creates a full backup set from a running node.
 pub(crate) fn create_live(
     new: &NewSet<'_>,
     ledger: &Ledger,
     progress: &mut OnProgress<'_>,
 ) -> Result<CreatedSet> {
     let key = RecordKey::Incarnation.encode();
-    // A node trusts a vote store whose incarnation equals `keys/vote-generation`. This node keeps voting under its
-    // incarnation after the backup, so the copy must get a different one: otherwise a restored node could vote twice.
+    // A node trusts a vote store whose incarnation matches `keys/vote-generation`. This node keeps voting after the
+    // backup, so the copy becomes stale. Give the copy a different incarnation, or a restored node could vote twice.
     let value = match ledger.consensus().get(&key)?.map(|value| Record::decode(&key, value)).transpose()? {
         Some(Record::Incarnation(current)) => {
             Change::Put(Record::Incarnation(Incarnation { nonce: [0; 16], ..current })).value()
@@ -40,7 +40,7 @@ pub(crate) fn create_live(
     Ok(new.of_running(ledger, value.as_deref().map(|value| (&key[..], value)), progress)?)
 }
 
-/// Creates a set from the set `base` and the blocks above it.
+/// Creates an incremental set from the set `base` and the blocks committed since.
 pub(crate) fn create_incremental(
     new: &NewSet<'_>,
     base: &Path,
@@ -55,7 +55,8 @@ pub(crate) fn create_incremental(
     while height < target {
         progress(blocks("writing", height - first, target - first))?;
         let Some((file, last)) = export_runs(ledger, lineage, set.folder(), height, target)? else {
-            // The newest blocks may be proven by a descendant that is not committed yet. The next set will have them.
+            // The newest blocks may be final only through a descendant that is not committed yet. The next set will
+            // include them.
             let is_pending = finalization(ledger.consensus(), height + 1)?.is_some();
             ensure!(is_pending, "the node has no certificate for block {}; create a full set", height + 1);
             break;
@@ -67,19 +68,19 @@ pub(crate) fn create_incremental(
     Ok(set.publish()?)
 }
 
-/// The height of a set, whose newest block must be on this node's chain.
+/// Returns the height of the set `base`, after checking that its newest block is on this node's chain.
 fn base_height(base: &Path, ledger: &Ledger, lineage: &Lineage) -> Result<u64> {
     let Manifest { network_id: found, height, block_id, .. } = Manifest::read(base)?;
     let expected = lineage.current();
     ensure!(found == expected, SetError::OtherNetwork { path: base.to_owned(), found, expected });
     ensure!(
         ledger.reader().height_of(&block_id)? == Some(height),
-        AdminError::Conflict(format!("{}: its block {height} is not on this node's chain", base.display()))
+        AdminError::Conflict(format!("{}: block {height} is not on this node's chain", base.display()))
     );
     Ok(height)
 }
 
-/// Verifies and executes the runs of an incremental set, on the ledger that was loaded from its dumps.
+/// Verifies the runs of an incremental set and executes them on `ledger`, which was loaded from the set's dumps.
 pub(crate) fn apply_runs(
     set: &StoredSet,
     ledger: Ledger,
@@ -106,7 +107,7 @@ pub(crate) fn apply_runs(
     let height = ledger.sync()?;
     ensure!(
         ledger.head().id == set.manifest.block_id,
-        "the runs end at block {height}, not at the manifest's head"
+        "the runs end at block {height}, which is not the block named in the manifest"
     );
     Ok(())
 }
@@ -115,7 +116,7 @@ fn blocks(action: &'static str, done: u64, total: u64) -> SetProgress<'static> {
     SetProgress { action, file: "runs", unit: "blocks", done, total }
 }
 
-/// Deletes the sets that exceed `keep`, and describes the outcome.
+/// Deletes older sets beyond the `keep` limit, and returns a report on the new backup.
 pub(crate) fn finish(
     CreatedSet { set, linked_bytes }: CreatedSet,
     keep: Option<NonZeroUsize>,
@@ -123,7 +124,7 @@ pub(crate) fn finish(
     let folder = set.folder.display().to_string();
     let deleted = keep.map(|keep| set.delete_older(keep)).transpose();
     let deleted =
-        deleted.with_context(|| format!("{folder} was created, but an older set was not deleted"))?;
+        deleted.with_context(|| format!("{folder} was created, but deleting an older set failed"))?;
     Ok(CreatedBackup {
         deleted: deleted.iter().flatten().map(|folder| folder.display().to_string()).collect(),
         folder,

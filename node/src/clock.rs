@@ -38,8 +38,8 @@ pub(crate) fn utc(wall_ms: u64) -> String {
     format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}Z")
 }
 
-/// Converts days since 1970 to year, month and day. The calculation starts years in March, so that the leap
-/// day comes last.
+/// Converts days since 1970 to year, month and day. The calculation treats March as the first month of the year, so
+/// that the leap day comes last.
 fn date_of(days: u64) -> (u64, u64, u64) {
     let days = days + 719_468;
     let (era, day_of_era) = (days / 146_097, days % 146_097);

@@ -16,7 +16,7 @@ pub(crate) fn count(topology: &Topology) -> usize {
     occupied(topology).count()
 }
 
-/// How many nodes of a cluster may be down while all others are up.
+/// How many nodes of a cluster may be down without losing the quorum, if all other nodes are up.
 fn spare_in(topology: &Topology, cluster: u16) -> usize {
     let quorum = Quorum::of(topology);
     let index = usize::from(cluster);
@@ -28,7 +28,7 @@ fn spare_in(topology: &Topology, cluster: u16) -> usize {
     (1..=quorum.shape()[index]).take_while(is_met_without).count()
 }
 
-/// How many nodes of each cluster may be down while all others are up: `a: 1 of 4, b: 0 of 2`.
+/// Lists how many nodes of each cluster may be down if all other nodes are up, for example `a: 1 of 4, b: 0 of 2`.
 pub(crate) fn spare(topology: &Topology) -> String {
     let of_cluster = |(index, cluster): (u16, &Cluster)| {
         format!("{}: {} of {}", cluster.name, spare_in(topology, index), cluster.size())
@@ -41,7 +41,7 @@ pub(crate) fn spare_anywhere(topology: &Topology) -> usize {
     Quorum::of(topology).may_fail(topology.validators().map(|(id, _)| id)).unwrap_or(0)
 }
 
-/// Whether some node can be down without the network losing its quorum.
+/// Whether there is at least one node whose failure would not break the quorum.
 pub(crate) fn has_spare(topology: &Topology) -> bool {
     occupied(topology).any(|(index, _)| spare_in(topology, index) > 0)
 }
@@ -52,15 +52,15 @@ pub(crate) fn advice(topology: &Topology) -> Option<String> {
     let group = if validators < SIZE_WITH_SPARE { "network" } else { "cluster" };
     (validators > 1 && spare_anywhere(topology) == 0).then(|| {
         format!(
-            "a {group} of fewer than {SIZE_WITH_SPARE} nodes has none to spare: when one of its nodes is \
-             down or being restored, the whole network waits for it. With few nodes, put {SIZE_WITH_SPARE} \
-             of them into one cluster, whichever members run them"
+            "a {group} of fewer than {SIZE_WITH_SPARE} nodes tolerates no failure: when one of its nodes is \
+             down or being restored, the whole network waits for it. If you have few nodes, put {SIZE_WITH_SPARE} \
+             of them into one cluster, even if different members run them"
         )
     })
 }
 
-/// Names the clusters that lack votes, if the available validators do not form a quorum:
-/// `b: 1 of 2 heard, 2 must vote`. If no single cluster lacks votes, gives the totals.
+/// If the available validators do not form a quorum, names the clusters that lack votes, for example `b: 1 of 2 heard,
+/// 2 must vote`. If no individual cluster lacks votes, reports the totals for the whole committee.
 pub(crate) fn lacking(topology: &Topology, is_there: impl Fn(ValidatorId) -> bool) -> Option<String> {
     let quorum = Quorum::of(topology);
     let there: Vec<ValidatorId> =

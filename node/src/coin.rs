@@ -11,7 +11,8 @@ use txfamilies::dec::{
     RecordKind, RecordName,
 };
 
-/// Maximum number of holds, and of tokens, listed with an account. Anyone can send an account any number of tokens.
+/// The maximum number of holds, and likewise of tokens, that are listed with an account. A limit is needed because
+/// anyone can send an account any number of tokens.
 const LISTED: usize = 1_000;
 
 pub(crate) struct DecRecords;
@@ -48,8 +49,8 @@ impl CoinSource for DecRecords {
         let holdings: Vec<Holding> = records_of(state, RecordGroup::Holdings, account.id)?;
         let mut shown = summary(&account);
         shown["owners"] = signers(&account.signers(|| coin(state))?);
-        // Filter by owner: an address prefix contains only 88 bits of the account id, so two accounts could be crafted
-        // to share one.
+        // Filter by owner: an address prefix contains only 88 bits of the account id, so an attacker could craft two
+        // accounts with the same prefix.
         let own_holds = holds.iter().take(LISTED).filter(|it| it.payer == account.id);
         let own_holdings = holdings.iter().take(LISTED).filter(|it| it.account == account.id);
         shown["holds"] = own_holds.map(|it| hold(it, &account)).collect();
@@ -125,7 +126,8 @@ fn record<T: RecordKind>(state: StateAtHeight<'_>, name: &RecordName) -> Result<
     state.reader.proven_state(&name.address(), state.height)?.map(|value| decode(&value)).transpose()
 }
 
-/// Reads one record more than is listed, to tell whether the list is complete.
+/// Reads an account's records in `group`, up to one more than `LISTED`, so that the caller can tell whether the list is
+/// truncated.
 fn records_of<T: RecordKind>(
     state: StateAtHeight<'_>,
     group: RecordGroup,
@@ -137,6 +139,5 @@ fn records_of<T: RecordKind>(
 }
 
 fn decode<T: RecordKind>(value: &[u8]) -> Result<T, ReadError> {
-    DecRecord::decode_as(value)
-        .map_err(|error| ReadError::damaged("state", "a record of the family dec", error))
+    DecRecord::decode_as(value).map_err(|error| ReadError::damaged("state", "of the dec family", error))
 }

@@ -1,4 +1,4 @@
-//! Scans large files in the background to detect corruption and keep the filters of ids up to date.
+//! Scans large files in the background to detect corruption and keep the id filters up to date.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -12,9 +12,9 @@ use ledger::store::StoreError;
 use crate::fault::Fault;
 use crate::thread::Joined;
 
-/// How often the thread looks for closed files without a filter.
+/// How often the thread checks for closed files that have no id filter.
 const INTERVAL: Duration = Duration::from_secs(1);
-/// The pause after a filter could not be stored. Each attempt reads the whole file.
+/// The pause after a failure to store a filter. It is long because each attempt reads the whole file.
 const RETRY: Duration = Duration::from_secs(600);
 
 /// A low-priority thread. If it finds corruption, the node stops rather than risk serving wrong data.
@@ -33,7 +33,7 @@ impl FileCheck {
         let damage = fault.clone();
         let (running, ended) = mpsc::channel();
         let check = move || {
-            // On Linux, this lowers the priority of the current thread only. If it fails, the scan just takes
+            // On Linux, this lowers the priority of the current thread only. If the call fails, the scan just takes
             // more CPU time from other threads.
             let _ = rustix::process::nice(19);
             let go_on = || !seen.load(Ordering::Relaxed);
@@ -47,7 +47,7 @@ impl FileCheck {
         Ok(Self { stopped, running, thread })
     }
 
-    /// Waits for the thread, so that the ledger can be closed afterwards.
+    /// Stops the thread and waits for it to exit, so that the ledger can be closed afterwards.
     pub(crate) fn stop(self) {
         self.stopped.store(true, Ordering::Relaxed);
         drop(self.running);

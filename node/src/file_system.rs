@@ -57,7 +57,7 @@ impl FileSystemKind {
                 Some(format!("{data} is on a network file system ({name}), which can damage its files"))
             }
             Self::Fuse => Some(format!(
-                "{data} is on a file system that a program serves (FUSE): if its files are on another \
+                "{data} is on a userspace file system (FUSE): if its files are on another \
                  machine, as with sshfs or GlusterFS, they can be damaged"
             )),
             Self::Memory => {

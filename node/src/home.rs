@@ -31,7 +31,7 @@ impl Home {
         for folder in ["keys", "data", "etc", "logs", "backup"] {
             let path = self.root.join(folder);
             match std::fs::create_dir_all(&path) {
-                // Only the two folders that a running node writes to are required.
+                // Only `keys` and `data`, which a running node writes to, are required.
                 Err(_) if !self.written().contains(&path) => {}
                 made => made.with_context(|| format!("creating {}", path.display()))?,
             }
@@ -57,7 +57,7 @@ impl Home {
         folders.chain(others).try_for_each(|(path, is_folder)| self.check_place(&path, is_folder))
     }
 
-    /// Checks that this user may write the network file, which only a first start does.
+    /// Checks that this user may write the network file. The file is written only on a first start.
     pub(crate) fn check_settling(&self) -> Result<(), Refusal> {
         self.check_place(&self.root.join("etc"), true)
     }
@@ -67,13 +67,13 @@ impl Home {
             let what = format!("{}: {error}", path.display());
             let fix = self.fix_for_access(&error.into());
             let fix = fix
-                .unwrap_or_else(|| "move it away, so that the node can create what belongs there".to_owned());
+                .unwrap_or_else(|| "move it away, so that the node can create this path itself".to_owned());
             Refusal::new(Subject::Folder, what, fix)
         })
     }
 
-    /// The user and group that own the node. The folder itself may be owned by root if it only holds the
-    /// mount points of `keys` and `data`; in that case, their owner is used.
+    /// The user and group that own the node's folder. If root owns it and `keys` and `data` share an owner, as when
+    /// they are mount points, that owner is returned instead.
     pub(crate) fn owner(&self) -> Option<(u32, u32)> {
         let of = |path: &Path| std::fs::metadata(path).ok().map(|found| (found.uid(), found.gid()));
         let [home, keys, data] = [of(&self.root), of(&self.keys()), of(&self.data())];
@@ -89,7 +89,7 @@ impl Home {
         let cause = error.chain().find_map(|cause| cause.downcast_ref::<std::io::Error>())?;
         match cause.kind() {
             ErrorKind::ReadOnlyFilesystem => {
-                Some(format!("remount it read-write: a node writes to keys and data in {home}"))
+                Some(format!("remount the file system read-write: a node writes to keys and data in {home}"))
             }
             ErrorKind::PermissionDenied => {
                 let user = rustix::process::geteuid().as_raw();
@@ -117,19 +117,19 @@ impl Home {
         self.root.join("keys")
     }
 
-    /// The file that identifies the last run of this node. It is never part of a backup: that is how a restored vote
-    /// store is recognised.
+    /// The file that identifies the last start of this node. It is never part of a backup, so a restored vote store
+    /// does not match it and can be detected.
     pub(crate) fn vote_generation_file(&self) -> PathBuf {
         self.keys().join("vote-generation")
     }
 
-    /// The file that records the newest epoch this node has entered, created at its first boundary. From then on, the
-    /// node's keys and peers need not be in the network file.
+    /// The file that records the newest epoch that this node has entered. It is created at the node's first boundary.
+    /// Once it exists, the node's keys and peers need not be in the network file.
     pub(crate) fn changed_committee_marker(&self) -> PathBuf {
         self.keys().join("committee-changed")
     }
 
-    /// The lock that a running node holds on its vote key.
+    /// The file that a running node locks to claim its vote key.
     pub(crate) fn vote_lock(&self) -> PathBuf {
         self.keys().join("vote.lock")
     }

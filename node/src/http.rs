@@ -16,7 +16,7 @@ static ROOTS: LazyLock<RootCerts> = LazyLock::new(|| {
     found.certs.iter().map(|der| Certificate::from_der(der).to_owned()).into()
 });
 
-/// The configuration for requests to `url`. A response with any status counts as success.
+/// The configuration for requests to `url`. HTTP error statuses are returned as responses, not as errors.
 pub(crate) fn config(url: &str) -> ConfigBuilder<AgentScope> {
     // Load the root certificates only for HTTPS, because loading them takes longer than a typical command.
     let is_https = url.parse::<Uri>().is_ok_and(|url| url.scheme_str() == Some("https"));
@@ -45,7 +45,8 @@ pub(crate) fn without_password(url: &str) -> String {
     }
 }
 
-/// Whether a URL refers to this machine. A proxy would resolve such a URL to its own machine.
+/// Whether a URL refers to this machine. Such a URL must bypass the proxy, which would connect to the proxy's own
+/// machine instead.
 pub(crate) fn is_own_machine(url: &str) -> bool {
     let url: Option<Uri> = url.parse().ok();
     let Some(host) = url.as_ref().and_then(Uri::host) else { return false };

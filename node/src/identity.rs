@@ -21,24 +21,23 @@ use crate::unused::{self, Stored};
 use crate::{clock, names};
 
 /// The suggested fix for an invalid network file.
-const OTHER_FILE: &str =
-    "get the file from a member with a running node, and check it with `dgt genesis show`";
+const OTHER_FILE: &str = "get the file from a member that runs a node, and check it with `dgt genesis show`";
 
 pub(crate) struct Identity {
     pub(crate) genesis: Genesis,
     /// `None` for a replica.
     pub(crate) seat: Option<Seat>,
-    /// The keys of the network of one that this start creates.
+    /// The node's keys, if this start creates a network of one.
     new_node: Option<NewNode>,
-    /// The network file that this start writes.
+    /// The network file to write, if this start needs to write one.
     new_file: Option<NetworkFile>,
-    /// Whether the folder holds an unused ledger of another network.
+    /// Whether the folder contains an unused ledger that belongs to another network.
     is_ledger_stale: bool,
 }
 
 /// The part of the identity that a replica lacks.
 pub(crate) struct Seat {
-    /// The node's place in the network file, unless the committee may have changed since.
+    /// The node's place according to the network file. `None` if the committee may have changed since genesis.
     pub(crate) own: Option<ValidatorId>,
     pub(crate) net_key: PrivateKey,
 }
@@ -114,18 +113,19 @@ impl Identity {
         Ok(Self { genesis, seat, new_node: None, new_file, is_ledger_stale })
     }
 
-    /// A network of one, unless something indicates that the folder belongs to another network.
+    /// The identity for a new network of one. Refuses if anything indicates that the folder belongs to another network.
     fn alone(home: &Home, settings: &Settings) -> Result<Self, Refusal> {
         let file = home.network_file();
         let file = file.display();
         if unused::has_ledger(&home.data()) {
             let what = format!("{file} is missing, but there is a ledger in {}", home.data().display());
-            let fix = "put it back; in a network of several members, run `dgt start --network FILE` with \
+            let fix = "restore the file; in a network of several members, run `dgt start --network FILE` with \
                         the file that all members share";
             return Err(Refusal::new(Subject::Network, what, fix));
         }
         if !settings.follow.is_empty() || !settings.join.is_empty() {
-            let what = format!("a replica verifies blocks with the network file, but {file} does not exist");
+            let what =
+                format!("a replica needs the network file to verify blocks, but {file} does not exist");
             let fix = "get the file from a member whom you trust, and pass it with --network FILE";
             return Err(Refusal::new(Subject::Network, what, fix));
         }
@@ -144,7 +144,7 @@ impl Identity {
             Refusal::new(
                 Subject::Keys,
                 error.to_string(),
-                "put this node's own keys there, each of them different",
+                "put this node's own keys into the keys folder; they must all be different",
             )
         })?;
         let own = ValidatorId { cluster: 0, node: 0 };
@@ -217,9 +217,9 @@ fn told(home: &Home, given: Option<&Path>) -> Result<Option<Told>, Refusal> {
             return Ok(Some(Told { file: stored, genesis: old, is_new: false, is_ledger_stale: false }));
         }
         Some((_, old)) if old.lineage.is_begin_of(&genesis.lineage) => {
-            // Without a ledger there is nothing to roll back: the newer file is enough.
+            // Without a ledger there is nothing to roll back, so it is enough to adopt the newer file.
             if unused::has_ledger(&home.data()) {
-                let what = "the given network file has a rollback that was not done on this node";
+                let what = "the given network file records a rollback that this node has not performed";
                 let fix = "run `dgt rollback` on this node too; `dgt genesis show` prints the height and \
                             the block";
                 return Err(Refusal::new(Subject::Network, what, fix));
@@ -231,7 +231,8 @@ fn told(home: &Home, given: Option<&Path>) -> Result<Option<Told>, Refusal> {
     Ok(Some(Told { file, genesis, is_new: true, is_ledger_stale }))
 }
 
-/// Whether the ledger belongs to another network and may be discarded. Refuses if it has blocks or votes.
+/// Whether the ledger belongs to another network and may be discarded. Refuses if the ledger belongs to another network
+/// but contains blocks or votes.
 fn is_stale(home: &Home, network: &Lineage) -> Result<bool, Refusal> {
     let data = home.data();
     let found = match unused::stored(&data) {
@@ -294,8 +295,8 @@ fn place(
         "the network file has the vote key in {keys} as the net_key of {name}: the two keys are swapped"
     );
     let fix = format!(
-        "if the file is wrong, correct vote_key and net_key of {name} there; this makes it another network, \
-         so all members must start with the new file. If {keys} is wrong, exchange vote.* and net.*"
+        "if the file is wrong, correct vote_key and net_key of {name} in it; this creates a new network, \
+         so all members must start with the new file. If {keys} is wrong, swap vote.* and net.*"
     );
     Err(Refusal::new(Subject::Network, what, fix))
 }

@@ -12,7 +12,7 @@ use zeroize::Zeroizing;
 
 use crate::text_file::read_text_file;
 
-/// The scheme of new admin keys: the one that Sawtooth's clients use.
+/// The signature scheme of new admin keys. Sawtooth's clients use the same one.
 pub(crate) const ADMIN: Curve = Curve::Secp256k1;
 
 /// Generates a key with the operating system's random number generator.
@@ -30,7 +30,7 @@ pub(crate) fn generate(curve: Curve) -> Result<PrivateKey> {
 
 /// The folder of client keys: `~/.dgt/keys`.
 pub(crate) fn client_folder() -> Result<PathBuf> {
-    let home = std::env::home_dir().context("this user has no home folder: name the key by its file")?;
+    let home = std::env::home_dir().context("this user has no home folder: give the path of the key file")?;
     Ok(home.join(".dgt").join("keys"))
 }
 
@@ -62,7 +62,7 @@ impl KeyFiles {
     /// Returns `None` if neither file exists.
     ///
     /// # Errors
-    /// If only the public key's file exists, or as [`read_private`].
+    /// If only the public key's file exists, or if [`read_private`] fails.
     pub(crate) fn read(&self, curve: Curve) -> Result<Option<PrivateKey>> {
         self.is_there()?.then(|| read_private(&self.private, curve)).transpose()
     }
@@ -85,7 +85,7 @@ impl KeyFiles {
         Ok(there)
     }
 
-    /// Reads the private key, or creates a new pair. The flag is true for a new one.
+    /// Reads the private key, or creates a new key pair. The flag is true if the pair was created.
     pub(crate) fn read_or_make(&self, curve: Curve) -> Result<(PrivateKey, bool)> {
         if let Some(key) = self.read(curve)? {
             return Ok((key, false));
@@ -105,16 +105,15 @@ fn is_there(path: &Path) -> Result<bool> {
     }
 }
 
-/// Reads a private key. The public key's file beside it determines the scheme. Without that file, `curve` is
-/// assumed and a warning goes to standard error, because the same secret is a different key in the other
-/// scheme.
+/// Reads a private key. The `.pub` file next to it determines the scheme. Without that file, `curve` is assumed and a
+/// warning is printed to standard error, because the same secret yields a different public key in the other scheme.
 ///
 /// # Errors
 /// If the file holds no private key, or one that does not match the public key beside it.
 pub(crate) fn read_private(path: &Path, curve: Curve) -> Result<PrivateKey> {
     let (key, is_assumed) = read_pair(path, curve)?;
     if is_assumed {
-        // If standard error is closed, nobody can read the warning.
+        // Ignore a write error: if standard error is closed, nobody can read the warning anyway.
         let _ = writeln!(std::io::stderr(), "{}", assumed(path, &key));
     }
     Ok(key)
@@ -180,7 +179,7 @@ fn assumed(path: &Path, key: &PrivateKey) -> String {
     text
 }
 
-/// Replaces a file atomically with one line.
+/// Atomically replaces a file's contents with a single line.
 pub(crate) fn write_line(path: &Path, line: &str, mode: u32) -> Result<()> {
     let write = || {
         let mut file = TempFile::create(path, mode)?;
@@ -206,12 +205,12 @@ mod tests {
             let files = KeyFiles::new(folder.path(), &curve.to_string());
             let key = generate(curve).unwrap();
             files.write(&key, false).unwrap();
-            // The scheme comes from the public key beside it, not from the argument.
+            // The scheme comes from the `.pub` file, not from the argument.
             let read = read_private(&files.private, Curve::Ed25519).unwrap();
             assert_eq!(read.public_key(), key.public_key());
             let mode = std::fs::metadata(&files.private).unwrap().permissions().mode();
             assert_eq!(mode & 0o777, 0o600);
-            assert!(files.write(&key, false).is_err(), "never overwritten");
+            assert!(files.write(&key, false).is_err(), "an existing key must not be overwritten");
         }
     }
 
@@ -264,7 +263,7 @@ mod tests {
         assert!(refusal.contains("two.priv is missing, but"), "{refusal}");
         std::fs::remove_file(&two.public).unwrap();
         std::os::unix::fs::symlink("/not/mounted", &two.private).unwrap();
-        assert!(two.read_or_make(Curve::Ed25519).is_err(), "the target may be mounted later");
+        assert!(two.read_or_make(Curve::Ed25519).is_err(), "a dangling link must not be replaced");
     }
 
     #[test]

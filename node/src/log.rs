@@ -36,11 +36,11 @@ static LINES: OnceLock<LogQueue> = OnceLock::new();
 /// The queue of the audit log, if it has its own files.
 static AUDIT_LINES: OnceLock<LogQueue> = OnceLock::new();
 
-/// Parses a level, or levels by target: `warn`, `info,consensus=debug`.
+/// Parses a log filter: a single level such as `warn`, or levels by target such as `info,consensus=debug`.
 pub(crate) fn parse_filter(text: &str) -> Result<EnvFilter, String> {
     let wrong =
         || "expected error, warn, info, debug, trace or off, or a list such as info,api=debug".to_owned();
-    // The filter's own parser would take a misspelt level for the name of a target.
+    // Check the levels here, because `EnvFilter` would treat a misspelt level as the name of a target.
     let is_level = |part: &str| part.contains('=') || part.parse::<LevelFilter>().is_ok();
     if text.len() > LEVEL_BYTES || !text.split(',').all(|part| !part.is_empty() && is_level(part)) {
         return Err(wrong());
@@ -59,7 +59,7 @@ impl LogLevel {
         self.handle.with_current(ToString::to_string).unwrap_or_default()
     }
 
-    /// On error, the old level stays.
+    /// Sets the level. On error, the old level stays in effect.
     pub(crate) fn set(&self, level: &str) -> Result<(), String> {
         let filter = parse_filter(level)?;
         self.handle.reload(filter).map_err(|error| error.to_string())?;
@@ -80,7 +80,7 @@ pub(crate) fn start(settings: &LogSettings) -> Result<LogLevel> {
         LogFormat::Json => layer.json().flatten_event(true).boxed(),
     };
     tracing_subscriber::registry().with(filter).with(layer).try_init().context("starting the log")?;
-    // The default hook would wait for the reader of standard error.
+    // Replace the default panic hook, which would block if the reader of standard error stalls.
     std::panic::set_hook(Box::new(log_panic));
     let _ = LINES.set(lines);
     Ok(LogLevel { handle })

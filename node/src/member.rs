@@ -1,4 +1,4 @@
-//! The file with a node's name and public keys, from which the network file is assembled.
+//! The file with a node's name and public keys. The network file is assembled from these files.
 
 use std::path::{Path, PathBuf};
 
@@ -44,7 +44,7 @@ impl Member {
             );
         }
         let member: Self = toml::from_str(&text)
-            .with_context(|| format!("{name} is not a file of public keys as `dgt init` writes it"))?;
+            .with_context(|| format!("{name} is not a public key file written by `dgt init`"))?;
         member.admin_key().with_context(|| name.to_string())?;
         Ok(member)
     }

@@ -9,7 +9,7 @@ pub(crate) fn find(topology: &Topology, name: &str) -> Option<ValidatorId> {
     at.or_else(|| topology.validators().find(|(_, validator)| validator.name == name)).map(|(id, _)| id)
 }
 
-/// Both names, `c1-2 (a2)`, or one if they are the same.
+/// Formats a validator's id and name, as in `c1-2 (a2)`, or only the id if the two are the same.
 pub(crate) fn both(topology: &Topology, id: ValidatorId) -> String {
     match topology.validator(id) {
         Some(validator) if validator.name != id.to_string() => format!("{id} ({})", validator.name),

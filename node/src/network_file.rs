@@ -18,8 +18,8 @@ pub(crate) fn read_network(path: &Path) -> Result<NetworkFile> {
     NetworkFile::parse(&text).with_context(|| format!("{}", path.display()))
 }
 
-/// Refuses a new network whose `time_ms` is in seconds by mistake. Running networks are exempt and keep their
-/// `time_ms`.
+/// Refuses a new network whose `time_ms` was mistakenly given in seconds. Networks that are already running are exempt
+/// and keep their `time_ms`.
 pub(crate) fn check_time(file: &NetworkFile) -> Result<()> {
     let time_ms = file.time_ms();
     if SECONDS.contains(&time_ms) {

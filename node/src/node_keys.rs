@@ -1,4 +1,4 @@
-//! Reads a node's keys, and creates those of a new node.
+//! Reads a node's keys, and creates the keys of a new node.
 
 use anyhow::Result;
 use ledger_types::signature::Curve;
@@ -12,9 +12,10 @@ use crate::reason::reason;
 use crate::refusal::{Refusal, Subject};
 use crate::unused;
 
-const PUT_BACK: &str = "put it back from your copy of the keys: with a new key this is another validator";
+const PUT_BACK: &str =
+    "put it back from your copy of the keys: a new key would make this node a different validator";
 
-/// All keys of a node that may not have run yet.
+/// All keys of a node. The node may be new, so some of them may not be on disk yet.
 pub(crate) struct NewNode {
     pub(crate) vote: PrivateKey,
     pub(crate) net: PrivateKey,
@@ -91,7 +92,7 @@ pub(crate) fn read_needed(home: &Home, name: &str) -> Result<PrivateKey, Refusal
     let fix = || {
         format!(
             "{PUT_BACK}. For a new node, create keys with `dgt init`, and a network file that names them. \
-             A replica needs no keys, but --follow SOURCE"
+             To run a replica, which needs no keys, pass --follow SOURCE"
         )
     };
     read(home, name)?.ok_or_else(|| lacking(home, name, fix()))
@@ -106,7 +107,7 @@ fn lacking(home: &Home, name: &str, fix: impl Into<String>) -> Refusal {
 pub(crate) fn unreadable(home: &Home, error: &anyhow::Error) -> Refusal {
     let fix = home.fix_for_access(error);
     let fix = fix.unwrap_or_else(|| {
-        "put it back from your copy of the keys, with the other file of the pair".to_owned()
+        "put it back from your copy of the keys, together with the other file of the key pair".to_owned()
     });
     Refusal::new(Subject::Keys, reason(error), fix)
 }
@@ -117,7 +118,7 @@ pub(crate) fn ed25519(key: &PrivateKey) -> Result<[u8; 32], Refusal> {
         other => {
             let what =
                 format!("{other} is a {} key, but the keys of a node must be ed25519 keys", other.curve());
-            Err(Refusal::new(Subject::Keys, what, "put this node's own vote and net keys there"))
+            Err(Refusal::new(Subject::Keys, what, "put this node's own vote and net keys in its keys folder"))
         }
     }
 }

@@ -31,7 +31,7 @@ pub(crate) fn listen_address(settings: &Settings, topology: &Topology) -> Result
     }
 }
 
-/// Whether the committee that this node belongs to may differ from the one in the network file.
+/// Whether this node's committee may differ from the one in the network file.
 pub(crate) fn may_have_later_committee(home: &Home, settings: &Settings) -> bool {
     !settings.join.is_empty() || home.changed_committee_marker().exists()
 }
@@ -39,7 +39,7 @@ pub(crate) fn may_have_later_committee(home: &Home, settings: &Settings) -> bool
 /// Checks that this node can link to all other validators in the network file.
 ///
 /// # Errors
-/// Names what is missing or wrong in the settings or keys.
+/// If something is missing or wrong in the settings or keys. The error says what.
 pub(crate) fn check_first_committee(
     settings: &Settings,
     topology: &Topology,
@@ -71,7 +71,7 @@ pub(crate) fn check_first_committee(
     Ok(())
 }
 
-/// The addresses in the settings by validator, and the names that the topology does not have.
+/// Maps each validator to its address in the settings. Also returns the configured names that are not in the topology.
 ///
 /// # Errors
 /// If two names belong to the same validator.
@@ -101,7 +101,8 @@ pub(crate) fn refuse_strangers(strangers: &[&str]) -> Result<()> {
     Ok(())
 }
 
-/// The address at which others reach this node: its network address, or its API address in a single-node network.
+/// The address at which others reach this node: its advertised address if one is set, otherwise its network address. A
+/// single-node network without either uses the API address.
 pub(crate) fn endpoint(settings: &Settings, api: SocketAddr) -> String {
     let own = settings.network.unwrap_or(api).to_string();
     settings.transport.endpoint(settings.advertise.as_ref().unwrap_or(&own))
@@ -135,7 +136,8 @@ mod tests {
 
     #[test]
     fn every_other_validator_needs_an_address() {
-        check(&settings(&[1, 2, 3, 4, 5]), 4, 101).expect("this node and a future one may be listed");
+        check(&settings(&[1, 2, 3, 4, 5]), 4, 101)
+            .expect("the settings may list this node and a future validator");
         assert_eq!(refusal(&settings(&[3]), 4), "network.peers has no address for c1-2, c1-4");
         let strange = refusal(&settings(&[2, 9]), 3);
         assert!(strange.ends_with("not in the network file: c1-9"), "{strange}");

@@ -9,9 +9,9 @@ const EVERY: Duration = Duration::from_secs(2);
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) struct CatchUpRate {
-    /// The average since the node began to catch up.
+    /// The average rate since the node began to catch up.
     pub(crate) blocks_per_s: f64,
-    /// The time left at this rate, if no blocks are added.
+    /// The time left at this rate, assuming that the chain does not grow.
     pub(crate) remaining_s: Option<f64>,
 }
 
@@ -68,7 +68,7 @@ mod tests {
         assert_eq!((first.blocks_per_s, first.remaining_s), (0.0, None));
         let next = watch.note(210, 1_010, after(2)).unwrap();
         assert_eq!(next, CatchUpRate { blocks_per_s: 100.0, remaining_s: Some(8.0) });
-        assert!(watch.note(1_009, 1_010, after(9)).is_some(), "reported until the node catches up");
+        assert!(watch.note(1_009, 1_010, after(9)).is_some(), "the rate is reported until the lag is zero");
         assert_eq!(watch.note(1_010, 1_010, after(10)), None);
         assert_eq!(watch.note(1_011, 1_012, after(11)), None, "a small lag is normal again");
     }

@@ -46,7 +46,8 @@ impl InboxQuota {
         Self { frames, bytes, most_bytes }
     }
 
-    /// Waits until there is room. Never `None` in practice, since the semaphores are not closed.
+    /// Waits until the quota has room for a frame. Never returns `None` in practice, since the semaphores are never
+    /// closed.
     pub(crate) async fn acquire(&self, bytes: usize) -> Option<Permit> {
         let bytes = u32::try_from(bytes.min(self.most_bytes)).ok()?;
         Some(Permit {

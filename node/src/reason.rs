@@ -1,7 +1,7 @@
 //! Formats errors for display.
 
-/// Joins an error and its causes in one line. Many errors already end with the text of their cause, which is
-/// then not repeated.
+/// Joins an error and its causes into one line. A cause is skipped if the line already ends with its text, because many
+/// errors include their cause in their own message.
 pub(crate) fn reason(error: &anyhow::Error) -> String {
     let mut text = String::new();
     for cause in error.chain().map(ToString::to_string) {

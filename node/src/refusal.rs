@@ -1,5 +1,5 @@
-//! Why a node refuses to start. `dgt start` reports the refusal, and `dgt doctor` finds it beforehand with
-//! the same code.
+//! The reasons for which a node refuses to start. `dgt start` reports them, and `dgt doctor` runs the same checks to
+//! find them in advance.
 
 use thiserror::Error;
 

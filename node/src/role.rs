@@ -1,5 +1,5 @@
-//! The part of a running node that adds blocks to its ledger. It differs between a validator and a replica;
-//! everything else is the same.
+//! The role: the part of a running node that adds blocks to its ledger. It is the only part that differs between a
+//! validator and a replica.
 
 use std::sync::Arc;
 
@@ -24,8 +24,8 @@ pub(crate) struct RoleContext {
 
 /// Dropping a role stops its threads, and syncs all committed blocks to disk.
 pub(crate) trait RunningRole {
-    /// The height that the ledger must reach before the node serves requests: the highest that was final before the
-    /// restart.
+    /// The height that the ledger must reach before the node serves requests: that of the last block that was final
+    /// before the restart.
     fn recovered_height(&self) -> u64 {
         0
     }

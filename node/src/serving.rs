@@ -19,8 +19,8 @@ const ACCEPT_QUEUE: i32 = 4_096;
 
 pub(crate) fn listen(address: SocketAddr) -> Result<std::net::TcpListener> {
     let listener = std::net::TcpListener::bind(address).with_context(|| format!("listening on {address}"))?;
-    // `bind` listens with a backlog of 128. Further clients would have to wait for TCP retransmissions, so a
-    // second call raises the backlog. The kernel caps it at net.core.somaxconn.
+    // `bind` sets a backlog of 128, and clients that overflow it must wait for a TCP retransmission. Call `listen`
+    // again to raise the backlog. The kernel caps it at net.core.somaxconn.
     rustix::net::listen(&listener, ACCEPT_QUEUE)?;
     listener.set_nonblocking(true)?;
     Ok(listener)
@@ -40,7 +40,7 @@ pub(crate) fn tls_of(settings: &Settings) -> Result<PortsTls> {
     })
 }
 
-/// `table` is the table of the settings file that names the two files.
+/// Loads a certificate chain and its key. `table` is the section of the settings file that names them.
 fn load_tls(table: &str, chain: Option<&Path>, key: Option<&Path>) -> Result<Option<Tls>> {
     let read = |path: &Path| std::fs::read(path).with_context(|| format!("reading {}", path.display()));
     match (chain, key) {
@@ -57,7 +57,7 @@ fn load_tls(table: &str, chain: Option<&Path>, key: Option<&Path>) -> Result<Opt
     }
 }
 
-/// The listeners and their servers.
+/// The listeners and routers of the REST interface and the admin port.
 pub(crate) struct Servers {
     pub(crate) api: (TcpListener, axum::Router),
     pub(crate) tls: PortsTls,

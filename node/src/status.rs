@@ -36,7 +36,7 @@ pub(crate) fn catching_up(progress: CatchUpRate) -> CatchingUp {
     }
 }
 
-/// Finalizations from the archive in the vote store.
+/// Reads finalizations from the archive in the vote store.
 pub(crate) struct Certificates(pub(crate) Arc<Ledger>);
 
 impl FinalitySource for Certificates {

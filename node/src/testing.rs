@@ -17,7 +17,7 @@ use txfamilies::bgt::{Payload, Verb};
 
 use crate::wiring::ledger_options;
 
-/// The largest size of each LMDB file.
+/// The maximum size of each LMDB file.
 const MAP_BYTES: usize = 1 << 28;
 
 /// Validator N has the vote key N and the net key 100 + N.
@@ -34,7 +34,7 @@ pub(crate) fn net_key(validator: u8) -> NetKey {
     NetKey(public(100 + validator))
 }
 
-/// A validator of the first cluster, counted from 1.
+/// The id of a validator in the first cluster. `number` starts at 1.
 pub(crate) fn validator(number: u16) -> ValidatorId {
     ValidatorId { cluster: 0, node: number - 1 }
 }
@@ -76,7 +76,7 @@ pub(crate) fn batch(number: u32) -> Verified<Batch> {
     of_payload(Verb::Set, number, String::new())
 }
 
-/// A batch of transactions of about 7 KB each, which repeat the address that they read.
+/// A batch of transactions of about 7 KB each. Each is padded by repeating its input address.
 pub(crate) fn large_batch(number: u32, transactions: u32) -> Verified<Batch> {
     let unsigned: Vec<_> = (0..transactions)
         .map(|index| {
@@ -89,7 +89,7 @@ pub(crate) fn large_batch(number: u32, transactions: u32) -> Verified<Batch> {
     Batch::from_proto(txfamilies::sign_batch(&key(210), &unsigned)).unwrap().verify().unwrap()
 }
 
-/// A batch that every block rejects, because its wallet does not exist.
+/// A batch that is always rejected, because its wallet does not exist.
 pub(crate) fn rejected_batch(number: u32) -> Verified<Batch> {
     of_payload(Verb::Dec, 1_000_000 + number, String::new())
 }
@@ -105,12 +105,12 @@ pub(crate) fn forged(batch: &Batch) -> Batch {
     Batch::from_proto(forged).unwrap()
 }
 
-/// Commits a block with this batch. Its view equals its height.
+/// Commits a block that contains this batch. The block's view equals its height.
 pub(crate) fn commit(ledger: &Ledger, network: &Genesis, batch: Verified<Batch>) -> Arc<Executed> {
     commit_at(ledger, network, batch, network.time_ms + ledger.head().height + 1)
 }
 
-/// Like [`commit`], with the block's time.
+/// Like [`commit`], but with an explicit block time.
 pub(crate) fn commit_at(
     ledger: &Ledger,
     network: &Genesis,
@@ -132,7 +132,7 @@ pub(crate) fn commit_at(
     executed
 }
 
-/// The finalization of a block by the only validator.
+/// A finalization of the block, signed by the network's only validator.
 fn finalization(committee: &Committee, header: &BlockHeader) -> Certificate {
     let candidate = Candidate { view: header.view, height: header.height, block: header.id() };
     let signer = Ed25519Signer::new(key(1)).unwrap();

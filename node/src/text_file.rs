@@ -1,5 +1,5 @@
-//! Reads user-supplied text files: settings, network files, keys and saved answers. Editors and shells save
-//! them in various encodings, and only this module deals with the differences.
+//! Reads user-supplied text files: settings, network files, keys and saved responses. Editors and shells save them in
+//! various encodings, and only this module deals with the differences.
 
 use std::io::{Error, ErrorKind, Read, Result};
 use std::path::Path;
@@ -16,10 +16,10 @@ pub(crate) fn read_text_file(path: &Path) -> anyhow::Result<String> {
     text.with_context(|| format!("reading {}", path.display()))
 }
 
-/// Reads text to its end: UTF-8, with or without a byte-order mark, or UTF-16 with one.
+/// Reads all text from `source`. Accepts UTF-8 with or without a byte-order mark, and UTF-16 with a byte-order mark.
 ///
 /// # Errors
-/// Names the line if the encoding is invalid.
+/// Fails if the input is too large or its encoding is invalid. For invalid UTF-8, the error gives the line number.
 pub(crate) fn read_text(source: impl Read, largest_bytes: u64) -> Result<String> {
     let mut bytes = Vec::new();
     source.take(largest_bytes + 1).read_to_end(&mut bytes)?;
@@ -43,7 +43,7 @@ fn decode(mut bytes: Vec<u8>) -> Result<String> {
             })?
         }
     };
-    // UTF-16 without a byte-order mark looks like UTF-8 with zeros.
+    // UTF-16 without a byte-order mark looks like UTF-8 with NUL bytes.
     match text.find('\0') {
         Some(at) => Err(wrong_encoding(&text.as_bytes()[..at])),
         None => Ok(text),
@@ -55,10 +55,10 @@ fn decode_utf16(bytes: Vec<u8>, unit: fn([u8; 2]) -> u16) -> Result<String> {
     let bytes = Zeroizing::new(bytes);
     let (pairs, rest) = bytes[2..].as_chunks();
     let text: std::result::Result<String, _> = char::decode_utf16(pairs.iter().copied().map(unit)).collect();
-    text.ok().filter(|_| rest.is_empty()).ok_or_else(|| invalid("it is truncated or damaged UTF-16"))
+    text.ok().filter(|_| rest.is_empty()).ok_or_else(|| invalid("the UTF-16 text is truncated or damaged"))
 }
 
-/// The error for invalid text that follows `before`.
+/// Builds the error for an invalid encoding. `before` is the text that precedes the first invalid byte.
 fn wrong_encoding(before: &[u8]) -> Error {
     let line = 1 + before.iter().filter(|byte| **byte == b'\n').count();
     invalid(&format!("line {line} is not UTF-8"))
@@ -97,7 +97,7 @@ mod tests {
         assert_eq!(refusal(unmarked), "line 1 is not UTF-8; save the file as UTF-8");
         let cut = &utf16("ab", u16::to_le_bytes)[..5];
         assert!(refusal(cut).contains("save the file as UTF-8"));
-        assert!(refusal(b"\xff\xfe\x00\xd8").contains("save the file as UTF-8"), "half of a surrogate pair");
+        assert!(refusal(b"\xff\xfe\x00\xd8").contains("save the file as UTF-8"), "unpaired UTF-16 surrogate");
     }
 
     #[test]

@@ -1,5 +1,5 @@
-//! Starts all threads and tasks of a node. Nothing takes over the work of a thread that panicked, so every
-//! panic is reported to whoever started the thread.
+//! Starts all threads and tasks of a node. A thread that panics is never replaced, so every panic is reported to the
+//! code that started the thread.
 #![allow(clippy::disallowed_methods, reason = "this is where threads are started")]
 
 use std::any::Any;
@@ -43,8 +43,8 @@ pub(crate) fn detach(name: &str, run: impl FnOnce() + Send + 'static) -> io::Res
     Builder::new().name(name.to_owned()).spawn(run).map(drop)
 }
 
-/// Runs `work` at a priority that gets about a tenth of a busy core, and waits for it. A panic becomes an error. The
-/// work runs on a new thread, because a thread that has lowered its priority cannot raise it again.
+/// Runs `work` at low priority (about a tenth of a busy core) and waits for it. A panic becomes an error. The work runs
+/// on a new thread, because a thread that has lowered its priority cannot raise it again.
 pub(crate) fn at_low_priority<T: Send>(name: &str, work: impl FnOnce() -> T + Send) -> anyhow::Result<T> {
     std::thread::scope(|scope| {
         let thread = Builder::new().name(name.to_owned()).spawn_scoped(scope, || {

@@ -1,4 +1,4 @@
-//! Finds and discards an unused ledger, as left behind by starting with a wrong or missing network file.
+//! Finds and discards an unused ledger. A node leaves one behind if it is started with a wrong or missing network file.
 
 use std::path::Path;
 
@@ -8,11 +8,11 @@ use consensus::record::ARCHIVE_TAG;
 use ledger::store::{ConsensusFile, File, FileKind, FileLock, FileName, FileOptions, StoreError, pages};
 use ledger_types::NetworkId;
 
-/// What a data folder holds.
+/// The contents of a data folder.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Stored {
     Nothing,
-    /// A ledger in which this node has signed nothing and knows only block 0.
+    /// A ledger that has only block 0 and nothing signed by this node.
     Unused(NetworkId),
     /// A ledger with blocks or votes.
     Used(NetworkId),
@@ -26,7 +26,7 @@ pub(crate) fn has_ledger(data: &Path) -> bool {
 /// Examines the ledger in a data folder.
 ///
 /// # Errors
-/// If a process uses the ledger, or if the vote store is missing or damaged.
+/// Fails if another process is using the ledger, or if the vote store is missing or damaged.
 pub(crate) fn stored(data: &Path) -> Result<Stored> {
     if !has_ledger(data) {
         return Ok(Stored::Nothing);

@@ -1,5 +1,6 @@
-//! A node's vote keys: `vote`, during a rotation `vote.next`, and `vote-EPOCH` for each key that was retired after
-//! that epoch. The node signs with whichever of them the committee lists, so no step of a rotation can lock it out.
+//! A node's vote keys. `vote` is the current key, `vote.next` is the new key during a rotation, and `vote-EPOCH` is a
+//! key that was retired after that epoch. The node signs with whichever key the committee lists, so no step of a
+//! rotation can lock it out.
 
 use std::path::PathBuf;
 
@@ -22,7 +23,7 @@ pub(crate) struct VoteKeys {
 }
 
 pub(crate) struct StoredVoteKey {
-    /// The name of its files, without the extension.
+    /// The name of the key's files, without the extension.
     pub(crate) name: String,
     pub(crate) private: PrivateKey,
     pub(crate) public: VoteKey,
@@ -55,7 +56,7 @@ impl VoteKeys {
         Ok(Self { folder, keys })
     }
 
-    /// This node's place in a committee, and the key that is listed there.
+    /// This node's place in a committee, and the vote key that the committee lists for that place.
     pub(crate) fn seat_in(&self, topology: &Topology) -> Option<(ValidatorId, &StoredVoteKey)> {
         let seats = self.keys.iter().filter_map(|key| Some((topology.find(&key.public)?, key)));
         seats.min_by_key(|(_, key)| &key.name)
@@ -99,8 +100,8 @@ impl VoteKeys {
         self.files(NEXT).private.exists()
     }
 
-    /// The key of an unfinished rotation, or a new one, which is durable on return. An existing one is never replaced:
-    /// a declaration that names it may still be committed.
+    /// Returns the key of an unfinished rotation, or creates a new key and stores it durably. An existing key is never
+    /// replaced, because a declaration that names it may still be committed.
     pub(crate) fn read_or_make_next(&self) -> Result<StoredVoteKey> {
         let private = match self.next() {
             Some(next) => next.private.clone(),

@@ -48,14 +48,14 @@ fn decode(stored: Records) -> LoadedRecords {
     for (key, value) in stored.sound {
         match Record::decode(&key, value) {
             Ok(record) => loaded.records.push(record),
-            // The checksum is right, but this program never writes such a record.
+            // The checksum is valid, but this program never writes a record that it cannot decode.
             Err(_) => loaded.damaged.push(key),
         }
     }
     loaded
 }
 
-/// The finalization of the block at a height, or of its nearest descendant that has one here.
+/// The stored finalization of the block at `height`, or else of its nearest descendant that has one.
 pub(crate) fn finalization(file: &ConsensusFile, height: u64) -> Result<Option<Certificate>, StoreError> {
     let key = RecordKey::FinalizedAt { height }.encode();
     let Some(value) = file.get(&key)? else { return Ok(None) };
@@ -64,6 +64,6 @@ pub(crate) fn finalization(file: &ConsensusFile, height: u64) -> Result<Option<C
     };
     match Record::decode(&key, value).map_err(|error| damaged(&error))? {
         Record::FinalizedAt { certificate, .. } => Ok(Some(certificate)),
-        _ => Err(damaged(&"it is a record of another kind")),
+        _ => Err(damaged(&"the record has the wrong type")),
     }
 }

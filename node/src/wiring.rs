@@ -46,7 +46,7 @@ const STOPPING: Duration = Duration::from_secs(20);
 #[derive(Clone, Debug)]
 pub(crate) struct NodeSettings {
     pub(crate) home: PathBuf,
-    /// The network file for a first start. Without it, a first start creates a network of one.
+    /// The network file to use on the first start. If it is `None`, the first start creates a single-node network.
     pub(crate) network: Option<PathBuf>,
     /// Recompute state and receipts from the blocks.
     pub(crate) rebuild: bool,
@@ -69,11 +69,11 @@ pub(crate) struct Node {
     admin: std::net::TcpListener,
     beginning: Beginning,
     operator: Operator,
-    // Held while the node runs, so that only one process uses the vote key, wherever its data folder is.
+    // Held while the node runs, so that only one process can use the vote key, even with a different data folder.
     key_lock: FileLock,
 }
 
-/// What is reported once the node is up.
+/// The information that is reported once the node is up.
 pub(crate) struct Started<'a> {
     pub(crate) home: &'a Home,
     pub(crate) genesis: &'a Genesis,
@@ -94,11 +94,11 @@ pub(crate) struct Started<'a> {
 }
 
 impl Node {
-    /// Opens a node's folder. A first start without a network file creates keys and a network of one.
+    /// Opens a node's folder. A first start without a network file creates keys and a single-node network.
     pub(crate) fn open(settings: &NodeSettings) -> Result<Self> {
         let home = Home::new(&settings.home)?;
         home.check_access()?;
-        // Changes nothing, so a refused start leaves no new files behind.
+        // `Identity::read` writes nothing, so a refused start leaves no new files behind.
         let identity = Identity::read(&home, &settings.own, settings.network.as_deref(), settings.operator)?;
         home.create()?;
         let key_lock = FileLock::take(&home.vote_lock())?;
@@ -232,7 +232,7 @@ fn boxed(
     (Box::new(role), services)
 }
 
-/// What a running node serves.
+/// Everything that a running node needs to serve its ports.
 struct Service {
     home: Home,
     genesis: Genesis,
@@ -262,12 +262,13 @@ impl RunningNode {
         log_level: LogLevel,
         started: impl FnOnce(&Started<'_>),
     ) -> Result<()> {
-        // The links are already up, because a block whose stored record is damaged has to come from a peer.
+        // Recovery runs with the links already up, because a block whose stored record is damaged must be fetched from
+        // a peer.
         self.runtime.block_on(self.recovered(service.state.head.clone()))?;
         let check_bytes = service.settings.check_bytes();
         self.check = Some(FileCheck::start(self.ledger.clone(), check_bytes, self.fault.clone())?);
         let _sweeper = service.settings.sweep.then(|| self.start_sweeper(&service)).transpose()?;
-        // Installed before the node is reported as up: from then on, a signal must lead to a clean stop.
+        // Install the handlers before reporting the node as up: after that report, a signal must cause a clean stop.
         let signals = {
             let _runtime = self.runtime.enter();
             StopSignals::install()?
@@ -311,7 +312,7 @@ impl RunningNode {
         Sweeper::start(&service.home, service.state.clone(), runtime, move |reason| fault.set_fatal(reason))
     }
 
-    /// Waits until everything that was final before the restart is committed, or for a fault.
+    /// Waits until every block that was final before the restart is committed, or until a fault occurs.
     async fn recovered(&self, mut head: watch::Receiver<u64>) -> Result<()> {
         tokio::select! {
             _ = head.wait_for(|height| *height >= self.role.recovered_height()) => Ok(()),
@@ -319,10 +320,10 @@ impl RunningNode {
         }
     }
 
-    /// Ends the links and all requests, stops voting, syncs and closes the files, and removes the lock files.
+    /// Closes the links, ends all requests, stops voting, syncs and closes the files, and removes the lock files.
     ///
     /// # Errors
-    /// The fault that stopped the node, if any.
+    /// Returns the fault that stopped the node, if any.
     fn stop(self) -> Result<()> {
         let Self { runtime, check, role, fault, ledger, key_lock } = self;
         if fault.get().is_some() {
@@ -337,7 +338,7 @@ impl RunningNode {
         let fault = fault.get();
         drop(role);
         drop(ledger);
-        // Released last, because another process may then vote with this key.
+        // Release the lock last, because another process can vote with this key as soon as it is free.
         drop(key_lock);
         fault.map_or(Ok(()), |fault| Err(anyhow::anyhow!(fault)))
     }
@@ -347,17 +348,17 @@ impl RunningNode {
 fn end_soon() {
     let end = || {
         std::thread::sleep(STOPPING);
-        tracing::error!("stopping took more than {} s: ending the process now", STOPPING.as_secs());
+        tracing::error!("shutdown took more than {} s: exiting now", STOPPING.as_secs());
         log::flush();
         std::process::exit(1);
     };
     if let Err(error) = thread::detach("deadline", end) {
-        tracing::error!(%error, "cannot enforce the time limit on stopping");
+        tracing::error!(%error, "cannot enforce the shutdown timeout");
     }
 }
 
-/// Raises the soft limit on file descriptors to the hard limit. The node keeps every pair open, including those that
-/// are no longer written, so the usual limit of 1,024 may not suffice.
+/// Raises the soft limit on file descriptors to the hard limit. The node keeps every pair of block and receipts files
+/// open, even those that are no longer written, so the usual limit of 1,024 may not suffice.
 fn raise_limit_of_open_files() {
     use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
     let maximum = getrlimit(Resource::Nofile).maximum;

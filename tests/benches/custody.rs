@@ -1,9 +1,11 @@
 //! Compares `dgt dump` and `dgt load` with the LMDB tools: `cargo bench -p tests --bench custody [-- RECORDS]`.
 //!
-//! A file with a million records (or RECORDS; keys of 35 bytes, values of 100) is dumped and loaded by the LMDB tools
-//! and by the release binary in turn, three times each. The shell times each run, and the fastest is reported. The
-//! machine may be busy, so compare the ratios. The goals: a dump takes at most 0.5 of the tool's CPU time; a load
-//! takes at most 0.5 of its wall time and 0.8 of its CPU time.
+//! The LMDB tools and the release binary alternately dump and load the same file, three times each. The file has
+//! RECORDS records (a million by default), with 35-byte keys and 100-byte values. The shell times each run, and the
+//! fastest is reported. The machine may be busy, so compare ratios, not absolute times.
+//!
+//! The goals, relative to the LMDB tools: a dump takes at most 50% of the CPU time, and a load takes at most 50% of the
+//! wall time and 80% of the CPU time.
 #![allow(
     clippy::print_stdout,
     clippy::unwrap_used,
@@ -67,7 +69,8 @@ fn fill(path: &Path, records: u32) {
     file.sync().unwrap();
 }
 
-/// Runs the LMDB tool's command and ours in turn and prints the times. The files in `made` are removed before each run.
+/// Runs the LMDB tool's command and dgt's alternately, and prints the times. The files in `made` are removed before
+/// each round.
 fn compare(what: &str, commands: &[String; 2], made: &[&str]) {
     let mut best = [[f64::INFINITY; 2]; 2];
     for _ in 0..ROUNDS {

@@ -1,8 +1,9 @@
 //! The cost of a block in the ledger: `cargo bench -p tests --bench execution [-- KEYS]`.
 //!
-//! A single ledger with 200,000 intkey accounts (or KEYS), without a network, builds blocks as a leader, checks them
-//! as a voter, and commits them. Each block has 2,000 changes of random accounts in batches of 100. Signatures are
-//! created, but not verified. CPU time covers all threads of the process. Wall time is the latency added to a view.
+//! A single ledger without a network builds blocks as a leader would, checks them as a voter would, and commits them.
+//! It has KEYS intkey accounts (200,000 by default). Each block has 2,000 updates of random accounts, in batches of
+//! 100. Signatures are created, but not verified. CPU time covers all threads of the process. Wall time is the latency
+//! added to a view.
 #![allow(clippy::print_stdout, clippy::unwrap_used, reason = "a benchmark prints and fails by panicking")]
 
 use std::sync::Arc;
@@ -28,7 +29,7 @@ fn main() {
     let keys: usize = std::env::args().skip(1).find_map(|word| word.parse().ok()).unwrap_or(200_000);
     println!("calibration, this run");
     calibrate();
-    println!("blocks of {BLOCK} changes of {keys} accounts, batches of {BATCH}, microseconds a transaction");
+    println!("{keys} accounts, {BLOCK} updates per block, batches of {BATCH}, microseconds per transaction");
     let mut bench = Bench::new();
     let signer = key(Curve::Ed25519, "bench");
     for first in (0..keys).step_by(BLOCK) {

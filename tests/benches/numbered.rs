@@ -1,5 +1,5 @@
-//! Long chains in numbered files: `cargo bench -p tests --bench numbered -- FOLDER CHAIN..`. `docs/benchmark.md`
-//! explains the method and the figures.
+//! Benchmarks long chains stored in numbered files: `cargo bench -p tests --bench numbered -- FOLDER CHAIN..`.
+//! `docs/benchmark.md` explains the method and the figures.
 #![allow(clippy::print_stdout, reason = "a benchmark prints")]
 
 use std::path::{Path, PathBuf};
@@ -31,9 +31,9 @@ const STARTS: usize = 5;
 #[derive(Debug, Parser)]
 #[command(name = "numbered")]
 struct Arguments {
-    /// Where the chains are kept; those that are not there yet are generated
+    /// Folder in which the chains are kept; missing chains are generated
     folder: PathBuf,
-    /// TRANSACTIONSxPAIRS, such as 5000000x21; all are compared with the first
+    /// Chains as TRANSACTIONSxPAIRS, such as 5000000x21; each is compared with the first
     #[arg(required = true)]
     chains: Vec<Chain>,
     /// Generate the chains without measuring
@@ -42,7 +42,7 @@ struct Arguments {
     /// A folder on another file system for closed receipts files, if the disk is too small
     #[arg(long, value_name = "FOLDER")]
     spill: Option<PathBuf>,
-    /// The longest wait for a node to finish checking its files, in seconds
+    /// Maximum time to wait for a node to finish checking its files, in seconds
     #[arg(long, default_value_t = 600)]
     settle: u64,
     /// Append every set of figures to this file, as a line of JSON
@@ -61,7 +61,7 @@ impl FromStr for Chain {
     type Err = anyhow::Error;
 
     fn from_str(text: &str) -> Result<Self> {
-        let (transactions, pairs) = text.split_once('x').context("a chain is TRANSACTIONSxPAIRS")?;
+        let (transactions, pairs) = text.split_once('x').context("expected TRANSACTIONSxPAIRS")?;
         Ok(Self { name: text.to_owned(), transactions: transactions.parse()?, pairs: pairs.parse()? })
     }
 }
@@ -81,7 +81,8 @@ fn main() -> Result<()> {
     }
     let nodes: Vec<_> =
         homes.iter().map(|home| settled(home, Duration::from_secs(arguments.settle))).collect();
-    // All reads come first, because one node's commits keep the disk busy during the next node's turn.
+    // Measure all reads before any commits, because one node's commits would keep the disk busy during the next node's
+    // turn.
     for measure in [measure_reads, |_: &Home, client: &Client| measure_commits(client)] {
         for _ in 0..number_from_env("DGT_BENCH_RUNS", 3) {
             for ((runs, home), node) in runs.iter_mut().zip(&homes).zip(&nodes) {
@@ -166,7 +167,7 @@ fn seconds() -> u64 {
     number_from_env("DGT_BENCH_SECONDS", 10)
 }
 
-/// Reads the receipts of random transactions: one lookup by id, and one by height.
+/// Reads the receipts of random transactions. For each read, the node does one lookup by id and one by height.
 fn measure_reads(home: &Home, client: &Client) -> Result<Figures> {
     let sample = std::fs::read_to_string(home.path().join(SAMPLE))?;
     let ids: Vec<_> = sample.lines().collect();

@@ -1,7 +1,7 @@
 //! Compares dec payments with bgt transfers: `cargo bench -p tests --bench payments`.
 //!
-//! Four nodes commit both loads in turn, between the same random pairs of accounts. Each payer signs with its own
-//! ed25519 key, before the clock starts. A round ends when all nodes have committed it.
+//! A network of four nodes commits the two loads alternately. Both use the same random pairs of accounts. Each payer
+//! signs with its own ed25519 key, before the clock starts. A round ends when all nodes have committed it.
 #![allow(clippy::print_stdout, clippy::unwrap_used, reason = "a benchmark prints and fails by panicking")]
 
 use std::time::Instant;

@@ -23,7 +23,7 @@ const ANSWER_BYTES: usize = 16 * 1_024;
 #[derive(Debug, Parser)]
 #[command(name = "reads")]
 struct Arguments {
-    /// Number of concurrent connections; several numbers are measured one after the other
+    /// Number of concurrent connections; if several numbers are given, each is measured separately
     #[arg(default_values_t = [64, 1])]
     connections: Vec<usize>,
     /// Append every set of figures to this file, as a line of JSON
@@ -79,7 +79,7 @@ impl Target {
         }
     }
 
-    /// Reads random values one after the other on one connection until `stop` is set. Returns the time of each read.
+    /// Reads random values sequentially on one connection until `stop` is set. Returns the latency of each read.
     async fn read(&self, seed: u64, stop: &AtomicBool) -> Vec<Duration> {
         let mut random = Random::new(seed);
         let mut stream = TcpStream::connect(&self.host).await.expect("a connection");
@@ -120,7 +120,7 @@ fn length(received: &[u8]) -> Option<usize> {
         std::str::from_utf8(&received[..head]).expect("the response headers are ASCII").to_ascii_lowercase();
     let body =
         text.lines().find_map(|line| line.strip_prefix("content-length:")?.trim().parse::<usize>().ok());
-    Some(head + body.unwrap_or_else(|| panic!("no length in {text}")))
+    Some(head + body.unwrap_or_else(|| panic!("no Content-Length in {text}")))
 }
 
 fn measure(pid: i32, target: &Arc<Target>, connections: usize, seconds: Duration) -> Figures {

@@ -50,15 +50,17 @@ fn main() {
         alone();
     }
     if wanted("state") {
-        println!("state puts with root, LMDB included, blocks of 1,000 updates of random keys; reads; pages");
+        println!(
+            "state puts (1,000 random keys per block, including Merkle root and LMDB), reads, page check"
+        );
         state(&[100_000, 1_000_000]);
     }
     if only.iter().any(|word| word == "large") {
-        println!("the same with ten million keys");
+        println!("state puts, reads and page check with ten million keys");
         state(&[10_000_000]);
     }
     if wanted("pruned") {
-        println!("state puts, versions above the newest 100 pruned");
+        println!("state puts, with all but the newest 100 versions pruned");
         pruned();
     }
 }
@@ -87,7 +89,7 @@ fn load(curve: Curve, batch_size: usize) {
     let cpu = CpuTimes::of(node.pid()).since(&before);
     node.stop();
     let (blocks, committed) = count(&home.file("block-01.lmdb"));
-    assert_eq!(committed as usize, transactions, "counted from the chain");
+    assert_eq!(committed as usize, transactions, "the number of transactions on the chain");
     let per = |value: f64| value / transactions as f64;
     println!(
         "  {curve:<9} batches of {batch_size:<3} {:>7.0} tx/s  {:>5.0} us CPU/tx  {:>5.0} blocks/s  {:>6.0} B on disk/tx",
@@ -110,7 +112,8 @@ fn post_until_taken(client: &tests::client::Client, batch: &proto::Batch) {
     loop {
         match client.try_submit(std::slice::from_ref(batch)).unwrap().status {
             202 => return,
-            // The pool is full. This request returns when the node has decided some batches, or after a second.
+            // The pool is full, so back off. This status request returns once the node has decided some batches, or
+            // after a second.
             429 => _ = client.try_outcomes(&["0".repeat(128)], 1),
             status => panic!("status {status}"),
         }
@@ -137,7 +140,7 @@ fn alone() {
     node.stop();
 }
 
-/// Counts the blocks and transactions on the chain of a stopped node, without block 0.
+/// Counts the blocks and transactions on the chain of a stopped node, excluding block 0.
 fn count(block_file: &Path) -> (u64, u64) {
     let file = open(block_file, Durability::EveryCommit);
     let (mut blocks, mut transactions) = (0, 0);
@@ -176,10 +179,10 @@ fn check(path: &Path) {
 
 const BLOCK: usize = 1_000;
 const MEASURED_BLOCKS: usize = 100;
-/// The number of measurements. The median is reported, because the speed of a virtual machine varies.
+/// The number of measurements per state size. The median is reported, because the speed of a virtual machine varies.
 const SPANS: usize = 7;
 
-/// A state store, written the same way as by the ledger.
+/// A state store that is written the same way the ledger writes it.
 struct StateFile {
     file: File,
     top: Top,
@@ -230,7 +233,7 @@ impl StateFile {
         let start = Instant::now();
         let first = self.version as usize;
         for block in first..first + blocks {
-            // The stride is coprime to the number of keys, so the keys come in no particular order.
+            // The stride is coprime to the number of keys, so it visits every key, in scattered order.
             self.put((0..BLOCK).map(|index| (block * BLOCK + index) * 7_919 % keys), &[2; 100]);
         }
         let puts = (blocks * BLOCK) as f64;
@@ -251,7 +254,7 @@ impl StateFile {
     }
 }
 
-/// Fills a state file and measures it at each of these numbers of keys.
+/// Fills a state file, and measures it whenever the number of keys reaches one of `sizes`.
 fn state(sizes: &[usize]) {
     let folder = tempfile::tempdir().unwrap();
     let mut state = StateFile::new(folder.path(), None);

@@ -45,8 +45,8 @@ fn build() -> PathBuf {
 /// A cargo command with the environment it would have if run from a shell.
 pub(crate) fn cargo() -> Command {
     let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-    // Cargo describes the package under test in these variables. Some build scripts depend on them (ring's), so
-    // inheriting them would redo half of the build, both now and at the next `cargo test`.
+    // Cargo sets these variables to describe the package under test. Some build scripts, such as ring's, depend on
+    // them. Inheriting them would trigger a rebuild of half the crates, both now and at the next `cargo test`.
     for (name, _) in std::env::vars_os() {
         if ["CARGO_PKG_", "CARGO_MANIFEST_"]
             .iter()

@@ -6,9 +6,9 @@ use ledger_types::proto::client as proto;
 use prost::Message as _;
 use serde_json::Value;
 
-/// How long a test waits for the decision on a batch.
+/// How long a test waits for a batch to be committed or rejected.
 const DECISION_SECONDS: u64 = 60;
-/// The maximum number of ids in a request for statuses.
+/// The maximum number of batch ids in one status request.
 const IDS_PER_REQUEST: usize = 1_000;
 
 #[derive(Clone, Debug)]
@@ -17,7 +17,7 @@ pub struct Client {
     agent: ureq::Agent,
 }
 
-/// A response with any status.
+/// An HTTP response, successful or not.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Answer {
     pub status: u16,
@@ -53,7 +53,7 @@ pub struct HeadBlock {
 }
 
 impl Client {
-    /// Creates a client for a node's URL without a path.
+    /// Creates a client. `url` is the node's base URL, without a path.
     pub fn new(url: &str) -> Self {
         Self::patient(url, Duration::from_secs(2 * DECISION_SECONDS))
     }
@@ -90,7 +90,8 @@ impl Client {
         read(request.header("Content-Type", "application/octet-stream").send(&list.encode_to_vec()[..])?)
     }
 
-    /// Requests the status of batches, in order. With `wait_seconds`, the node delays its answer while any is pending.
+    /// Requests the statuses of batches and returns them in order. The node delays its response for up to
+    /// `wait_seconds` while any of the batches is pending.
     ///
     /// # Errors
     /// If there is no response.
@@ -109,7 +110,7 @@ impl Client {
         Ok(outcomes)
     }
 
-    /// Gets a path and asserts success.
+    /// Sends a GET request, asserts status 200 and returns the JSON body.
     pub fn get(&self, path: &str) -> Value {
         let answer = self.try_get(path).unwrap_or_else(|error| panic!("{path}: {error}"));
         assert_eq!(answer.status, 200, "{path}: {answer:?}");
@@ -122,13 +123,13 @@ impl Client {
         assert_eq!(answer.status, 202, "{answer:?}");
     }
 
-    /// Waits for the decision on a batch.
+    /// Waits until a batch is committed or rejected.
     pub fn outcome(&self, id: &str) -> Outcome {
         let outcomes = self.try_outcomes(&[id.to_owned()], DECISION_SECONDS);
         outcomes.unwrap_or_else(|error| panic!("/batch_statuses: {error}")).remove(0)
     }
 
-    /// Posts a batch and waits for its decision.
+    /// Posts a batch and waits until it is committed or rejected.
     pub fn decide(&self, batch: &proto::Batch) -> Outcome {
         self.submit(std::slice::from_ref(batch));
         self.outcome(&batch.header_signature)

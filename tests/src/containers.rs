@@ -1,5 +1,5 @@
-//! A network in containers, created with `dgt testnet create --compose`. Everything is removed after the test. If a
-//! test process was killed, the next one cleans up after it.
+//! A network in Docker containers, created with `dgt testnet create --compose`. Everything is removed after the test.
+//! If a test process was killed, the next one cleans up after it.
 
 mod docker;
 mod image;
@@ -25,9 +25,9 @@ use crate::workspace;
 pub use docker::{docker, try_docker};
 pub use image::{Release, image};
 
-/// The prefix of all project names. The process id of the test follows.
+/// The prefix of all Compose project names. It is followed by the test's process id.
 const PREFIX: &str = "dgt-test-";
-/// The request timeout of the clients in a crowd.
+/// The request timeout of the clients in a [`Crowd`].
 const CROWD_PATIENCE: Duration = Duration::from_secs(10);
 /// The node's folder in the image.
 pub const HOME: &str = "/dgt";
@@ -54,13 +54,13 @@ pub struct Project {
     /// The Compose files. Later ones override earlier ones.
     files: Vec<PathBuf>,
     release: Release,
-    /// The local address on which its nodes publish their REST ports.
+    /// The local address on which the project's nodes publish their REST ports.
     address: &'static str,
     _folder: Arc<TempDir>,
 }
 
 impl Project {
-    /// Uses a Compose file in `folder`.
+    /// Creates a project from the Compose file `file` in `folder`.
     pub fn new(folder: &Arc<TempDir>, file: &str) -> Self {
         static COUNT: AtomicU32 = AtomicU32::new(0);
         let name = format!("{PREFIX}{}-{}", std::process::id(), COUNT.fetch_add(1, Ordering::Relaxed));
@@ -87,7 +87,7 @@ impl Project {
         ran.stdout
     }
 
-    /// Creates all further containers from this image.
+    /// Selects the image for all containers that are created from now on.
     pub fn use_release(&mut self, release: Release) {
         self.release = release;
     }
@@ -151,8 +151,8 @@ impl Containers {
         Self::of(Project::new(&folder, &format!("{FOLDER}/docker-compose.yml")), turn)
     }
 
-    /// Creates another network from the same Compose file, with its own keys and at another local address, without
-    /// starting it.
+    /// Creates a second network from the same Compose file, without starting it. It has its own keys and a different
+    /// local address.
     pub fn another(&self) -> Self {
         let folder = node::folder();
         let mut project = Project::new(&folder, "docker-compose.yml");
@@ -186,7 +186,7 @@ impl Containers {
         0..self.nodes.len()
     }
 
-    /// The name of a node and its service, such as `c1-2`.
+    /// A node's name, such as `c1-2`. It is also the name of its Compose service.
     pub fn name(&self, index: usize) -> &str {
         &self.nodes[index].0
     }
@@ -195,8 +195,8 @@ impl Containers {
         &self.nodes[index].1
     }
 
-    /// Clients of all nodes. Their timeout is short, because Docker's proxy keeps connections to a disconnected node
-    /// open.
+    /// A [`Crowd`] of clients for all nodes. Their timeout is short, because Docker's proxy keeps a connection open
+    /// even when the node behind it is disconnected.
     pub fn crowd(&self) -> Crowd {
         let impatient = |(name, client): &(String, Client)| (name.clone(), client.within(CROWD_PATIENCE));
         Crowd::at(self.nodes.iter().map(impatient).collect())
@@ -257,7 +257,8 @@ impl Containers {
         })
     }
 
-    /// Stops all nodes cleanly and copies their folders out of the volumes, to inspect them as a stopped network.
+    /// Stops all nodes cleanly and copies their folders out of the volumes, so that they can be inspected as a stopped
+    /// [`Testnet`].
     pub fn bring_out(self) -> Testnet {
         self.project.compose(&["stop"]);
         for index in self.all() {

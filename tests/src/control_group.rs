@@ -1,26 +1,26 @@
-//! Runs a node in a control group with the resource limits of a container.
+//! Runs a node in a control group (cgroup), with resource limits like those of a Docker container.
 
 use std::ffi::OsString;
 use std::path::PathBuf;
 
 #[derive(Clone, Copy, Debug)]
 pub struct Limits {
-    /// Includes the cached pages of the node's files.
+    /// The memory limit. The page cache of the node's files counts towards it.
     pub memory_bytes: u64,
-    /// The CPU time of this many processors. `None` for no limit.
+    /// The CPU quota, as a number of processors. `None` for no limit.
     pub processors: Option<u32>,
 }
 
 /// A new control group, removed on drop. Its processes must have ended by then.
 #[derive(Debug)]
 pub struct ControlGroup {
-    /// One folder per hierarchy.
+    /// The group's folder in each cgroup hierarchy.
     folders: Vec<PathBuf>,
 }
 
 impl ControlGroup {
     /// Returns `None` and prints a notice if the system does not allow control groups.
-    #[allow(clippy::print_stderr, reason = "a test that could not run must be seen")]
+    #[allow(clippy::print_stderr, reason = "a skipped test must be visible")]
     pub fn new(limits: Limits) -> Option<Self> {
         const PERIOD_US: u32 = 100_000;
         let memory = limits.memory_bytes.to_string();

@@ -1,5 +1,5 @@
-//! Clients that keep a network under load during fault injection. They submit batches continuously, retry each list at
-//! any reachable node until it is decided, and record the outcomes.
+//! Clients that keep a network under load during fault injection. They submit batch lists continuously and record the
+//! outcomes. Each list is retried on random reachable nodes until all its batches are committed or rejected.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -18,11 +18,11 @@ use crate::testnet::{PATIENCE, Testnet};
 const CLIENTS: usize = 4;
 /// The number of batches that one client has in flight.
 const BATCHES_PER_LIST: usize = 3;
-/// How long a node may take to decide before the client tries another one.
+/// How long a client waits for a node to commit or reject its batches before it tries another node.
 const DECISION_SECONDS: u64 = 2;
-/// The pause after a refusal.
+/// How long a client pauses after a node refuses its batches.
 const AFTER_REFUSAL: Duration = Duration::from_millis(50);
-/// The number of ids in one request for statuses.
+/// The number of batch ids in one status request.
 const IDS_PER_QUESTION: usize = 500;
 
 /// The clients and the outcomes they received.
@@ -40,7 +40,7 @@ pub struct Crowd {
 /// Counts of the reported outcomes.
 #[derive(Clone, Copy, Debug)]
 pub struct Tally {
-    /// Committed or rejected batches.
+    /// The number of batches that were committed or rejected.
     pub decided: usize,
     pub committed: usize,
 }
@@ -98,7 +98,7 @@ impl Crowd {
                 if let Some(outcomes) = decide(&self.nodes[self.pick(&mut random)].1, &batches, &ids) {
                     break outcomes;
                 }
-                assert!(Instant::now() < deadline, "not decided within {PATIENCE:?}: {ids:?}");
+                assert!(Instant::now() < deadline, "batches not decided within {PATIENCE:?}: {ids:?}");
             };
             self.answered.lock().extend(ids.into_iter().zip(outcomes));
         }
@@ -122,13 +122,13 @@ impl Crowd {
             }
         }
         let committed = answered.values().filter(|outcome| **outcome == Outcome::Committed).count();
-        assert!(committed > 0, "the load committed nothing");
+        assert!(committed > 0, "none of the submitted batches was committed");
         Tally { decided: answered.len(), committed }
     }
 }
 
-/// Submits batches to one node and returns their outcomes. Returns `None` if the node does not decide them: it may be
-/// down, disconnected, or have lost them.
+/// Submits batches to one node and returns their outcomes. Returns `None` unless all are committed or rejected in time.
+/// The node may be down or disconnected, or it may have lost the batches.
 fn decide(node: &Client, batches: &[proto::Batch], ids: &[String]) -> Option<Vec<Outcome>> {
     let answer = node.try_submit(batches).ok()?;
     assert!([202, 429, 503].contains(&answer.status), "{answer:?}");

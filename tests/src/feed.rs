@@ -15,17 +15,17 @@ pub fn feed_command(home: &Home, sources: &str, database: &str) -> Command {
     command
 }
 
-/// Dropping it kills the process with `kill -9`.
+/// A `dgt feed` process. Dropping it kills the process with SIGKILL.
 pub struct Feed {
     process: Child,
     log: NamedTempFile,
 }
 
 impl Feed {
-    /// Starts a feed and waits until it has reached its database.
+    /// Starts a feed and waits until it has connected to its database.
     pub fn start(command: &mut Command) -> Self {
-        let log = NamedTempFile::new().expect("a temporary file");
-        let output = || log.as_file().try_clone().expect("a file descriptor");
+        let log = NamedTempFile::new().expect("creating a temporary file");
+        let output = || log.as_file().try_clone().expect("duplicating the log file's descriptor");
         let process = command.stdout(output()).stderr(output()).spawn().expect("starting dgt feed");
         let mut feed = Self { process, log };
         feed.await_output("database   ");

@@ -1,13 +1,13 @@
-//! Fuzz bodies: one function for every decoder of untrusted bytes. The stable driver (`tests/fuzz.rs`) and cargo-fuzz
-//! (`fuzz/`) run them.
+//! Fuzz bodies: one function for every decoder of untrusted bytes. Two drivers run them: `tests/fuzz.rs` on stable
+//! Rust, and cargo-fuzz (`fuzz/`).
 //!
-//! A body decodes arbitrary bytes and returns whether they were accepted. It panics if the code under test does, and
-//! also if
-//! - encoding a decoded value and decoding it again gives another value, or
-//! - one of our own encodings, in which each value has exactly one form, accepts a second form.
+//! A body decodes arbitrary bytes and returns whether they were accepted. It panics if:
+//! - the code under test panics,
+//! - encoding a decoded value and decoding it again gives a different value, or
+//! - the decoder of one of our own formats accepts a non-canonical encoding (each value must have exactly one).
 //!
-//! Formats that clients sign (protobuf, CBOR, text) allow several encodings of a value. They are never encoded again
-//! for verification, so only their values are compared.
+//! Formats that clients sign (protobuf, CBOR, text) allow several encodings of a value. They are never re-encoded for
+//! verification, so the bodies compare only the decoded values.
 
 mod consensus;
 mod container;
@@ -38,14 +38,14 @@ pub use stored::{batch, batch_frame, block, block_header, entry, pages, receipt,
 pub use texts::{ids, network_file, sql_text};
 pub use topology::{topology_change, topology_payload};
 
-/// A fuzz body with valid inputs, which the drivers mutate.
+/// A fuzz body and its seeds: valid inputs that the drivers mutate.
 #[derive(Clone, Copy)]
 pub struct Body {
     /// The name of the function and of the cargo-fuzz target.
     pub name: &'static str,
     /// Decodes any bytes and returns whether they were accepted.
     pub run: fn(&[u8]) -> bool,
-    /// Creates inputs that are accepted.
+    /// Creates the seeds, all of which `run` accepts.
     pub seeds: fn() -> Vec<Vec<u8>>,
 }
 
@@ -67,6 +67,6 @@ bodies! {
 /// Checks that an encoding is canonical: an accepted input must equal the encoding of its value.
 fn has_one_encoding<T>(input: &[u8], decoded: Option<T>, encode: impl Fn(&T) -> Vec<u8>) -> bool {
     let Some(value) = decoded else { return false };
-    assert_eq!(encode(&value), input, "a second encoding is accepted");
+    assert_eq!(encode(&value), input, "a non-canonical encoding was accepted");
     true
 }

@@ -1,15 +1,15 @@
 //! The test harness. The tests under `tests/` use it to run the `dgt` binary from outside, as an operator or client
-//! would. It fails by panicking with a description of the problem.
+//! would. On failure, the harness panics with a description of the problem.
 //!
 //! - Running nodes: [`binary`] builds `dgt`, [`node`] runs it in its own folder, [`stopped`] provides a stopped node
 //!   with data, [`testnet`] runs a whole network, [`containers`] runs one in Docker, and [`released`] provides the
-//!   released program.
-//! - Fault injection: [`control_group`] limits their resources, [`namespaces`] cuts their network, [`faults`] breaks
+//!   binary of the first release.
+//! - Fault injection: [`control_group`] limits nodes' resources, [`namespaces`] cuts their network, [`faults`] breaks
 //!   their disks, and [`hostile`] attacks them from another process.
 //! - Clients: [`client`] calls a node's REST interface, [`load`] creates signed batches, [`crowd`] submits them while
 //!   faults are injected, and [`refusals`] provides a transaction for each kind of rejection.
 //! - Tools: [`lmdb`] runs the distribution's LMDB tools, [`trace`] analyses strace recordings, and [`packages`] and
-//!   [`python`] install what those need. [`postgres`] runs a PostgreSQL server.
+//!   [`python`] install their dependencies. [`postgres`] runs a PostgreSQL server.
 //!
 //! [`load_generator`] is the implementation of the binary `load`. `fuzz/` and `tests/fuzz.rs` run [`fuzz_bodies`].
 #![forbid(unsafe_code)]

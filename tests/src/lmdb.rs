@@ -1,4 +1,4 @@
-//! Accesses the files of a node with the distribution's LMDB tools.
+//! Accesses a node's files with the LMDB tools from the Linux distribution.
 
 use std::path::Path;
 use std::process::Command;

@@ -36,8 +36,8 @@ fn intkey(verb: Verb, name: &str, value: u32) -> UnsignedTransaction {
     Payload { verb, name: name.to_owned(), value }.transaction()
 }
 
-/// An endless load from one signer, which creates intkey entries and then updates them. About one batch in eight is
-/// invalid.
+/// An endless stream of batches from one signer. The batches create intkey entries and then update them. About one
+/// batch in eight is invalid.
 #[derive(Debug)]
 pub struct Load {
     key: PrivateKey,
@@ -49,7 +49,7 @@ pub struct Load {
 }
 
 impl Load {
-    /// All names of the load begin with `prefix`, so loads with different prefixes are independent.
+    /// All intkey names in this load begin with `prefix`, so loads with different prefixes are independent.
     pub fn new(curve: Curve, prefix: &str, random: Random) -> Self {
         Self { key: key(curve, prefix), prefix: prefix.to_owned(), names: 1..1, batches: 0, random }
     }
@@ -68,7 +68,7 @@ impl Load {
             (0..count).map(|_| self.next_transaction()).collect();
         if self.random.once_in(8) {
             transactions.push(dec(&format!("{}-never", self.prefix), 1));
-            // An invalid batch does not set its new names.
+            // The batch will be rejected, so forget the names that it would have set.
             self.names = names;
         }
         sign_batch(&self.key, &transactions)

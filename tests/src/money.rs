@@ -1,4 +1,4 @@
-//! Loads of payments, for tests and benchmarks.
+//! Payment workloads for tests and benchmarks.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -14,14 +14,15 @@ use crate::testnet::{Testnet, wait};
 
 /// Transactions per batch.
 const BATCH: usize = 100;
-/// How many batches a client submits before it waits for them. Unoptimized nodes are too slow for large blocks.
+/// How many batches a client submits before it waits for their outcomes. The number is lower in debug builds, whose
+/// nodes are too slow for large blocks.
 const WINDOW: usize = if cfg!(debug_assertions) { 2 } else { 10 };
 
 pub fn now_ms() -> u64 {
     SystemTime::now().duration_since(UNIX_EPOCH).expect("the clock is after 1970").as_millis() as u64
 }
 
-/// A vote to issue a coin without limits. The whole supply goes to the sale pool, which `owner` controls.
+/// A vote to issue a coin with no spending limit. The whole supply goes to the sale pool, which `owner` controls.
 pub fn emission(owner: AccountId) -> Command {
     Command::Emission(Box::new(Charter {
         name: "DEC".parse().expect("a valid name"),
@@ -92,7 +93,8 @@ pub fn batches<'a>(
     signed.collect::<Vec<_>>().chunks(BATCH).map(|some| batch_of(&batcher, some.to_vec())).collect()
 }
 
-/// Submits a share of the batches to each node at the same time, and waits until all nodes have committed them.
+/// Splits the batches among the nodes, submits the shares in parallel, and waits until every node has committed all
+/// batches.
 pub fn commit_everywhere(net: &Testnet, batches: &[proto::Batch]) {
     let ids =
         |batches: &[proto::Batch]| Vec::from_iter(batches.iter().map(|batch| batch.header_signature.clone()));
@@ -110,7 +112,7 @@ pub fn commit_everywhere(net: &Testnet, batches: &[proto::Batch]) {
     batches.chunks(WINDOW).for_each(|window| net.wait_committed(&ids(window)));
 }
 
-/// Retries until the node accepts the batches. On a busy machine it may briefly lose its peers and refuse them.
+/// Retries until the node accepts the batches. On a busy machine, a node may briefly lose its peers and refuse batches.
 fn submit(client: &Client, batches: &[proto::Batch]) {
     wait("a node accepts batches", || match client.try_submit(batches) {
         Ok(answer) if answer.status == 202 => Ok(()),

@@ -1,9 +1,9 @@
 //! Runs each node of a network in its own network namespace, connected to a common switch. Interfaces are taken down
 //! and packets dropped inside the namespaces, without the nodes being notified.
 //!
-//! The switch is a bridge in another namespace. It is also connected to the namespace of the tests, so that clients
-//! reach every node. This requires root, `ip` and `nft`. Everything is removed after the test. If a test process was
-//! killed, the next one cleans up after it.
+//! The switch is a bridge in a separate namespace. It is also connected to the test process's namespace, so that
+//! clients can reach every node. This requires root, `ip` and `nft`. Everything is removed after the test. If a test
+//! process is killed, the next test process removes its leftovers.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -17,9 +17,9 @@ use crate::binary::{Ran, run};
 use crate::packages;
 use crate::testnet::Testnet;
 
-/// The prefix of all namespaces. The process id of the test follows.
+/// The prefix of all namespace names. It is followed by the test's process id.
 const PREFIX: &str = "dgt-cut-";
-/// The last byte of the tests' own address.
+/// The last byte of the IP address that the test process uses.
 const TESTS_HOST: u8 = 254;
 /// The ports for peers, clients and the operator. All nodes use the same ones, since each has its own namespace.
 const NETWORK_PORT: u16 = 8101;
@@ -190,7 +190,7 @@ fn owner(name: &str) -> Option<u32> {
     name.strip_prefix(PREFIX)?.split('-').next()?.parse().ok()
 }
 
-/// Removes a namespace with its interfaces and processes. Missing ones are ignored.
+/// Removes a namespace with its interfaces, and kills its processes. Does nothing if the namespace does not exist.
 fn remove(name: &str) {
     for pid in try_ip(&["netns", "pids", name]).stdout.split_whitespace() {
         let pid = pid.parse().ok().and_then(Pid::from_raw).expect("a process id");

@@ -38,7 +38,7 @@ impl Home {
         Self::within(&folder(), "c1/dgt1")
     }
 
-    /// Uses a subfolder of a folder that several nodes share.
+    /// Uses the subfolder `place` of a folder that several nodes share.
     pub fn within(folder: &Arc<TempDir>, place: impl AsRef<Path>) -> Self {
         Self { folder: folder.clone(), place: place.as_ref().to_owned() }
     }
@@ -64,7 +64,7 @@ impl Home {
         self.data().join(name)
     }
 
-    /// A path for files of the test itself.
+    /// A path for the test's own scratch files.
     pub fn scratch(&self, name: &str) -> PathBuf {
         self.folder.path().join(name)
     }
@@ -116,7 +116,7 @@ impl Start {
         Self::under(home, &[])
     }
 
-    /// Like [`Self::new`], run by another program such as strace.
+    /// Like [`Self::new`], but runs the node under a wrapper program such as strace.
     pub fn under(home: &Home, wrapper: &[OsString]) -> Self {
         Self::command(home, wrapper, &["--api", "127.0.0.1:0"])
     }
@@ -168,7 +168,7 @@ impl Start {
     }
 }
 
-/// A process that may not serve requests yet.
+/// A node process that may still be starting up.
 pub struct Process {
     child: Child,
     stdout: Receiver<String>,
@@ -182,7 +182,7 @@ impl Process {
     /// Waits until the node serves requests.
     ///
     /// # Errors
-    /// The output and exit code, if the process ends first.
+    /// Returns the output and exit code if the process exits before it serves requests.
     pub fn serving(mut self) -> Result<Node, Ran> {
         let mut greeting = Vec::new();
         loop {
@@ -208,7 +208,7 @@ impl Process {
     pub fn await_warning(&mut self, words: &str) {
         loop {
             let line = self.stderr.recv_timeout(PATIENCE);
-            let line = line.unwrap_or_else(|_| panic!("no {words:?} in {}", self.seen));
+            let line = line.unwrap_or_else(|_| panic!("no {words:?} in standard error: {}", self.seen));
             self.seen += &format!("{line}\n");
             if line.contains(words) {
                 return;
@@ -222,7 +222,7 @@ impl Process {
         self.ended(String::new());
     }
 
-    /// Waits until both outputs are closed and the process has ended.
+    /// Waits until standard output and standard error are closed and the process has exited.
     fn ended(&mut self, mut stdout: String) -> Ran {
         let mut stderr = std::mem::take(&mut self.seen);
         for (lines, text) in [(&self.stdout, &mut stdout), (&self.stderr, &mut stderr)] {
@@ -335,7 +335,7 @@ pub fn copy_files(from: &Path, to: &Path) {
     std::fs::create_dir_all(to).expect("creating the folder");
     let [names, old] = [from, to].map(|folder| FileName::all_in(folder).expect("listing the folder"));
     for name in old.iter().filter(|name| !names.contains(name)) {
-        name.remove_from(to).expect("removing a later file");
+        name.remove_from(to).expect("removing a file that the source folder lacks");
     }
     for name in names {
         std::fs::copy(name.path_in(from), name.path_in(to))

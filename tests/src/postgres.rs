@@ -1,4 +1,4 @@
-//! A PostgreSQL server that belongs to one test: Debian's programs, with their own folder, socket and loopback port.
+//! A private PostgreSQL server for one test. It runs Debian's programs with its own folder, socket and loopback port.
 
 mod certificates;
 mod postmaster;
@@ -21,7 +21,7 @@ pub const SUPERUSER: &str = "postgres";
 /// The folder of Debian's PostgreSQL programs.
 pub const PROGRAMS: &str = "/usr/lib/postgresql/15/bin";
 
-/// A server. It ends when it is dropped, and when the test's process dies.
+/// A server. It stops when this value is dropped or the test process dies.
 pub struct Postgres {
     // Declared first, so that the server stops before its folder is removed.
     postmaster: Option<Postmaster>,
@@ -78,7 +78,7 @@ impl Postgres {
         self.url(name)
     }
 
-    /// Makes this server and its superuser the defaults of a command, in place of any inherited `PG*` variables.
+    /// Points a command at this server and its superuser, replacing any inherited `PG*` variables.
     pub fn set_environment<'a>(&self, command: &'a mut Command) -> &'a mut Command {
         for (name, _) in std::env::vars_os().filter(|(name, _)| name.as_encoded_bytes().starts_with(b"PG")) {
             command.env_remove(name);
@@ -99,9 +99,9 @@ impl Postgres {
         self.try_psql(database, script).ok().trim_end_matches('\n').to_owned()
     }
 
-    /// Runs a script up to its first error, which gives exit code 3.
+    /// Runs a script. It stops at the first error, with exit code 3.
     pub fn try_psql(&self, database: &str, script: &str) -> Ran {
-        let mut input = tempfile::tempfile().expect("a temporary file");
+        let mut input = tempfile::tempfile().expect("creating a temporary file");
         input.write_all(script.as_bytes()).and_then(|()| input.rewind()).expect("writing the script");
         run(self.client("psql").args(["-XqAtw", "-v", "ON_ERROR_STOP=1", "-d", database]).stdin(input))
     }
@@ -120,7 +120,7 @@ impl Postgres {
         run(self.client("pg_dump").arg(database)).ok()
     }
 
-    /// Replaces a database with a dump. Its clients are disconnected, and never see a half-restored database.
+    /// Replaces a database with a dump. The database's clients are disconnected, and never see it half restored.
     pub fn restore(&self, database: &str, dump: &str) {
         let staging = format!("{database}_restoring");
         self.create_database(&staging);
@@ -138,7 +138,7 @@ impl Postgres {
     pub fn restart(&mut self) {
         self.postmaster = None;
         wait("PostgreSQL accepts connections", || {
-            // A start fails while killed processes are still attached to the shared memory.
+            // Startup fails as long as killed processes are still attached to the shared memory, so retry it.
             if !self.postmaster.as_ref().is_some_and(Postmaster::is_running) {
                 let (data, log) = (self.path("data"), self.path("log"));
                 self.postmaster = Some(Postmaster::spawn(&program("postgres"), &data, &log));
@@ -173,7 +173,7 @@ impl Postgres {
         self.restart();
     }
 
-    /// Creates an empty folder that the server owns, as a tablespace needs.
+    /// Creates an empty folder owned by the server's user, as required for a tablespace.
     pub fn create_folder(&self, name: &str) -> PathBuf {
         let path = self.path(name);
         run(server_command("mkdir".as_ref()).arg(&path)).ok();
@@ -184,9 +184,9 @@ impl Postgres {
         self.folder.path().join(name)
     }
 
-    /// Writes a file in the data folder that only the server can read.
+    /// Writes a file into the data folder, and makes it readable only by the server.
     fn write(&self, name: &str, content: &[u8]) {
-        let mut file = tempfile::NamedTempFile::new_in(&self.folder).expect("a temporary file");
+        let mut file = tempfile::NamedTempFile::new_in(&self.folder).expect("creating a temporary file");
         file.write_all(content).expect("writing the file");
         postmaster::give_to_server(file.path());
         file.persist(self.path("data").join(name)).expect("renaming the file");

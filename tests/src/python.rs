@@ -8,7 +8,7 @@ use crate::{packages, workspace};
 
 /// The packages that a Sawtooth client installs. This SDK does not work with a newer protobuf.
 const REQUIREMENTS: [&str; 3] = ["sawtooth-sdk==1.2.5", "protobuf==3.20.3", "cbor==1.0.0"];
-/// Needed by pip where PyPI has no wheel for this machine.
+/// The Debian packages that pip needs if PyPI has no wheel for this machine.
 const BUILD_PACKAGES: [&str; 4] = ["build-essential", "libffi-dev", "libsecp256k1-dev", "pkg-config"];
 
 /// Returns the Python interpreter of an environment with the SDK. The environment is created once and then kept.

@@ -1,5 +1,5 @@
 //! Random choices that can be reproduced from a printed seed.
-#![allow(clippy::print_stderr, reason = "the seed of a failing run must be seen")]
+#![allow(clippy::print_stderr, reason = "prints the seed so that a failing run can be reproduced")]
 
 use std::ops::Range;
 

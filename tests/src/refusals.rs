@@ -1,5 +1,5 @@
-//! One transaction for each ledger or family rejection that a client can trigger under protocol version 1
-//! (`dgt.protocol`), along with the transactions that must be committed first.
+//! One transaction for each rejection, by the ledger or by a family, that a client can trigger under protocol version 1
+//! (`dgt.protocol`). Also includes the setup transactions that must be committed first.
 
 use ledger_types::proto::client as proto;
 use ledger_types::proto::families::settings_payload::Action;
@@ -16,7 +16,7 @@ use txfamilies::{UnsignedTransaction, batch_of, bgt, intkey, sign_batch, xo};
 
 use crate::load::{dec, inc, key, set};
 
-/// Permits all families of the node in their namespaces.
+/// A setting value that permits the four families that these steps use, each in its own namespace.
 const ALL_FAMILIES: &str = r#"[{"family":"sawtooth_settings","version":"1.0","namespaces":["000000"]},
 {"family":"intkey","version":"1.0"},{"family":"bgt","version":"1.0"},{"family":"xo","version":"1.0"}]"#;
 
@@ -51,7 +51,7 @@ struct Script {
     nonce: u32,
 }
 
-/// Encodes a CBOR map with text keys and encoded values.
+/// Encodes a CBOR map. The keys are text, and the values are already CBOR-encoded.
 fn map(entries: &[(&str, &[u8])]) -> Vec<u8> {
     let mut bytes = vec![0xa0 + u8::try_from(entries.len()).expect("the entry count fits in u8")];
     for (key, item) in entries {
@@ -239,7 +239,7 @@ impl Script {
         self.set("dgt.protocol", "7");
     }
 
-    /// Rejections of votes, with two keys that must agree.
+    /// Triggers the rejections that concern voting on settings. Uses two authorized keys, both of which must approve.
     fn ballot(&mut self) {
         let (admin, bob) = (self.admin.clone(), key(Curve::Secp256k1, "bob"));
         let [one, both] = [vec![&admin], vec![&admin, &bob]]

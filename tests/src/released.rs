@@ -1,5 +1,5 @@
-//! The first released program, to test upgrades and mixed networks. It is built once from the repository's history and
-//! kept beside the build folder.
+//! The first release of `dgt`, for testing upgrades and mixed-version networks. It is built once from the git history
+//! and cached next to the build folder.
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -15,7 +15,7 @@ const COMMIT: &str = "a5cff18";
 /// Returns the path of the released `dgt`.
 ///
 /// # Panics
-/// If it must be built and the clone lacks the history.
+/// If the program has to be built and this git clone lacks the release commit.
 pub fn dgt() -> &'static Path {
     static DGT: OnceLock<PathBuf> = OnceLock::new();
     DGT.get_or_init(|| {
@@ -30,8 +30,8 @@ pub fn dgt() -> &'static Path {
     })
 }
 
-/// Builds the release, which takes a few minutes but happens only once. It needs its own build folder, because its
-/// crates have the same names as the current ones.
+/// Builds the release, which takes a few minutes but happens only once. The release needs its own build folder, because
+/// its crates have the same names as the current ones.
 fn build(program: &Path) {
     let folder = program.parent().expect("invariant: the program has a folder");
     let (source, target) = (folder.join("source"), folder.join("target"));
@@ -61,8 +61,8 @@ fn build(program: &Path) {
     std::fs::remove_file(&archive).expect("removing the archive");
 }
 
-/// A wrapper for [`run_under`](crate::testnet::Testnet::run_under) that runs the released program instead of the given
-/// one, with the same arguments.
+/// A wrapper for [`run_under`](crate::testnet::Testnet::run_under) that runs the released `dgt` instead of the current
+/// build, with the same arguments.
 pub fn instead() -> Vec<OsString> {
     let script = "shift; exec \"$0\" \"$@\"";
     ["sh", "-c", script].map(OsString::from).into_iter().chain([dgt().into()]).collect()

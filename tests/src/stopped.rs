@@ -7,8 +7,8 @@ use crate::client::HeadBlock;
 use crate::load::{dec, inc, key, set};
 use crate::node::{Home, Node};
 
-/// Returns a node that was stopped cleanly, and its head. It has a few blocks with batches of both curves and with
-/// rejections.
+/// Returns a cleanly stopped node and its head. The node has a few blocks, which contain batches signed with both
+/// curves and some rejected batches.
 pub fn node() -> (Home, HeadBlock) {
     let home = Home::new();
     let node = home.start();
@@ -18,7 +18,7 @@ pub fn node() -> (Home, HeadBlock) {
     (home, head)
 }
 
-/// Submits valid and invalid batches to a node. All names in them begin with `prefix`.
+/// Submits valid and invalid batches to a node. All intkey entry names in them begin with `prefix`.
 pub fn fill(node: &Node, prefix: &str) {
     for number in 0..3 {
         let sets: Vec<_> = (0..20).map(|index| set(&format!("{prefix}{number}-{index}"), 1)).collect();

@@ -32,7 +32,7 @@ use crate::workspace;
 
 /// How long a network may take to reach an expected state.
 pub const PATIENCE: Duration = Duration::from_secs(120);
-/// How often that state is checked.
+/// How often [`wait`] polls for the expected state.
 const LOOK_EVERY: Duration = Duration::from_millis(50);
 /// The ports for test networks, below the ephemeral port range.
 const PORTS: std::ops::Range<u64> = 12_000..31_000;
@@ -50,12 +50,12 @@ pub struct Testnet {
     _turn: std::fs::File,
 }
 
-/// A validator's folder, and its node if running.
+/// A validator's folder and, while it is running, its node.
 struct Seat {
     validator: ValidatorId,
     node: Option<Node>,
     home: Home,
-    /// The program that runs the node, with its arguments. Empty if the node runs directly.
+    /// The wrapper command under which the node runs, with its arguments. Empty if the node runs directly.
     wrapper: Vec<OsString>,
 }
 
@@ -65,9 +65,9 @@ impl Testnet {
         Self::create_by(binary::dgt(), clusters, nodes)
     }
 
-    /// Like [`Self::create`], with another version of the program.
+    /// Like [`Self::create`], but uses `program`, which may be another version of `dgt`.
     pub fn create_by(program: &Path, clusters: u16, nodes: u16) -> Self {
-        // One network at a time, because two would cause each other to time out on a machine with few cores.
+        // Run one network at a time. On a machine with few cores, two would make each other time out.
         let turn = workspace::lock("testnet");
         let folder = node::folder();
         let base = free_ports(u64::from(clusters) * u64::from(nodes) * PORTS_PER_NODE);
@@ -79,11 +79,11 @@ impl Testnet {
         Self::read(folder, turn)
     }
 
-    /// Opens a stopped network below [`FOLDER`] in a folder.
+    /// Opens the stopped network in the [`FOLDER`] subfolder of `folder`.
     pub(crate) fn read(folder: Arc<TempDir>, turn: std::fs::File) -> Self {
         let path = folder.path().join(FOLDER).join("network.toml");
-        let text = std::fs::read_to_string(&path).expect("the network file");
-        let file = NetworkFile::parse(&text).expect("a network file");
+        let text = std::fs::read_to_string(&path).expect("reading network.toml");
+        let file = NetworkFile::parse(&text).expect("parsing network.toml");
         let seat = |validator: ValidatorId| {
             let (cluster, node) = (validator.cluster + 1, validator.node + 1);
             let home = Home::within(&folder, format!("{FOLDER}/dgt_clust/c{cluster}/dgt{node}"));
@@ -147,12 +147,12 @@ impl Testnet {
         self.seats[index].node.as_ref().unwrap_or_else(|| panic!("{} is not running", self.name(index)))
     }
 
-    /// Runs a node under a wrapper command, such as `ip netns exec NAME`, from its next start.
+    /// Makes a node run under a wrapper command, such as `ip netns exec NAME`. Takes effect at the node's next start.
     pub fn run_under(&mut self, index: usize, wrapper: Vec<OsString>) {
         self.seats[index].wrapper = wrapper;
     }
 
-    /// Starts a node and waits until it answers.
+    /// Starts a node and waits until it responds to requests.
     pub fn start_node(&mut self, index: usize) {
         self.start_with(index, &[]);
     }
@@ -220,7 +220,7 @@ impl Testnet {
     pub fn leader(&self, seen_by: usize) -> usize {
         let status = self.status(seen_by);
         let leader = status["leader"].as_str().unwrap_or_else(|| panic!("no leader in {status}"));
-        (0..self.len()).find(|index| self.name(*index) == leader).expect("the leader is a node")
+        (0..self.len()).find(|index| self.name(*index) == leader).expect("the leader is in this network")
     }
 
     /// Stops a node and deletes the content of its data folder.
@@ -245,7 +245,7 @@ impl Testnet {
         });
     }
 
-    /// Waits until a node has at least this height.
+    /// Waits until a node's head is at `height` or above.
     pub fn wait_height(&self, index: usize, height: u64) {
         self.wait(&format!("{} is at height {height}", self.name(index)), || {
             let head = self.client(index).head();
@@ -269,7 +269,7 @@ impl Testnet {
 
     /// Waits until a node is ready, submits a batch to it, and waits until all running nodes have committed the batch.
     pub fn commit(&self, index: usize, batch: &proto::Batch) {
-        // A node that just started may connect to a quorum later than the others.
+        // A node that has just started may take longer than the others to connect to a quorum.
         self.wait_node_ready(index);
         self.client(index).submit(std::slice::from_ref(batch));
         self.wait_committed(std::slice::from_ref(&batch.header_signature));
@@ -305,12 +305,12 @@ impl Testnet {
             let heads: Vec<HeadBlock> = running.iter().map(|index| self.client(*index).head()).collect();
             match pending.is_empty() && heads.windows(2).all(|pair| pair[0] == pair[1]) {
                 true => Ok(heads[0].clone()),
-                false => Err(format!("{heads:?}, batches wait at {pending:?}")),
+                false => Err(format!("{heads:?}, batches are pending on {pending:?}")),
             }
         })
     }
 
-    /// Calls `look` until it succeeds. Fails the test after [`PATIENCE`] with the last error.
+    /// Calls `look` until it succeeds. After [`PATIENCE`], fails the test with the last error.
     pub fn wait<T>(&self, what: &str, look: impl FnMut() -> Result<T, String>) -> T {
         wait(what, look)
     }
@@ -340,8 +340,9 @@ impl Testnet {
         home.dgt([OsStr::new("verify"), home.data().as_os_str()]).ok();
     }
 
-    /// Asserts from the vote stores of the stopped nodes that no validator equivocated: no node stores conflicting
-    /// votes or evidence, and no two certificates finalize different blocks at one height.
+    /// Reads the vote stores of the stopped nodes and asserts that no validator equivocated. No store may contain
+    /// conflicting votes or evidence of equivocation, and no two certificates may finalize different blocks at the same
+    /// height.
     pub fn check_votes(&self) {
         let mut finals: BTreeMap<u64, (BlockId, usize)> = BTreeMap::new();
         for index in 0..self.len() {
@@ -361,7 +362,11 @@ impl Testnet {
                             certificate.certified().candidate().expect("a finalization names a block");
                         let (other, by) = *finals.entry(block.height).or_insert((block.block, index));
                         let who = [self.name(by), self.name(index)];
-                        assert_eq!(other, block.block, "two blocks at height {}: {who:?}", block.height);
+                        assert_eq!(
+                            other, block.block,
+                            "{who:?} finalized different blocks at height {}",
+                            block.height
+                        );
                     }
                     _ => {}
                 }
@@ -377,14 +382,14 @@ impl Testnet {
     fn consensus_records(&self, index: usize) -> Vec<Record> {
         let records = self.consensus_file(index).records_below(u8::MAX).expect("reading the vote store");
         assert_eq!(records.damaged, Vec::<Vec<u8>>::new(), "{}", self.name(index));
-        let decode = |(key, value): (Vec<u8>, _)| Record::decode(&key, value).expect("a record");
+        let decode = |(key, value): (Vec<u8>, _)| Record::decode(&key, value).expect("decoding a record");
         records.sound.into_iter().map(decode).collect()
     }
 
     /// The network ids in a node's network file, including those before rollbacks.
     pub fn lineage(&self, index: usize) -> Lineage {
         let text = std::fs::read_to_string(self.home(index).path().join("etc/network.toml"));
-        NetworkFile::parse(&text.expect("the network file")).expect("a network file").lineage()
+        NetworkFile::parse(&text.expect("reading network.toml")).expect("parsing network.toml").lineage()
     }
 
     /// Opens the vote store of a stopped node.
@@ -392,11 +397,11 @@ impl Testnet {
         let options =
             FileOptions { durability: Durability::EveryCommit, map_bytes: 64 << 30, must_exist: true };
         let file = File::open(&self.home(index).file(CONSENSUS), options).expect("opening the vote store");
-        ConsensusFile::new(file, self.lineage(index).current()).expect("a valid vote store").0
+        ConsensusFile::new(file, self.lineage(index).current()).expect("loading the vote store").0
     }
 }
 
-/// Calls `look` until it succeeds. Fails the test after [`PATIENCE`] with the last error.
+/// Calls `look` until it succeeds. After [`PATIENCE`], fails the test with the last error.
 pub fn wait<T>(what: &str, mut look: impl FnMut() -> Result<T, String>) -> T {
     let deadline = Instant::now() + PATIENCE;
     loop {

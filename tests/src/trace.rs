@@ -10,7 +10,7 @@ use std::path::Path;
 
 use crate::lmdb::{BLOCK, CONSENSUS};
 
-/// The relevant system calls: opening, writing and syncing files, and answering clients.
+/// The system calls to trace: those that open, write or sync files, and those that send responses to clients.
 const CALLS: &str =
     "openat,write,pwrite64,writev,pwritev,pwritev2,fdatasync,fsync,msync,sync_file_range,sendto,sendmsg";
 
@@ -38,7 +38,7 @@ pub struct Call {
     pub arguments: String,
     /// The line of the trace on which the call begins.
     pub begin: usize,
-    /// The line on which it ends, or `usize::MAX` if it failed or did not end.
+    /// The line on which the call ends, or `usize::MAX` if it failed or never returned.
     pub end: usize,
 }
 
@@ -102,7 +102,7 @@ pub fn parse(trace: &str) -> Vec<Call> {
     calls
 }
 
-/// Records the result of a call, which follows its last equals sign.
+/// Records the result of a call. strace prints the result after the last equals sign in the line.
 fn finish(call: &mut Call, event: &str, line_number: usize, dsync: &mut BTreeSet<String>) {
     let Some((_, result)) = event.rsplit_once(" = ") else { return };
     if result.starts_with('-') || result.starts_with('?') {
@@ -126,11 +126,11 @@ fn descriptor(text: &str) -> Option<(String, String)> {
     number.bytes().all(|byte| byte.is_ascii_digit()).then(|| (number.to_owned(), target.to_owned()))
 }
 
-/// Checks a batch that was alone in its block. Its votes and the finalization must be durable in the vote store before
-/// the block store is written, and before any client gets the answer COMMITTED.
+/// Checks the order of writes for a batch that was alone in its block. The block's votes and finalization must be
+/// durable in the vote store before the block store is written, and before any client receives a COMMITTED response.
 ///
 /// # Errors
-/// Names the effect that came too early, or the call that is missing.
+/// If an effect came too early or a call is missing. The message names the effect or call.
 pub fn check_batch(calls: &[Call], batch_id: &str) -> Result<(), String> {
     let raw: String =
         batch_id.as_bytes().chunks(2).map(|hex| format!("\\x{}", String::from_utf8_lossy(hex))).collect();
@@ -143,11 +143,11 @@ pub fn check_batch(calls: &[Call], batch_id: &str) -> Result<(), String> {
     let block = first("the block in the block file", &|call| {
         call.is_write() && call.is_on(BLOCK) && call.shows(&raw)
     })?;
-    let answer = first("the answer COMMITTED", &|call| {
+    let answer = first("the COMMITTED response", &|call| {
         call.is_write() && call.is_on_socket() && call.shows(batch_id) && call.shows("COMMITTED")
     })?;
     let commits = commits_since(calls, body.begin)?;
-    for (effect, what) in [(block, "the block file is written"), (answer, "COMMITTED is answered")] {
+    for (effect, what) in [(block, "the block file is written"), (answer, "COMMITTED is reported")] {
         let durable = commits.iter().filter(|end| **end < effect.begin).count();
         if durable < COMMITS_PER_BLOCK {
             return Err(format!(
@@ -157,12 +157,12 @@ pub fn check_batch(calls: &[Call], batch_id: &str) -> Result<(), String> {
         }
     }
     if block.end > answer.begin {
-        return Err(format!("line {}: COMMITTED is answered before the block is readable", answer.begin + 1));
+        return Err(format!("line {}: COMMITTED is reported before the block is readable", answer.begin + 1));
     }
     Ok(())
 }
 
-/// The trace lines, starting from `line`, at which vote store commits became durable.
+/// Returns the numbers of the trace lines at which vote store commits became durable, ignoring calls before `line`.
 fn commits_since(calls: &[Call], line: usize) -> Result<Vec<usize>, String> {
     let mut commits = Vec::new();
     let (mut pages_written, mut synced) = (0, false);
@@ -174,7 +174,9 @@ fn commits_since(calls: &[Call], line: usize) -> Result<Vec<usize>, String> {
         } else if call.is_write() {
             if !synced {
                 let line = call.begin + 1;
-                return Err(format!("line {line}: a commit is made valid before its pages are synced"));
+                return Err(format!(
+                    "line {line}: a commit writes its meta page before its pages are synced"
+                ));
             }
             commits.push(call.end);
             synced = false;
@@ -229,8 +231,8 @@ mod tests {
     fn an_effect_before_any_of_the_three_commits_is_detected() {
         let early = |from, to| check(&moved(from, to)).unwrap_err();
         for to in [3, 5, 9, 11] {
-            assert!(early(12, to).contains("the block file is written after"), "block file at {to}");
-            assert!(early(13, to).contains("COMMITTED is answered after"), "answer at {to}");
+            assert!(early(12, to).contains("the block file is written after"), "block write moved to {to}");
+            assert!(early(13, to).contains("COMMITTED is reported after"), "response moved to {to}");
         }
         assert!(early(13, 12).contains("before the block is readable"));
     }
@@ -244,9 +246,9 @@ mod tests {
         }
         assert!(
             check(&moved(3, 4)).unwrap_err().contains("before its pages are synced"),
-            "after the meta page"
+            "a sync after the meta page write must be detected"
         );
-        assert!(check(&moved(3, 2)).unwrap_err().contains("before its pages are synced"), "before the pages");
+        assert!(check(&moved(3, 2)).unwrap_err().contains("before its pages are synced"), "sync too early");
         let mut failed = lines();
         failed[10] = r"7  fdatasync(5</d/pbft_consensus-01.lmdb>)  = -1 EIO (Input/output error)";
         assert!(check(&failed).unwrap_err().contains("before its pages are synced"));
@@ -262,7 +264,7 @@ mod tests {
 
     #[test]
     fn a_missing_call_is_named() {
-        for (line, what) in [(2, "the body"), (12, "the block"), (13, "the answer")] {
+        for (line, what) in [(2, "the body"), (12, "the block"), (13, "the COMMITTED")] {
             let mut without = lines();
             without.remove(line);
             assert!(check(&without).unwrap_err().starts_with(what), "{what}");

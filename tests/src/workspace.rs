@@ -1,4 +1,4 @@
-//! The folders of the sources and of the build, and locks between test processes.
+//! Locates the source and build folders, and provides locks shared between test processes.
 
 use std::fs::File;
 use std::path::{Path, PathBuf};
@@ -9,15 +9,15 @@ pub fn root() -> &'static Path {
         .expect("invariant: the tests crate is a folder of the workspace")
 }
 
-/// The folder of the build profile of this test, such as `target/debug`.
+/// The output folder of this test's build profile, such as `target/debug`.
 pub fn profile_dir() -> PathBuf {
-    let test = std::env::current_exe().expect("the path of the running test");
+    let test = std::env::current_exe().expect("locating the test executable");
     test.ancestors().nth(2).expect("invariant: tests are in <target>/<profile>/deps").to_owned()
 }
 
 /// Cargo's target folder.
 pub fn target_dir() -> PathBuf {
-    profile_dir().parent().expect("invariant: a profile has a folder in the target folder").to_owned()
+    profile_dir().parent().expect("invariant: profile folders are in the target folder").to_owned()
 }
 
 /// A folder for files that are kept between runs, such as a Python environment.

@@ -68,7 +68,7 @@ fn a_backup_can_be_restored_by_dgt_and_by_stock_lmdb_tools() {
                     &home.file(name),
                 );
             }
-            assert_eq!(home.digests(), digests, "restored by the stock tools");
+            assert_eq!(home.digests(), digests, "mdb_load must restore the same data");
         }
         empty(&home);
         let output = backup(&home, &[&"restore", &set, &"--home", &home.path()]).ok();
@@ -164,7 +164,7 @@ fn damaged_incomplete_mixed_and_foreign_sets_are_refused() {
     let unknown = edit("manifest.json", &|text| text.replace("dgt-backup-1", "dgt-backup-9"));
     check_refused(&home, &set, unknown, &["manifest.json", "dgt-backup-9"]);
     let outside = edit("manifest.json", &|text| text.replace("block-01.lmdb.dump", "../block-01.lmdb.dump"));
-    check_refused(&home, &set, outside, &["manifest.json", "is not the name of a dump"]);
+    check_refused(&home, &set, outside, &["manifest.json", "is not a plain file name"]);
     check_refused(&home, &set, edit("manifest.json", &|_| "{".to_owned()), &["manifest.json"]);
 
     let (other, _) = stopped::node();
@@ -234,7 +234,8 @@ fn stores_of_different_moments_cannot_be_backed_up() {
 fn an_interrupted_restore_prevents_a_start_and_can_be_repeated() {
     let (home, head) = stopped::node();
     let set = make(&home, "set", &[]);
-    // Simulate a restore interrupted while moving files: the block store is moved out first and moved in last.
+    // Simulate a restore that was interrupted while moving files. A restore moves the block store out first and back in
+    // last, so the block store is missing.
     let staging = home.data().join("restore.tmp");
     std::fs::create_dir(&staging).unwrap();
     std::fs::rename(home.file(BLOCK), staging.join(BLOCK)).unwrap();

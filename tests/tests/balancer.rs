@@ -45,7 +45,7 @@ impl Balancer {
         Self { url, _runtime: runtime }
     }
 
-    /// A client without an open connection.
+    /// Returns a new client, which will open its own connection to the balancer.
     fn client(&self) -> Client {
         Client::new(&self.url)
     }

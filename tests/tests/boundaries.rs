@@ -18,8 +18,8 @@ use tests::testnet::Testnet;
 use txfamilies::sign_batch;
 use txfamilies::topology::ChangeStep;
 
-/// Waits until all running nodes are in `epoch`. Posts `batch`, which triggers that epoch, whenever node 0 does not
-/// know the batch.
+/// Waits until all running nodes are in `epoch`. `batch` triggers the change to that epoch, and is posted again
+/// whenever node 0 reports it as unknown.
 fn reach(network: &Testnet, epoch: u64, batch: &proto::Batch) {
     network.wait(&format!("epoch {epoch}"), || {
         let outcome =
@@ -53,7 +53,7 @@ fn check_stopped(mut network: Testnet) {
     network.check_chain(0);
 }
 
-/// Crosses boundaries, and kills nodes at each.
+/// Drives a network across epoch boundaries, and kills nodes at each boundary.
 struct Killer {
     network: Testnet,
     random: Random,
@@ -141,7 +141,7 @@ fn nodes_that_missed_several_epochs_catch_up_over_their_links_and_vote() {
     copy_files(&backup, &network.home(3).data());
     rejoin(&mut network, "restored");
 
-    // Also delete the retired vote key, so that the node has no seat while it catches up through the first epochs.
+    // Wipe the node and delete its retired vote key, so that it has no seat while it catches up on the first epochs.
     network.wipe(3);
     for file in ["vote-3.pub", "vote-3.priv"] {
         std::fs::remove_file(network.home(3).path().join("keys").join(file)).unwrap();
@@ -162,7 +162,7 @@ fn a_removal_waits_while_the_remaining_nodes_would_have_no_quorum() {
     network.stop(3);
     let removal = removal(&network, [2]);
     network.commit(0, &removal);
-    network.wait("the reason", || {
+    network.wait("the status explains why the removal is delayed", || {
         let change = network.status(0)["change"].to_string();
         if change.contains("has none to c1-4") { Ok(()) } else { Err(change) }
     });

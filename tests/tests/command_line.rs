@@ -28,7 +28,7 @@ fn version_and_help_succeed_and_invalid_arguments_give_exit_code_2() {
     assert!(version.starts_with("dgt ") && version.trim().split('.').count() == 3, "{version}");
     let help = home.dgt(["--help"]).ok();
     for command in ["start", "keygen", "genesis", "bgt", "digest", "verify", "version"] {
-        assert!(help.contains(&format!("\n  {command}")), "{command} is missing in {help}");
+        assert!(help.contains(&format!("\n  {command}")), "{command} is missing from {help}");
     }
     for wrong in [
         &["nonsense"][..],
@@ -81,7 +81,7 @@ fn the_first_start_creates_a_node_and_prints_its_folder_and_address() {
     let url = node.client().url();
     assert!(greeting.starts_with("dgt ") && greeting.contains("c1-1"), "{greeting}");
     for words in ["new keys", "height   0", home.data().to_str().unwrap(), url, "bgt set alice 100"] {
-        assert!(greeting.contains(words), "{words} is missing in {greeting}");
+        assert!(greeting.contains(words), "{words} is missing from {greeting}");
     }
     for folder in ["etc", "keys", "data", "logs", "backup"] {
         assert!(home.path().join(folder).is_dir(), "{folder}");
@@ -95,7 +95,7 @@ fn the_first_start_creates_a_node_and_prints_its_folder_and_address() {
     }
     assert!(
         greeting.contains("--home"),
-        "--home is missing; a node started in the wrong folder would look empty: {greeting}"
+        "the greeting must mention --home, since a node in the wrong folder looks empty: {greeting}"
     );
     // The suggested command works as printed.
     let attempt = node.greeting().iter().find(|line| line.contains("bgt set alice 100")).unwrap();
@@ -109,7 +109,7 @@ fn the_first_start_creates_a_node_and_prints_its_folder_and_address() {
     assert_eq!(network(&again), first);
     let greeting = again.greeting().join("\n");
     assert!(greeting.contains("height   1") && !greeting.contains("new keys"), "{greeting}");
-    assert!(!greeting.contains("bgt set"), "the wallet alice exists already: {greeting}");
+    assert!(!greeting.contains("bgt set"), "must not suggest creating an existing wallet: {greeting}");
     again.stop();
 }
 
@@ -199,7 +199,8 @@ fn mistaken_keys_are_reported() {
     std::fs::copy(path("ed25519.pub"), path("ed25519.priv")).unwrap();
     assert!(set(&path("ed25519.priv")).contains("holds the same public key"));
 
-    // A Sawtooth key without its public key file: the command assumes a scheme and says so.
+    // Given a Sawtooth private key without its `.pub` file, the command assumes a signature scheme and prints a
+    // warning.
     std::fs::copy(path("secp256k1.priv"), path("joe.priv")).unwrap();
     let message = set(&path("joe.priv"));
     let right = line(&keys.join("secp256k1.pub"));

@@ -1,8 +1,8 @@
 //! Networks of real nodes. A batch submitted to any node commits once on all nodes. Nodes recover from kills, pauses,
 //! outdated files and lost files, and no validator votes twice.
 //!
-//! `DGT_NETWORK_KILLS` sets the number of failures under load (default 20), `DGT_SYNC_BLOCKS` the number of blocks
-//! that a wiped node fetches (default 300). `DGT_SEED` reproduces a run's random choices.
+//! `DGT_NETWORK_KILLS` sets the number of failures injected under load (default 20). `DGT_SYNC_BLOCKS` sets the number
+//! of blocks that a wiped node must fetch (default 300). `DGT_SEED` reproduces a run's random choices.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 #![allow(clippy::print_stderr, reason = "a long run reports its results")]
 
@@ -96,7 +96,7 @@ fn a_batch_submitted_to_any_node_commits_once_in_four_clusters() {
 /// Causes one failure: kills a node, or pauses the leader.
 fn trouble(network: &mut Testnet, random: &mut Random) {
     let moment = |random: &mut Random, longest| Duration::from_millis(random.below(0..longest));
-    // Sleeps for a random time: there is no event to wait for.
+    // Sleep for a random time, so that the failure strikes at an arbitrary moment.
     std::thread::sleep(moment(random, LONGEST_PEACE_MS));
     let index = usize::try_from(random.below(0..network.len() as u64)).unwrap();
     match random.below(0..3) {
@@ -137,7 +137,8 @@ fn no_outcome_is_lost_or_changed_by_kills_and_pauses_under_load() {
     check_stopped(network);
 }
 
-/// Checks that the recovered nodes vote: while the nodes in `paused` are paused, a batch commits only with their votes.
+/// Checks that the recovered nodes vote. Pauses the nodes in `paused`, so that a quorum needs the recovered nodes, and
+/// then commits a batch.
 fn check_needed(network: &Testnet, paused: &[usize], name: &str) {
     paused.iter().for_each(|index| network.pause(*index));
     let batch = batch(name);
@@ -151,8 +152,8 @@ fn check_needed(network: &Testnet, paused: &[usize], name: &str) {
 fn killed_nodes_vote_again_after_a_restart() {
     let mut network = Testnet::start(2, 4);
     network.commit(0, &batch("before"));
-    // The cases kill one node, one node per cluster, a whole cluster, and all nodes. Each then pauses some nodes, so
-    // that a quorum needs the votes of restarted ones.
+    // The four cases kill one node, one node per cluster, a whole cluster, and all nodes. After the restart, each case
+    // pauses some nodes so that a quorum needs the votes of the restarted nodes.
     let all: Vec<usize> = (0..network.len()).collect();
     for (name, killed, paused) in [
         ("one", vec![1], vec![2, 5]),
@@ -179,7 +180,7 @@ fn a_node_with_an_emptied_data_folder_fetches_all_blocks() {
     let mut network = Testnet::start(1, 4);
     let made = Instant::now();
     while network.client(0).head().height < blocks {
-        // One after the other, so that each batch gets its own block.
+        // Commit the batches one at a time, so that each gets its own block.
         for number in 0..50 {
             let name = format!("{number} after {}", network.client(0).head().height);
             network.client(number % 4).commit(&batch(&name));
@@ -192,7 +193,7 @@ fn a_node_with_an_emptied_data_folder_fetches_all_blocks() {
     let fetched = Instant::now();
     network.start_node(2);
     network.wait_committed(&[late.header_signature]);
-    eprintln!("{blocks} blocks and more: made in {made:.1?}, fetched in {:.1?}", fetched.elapsed());
+    eprintln!("at least {blocks} blocks: built in {made:.1?}, fetched in {:.1?}", fetched.elapsed());
     network.commit_until_all_vote("with all");
     check_needed(&network, &[0], "needs the empty one");
     check_stopped(network);
@@ -232,7 +233,7 @@ fn without_a_quorum_nodes_refuse_batches_and_answer_reads() {
     let (height, never) = (network.client(0).head().height, batch("refused"));
     for index in [0, 1] {
         let client = network.client(index);
-        network.wait(&format!("{} notices", network.name(index)), || {
+        network.wait(&format!("{} reports that it is not ready", network.name(index)), || {
             let answer = client.try_get("/readyz").unwrap();
             if answer.status == 503 { Ok(()) } else { Err(answer.text) }
         });
@@ -255,7 +256,8 @@ fn without_a_quorum_nodes_refuse_batches_and_answer_reads() {
     check_stopped(network);
 }
 
-/// Adds records to a stopped node's vote store, runs a check and removes them again. Returns whether the check failed.
+/// Adds records to a stopped node's vote store, runs `check`, then removes the records. Returns whether the check
+/// failed.
 fn fails_with(network: &Testnet, records: &[Record], check: impl FnOnce()) -> bool {
     let write = |changes: Vec<Change>| {
         let changes: Vec<_> = changes.iter().map(|change| (change.key(), change.value())).collect();
@@ -284,15 +286,15 @@ fn the_checks_of_stopped_networks_detect_violations() {
         vote: Vote { signer, statement, signature: Signature([0; 64]) },
     };
     let both = [vote(Statement::Finalize(candidate)), vote(Statement::Nullify { from_view: 900, view: 900 })];
-    assert!(fails_with(&network, &both, || network.check_votes()), "two votes in one view must fail");
+    assert!(fails_with(&network, &both, || network.check_votes()), "conflicting votes were not detected");
     let finalized = |height, block| {
         let certified = Certified::Finalization(Candidate { block: BlockId([block; 64]), ..candidate });
         Record::FinalizedAt { height, certificate: Certificate::new(0, certified, []).unwrap() }
     };
     let one = [finalized(899, 9)];
-    assert!(!fails_with(&network, &one, || network.check_votes()), "one block at height 900 must pass");
+    assert!(!fails_with(&network, &one, || network.check_votes()), "a single final block was flagged");
     let two = [finalized(899, 9), finalized(900, 8)];
-    assert!(fails_with(&network, &two, || network.check_votes()), "two blocks at height 900 must fail");
+    assert!(fails_with(&network, &two, || network.check_votes()), "conflicting blocks were not detected");
     network.check_votes();
 
     network.start_all();
@@ -303,5 +305,5 @@ fn the_checks_of_stopped_networks_detect_violations() {
     network.check_same_files();
     copy_files(&older, &network.home(0).data());
     let differ = catch_unwind(AssertUnwindSafe(|| network.check_same_files())).is_err();
-    assert!(differ, "different files must fail");
+    assert!(differ, "the check did not detect that the nodes' files differ");
 }

@@ -20,7 +20,7 @@ use tests::random::Random;
 use txfamilies::sign_batch;
 
 const CLIENTS: usize = 4;
-/// The node is killed at a random moment within this time.
+/// The node is killed after a random delay of at most this many microseconds.
 const LONGEST_LIFE_US: u64 = 400_000;
 const IDS_PER_QUESTION: usize = 500;
 
@@ -28,7 +28,7 @@ fn kills() -> u64 {
     std::env::var("DGT_KILLS").map_or(10, |text| text.parse().expect("DGT_KILLS must be a number"))
 }
 
-/// Submits batches until the node is gone. Reports outcomes as soon as they are known.
+/// Submits batches until the node is killed. Sends each outcome to `decided` as soon as it is known.
 fn submit_until_gone(
     client: &Client,
     load: &mut Load,
@@ -81,7 +81,7 @@ fn kill_under_load(
             let (client, killed, sender) = (client.clone(), &killed, sender.clone());
             scope.spawn(move || submit_until_gone(&client, load, killed, &sender));
         }
-        // Sleeps for a random time: there is no event to wait for.
+        // Sleep for a random time, so that the kill comes at an arbitrary moment.
         std::thread::sleep(Duration::from_micros(random.below(0..LONGEST_LIFE_US)));
         killed.store(true, Ordering::SeqCst);
         node.kill();
@@ -136,7 +136,7 @@ fn check_kills(layout: Layout) {
         kills(),
         answered.len() - committed
     );
-    assert!(committed > 0, "the load committed nothing");
+    assert!(committed > 0, "none of the submitted batches was committed");
     assert!(layout == Layout::OnePair || u64::from(pairs::count(&home)) >= kills().min(256));
 
     let node = home.start();
@@ -151,7 +151,7 @@ fn check_kills(layout: Layout) {
     node.stop();
 }
 
-/// Checks that state and receipts rebuilt from block 0 have the same records.
+/// Checks that the state and receipt stores contain the same records after a rebuild from block 0.
 fn check_rebuild(home: &Home, answered: &BTreeMap<String, Outcome>) {
     let before = home.digests();
     lmdb::remove(&home.file(MERKLE));
@@ -163,8 +163,8 @@ fn check_rebuild(home: &Home, answered: &BTreeMap<String, Outcome>) {
     assert_eq!(home.digests()[..3], before[..3]);
 }
 
-/// Simulates the loss of recent writes: the block, receipt and state stores go back to an earlier copy, while the vote
-/// store stays intact. The node must recover the lost blocks from its vote store.
+/// Simulates the loss of recent writes: the block, receipt and state stores are reverted to an earlier copy, while the
+/// vote store stays intact. The node must recover the lost blocks from its vote store.
 #[test]
 fn lost_blocks_are_recovered_from_the_vote_store() {
     lmdb::require_tools();
@@ -181,13 +181,16 @@ fn lost_blocks_are_recovered_from_the_vote_store() {
         batches.iter().for_each(|batch| node.client().commit(batch));
         let head = node.client().head();
         node.kill();
-        // The node deletes a body from the vote store once its block is durable. If that happened before the kill, the
-        // block could not be recovered, so try again.
+        // The node deletes a block's body from the vote store once the block is durable. If that happened before the
+        // kill, the vote store cannot restore the block, so try again.
         let dump = lmdb::dump(&home.file(CONSENSUS));
         if batches.iter().all(|batch| dump.contains(&batch.header_signature)) {
             break (head, batches);
         }
-        assert!(Instant::now() < give_up, "every kill came after the bodies were deleted");
+        assert!(
+            Instant::now() < give_up,
+            "in every attempt, the node deleted the block bodies before it was killed"
+        );
         home.start().stop();
         copy_files(&home.data(), &synced);
     };

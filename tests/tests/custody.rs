@@ -1,4 +1,4 @@
-//! What an operator does with a stopped node's files, using only the distribution's LMDB tools.
+//! How an operator handles a stopped node's files, using only the Linux distribution's LMDB tools.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 use std::ffi::OsStr;
@@ -15,10 +15,10 @@ use tests::load::{dec, key, set};
 use tests::node::{Home, Start, copy_files};
 use txfamilies::sign_batch;
 
-/// The key of the meta record, as in a dump.
+/// The key of the meta record, in hex as it appears in a dump.
 const META: &str = "00";
 
-/// A stopped node with committed and rejected batches, and its head.
+/// Creates a stopped node that has committed and rejected batches. Returns its folder and its head.
 fn stopped_node() -> (Home, HeadBlock) {
     lmdb::require_tools();
     let home = Home::new();
@@ -206,7 +206,7 @@ fn stock_tool_on(file: &Path) -> std::process::Child {
     let mut tool = Command::new("mdb_dump").arg("-n").arg(file).stdout(Stdio::piped()).spawn().unwrap();
     let mut byte = [0];
     tool.stdout.as_mut().unwrap().read_exact(&mut byte).unwrap();
-    assert!(tool.try_wait().unwrap().is_none(), "mdb_dump exited: its dump must overflow the pipe");
+    assert!(tool.try_wait().unwrap().is_none(), "mdb_dump exited instead of blocking on a full pipe");
     tool
 }
 

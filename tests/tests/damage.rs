@@ -1,5 +1,5 @@
-//! Damages files of a stopped node. Every change is either reported with the file's name or hits unused space; damaged
-//! data is never served.
+//! Damages the files of a stopped node. Every change must either be reported with the file's name or hit unused space.
+//! Damaged data must never be served.
 //!
 //! `DGT_FLIPS` sets the number of changed bytes per file (default 40). `DGT_SEED` reproduces a run's random choices.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
@@ -34,9 +34,9 @@ fn flips() -> usize {
 struct Site {
     home: Home,
     genesis: GenesisBlock,
-    /// The names of the node's store files. If it has only one pair, they equal [`FILES`].
+    /// The names of the node's store files. If the node has only one pair, these are the names in [`FILES`].
     names: Vec<String>,
-    /// The intact files, in the order of `names`.
+    /// The contents of the intact files, in the order of `names`.
     files: Vec<Vec<u8>>,
     digests: Vec<String>,
     truth: Vec<Vec<u8>>,
@@ -56,7 +56,7 @@ impl Site {
             node.client().commit(&sign_batch(&key(Curve::Secp256k1, "bob"), &transactions));
             node.client().decide(&sign_batch(&key(Curve::Ed25519, "alice"), &[dec("never", number)]));
         }
-        // Ids are indexed up to 63 blocks late, so add 64 blocks to complete the index of the earlier ones.
+        // An id is indexed up to 63 blocks after its own block. Add 64 blocks so that all the ids above are indexed.
         for number in 0..64 {
             if layout == Layout::PairPerMib && number == 32 {
                 node.client().commit(&pairs::filling("full"));
@@ -112,8 +112,9 @@ impl Site {
         })
     }
 
-    /// Overwrites a file with `bytes`. Either the damage is reported with the file's name, or the file's records must
-    /// be unchanged; whatever a node would read must equal the original. Returns whether the damage was reported.
+    /// Overwrites a file with `bytes`. Checks that either the damage is reported with the file's name, or the file's
+    /// records are unchanged. Also checks that any data a node could read equals the original. Returns whether the
+    /// damage was reported.
     fn check(&self, file: usize, bytes: &[u8], what: &str) -> bool {
         let name = &self.names[file];
         std::fs::write(self.directory.join(name), bytes).unwrap();
@@ -127,14 +128,14 @@ impl Site {
         }
         match self.open().map(|ledger| read_all(&ledger)) {
             Err(error) => {
-                assert!(verified.is_err(), "{what}: verified, but not opened: {error}");
+                assert!(verified.is_err(), "{what}: verification passed, but opening failed: {error}");
                 assert!(error.to_string().contains(name), "{what}: {error}");
             }
             Ok(Err(Unread::Votes)) => {
                 assert_eq!(name, CONSENSUS, "{what}");
-                assert!(verified.is_err(), "{what}: verified, but votes are damaged");
+                assert!(verified.is_err(), "{what}: verification missed the damaged votes");
             }
-            Ok(Err(Unread::Store(error))) => panic!("{what}: opened, but not readable: {error}"),
+            Ok(Err(Unread::Store(error))) => panic!("{what}: the ledger opened, but a read failed: {error}"),
             Ok(Ok(found)) => assert!(found == self.truth, "{what}: wrong data was served"),
         }
         self.restore();
@@ -235,7 +236,7 @@ fn check_changed_bytes(site: &Site, flips: usize) {
         );
         all_named += named;
     }
-    // Not every change need be reported: a small file consists mostly of free pages and unused space.
+    // Many changes go unreported, because a small file consists mostly of free pages and unused space.
     assert!(all_named > 0);
 }
 
@@ -288,8 +289,8 @@ fn older_state_and_receipt_stores_are_accepted_and_catch_up() {
     assert!(matches!(site.open(), Err(LedgerError::Ahead { .. })));
 }
 
-/// Returns the file with one byte changed, such that the page check reports an error containing `words`, or no error
-/// if `words` is `None`.
+/// Returns the file's contents with one byte changed. Tries random changes until the page check reports an error that
+/// contains `words` or, if `words` is `None`, until the check passes.
 fn find(site: &Site, file: usize, random: &mut Random, words: Option<&str>) -> Vec<u8> {
     loop {
         let mut changed = site.files[file].clone();
@@ -307,7 +308,7 @@ fn find(site: &Site, file: usize, random: &mut Random, words: Option<&str>) -> V
     }
 }
 
-/// Starts the node and collects its REST answers.
+/// Starts the node and collects its REST responses.
 fn answers(home: &Home) -> Vec<Value> {
     let node = home.start();
     let paths = ["/blocks?limit=100", "/batches?limit=100", "/transactions?limit=300", "/state?limit=300"];
@@ -339,7 +340,7 @@ fn the_binary_refuses_damaged_files_and_ignores_damage_in_unused_space() {
     for (file, name) in FILES.iter().enumerate() {
         std::fs::write(home.file(name), find(&site, file, &mut random, None)).unwrap();
     }
-    assert!(answers(home) == before, "damage in unused space changed the answers");
+    assert!(answers(home) == before, "damage in unused space changed the REST responses");
 }
 
 #[test]

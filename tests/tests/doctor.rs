@@ -1,5 +1,5 @@
-//! `dgt doctor`: each test creates a misconfiguration and expects it to be found, together with a fix. If the fix is a
-//! command, the test runs it and expects no further findings.
+//! Tests `dgt doctor`. Each test creates a misconfiguration and expects `dgt doctor` to report it with a fix. If the
+//! fix is a command, the test runs it and expects no further findings.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 use std::ffi::OsString;
@@ -16,7 +16,7 @@ use tests::packages;
 use tests::stopped;
 use tests::testnet::Testnet;
 
-/// Free ports, chosen by the system: other tests run nodes on the default ones.
+/// Arguments that let the system choose free ports, because other tests run nodes on the default ports.
 const ANY_PORTS: [&str; 4] = ["--api", "127.0.0.1:0", "--admin", "127.0.0.1:0"];
 
 /// The exit code and the findings.
@@ -54,7 +54,7 @@ impl Found {
         found
     }
 
-    /// Expects exactly one finding. Ignores the check of this machine's limits.
+    /// Expects exactly one finding, not counting those of the `limits` check, which depend on the test machine.
     fn only(&self, check: &str, severity: &str, what: &[&str]) -> &Finding {
         let findings: Vec<_> = self.findings.iter().filter(|finding| finding.check != "limits").collect();
         assert_eq!(findings.len(), 1, "{findings:?}");
@@ -90,7 +90,7 @@ fn examine(home: &Home) -> Found {
     doctor(home, &ANY_PORTS)
 }
 
-/// Runs the command in a finding's fix, without the remark after it.
+/// Runs the command that a finding suggests as its fix, ignoring any remark after the semicolon.
 fn fix(finding: &Finding) {
     let command = finding.fix.split(';').next().unwrap();
     run(Command::new("sh").args(["-c", command])).ok();
@@ -112,7 +112,7 @@ fn a_healthy_node_has_no_findings_before_its_first_start_running_or_stopped() {
     let node = home.start();
     let api = node.client().url().strip_prefix("http://").unwrap().to_owned();
     doctor(&home, &["--api", &api]).assert_no_findings();
-    // The node was started on a port other than the configured one, so the process is found but does not answer.
+    // Give `dgt doctor` a port that the node is not listening on. It finds the process but gets no response.
     let unused = TcpListener::bind("127.0.0.1:0").unwrap();
     let port = unused.local_addr().unwrap().to_string();
     drop(unused);
@@ -210,7 +210,7 @@ fn problems_with_settings_and_ports_are_found() {
     );
     let found = Found::read(&run(Command::new("sh").args(["-c", &script])));
     assert_eq!(found.findings.len(), 1, "{:?}", found.findings);
-    assert!(found.one("limits", "warning", &["limit of open files is 256"]).fix.contains("LimitNOFILE="));
+    assert!(found.one("limits", "warning", &["limit on open files is 256"]).fix.contains("LimitNOFILE="));
 }
 
 #[test]
@@ -266,7 +266,7 @@ fn low_disk_space_is_found() {
     let found = std::panic::catch_unwind(|| examine(&empty));
     run(Command::new("umount").arg("--lazy").arg(empty.data())).ok();
     let found = found.unwrap();
-    found.one("disk", "error", &["below 32 the node stops voting"]);
+    found.one("disk", "error", &["the node stops voting below 32 MiB"]);
     found.one("disk", "warning", &["tmpfs"]);
     examine(&empty).assert_no_findings();
 }
@@ -295,10 +295,10 @@ fn problems_with_peers_and_their_clocks_are_found() {
     for peer in ["c1-2", "c1-3", "c1-4"] {
         found.one("peers", "warning", &[&format!("cannot reach {peer}")]);
     }
-    // Only a warning: the peers may not have been started yet.
+    // The missing quorum is only a warning, because the peers may not have been started yet.
     found.one("peers", "warning", &["no block can become final", "c1: 1 of 4 heard, 3 must vote"]);
 
-    // The last node's clock is wrong.
+    // Run the last node with its clock 10 s ahead.
     network.run_under(3, at_another_time("+10s"));
     (1..4).for_each(|index| network.start_node(index));
     at(&network, &[]).assert_no_findings();
@@ -336,7 +336,7 @@ fn problems_with_peers_and_their_clocks_are_found() {
     at(&network, &[]).one("peers", "error", &["no block can become final", "c1: 1 of 4 heard, 3 must vote"]);
 }
 
-/// Replaces the node's net key by that of another node, checks the finding, and puts the key back.
+/// Replaces node 0's net key with node 1's, checks the finding, and restores the original key.
 fn foreign_key(network: &Testnet) {
     let key = |index: usize, name: &str| network.home(index).path().join("keys").join(name);
     let pair = ["net.priv", "net.pub"];
@@ -455,7 +455,7 @@ fn every_reason_for_a_refused_start_is_found() {
     );
     let found =
         Found::read(&run(Command::new("sh").args(["-c", &format!("{few_files} {}", ANY_PORTS.join(" "))])));
-    found.one("limits", "error", &["limit of open files is 16"]);
+    found.one("limits", "error", &["limit on open files is 16"]);
 }
 
 #[test]

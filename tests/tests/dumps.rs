@@ -1,4 +1,4 @@
-//! `dgt dump` and `dgt load` compared with the stock LMDB tools: the dumps are identical, and a damaged dump is never
+//! Checks that `dgt dump` and `dgt load` are compatible with the stock LMDB tools, and that a damaged dump is never
 //! partially loaded.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
@@ -38,10 +38,10 @@ fn dumps_equal_those_of_the_stock_tools_and_load_in_both() {
         assert!(unpacked == stock, "{name} with --compress");
         // Load our dump with the stock tool, then our plain and compressed dumps with `dgt load`.
         lmdb::load(&ours, &file);
-        assert!(lmdb::dump(&file) == stock, "mdb_load of our dump of {name}");
+        assert!(lmdb::dump(&file) == stock, "{name} differs after mdb_load of our dump");
         for dumped in [&plain, &packed] {
             dgt(&home, &[&"load", &"-f", dumped, &"--replace", &file]).ok();
-            assert!(lmdb::dump(&file) == stock, "`dgt load` of {name}");
+            assert!(lmdb::dump(&file) == stock, "{name} differs after `dgt load`");
         }
     }
     assert_eq!(home.digests(), digests);
@@ -62,19 +62,19 @@ fn dgt_load_reads_standard_input_and_creates_the_file() {
     assert!(dgt(&home, &[&"dump", &copy]).ok() == std::fs::read_to_string(&text).unwrap());
 }
 
-/// A folder to load dumps into, within this process.
+/// A folder into which the test loads dumps by calling the library directly.
 struct Place {
     folder: tempfile::TempDir,
-    /// The dump of the file that loading replaces; `None` if there is none.
+    /// A dump of the existing file that a load replaces, or `None` if the folder starts empty.
     before: Option<String>,
 }
 
 impl Place {
-    /// Loads a dump. Asserts that the file holds exactly the dump after a success, or its previous content after a
-    /// failure, and that no other file is left in the folder.
+    /// Loads a dump. On success, asserts that the file matches the dump; on failure, that the file is unchanged. Also
+    /// asserts that no other file is left in the folder.
     fn load(&self, text: &[u8]) -> Result<u64, DumpError> {
         let file = self.folder.path().join("file.lmdb");
-        // To save time, create the file to be replaced only if it is missing: a failed load leaves it intact.
+        // A failed load leaves the existing file intact, so save time by creating that file only when it is missing.
         if let Some(before) = self.before.as_ref().filter(|_| !file.exists()) {
             load(DumpReader::new("before", before.as_bytes()).unwrap(), &file, Replace::No, &mut |_| {})
                 .unwrap();
@@ -102,7 +102,7 @@ fn dumped(file: &Path) -> Option<String> {
     Some(String::from_utf8(text).unwrap())
 }
 
-/// A real dump of a few hundred lines, and two folders: an empty one, and one with another file.
+/// Returns a real dump of a few hundred lines, and two folders to load it into: one empty, one with a file to replace.
 fn small_dump() -> (String, [Place; 2]) {
     let (home, _) = stopped::node();
     let all = dumped(&home.file(MERKLE)).unwrap();

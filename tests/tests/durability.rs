@@ -21,7 +21,7 @@ fn votes_are_synced_before_they_take_effect() {
         sign_batch(&alice, &[inc("a", 3), set("b", 1)]),
         sign_batch(&bob, &[inc("b", 4)]),
     ];
-    // One after the other, so that each batch gets its own block.
+    // Commit the batches one at a time, so that each gets its own block.
     batches.iter().for_each(|batch| node.client().commit(batch));
     assert_eq!(node.client().head().height, 4);
     node.stop();
@@ -31,7 +31,7 @@ fn votes_are_synced_before_they_take_effect() {
     for batch in &batches {
         assert_eq!(trace::check_batch(&calls, &batch.header_signature), Ok(()));
     }
-    // The same trace without the syncs must fail: this proves that the check looks at them.
+    // The check must fail on the same trace with the syncs removed. This proves that it detects a missing sync.
     let unsynced: Vec<&str> = recorded.lines().filter(|line| !line.contains("fdatasync")).collect();
     let unsynced = trace::parse(&unsynced.join("\n"));
     let found = trace::check_batch(&unsynced, &batches[0].header_signature).unwrap_err();

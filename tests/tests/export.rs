@@ -1,4 +1,4 @@
-//! `dgt export` gives the same lines from files and over REST.
+//! Checks that `dgt export` prints the same lines whether it reads a node's files or its REST API.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 use std::collections::BTreeSet;
@@ -20,7 +20,7 @@ fn string(value: &Value) -> String {
     value.as_str().unwrap_or_else(|| panic!("not a string: {value}")).to_owned()
 }
 
-/// Removes the fields that the export adds to the REST answers.
+/// Removes the fields that the export has but the REST responses lack.
 fn remove_added(item: &mut Value) {
     let members = item.as_object_mut().unwrap();
     members.retain(|name, _| name != "time" && name != "summary");
@@ -60,7 +60,7 @@ fn files_and_rest_export_the_same_lines_in_the_format_of_rest() {
         assert!(files == rest, "{name} differs:\n{files}\n{rest}");
         assert!(files.lines().count() > 1, "{name}: {files}");
     }
-    // Compare with the REST answers.
+    // Compare the exports with the REST responses.
     let of = |what: &str| &stopped.iter().find(|(name, _)| *name == format!("{what} jsonl []")).unwrap().1;
     let listed = |path: &str| {
         let mut listed = node.client().get(path)["data"].as_array().unwrap().clone();
@@ -73,7 +73,7 @@ fn files_and_rest_export_the_same_lines_in_the_format_of_rest() {
     let shown = home.dgt(["block", "list", "-r", "-F", "csv", "--url", &url]).ok();
     assert!(shown.lines().skip(1).map(|row| row.rsplit(',').next().unwrap()).eq(&times), "{shown}");
     blocks.iter_mut().for_each(remove_added);
-    assert_eq!(blocks, listed("/blocks?limit=1000"), "exported blocks must equal the REST answer");
+    assert_eq!(blocks, listed("/blocks?limit=1000"), "exported blocks must equal the REST response");
     let ids = |items: &[Value]| {
         items.iter().map(|item| item["header_signature"].to_string()).collect::<BTreeSet<_>>()
     };

@@ -1,5 +1,5 @@
-//! Failures on first start: the node reports what is missing instead of creating it, so starting again after the fix
-//! works.
+//! Failures on first start. The node reports a missing file instead of creating it, so that it can start normally once
+//! the problem is fixed.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 use std::collections::BTreeMap;

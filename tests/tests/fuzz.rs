@@ -1,9 +1,10 @@
-//! Runs the fuzz bodies on stable Rust: each gets its seeds, mutations of them, and random bytes.
+//! Runs the fuzz bodies (the functions behind the cargo-fuzz targets) on stable Rust. Each is called with its seed
+//! inputs, mutations of those seeds, and random bytes.
 //!
 //! `DGT_FUZZ_EXECUTIONS` sets the number of inputs per body (default 20,000). `DGT_SEED` reproduces a run's random
 //! choices.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
-#![allow(clippy::print_stdout, reason = "the figures are part of the result")]
+#![allow(clippy::print_stdout, reason = "the test prints its statistics")]
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Mutex;
@@ -13,9 +14,9 @@ use data_encoding::HEXLOWER;
 use tests::fuzz_bodies::{BODIES, Body, mutate};
 use tests::random::Random;
 
-/// One input in this many consists of random bytes.
+/// On average, one in this many inputs is random bytes rather than a mutation.
 const RANDOM_ONCE_IN: u64 = 10;
-/// The longest random input.
+/// The length limit for random inputs.
 const RANDOM_BYTES: u64 = 200;
 fn executions() -> u64 {
     std::env::var("DGT_FUZZ_EXECUTIONS")
@@ -29,7 +30,7 @@ struct Fuzzed {
     seconds: f64,
 }
 
-/// Runs a body on `executions` inputs. The error names the input on which it panicked, in hex.
+/// Runs a fuzz body on its seeds and on `executions` generated inputs. If it panics, the error shows the input in hex.
 fn fuzz(body: &Body, executions: u64, random: &mut Random) -> Result<Fuzzed, String> {
     let (seeds, start) = ((body.seeds)(), Instant::now());
     let run = |input: &[u8]| {
@@ -105,7 +106,7 @@ fn the_driver_finds_planted_bugs() {
     let panics = found(|input| input.first() == Some(&b'l') && input[11] != 0);
     assert!(panics.starts_with("planted panics on 6c"), "{panics}");
     let second = found(|input| {
-        assert!(input.len() != 17, "a second encoding is accepted");
+        assert!(input.len() != 17, "a non-canonical encoding was accepted");
         true
     });
     assert!(second.starts_with("planted panics on "), "{second}");

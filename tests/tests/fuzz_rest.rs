@@ -1,8 +1,9 @@
-//! Sends malformed requests to the REST interface of a real node. Each gets an answer, and the chain stays unchanged.
+//! Sends malformed requests to the REST API of a real node. Every request must get a response, and the chain must not
+//! change.
 //!
 //! `DGT_FUZZ_REQUESTS` sets the number of requests (default 4,000). `DGT_SEED` reproduces a run's random choices.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
-#![allow(clippy::print_stdout, reason = "the figures are part of the result")]
+#![allow(clippy::print_stdout, reason = "the test prints its statistics")]
 
 use std::collections::BTreeMap;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
@@ -36,7 +37,7 @@ struct Answer {
     body: Option<Vec<u8>>,
 }
 
-/// A connection that reconnects after the node has closed it, as it does after a malformed request.
+/// A connection that reconnects when the node closes it, which happens after a malformed request.
 struct Connection {
     address: String,
     stream: Option<BufReader<TcpStream>>,

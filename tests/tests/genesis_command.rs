@@ -61,7 +61,7 @@ fn errors_in_a_network_file_are_named() {
     assert!(Start::new(&home).arg("--network").arg(&file).refusal().contains("network file"));
 }
 
-/// Creates nodes' folders and returns the files with their public keys, which members exchange.
+/// Creates a node folder for each name. Returns the paths of the public key files that the members would exchange.
 fn create_members(home: &Home, names: &[&str]) -> Vec<String> {
     let init = |name: &&str| {
         let folder = home.scratch(name);

@@ -1,10 +1,10 @@
 //! Real nodes under attack by outsiders and by one faulty validator of four: batches still commit, memory stays
 //! bounded, no honest node crashes, and all honest nodes have the same chain.
 //!
-//! Each attack lasts a few seconds; `DGT_ATTACK_SECONDS` makes it longer. Latencies depend on the machine, so they are
-//! printed and only gross delays fail.
+//! Each attack lasts a few seconds; set `DGT_ATTACK_SECONDS` for longer attacks. Latencies depend on the machine, so
+//! they are printed, and only very long delays fail a test.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
-#![allow(clippy::print_stderr, reason = "the effects of attacks are part of the result")]
+#![allow(clippy::print_stderr, reason = "the tests print the effects of each attack")]
 
 use std::fmt::Debug;
 use std::sync::Arc;
@@ -18,15 +18,16 @@ use tests::hostile::strangers::Stranger;
 use tests::testnet::Testnet;
 
 const MIB: u64 = 1 << 20;
-/// How much more memory an honest node may use under attack by outsiders. Pending handshakes are few and small.
+/// How much extra memory an honest node may use under attack by outsiders. The limit is low because pending handshakes
+/// are few and small.
 const STRANGERS_BYTES: u64 = 64 * MIB;
 /// How much more memory an honest node may use because of a faulty validator: its outbound queues (16 + 32 + 32 MiB,
 /// and as much again in transit), the inbound queue (32 MiB), three partly read frames, and that validator's batches
 /// in the pool (64 MiB).
 const LIAR_BYTES: u64 = 320 * MIB;
-/// How many more sockets an honest node may have open under attack.
+/// How many extra files and sockets an honest node may have open under attack.
 const FILES: u64 = 128;
-/// A commit is too slow if it takes more than `SLOWER` times as long as without an attack and longer than `SLOW_MS`.
+/// Under attack, the p99 commit latency may reach `SLOWER` times its normal value or `SLOW_MS`, whichever is greater.
 const SLOWER: u128 = 10;
 const SLOW_MS: u128 = 2_000;
 
@@ -65,11 +66,15 @@ impl Trial {
     fn end(self) {
         let peace = self.siege.peace().clone();
         self.siege.end();
-        assert!(self.failures.is_empty(), "without an attack {peace}; {:#?}", self.failures);
+        assert!(
+            self.failures.is_empty(),
+            "latency without an attack: {peace}; failures: {:#?}",
+            self.failures
+        );
     }
 }
 
-/// Starts three of four nodes, and a faulty validator with the keys of the fourth.
+/// Starts a network of three honest nodes and one faulty validator, which uses the fourth node's keys.
 fn three_nodes_and_a_faulty_validator() -> (Trial, Arc<Liar>) {
     let mut network = Testnet::create(1, 4);
     let liar = Arc::new(Liar::instead_of(&network, 3));

@@ -13,7 +13,7 @@ use modules::Modules;
 #[path = "house/modules.rs"]
 mod modules;
 
-/// The crates of the workspace that each crate may depend on, including its tests.
+/// For each crate, the workspace crates that it may depend on, including in its tests.
 const MAY_IMPORT: [(&str, &[&str]); 14] = [
     ("ledger-types", &[]),
     ("ledger", &["ledger-types"]),
@@ -59,11 +59,11 @@ const BELONG_TO: [(&[&str], &[&str]); 7] = [
     (&["heed", "rs_merkle", "jmt"], &["ledger"]),
     (&["hyper", "hyper-util", "tokio-tungstenite", "tokio-util"], &["dgt", "api", "tests"]),
     (&["axum", "tower-http"], &["dgt", "api"]),
-    // The tests' hostile process must speak the same link protocol.
+    // The tests need libp2p because their simulated attacker must speak the nodes' link protocol.
     (&["libp2p"], &["dgt", "tests"]),
 ];
 
-/// The only file that may use `unsafe`: opening a memory map needs it.
+/// The only file that may use `unsafe`, which is needed to open a memory map.
 const HAS_UNSAFE: &str = "ledger/src/store/env.rs";
 
 /// The source folders of the production crates.
@@ -85,10 +85,10 @@ const PRODUCTION: [&str; 11] = [
 /// and rarely use each other's types.
 const MAY_REPEAT_NAMES: &str = "node/src/cli";
 
-/// Names shared by several types, each with the reason.
+/// Names that several types may share, each with a justification.
 const SHARED_NAMES: [(&str, &str); 2] = [
-    ("Payload", "what a transaction of a family says, once for each family"),
-    ("Verb", "what such a payload does, once for each family"),
+    ("Payload", "each family defines its own transaction payload"),
+    ("Verb", "each family defines its own operations"),
 ];
 
 /// Folders that must have no import cycles between their files.
@@ -102,7 +102,7 @@ const WITHOUT_LOOPS: [&str; 7] = [
     "node/src/runs",
 ];
 
-/// The direct dependencies of every member of the workspace, of all kinds.
+/// The direct dependencies (normal, dev and build) of every crate in the workspace.
 fn dependencies() -> BTreeMap<String, BTreeSet<String>> {
     let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
     let mut metadata = Command::new(cargo);
@@ -150,7 +150,7 @@ fn libraries_are_used_only_by_permitted_crates() {
     for (libraries, owners) in BELONG_TO {
         for (name, used) in dependencies.iter().filter(|(name, _)| !owners.contains(&name.as_str())) {
             let strayed: Vec<_> = libraries.iter().filter(|library| used.contains(**library)).collect();
-            assert!(strayed.is_empty(), "{name} uses {strayed:?}, which belong to {owners:?}");
+            assert!(strayed.is_empty(), "{name} uses {strayed:?}, which only {owners:?} may use");
         }
     }
 }
@@ -191,7 +191,7 @@ fn a_name_stands_for_one_type() {
     }
     files.retain(|_, files| files.len() > 1);
     let permitted = SHARED_NAMES.iter().map(|(name, _reason)| name);
-    assert!(files.keys().eq(permitted), "SHARED_NAMES must have the reason for each of these: {files:#?}");
+    assert!(files.keys().eq(permitted), "SHARED_NAMES must list exactly these duplicate names: {files:#?}");
 }
 
 #[test]
@@ -201,9 +201,9 @@ fn files_do_not_import_each_other_in_a_loop() {
         let modules = Modules::of(sources);
         let is_inside = |(from, to): &(&Path, &Path)| from.starts_with(folder) && to.starts_with(folder);
         let imports: BTreeSet<_> = modules.imports().filter(is_inside).collect();
-        assert!(!imports.is_empty(), "{folder} has no files that import each other");
+        assert!(!imports.is_empty(), "expected at least one import between the files in {folder}");
         let files = import_loop(imports);
-        assert!(files.is_empty(), "each of these files imports the next, and the last the first: {files:#?}");
+        assert!(files.is_empty(), "import cycle (each file imports the next one): {files:#?}");
     }
 }
 

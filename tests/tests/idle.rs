@@ -1,4 +1,5 @@
-//! An idle node builds no blocks and writes nothing; a node with a batch commits it without waiting for more.
+//! An idle node builds no blocks and writes nothing. A node that receives a batch commits it without waiting for more
+//! batches.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 use std::time::{Duration, Instant, SystemTime};
@@ -14,7 +15,8 @@ use txfamilies::sign_batch;
 const WINDOW: Duration = Duration::from_secs(3);
 /// How long syncing and clean-up may take after the last block.
 const SETTLING: Duration = Duration::from_secs(10);
-/// Far more than a single node needs for a block, and far less than any timer.
+/// The time limit for committing a lone batch: far longer than a single node needs for a block, and far shorter than
+/// any timer.
 const AT_ONCE: Duration = Duration::from_secs(2);
 
 fn files(home: &Home) -> Vec<(SystemTime, u64)> {
@@ -48,7 +50,7 @@ fn an_idle_node_builds_no_blocks_and_writes_nothing() {
     node.stop();
 
     let node = home.start();
-    assert!(is_quiet(&home), "a restarted node writes without a batch");
+    assert!(is_quiet(&home), "the restarted node wrote to its files while idle");
     assert_eq!(node.client().head(), head);
     node.stop();
 }
@@ -58,7 +60,7 @@ fn each_batch_gets_one_final_outcome() {
     let home = Home::new();
     let node = home.start();
     let (alice, bob) = (key(Curve::Ed25519, "alice"), key(Curve::Secp256k1, "bob"));
-    // The first batch would be valid after the second, but by then it has been rejected.
+    // The first batch would become valid once the second has executed, but it is rejected before that happens.
     let batches = [sign_batch(&alice, &[inc("a", 1)]), sign_batch(&bob, &[set("a", 1)])];
     node.client().submit(&batches);
     let ids = batches.map(|batch| batch.header_signature);

@@ -1,4 +1,4 @@
-//! The load generator against a real node: its report matches what the node has stored.
+//! Runs the load generator against a real node and checks that its report matches what the node has stored.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 use std::path::Path;
@@ -10,7 +10,7 @@ use tests::binary::run;
 use tests::lmdb::RECEIPTS;
 use tests::node::Home;
 
-/// The tag of receipts in the receipt store (FORMAT.md).
+/// The key prefix of receipts in the receipt store (FORMAT.md).
 const RECEIPT: &[u8] = &[0x03];
 
 fn load(url: &str, words: &str) -> tests::binary::Ran {
@@ -45,7 +45,7 @@ fn check(report: &Value) -> u64 {
     number("/whole_run/committed") as u64
 }
 
-/// A number in the output of `dgt verify`.
+/// Returns the number that follows the label `what` in the output of `dgt verify`.
 fn verified(printed: &str, what: &str) -> u64 {
     let line = printed.lines().find_map(|line| line.trim().strip_prefix(what));
     line.unwrap_or_else(|| panic!("no {what} in {printed}")).trim().parse().unwrap()
@@ -78,7 +78,7 @@ fn the_reports_of_both_modes_match_a_reexecution() {
         &url,
         "--rate 40 --batch-size 1 --seconds 3 --warm-up 1 --accounts 50 --family bgt --curve secp256k1 --seed 2",
     );
-    // The first run's accounts again, with keys of the other curve and larger payloads.
+    // Reuse the first run's accounts, this time with secp256k1 keys and larger payloads.
     let again = report(
         &url,
         "--rate 40 --batch-size 4 --seconds 1 --warm-up 1 --accounts 150 --accounts-of 1 --seed 3 --curve secp256k1 \

@@ -1,4 +1,5 @@
-//! The binary as `mdb_dump`, `mdb_load`, `mdb_stat` and `mdb_copy`, compared with the stock tools.
+//! Runs the `dgt` binary as `mdb_dump`, `mdb_load`, `mdb_stat` and `mdb_copy`, and compares it with the stock LMDB
+//! tools.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 use std::ffi::OsStr;
@@ -16,7 +17,7 @@ fn ran(program: impl AsRef<OsStr>, words: &[Word<'_>]) -> Ran {
     run(Command::new(program).args(words.iter().map(AsRef::as_ref)))
 }
 
-/// A link to the binary with a tool's name.
+/// Returns a symlink named `tool` that points to the `dgt` binary.
 fn under_name(home: &Home, tool: &str) -> PathBuf {
     let link = home.scratch(tool);
     if !link.exists() {
@@ -47,7 +48,8 @@ fn the_binary_prints_the_same_as_the_stock_tools() {
             // With `-r` the stock tool exits with 1 even on success, so its exit code is ignored.
             let stock = ran(tool, &words).stdout;
             std::fs::remove_file(lock_of(&file)).unwrap();
-            // With `-p` the tool of Debian 12 does not escape backslashes; later ones do, as we do.
+            // With `-p`, Debian 12's `mdb_dump` does not escape backslashes. Later versions escape them, and so does
+            // dgt.
             let comparable =
                 |text: String| if *options == ["-np"] { text.replace(r"\\", r"\") } else { text };
             let ours = comparable(ran(under_name(&home, tool), &words).ok());
@@ -65,7 +67,7 @@ fn the_binary_prints_the_same_as_the_stock_tools() {
             environment(ran(under_name(&home, "mdb_stat"), &[&"-ne", &file]).ok()),
             environment(stock)
         );
-        assert!(!lock_of(&file).exists(), "a lock file was left");
+        assert!(!lock_of(&file).exists(), "a lock file was left behind");
     }
 }
 
@@ -142,7 +144,7 @@ fn mdb_load_merges_like_the_stock_tool_but_atomically() {
         std::fs::write(&text, damaged).unwrap();
         let refusal = ran(&tool, &[&"-n", &"-f", &text, &file]).failed(1);
         assert!(refusal.contains("line "), "{refusal}");
-        assert!(lmdb::dump(&file) == whole, "part of a dump was loaded");
+        assert!(lmdb::dump(&file) == whole, "a damaged dump was partly loaded");
         let _ = std::fs::remove_file(lock_of(&file));
     }
 }

@@ -1,4 +1,4 @@
-//! A node in a control group, as in a container, detects its memory limit.
+//! A node detects the memory limit of its control group (cgroup), such as that of a Docker container.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 use tests::control_group::{ControlGroup, Limits};

@@ -1,5 +1,5 @@
-//! Replaced machines: nodes are restored from outdated backups into empty folders, without `keys/vote-generation`,
-//! which no backup holds.
+//! Simulates replacing machines: nodes are restored from outdated backups into empty folders. They lose
+//! `keys/vote-generation`, because backups do not include it.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 use std::ffi::OsStr;
@@ -13,7 +13,7 @@ use tests::load::{key, set};
 use tests::testnet::Testnet;
 use txfamilies::sign_batch;
 
-/// Stops and backs up every node in turn, and commits more batches, so that all backups are outdated.
+/// Stops, backs up and restarts one node at a time, then commits more batches so that all backups are outdated.
 fn back_up(network: &mut Testnet) -> Vec<PathBuf> {
     network.commit_until_all_vote("before");
     let backups = (0..network.len())
@@ -32,7 +32,7 @@ fn back_up(network: &mut Testnet) -> Vec<PathBuf> {
     backups
 }
 
-/// Moves a stopped node to a new machine, which gets its settings, its keys and a backup.
+/// Simulates moving a stopped node to a new machine: keeps only its settings and keys, and restores `backup`.
 fn replace(network: &Testnet, index: usize, backup: &Path) {
     let home = network.home(index);
     std::fs::remove_dir_all(home.data()).unwrap();
@@ -138,7 +138,7 @@ fn every_node_recommends_a_rollback_when_too_many_are_replaced_at_once() {
     network.check_votes();
 }
 
-/// Replaces all nodes in turn without waiting for any of them to vote.
+/// Replaces all nodes one after the other, without waiting for a replaced node to vote again.
 fn replace_all_in_haste(is_under_load: bool) {
     let mut network = Testnet::start(1, 4);
     let backups = back_up(&mut network);

@@ -1,5 +1,5 @@
-//! Ledgers with several pairs of files, and the recipes of docs/large-ledgers.md. Kills, power losses, damage, full
-//! disks and interrupted rollbacks are with the other tests of these topics.
+//! Tests ledgers with several pairs of files, and the recipes in docs/large-ledgers.md. The test files for kills, power
+//! losses, damage, full disks and interrupted rollbacks cover such ledgers too.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 use ledger::Reader;
@@ -24,7 +24,7 @@ fn on_folder(home: &Home, command: &str) -> Ran {
     home.dgt(command.split(' ').chain(["--home", home.path().to_str().unwrap()]))
 }
 
-/// The first block of commands under a heading of the page.
+/// Returns the first code block under `heading` in docs/large-ledgers.md.
 fn recipe(heading: &str) -> String {
     let page = std::fs::read_to_string(workspace::root().join("docs/large-ledgers.md")).unwrap();
     let section = page.split("\n## ").find(|section| section.starts_with(heading)).unwrap();
@@ -73,7 +73,7 @@ fn nodes_with_different_files_agree_on_duplicates_digests_and_exports() {
     network.start_all();
     network.commit(0, &batch(&["once"]));
     network.commit(0, &filling("first"));
-    // Index records are written up to 63 blocks late, so add enough blocks to get the first transaction indexed.
+    // Index records are written up to 63 blocks late, so add enough blocks for the first transaction to be indexed.
     (0..64).for_each(|number| network.client(0).commit(&batch(&[&number.to_string()])));
     network.commit(0, &filling("second"));
     network.commit(0, &batch(&["last"]));
@@ -120,7 +120,7 @@ fn a_closed_file_is_dumped_and_moved_under_load() {
     let client = node.client();
     client.commit(&early);
     client.commit(&batch(&["next pair"]));
-    // /dev/shm is another file system.
+    // /dev/shm stands in for a second disk, because it is a separate file system.
     let disk = tempfile::tempdir_in("/dev/shm").unwrap();
     let dump = std::thread::scope(|scope| {
         let operator = scope.spawn(|| {
@@ -148,7 +148,7 @@ fn a_closed_file_is_dumped_and_moved_under_load() {
     assert_eq!(
         std::fs::read_dir(disk.path()).unwrap().count(),
         2,
-        "the node creates nothing on the other disk"
+        "the node must not create files on the other disk"
     );
     assert!(lmdb::dump(&home.file(BLOCK)) == dump);
     node.stop();
@@ -178,7 +178,7 @@ fn a_generated_chain_is_valid_and_a_node_continues_it() {
     node.stop();
     let network_id = status["data"]["node"]["network_id"].as_str().unwrap().parse().unwrap();
     let block = Reader::of_stopped(&home.data(), network_id).unwrap().block(4).unwrap().unwrap();
-    assert_eq!(block.batches().cloned().flat_map(Batch::verify).count(), 10, "all signatures are valid");
+    assert_eq!(block.batches().cloned().flat_map(Batch::verify).count(), 10, "all signatures must be valid");
     on_folder(&home, "verify --quick").ok();
 }
 

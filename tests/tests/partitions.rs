@@ -1,6 +1,8 @@
-//! Real network partitions: each node runs in its own network namespace, where packets are dropped under load. Without
-//! a quorum nothing commits; after healing, all nodes make progress within seconds; no outcome that a client has seen
-//! is lost.
+//! Real network partitions: each node runs in its own network namespace, and packets are dropped while the network is
+//! under load. The test checks that:
+//! - nothing commits without a quorum;
+//! - all nodes make progress within seconds after a partition heals;
+//! - no outcome that a client has seen is lost.
 //!
 //! `DGT_NETWORK_CUTS` sets the number of partitions (default 5). `DGT_SEED` reproduces their random choices.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
@@ -26,25 +28,25 @@ use txfamilies::sign_batch;
 
 const CLUSTERS: u16 = 2;
 const NODES: u16 = 4;
-/// The length of a partition.
+/// The range from which a partition's duration is drawn.
 const CUT_MS: std::ops::Range<u64> = 2_000..12_000;
 /// The longest time between two partitions.
 const LONGEST_PEACE_MS: u64 = 2_000;
 /// The time limit for a new batch to commit on every node after healing.
 const PROGRESS: Duration = Duration::from_secs(10);
-/// The interval between checks for that batch.
+/// How often to poll whether the new batch has committed.
 const LOOK_EVERY: Duration = Duration::from_millis(20);
 
-/// Which nodes are separated.
+/// How a partition splits the network.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Kind {
-    /// The two clusters.
+    /// The two clusters are cut off from each other.
     Clusters,
-    /// One node from all others.
+    /// One node is cut off from all others.
     Node,
-    /// Some nodes from others, in one direction only.
+    /// Traffic between some nodes is blocked in one direction only.
     Direction,
-    /// Two halves that each have nodes of both clusters.
+    /// The network is split into two halves, each with nodes from both clusters.
     Halves,
 }
 
@@ -56,7 +58,7 @@ struct Cut {
     kind: Kind,
     /// Packets from the first to the second node of each pair are dropped.
     blocked: Vec<(usize, usize)>,
-    /// If set, this node's network interface is taken down instead of dropping the packets in `blocked`.
+    /// If set, the partition takes this node's network interface down, and `blocked` is not used.
     unplugged: Option<usize>,
     end: End,
     /// Groups of nodes that can still reach each other. Empty if only one direction is blocked.
@@ -70,7 +72,7 @@ impl fmt::Display for Cut {
         match (self.unplugged, &self.groups[..]) {
             (Some(node), _) => write!(f, ", {node} unplugged"),
             (None, []) => write!(f, ", {:?} dropped by the {:?}", self.blocked, self.end),
-            (None, groups) => write!(f, ", {groups:?} by the {:?}", self.end),
+            (None, groups) => write!(f, ", split into {groups:?}, packets dropped by the {:?}", self.end),
         }
     }
 }
@@ -143,7 +145,8 @@ fn split(nodes: &[usize], first: usize) -> (Vec<Vec<usize>>, Vec<(usize, usize)>
     (vec![one.to_vec(), other.to_vec()], pairs)
 }
 
-/// Pairs that block traffic from one node to one or all of the others, or from one cluster to the other.
+/// Picks the (sender, receiver) pairs to block: from one node to another, from one node to all others, or from one
+/// cluster to the other.
 fn one_direction(nodes: &[usize], random: &mut Random) -> Vec<(usize, usize)> {
     let speaker = nodes[0];
     let is_foreign = |node: &usize| cluster(*node) != cluster(speaker);
@@ -188,7 +191,7 @@ impl Scene<'_> {
         self.progress(healed, &new_batch(&format!("healed {number}")), random)
     }
 
-    /// Submits a new batch to all nodes of a group, which may refuse it.
+    /// Submits a new batch to every node in a group. The nodes are allowed to refuse the batch.
     fn submit_to_group<'n>(&self, number: usize, nodes: &'n [usize]) -> (&'n [usize], String) {
         let batch = new_batch(&format!("cut {number} {}", nodes[0]));
         for node in nodes {
@@ -198,8 +201,8 @@ impl Scene<'_> {
         (nodes, batch.header_signature)
     }
 
-    /// Checks the batch that a group got during the partition: without a quorum it must not have an outcome; with one
-    /// it must have committed, if there was enough time.
+    /// Checks the batch that was submitted to a group during the partition. If the group is not a quorum, the batch
+    /// must have no outcome. If it is a quorum and has had enough time, the batch must be committed.
     fn check_group(&self, nodes: &[usize], id: &String, since: Duration) {
         for node in nodes {
             let outcome = self.network.client(*node).try_outcomes(std::slice::from_ref(id), 0).unwrap();
@@ -210,7 +213,11 @@ impl Scene<'_> {
                     "{name} reports an outcome without a quorum: {outcome:?}"
                 ),
                 true if since > PROGRESS => {
-                    assert_eq!(outcome, [Outcome::Committed], "{name} has a quorum");
+                    assert_eq!(
+                        outcome,
+                        [Outcome::Committed],
+                        "{name} has a quorum and must commit the batch"
+                    );
                 }
                 true => {}
             }

@@ -1,10 +1,10 @@
-//! Power losses. The test records every write and sync of a real node, and from the recording builds disk images that a
-//! power loss during a sync could leave. A node must recover from each image without losing a batch that was reported
-//! as committed.
+//! Power losses. The test records every write and sync of a real node. From the recording it builds disk images that
+//! could result from a power loss during a sync. A node must recover from each image without losing a batch that was
+//! reported as committed.
 //!
-//! `DGT_POWER_LOSS=all` tries every sync with 20 random losses each; `E,N` tries every E-th sync with N losses
-//! (default `10,3`). `DGT_SEED` reproduces the random choices, but not the recorded run, so a failure keeps its files
-//! and names their folder.
+//! `DGT_POWER_LOSS=all` simulates 20 random power losses at every sync; `DGT_POWER_LOSS=E,N` simulates N losses at
+//! every E-th sync (default `10,3`). `DGT_SEED` reproduces the random choices but not the recorded run, so on failure
+//! the test keeps the disk image and prints its path.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 #![allow(clippy::print_stderr, reason = "a long run reports its results")]
 
@@ -32,10 +32,10 @@ use txfamilies::sign_batch;
 
 /// Several clients submit at the same time, so that blocks overlap.
 const CLIENTS: usize = 3;
-/// The number of resulting disk images on which the real binary is started.
+/// The number of disk images that are also checked by starting the real binary on them.
 const STARTS: usize = 4;
 
-/// How many power losses to simulate: one sync in `every` is tried, with `choices` random losses each.
+/// How many power losses to simulate: `choices` random losses at one out of `every` syncs.
 struct Extent {
     every: usize,
     choices: usize,
@@ -54,8 +54,8 @@ impl Extent {
     }
 }
 
-/// The height at which the recorded run ends. The run that starts a new pair of files is short, because a power loss is
-/// simulated at every one of its syncs.
+/// The height at which the recording ends. The `PairPerMib` recording, in which the node starts a new pair of files, is
+/// kept short because a power loss is simulated at every one of its syncs.
 fn blocks(layout: Layout) -> u64 {
     if layout == Layout::OnePair { 100 } else { 4 }
 }
@@ -97,7 +97,7 @@ fn recorded_run(layout: Layout, random: &mut Random) -> (Disk, Vec<Event>, Home)
     });
     node.stop();
     let events = recording::read(&log);
-    assert_eq!(reported_in(&events), reported, "the recording must contain every outcome");
+    assert_eq!(reported_in(&events), reported, "the recording must contain every reported commit");
     (before, events, home)
 }
 
@@ -109,7 +109,7 @@ fn reported_in(events: &[Event]) -> BTreeSet<String> {
     reported.flatten().cloned().collect()
 }
 
-/// A folder, in memory if possible, since syncs need not be durable here.
+/// Creates a temporary folder, in memory if possible, since syncs need not be durable here.
 fn scratch() -> TempDir {
     let memory = Path::new("/dev/shm");
     let within = if memory.is_dir() { memory.to_owned() } else { std::env::temp_dir() };
@@ -231,7 +231,7 @@ fn check_power_losses(layout: Layout) {
     );
     eprintln!(
         "{} blocks, {} batches reported as committed, {} writes, {syncs} syncs: \
-         {outcomes} outcomes, {lossy} with a loss, in {:.0} s",
+         checked {outcomes} disk images, {lossy} of them with lost writes, in {:.0} s",
         blocks(layout),
         reported.len(),
         events.iter().filter(|event| matches!(event, Event::Write { .. })).count(),

@@ -83,7 +83,7 @@ fn the_key_of_a_new_node_changes_settings() {
     assert_eq!(done, "applied dgt.state.keep_versions = 1000\napplied example.motto = a = b\n");
     assert_eq!(setting(&home, &node, "example.motto").as_deref(), Some("a = b"));
 
-    // The command changes all settings or none, and shows the family's reason.
+    // If one setting is invalid, the command changes none of them and prints the family's reason for the rejection.
     let refused =
         proposal(&home, &node, &["create", "example.motto=c", "dgt.state.keep_versions=1"]).failed(1);
     assert_eq!(
@@ -135,7 +135,7 @@ fn with_a_threshold_of_two_the_second_vote_decides() {
     assert!(!proposal(&home, &node, &["list", "--filter", "dgt."]).ok().contains("example"));
     let again = by("one", &["vote", &id, "accept"]).failed(1);
     assert_eq!(again, format!("error: rejected: \"{}\" already has voted\n", keys[0]));
-    // The private key file alone is enough, whatever its scheme.
+    // The public key file is not needed, whichever signature scheme the key uses.
     std::fs::remove_file(home.scratch("keys").join("two.pub")).unwrap();
     assert_eq!(by("two", &["vote", &id[..10], "accept"]).ok(), "applied example.motto = a\n");
     assert_eq!(setting(&home, &node, "example.motto").as_deref(), Some("a"));
@@ -163,7 +163,7 @@ fn a_node_stops_before_the_first_block_of_an_unsupported_protocol() {
     assert_eq!(ended.code, Some(1), "{ended:?}");
     assert!(ended.stderr.contains(words), "{ended:?}");
     assert!(home.refusal().contains(words));
-    // The blocks up to here are valid.
+    // The blocks that the node committed before it stopped are valid.
     home.dgt([OsStr::new("verify"), home.data().as_os_str()]).ok();
 }
 

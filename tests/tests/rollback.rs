@@ -1,5 +1,5 @@
-//! `dgt rollback` on whole networks of real nodes; moved and copied networks; and the advice that nodes give when too
-//! many of them were restored.
+//! Tests `dgt rollback` on whole networks of real nodes. Also tests moving and copying a network, and the advice that
+//! nodes give when too many of them were restored from backups.
 //!
 //! `DGT_ROLLBACK_KILLS` sets how many times the command is killed (default 6). `DGT_SEED` reproduces the timing.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
@@ -46,13 +46,14 @@ fn roll_back(home: &Home, height: u64, block: &str) -> Ran {
     home.dgt(arguments(home, height, block))
 }
 
-/// The value after a label in a command's output, separated by at least two spaces.
+/// Finds the line in a command's output that starts with `label` and at least two spaces, and returns the value that
+/// follows.
 fn shown(text: &str, label: &str) -> String {
     let mut found = text.lines().filter_map(|line| line.strip_prefix(label)?.strip_prefix("  "));
     found.next().unwrap_or_else(|| panic!("no {label} in {text}")).trim().to_owned()
 }
 
-/// Rolls back stopped nodes, which must all get the same network id, and returns it.
+/// Rolls back stopped nodes, checks that they all get the same network id, and returns that id.
 fn roll_all_back(network: &Testnet, nodes: impl IntoIterator<Item = usize>, to: (u64, &str)) -> String {
     let roll = |index| shown(&roll_back(network.home(index), to.0, to.1).ok(), "network");
     let networks: Vec<String> = nodes.into_iter().map(roll).collect();
@@ -99,7 +100,7 @@ fn rolled_back_nodes_continue_and_exclude_those_that_were_not() {
     assert!(tried.contains("would roll back") && shown(&tried, "undone").starts_with("2 blocks"), "{tried}");
     assert_eq!((network.home(0).digests(), network.lineage(0).rollbacks().len()), (before, 0));
 
-    // Three nodes roll back, which is a quorum. The fourth does not, so no peer accepts its links.
+    // Three nodes, enough for a quorum, roll back. The fourth does not, so its peers refuse its connections.
     let second = roll_all_back(&network, 0..3, (high, &high_block));
     assert_eq!(second, shown(&tried, "network"));
     assert_ne!(first, *second);
@@ -129,7 +130,7 @@ fn rolled_back_nodes_continue_and_exclude_those_that_were_not() {
     assert!(outside.status == 503 && outside.text.contains("1 of 4"), "{outside:?}");
     assert_eq!(network.client(3).head(), head, "the excluded node must keep its chain");
 
-    // The fourth node rolls back, too. A node that lost all its files syncs across the rollback.
+    // The fourth node rolls back, too. Then another node loses all its data and syncs the chain across the rollback.
     network.stop(3);
     assert_eq!(roll_all_back(&network, [3], (high, &high_block)), second);
     network.start_node(3);
@@ -157,7 +158,8 @@ fn rolled_back_nodes_continue_and_exclude_those_that_were_not() {
 
 #[test]
 fn an_emptied_node_fetches_the_blocks_up_to_the_rollback_and_votes() {
-    // Nothing is final yet under the new network id, and the wiped node's vote is needed for the first block.
+    // No block is final yet under the new network id. Node 2 stays down at first, so the first new block needs the
+    // wiped node's vote.
     let mut network = Testnet::start(1, 4);
     for number in 0..3 {
         network.commit(number, &batch(&format!("early {number}")));
@@ -242,7 +244,7 @@ fn check_killed_rollbacks(layout: Layout) {
         assert_eq!(home.digests()[..3], done[..3]);
         home.dgt([OsString::from("verify"), home.data().into()]).ok();
     }
-    eprintln!("rollbacks without effect, incomplete, complete: {stages:?}");
+    eprintln!("killed rollbacks [no effect, incomplete, complete]: {stages:?}");
     let node = home.start();
     node.client().commit(&batch("afterwards"));
     node.stop();
@@ -290,7 +292,7 @@ fn nodes_recommend_a_rollback_when_too_many_are_restored() {
         let refused = client.try_submit(&[batch("refused")]).unwrap();
         assert!(refused.status == 503 && refused.text.contains("dgt rollback"), "{refused:?}");
     }
-    assert!(network.stop(0).contains("dgt rollback"), "the log must recommend it, too");
+    assert!(network.stop(0).contains("dgt rollback"), "the log must also recommend `dgt rollback`");
     network.stop_all();
 
     roll_all_back(&network, 0..4, (old.height, &old.id));
@@ -307,7 +309,7 @@ fn a_network_can_be_moved_and_a_rolled_back_copy_is_a_separate_network() {
     let head = network.wait_same_head();
     network.stop_all();
 
-    // The same network, in other folders and on other ports.
+    // Move the network to other folders and ports.
     let mut moved = network.moved("moved");
     moved.start_all();
     moved.wait_ready();
@@ -315,7 +317,7 @@ fn a_network_can_be_moved_and_a_rolled_back_copy_is_a_separate_network() {
     moved.commit_until_all_vote("in the new place");
     check_stopped(&mut moved);
 
-    // A copy with the same keys, for experiments, while the network keeps running.
+    // Run a copy with the same keys alongside the network, as an operator might for experiments.
     let mut trial = moved.moved("trial");
     roll_all_back(&trial, 0..4, (head.height, &head.id));
     moved.start_all();

@@ -1,8 +1,8 @@
-//! Checks the REST interface against its own description. Schemathesis reads `/openapi.json` and sends requests that
-//! match it and requests that do not. It fails on any 5xx, and on any status, content type or shape that the
-//! description lacks.
+//! Checks the REST interface against its OpenAPI description. Schemathesis reads `/openapi.json` and sends both valid
+//! and invalid requests. It fails on any 5xx response, and on any status, content type or body that does not match the
+//! description.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
-#![allow(clippy::print_stderr, reason = "the figures are part of the result")]
+#![allow(clippy::print_stderr, reason = "the test prints its statistics")]
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -17,20 +17,20 @@ use txfamilies::sign_batch;
 const VERSION: &str = "4.32.5";
 /// A fixed seed makes every run send the same requests.
 const SEED: &str = "1";
-/// Random requests per operation, in addition to those that cover its parameters one by one.
+/// The number of random requests per operation, in addition to the requests that cover each parameter systematically.
 const EXAMPLES: &str = "20";
 const CHECKS: &str = "not_a_server_error,status_code_conformance,content_type_conformance,\
                       response_headers_conformance,response_schema_conformance";
 /// Streaming endpoints, on which Schemathesis would wait forever.
 const ENDLESS: [&str; 3] = ["/events", "/live", "/subscriptions"];
 
-/// The program, installed once in its own Python environment.
+/// Returns the path of the Schemathesis executable. Installs it in its own Python environment on first use.
 fn schemathesis() -> PathBuf {
     let _lock = workspace::lock("schemathesis");
     let environment = workspace::cache_dir().join(format!("schemathesis-{VERSION}"));
     let stamp = environment.join("complete");
     if !stamp.exists() {
-        // Without the stamp the environment is incomplete, left by an interrupted run.
+        // If the environment exists without the stamp file, an interrupted run left it incomplete.
         let _ = std::fs::remove_dir_all(&environment);
         let venv = || run(Command::new("python3").args(["-m", "venv"]).arg(&environment));
         if venv().code != Some(0) {
@@ -48,14 +48,15 @@ fn schemathesis() -> PathBuf {
 fn every_answer_matches_the_description() {
     let program = schemathesis();
     let home = Home::new();
-    // Requests for unknown batches need not wait for them.
+    // Shorten the maximum wait, so that status requests for unknown batches return quickly.
     let start = Start::new(&home).arg("--set").arg("api.limits.wait_max_ms=100");
     let node = start.arg("--set").arg("query.wait_ms=20000").serve();
     for number in 0..3 {
         let name = format!("described {number}");
         node.client().commit(&sign_batch(&key(Curve::Ed25519, "alice"), &[set(&name, 1)]));
     }
-    // The folder collects the files that Schemathesis writes. Proxy settings of the environment are ignored.
+    // Run Schemathesis in a scratch folder, because it writes files. `no_proxy` overrides proxies set in the
+    // environment.
     let folder = home.scratch("schemathesis");
     std::fs::create_dir(&folder).unwrap();
     let mut client = Command::new(program);

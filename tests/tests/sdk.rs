@@ -1,6 +1,7 @@
-//! The unmodified Python SDK of Sawtooth as a client: requests and answers must have Sawtooth's format.
+//! Uses Sawtooth's unmodified Python SDK as a client: requests and responses must have Sawtooth's format.
 //!
-//! `DGT_SDK_NODES` sets how many nodes of a 2x4 network are tried (default 2, the last ones), each in a new network.
+//! `DGT_SDK_NODES` sets how many nodes of a 2x4 network are tested, counting back from the last one (default 2). Each
+//! is tested in a new network.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 use std::process::Command;
@@ -10,7 +11,7 @@ use tests::node::Home;
 use tests::testnet::Testnet;
 use tests::{python, workspace};
 
-/// Runs the client against a node with a new ledger.
+/// Runs the Python client against a node, whose ledger must be fresh.
 fn client(url: &str) -> Ran {
     let script = workspace::root().join("tests/tests/python/intkey_client.py");
     let mut client = Command::new(python::with_sdk());

@@ -5,20 +5,21 @@ use std::time::Instant;
 
 use tests::sim::{Family, Model, Scenario, Step, Summary, Verbosity, play, run};
 
-/// Prints directly to stdout, since the test runner hides what a passing test prints: the counts are the result.
+/// Prints directly to stdout. The test runner hides the output of passing tests, but the counts should always be shown.
 macro_rules! say {
     ($($text:tt)*) => {
         _ = std::io::Write::write_fmt(&mut std::io::stdout(), format_args!("{}\n", format_args!($($text)*)))
     };
 }
 
-/// The default number of seeds, which take about four minutes on two cores. `DGT_SIM_SEEDS` overrides it.
+/// The default number of seeds. Running them takes about four minutes on two cores. `DGT_SIM_SEEDS` overrides the
+/// default.
 const SEEDS: u64 = 8_000;
 /// The number of seeds for networks with more faulty validators than the protocol tolerates.
 const BEYOND_SEEDS: u64 = 150;
 const JOBS: usize = 2;
 
-/// Seeds that once revealed a bug, with the model in which they did.
+/// Seeds that once revealed a bug, each with the fault model under which it failed.
 const REGRESSIONS: [(u64, Option<Model>); 0] = [];
 /// Seeds that once revealed a bug in scenarios with committee changes.
 const REGRESSIONS_WITH_CHANGES: [u64; 6] = [3409, 4148, 8287, 35_040, 42_523, 141_113];
@@ -102,7 +103,7 @@ fn play_all(family: &Family) -> Summary {
     summary.shrink(family).for_each(|shrunk| say!("{shrunk}"));
     say!("{seeds} seeds in {:.0} s", began.elapsed().as_secs_f64());
     assert_eq!(summary.violations.len(), 0, "see above; `sim replay` shows the events");
-    assert!(summary.get("not run") * 100 <= seeds, "more than one seed in a hundred was not run");
+    assert!(summary.get("not run") * 100 <= seeds, "over 1% of the seeds produced too few blocks");
     summary
 }
 
@@ -125,7 +126,7 @@ fn assert_reach(summary: &Summary, wanted: &[&str]) {
         return;
     }
     for model in ["model: m1", "model: m2"] {
-        assert!(summary.get(model) * 5 >= seeds, "fewer than a fifth of all seeds have {model}");
+        assert!(summary.get(model) * 5 >= seeds, "fewer than a fifth of all seeds use {model}");
     }
     let never: Vec<&str> = wanted.iter().copied().filter(|name| summary.get(name) == 0).collect();
     assert!(never.is_empty(), "never happened: {never:?}");
@@ -161,7 +162,7 @@ fn too_many_faulty_validators_can_fork_the_chain_and_the_fork_is_detected() {
     let summary = play(0..BEYOND_SEEDS, &family, JOBS);
     let (forked, halted) =
         (summary.get("beyond: forked seeds"), summary.get("beyond: seeds with a halted node"));
-    say!("{BEYOND_SEEDS} seeds beyond the bounds: {forked} forked, a node halted in {halted}");
+    say!("{BEYOND_SEEDS} seeds with too many faults: {forked} forked, {halted} halted a node");
     assert_eq!(summary.violations.len(), 0, "{summary}");
     assert!(forked > 0 && halted > 0, "too many faulty validators must be able to fork the chain");
 }

@@ -1,4 +1,4 @@
-//! SQL on a real node: the route, the command, the worker processes, and the examples of docs/sql.md.
+//! Tests SQL queries on a real node: `POST /query`, `dgt query`, the worker processes, and the examples in docs/sql.md.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 use std::io::Write as _;
@@ -57,14 +57,14 @@ fn wait_for<T>(what: &str, mut probe: impl FnMut() -> Option<T>) -> T {
     }
 }
 
-/// The fields of `/proc/PID/stat` after the name, or `None` if the process has ended.
+/// The fields of `/proc/PID/stat` that follow the process name, or `None` if the process has exited.
 fn stat(pid: i32) -> Option<Vec<String>> {
     let text = std::fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
     Some(text.rsplit_once(") ")?.1.split(' ').map(str::to_owned).collect::<Vec<_>>())
         .filter(|fields| fields[0] != "Z")
 }
 
-/// Waits for a child of the node that has computed for a while at the lowest priority.
+/// Waits until a child process of the node runs at idle priority and has used some CPU time. Returns its PID.
 fn busy_worker(node: &Node) -> i32 {
     const SCHED_IDLE: &str = "5";
     let (parent, user_ticks, policy) = (1, 11, 38);
@@ -143,7 +143,7 @@ fn answers_survive_kills_deletion_damage_and_rollback() {
     let node = start(&home, &[]);
     assert_eq!(select(&home, &node, SUM).ok(), "total\n240\n");
     remove();
-    assert_eq!(select(&home, &node, SUM).ok(), "total\n240\n", "deleted while the node runs");
+    assert_eq!(select(&home, &node, SUM).ok(), "total\n240\n", "after deleting the live SQL file");
     node.stop();
 
     // Damage the last page. It holds the rows, so the damage goes unnoticed until a query reads them.

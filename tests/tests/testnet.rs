@@ -11,7 +11,7 @@ use tests::node::Home;
 use tests::testnet::Testnet;
 use tests::workspace;
 
-/// All files below a folder, as paths relative to it.
+/// All files in a folder and its subfolders, as relative paths.
 fn files(folder: &Path) -> BTreeSet<PathBuf> {
     let mut found = BTreeSet::new();
     let mut folders = vec![folder.to_owned()];
@@ -156,7 +156,7 @@ fn volumes_are_filled_once_and_an_interrupted_run_continues_with_its_keys() {
     let home = Home::new();
     let user = rustix::process::geteuid().as_raw().to_string();
     let fill = || home.dgt(["testnet", "create", "--nodes", "2", "--volumes", &user, "--out", "net"]).ok();
-    // The volumes exist and are empty.
+    // Create an empty folder in advance, like a newly mounted Docker volume.
     let net = home.scratch("net");
     std::fs::create_dir_all(net.join("dgt_clust/c1/dgt2")).unwrap();
     fill();
@@ -184,7 +184,7 @@ fn commands_report_a_missing_network() {
     assert!(home.dgt(["testnet", "up", "net", "--only", "dgt1"]).failed(2).contains("for example c1-2"));
 }
 
-/// The processes that `dgt testnet up` started. Dropping this kills them, even if the test fails.
+/// The processes that `dgt testnet up` started. They are killed on drop, even if the test fails.
 struct Detached<'a> {
     network: &'a Testnet,
 }
@@ -225,7 +225,7 @@ fn up_down_and_status_manage_the_processes() {
         assert!(["leader", "validator"].contains(&role) && heard.ends_with("/3"), "{row}");
         assert_eq!(row["state"], "up", "{row}");
     }
-    // Running nodes stay up; a stopped one gets a new process.
+    // `up` leaves running nodes alone and starts a new process for the stopped node.
     assert_eq!(detached.column(&["down", "--only", "c1-2"], "state"), ["stopped"]);
     assert_eq!(detached.column(&["status"], "state"), ["up", "down", "up", "up"]);
     assert_eq!(detached.column(&["up"], "state"), ["was up", "started", "was up", "was up"]);
@@ -233,7 +233,7 @@ fn up_down_and_status_manage_the_processes() {
     let kept: Vec<bool> = started.iter().zip(&again).map(|(old, new)| old == new).collect();
     assert_eq!(kept, [true, false, true, true]);
     let log = std::fs::read_to_string(network.home(1).path().join("logs/dgt.log")).unwrap();
-    assert_eq!(log.matches("Ctrl-C stops the node.").count(), 2, "the log must have both starts: {log}");
+    assert_eq!(log.matches("Ctrl-C stops the node.").count(), 2, "both starts must be logged: {log}");
 
     // A process that does not react to SIGTERM is killed, with a warning.
     let paused = Pid::from_raw(again[0].parse().unwrap()).unwrap();
@@ -269,7 +269,7 @@ fn up_shows_why_a_node_does_not_start() {
     std::fs::write(&settings, "name = 1\n").unwrap();
     let refusal = detached.run(&["up"]).failed(1);
     for words in ["c1-1: the process ended", "dgt.log", "etc/network.toml"] {
-        assert!(refusal.contains(words), "{words:?} is missing in {refusal}");
+        assert!(refusal.contains(words), "{words:?} is missing from {refusal}");
     }
 }
 

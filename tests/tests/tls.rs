@@ -50,7 +50,7 @@ fn only_clients_that_trust_the_certificate_connect_over_tls() {
     }
     assert_eq!(curl(&[], &format!("{url}/status")).code, Some(60), "curl must refuse an unknown certificate");
     let plain = curl(&[], &format!("{}/status", url.replace("https", "http")));
-    assert_ne!(plain.code, Some(0), "the TLS port answered plain HTTP: {plain:?}");
+    assert_ne!(plain.code, Some(0), "the TLS port served a plain HTTP request: {plain:?}");
     node.stop();
 }
 
@@ -62,7 +62,7 @@ fn healthcheck_works_over_tls() {
     network.start_with(0, &[&set("tls_certificate", &chain), &set("tls_key", &key)]);
     let (home, url) = (network.home(0), network.client(0).url());
     assert!(url.starts_with("https://"), "{url}");
-    // `healthcheck` must work even with `DGT_API_URL` set, which containers do for the other commands.
+    // `healthcheck` must work even if `DGT_API_URL` is set. Docker containers set that variable for the other commands.
     let mut check = home.command();
     check.arg("healthcheck").arg("--home").arg(home.path()).env("DGT_API_URL", url);
     assert_eq!(run(&mut check).ok(), "ready\n");
@@ -75,7 +75,7 @@ fn an_invalid_certificate_is_refused_at_startup() {
     let (chain, key) = certificate(&home, "node");
     let (_, other_key) = certificate(&home, "other");
     for (chain, key, words) in [
-        (&chain, &other_key, "certificate and key"),
+        (&chain, &other_key, "cannot use the key with the certificate"),
         (&key, &key, "no certificate chain"),
         (&chain, &chain, "no private key"),
         (&home.scratch("absent.pem"), &key, "absent.pem"),
@@ -100,7 +100,7 @@ fn commands_and_replicas_use_https_only_with_a_trusted_certificate() {
     let trusting = ["env".into(), format!("SSL_CERT_FILE={}", chain.display()).into()];
     let replica = Start::under(&replica_home, &trusting).arg("--follow").arg(url);
     let replica = replica.arg("--network").arg(home.path().join("etc/network.toml")).serve();
-    wait("the replica has the block", || match replica.client().head().height {
+    wait("the replica has copied the block", || match replica.client().head().height {
         0 => Err(replica.client().get("/status").to_string()),
         _ => Ok(()),
     });
@@ -123,5 +123,5 @@ fn operators_reach_the_admin_port_over_tls() {
     log.args(["log", "warn", "--url", &url]).env("DGT_TOKEN", token);
     assert!(run(&mut log).failed(1).contains("invalid peer certificate"));
     assert_eq!(run(log.env("SSL_CERT_FILE", &chain)).ok(), "warn\n");
-    assert_eq!(local("healthcheck"), "ready\n", "it needs neither a token nor the certificate");
+    assert_eq!(local("healthcheck"), "ready\n", "healthcheck must need no token or certificate");
 }

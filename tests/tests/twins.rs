@@ -1,10 +1,12 @@
-//! Twins: one of four validators runs as two processes, under every network partition in each of the first four views.
+//! Twins tests: one of four validators runs as two processes. The scenarios cover every way to partition the network in
+//! each of the first four views.
 //!
-//! By default a sample of the 262,144 scenarios runs. `DGT_TWINS=all` runs all of them, `DGT_TWINS=N` the first `N`.
+//! By default, only a sample of the 262,144 scenarios is run. `DGT_TWINS=all` runs all of them, and `DGT_TWINS=N` runs
+//! the first `N`.
 
 use tests::twins;
 
-/// Prints directly to stdout, since the test runner hides what a passing test prints: the counts are the result.
+/// Prints directly to stdout. The test runner hides the output of passing tests, but the counts should always be shown.
 macro_rules! say {
     ($($text:tt)*) => {
         _ = std::io::Write::write_fmt(&mut std::io::stdout(), format_args!("{}\n", format_args!($($text)*)))

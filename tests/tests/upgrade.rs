@@ -1,4 +1,4 @@
-//! The released version and the current one in the same network.
+//! Tests that the current version is compatible with the released one, including when both run in the same network.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 use std::ffi::OsStr;
@@ -25,14 +25,14 @@ struct Writing<'a> {
 }
 
 impl Writing<'_> {
-    /// Submits batches to each node in turn until `is_over` is set. Returns the number of batches.
+    /// Submits batches to the nodes round-robin until `is_over` is set. Returns the number of batches submitted.
     fn run(&self) -> usize {
         let mut load = Load::new(Curve::Secp256k1, "load", Random::new(1));
         for number in 0.. {
             if self.is_over.load(Ordering::SeqCst) {
                 return number;
             }
-            // The lock is held while a batch is decided, so a node stops only between two batches.
+            // Hold the lock until the batch is committed or rejected, so that a node is stopped only between batches.
             let away = self.away.lock().unwrap();
             let nodes = self.nodes.len();
             let node = (number..).map(|next| next % nodes).find(|node| Some(*node) != *away).unwrap();
@@ -52,14 +52,14 @@ impl Drop for Over<'_> {
     }
 }
 
-/// The admin key that the released version created.
+/// Reads the admin key that the released version created.
 fn admin_key(path: &Path) -> PrivateKey {
     let secret = data_encoding::HEXLOWER.decode(std::fs::read(path).unwrap().trim_ascii()).unwrap();
     PrivateKey::from_bytes(Curve::Ed25519, secret.try_into().unwrap()).unwrap()
 }
 
-/// Upgrades one node after the other to the current version. With two nodes of each version, tries every way to reject
-/// a transaction.
+/// Upgrades the nodes to the current version, one at a time. Halfway through, when two nodes run each version, submits
+/// batches that trigger every kind of rejection.
 fn upgrade(network: &mut Testnet, writing: &Writing<'_>, admin: &PrivateKey) {
     for index in 0..network.len() {
         *writing.away.lock().unwrap() = Some(index);
@@ -110,7 +110,7 @@ fn a_released_network_is_upgraded_under_load_and_adopts_the_next_protocol() {
         writing.is_over.store(true, Ordering::SeqCst);
         writer.join().unwrap()
     });
-    eprintln!("{written} batches were decided meanwhile");
+    eprintln!("{written} background batches were committed or rejected during the test");
     assert!(written > 10);
     assert_eq!(network.running().len(), network.len());
     network.wait_same_head();
@@ -125,7 +125,7 @@ fn a_released_network_is_upgraded_under_load_and_adopts_the_next_protocol() {
     }
 }
 
-/// Network files of the released version must still give the same block 0.
+/// A network file from the released version must still produce the same block 0.
 #[test]
 fn a_released_network_file_gives_the_same_block_0() {
     let home = Home::new();
@@ -144,7 +144,7 @@ fn a_released_network_file_gives_the_same_block_0() {
     }
 }
 
-/// The tarball holds the ledger and network file of a node of the released version, and the output of that version's
+/// The tarball was created with the released version. It contains a node's ledger and network file, and the output of
 /// `dgt digest data`.
 #[test]
 fn a_folder_of_format_4_is_read_in_full() {

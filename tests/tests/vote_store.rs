@@ -1,4 +1,5 @@
-//! An outdated or damaged vote store: the node reports it, answers reads, and signs nothing until its operator acts.
+//! Tests a node with an outdated or damaged vote store. It must report the problem, serve reads, and sign nothing until
+//! its operator intervenes.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 use ledger_types::proto::client as proto;
@@ -10,7 +11,7 @@ use tests::load::{key, set};
 use tests::node::{Home, Node, Start, copy_files};
 use txfamilies::sign_batch;
 
-/// The key of the floor's record, as in a dump.
+/// The key of the vote store record that contains the floor, in hex as in an LMDB dump.
 const FLOOR: &str = "06";
 
 fn batch(name: &str) -> proto::Batch {
@@ -21,8 +22,8 @@ fn duty(node: &Node) -> Value {
     node.client().get("/status")["data"]["node"]["duty"].clone()
 }
 
-/// Checks that the node reports `expected_duty`, answers reads, refuses batches, and gives a reason containing
-/// `words`.
+/// Checks that the node reports `expected_duty`, serves reads and refuses batches, and that `/readyz` fails with a
+/// reason containing all of `words`.
 fn check_not_voting(node: &Node, head: &HeadBlock, expected_duty: &str, words: &[&str]) {
     assert_eq!((node.client().head(), duty(node)), (head.clone(), expected_duty.into()));
     assert_eq!(node.client().try_submit(&[batch("refused")]).unwrap().status, 503);

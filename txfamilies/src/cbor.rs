@@ -10,7 +10,7 @@ use ledger_types::Protocol;
 use minicbor::data::{Int, Type};
 use minicbor::decode::Decoder;
 
-/// The deepest nesting of maps and arrays, counting the outermost map.
+/// The maximum nesting depth of maps and arrays, counting the outermost map.
 const DEPTH: usize = 16;
 
 pub(crate) type Map<'a> = BTreeMap<Cow<'a, str>, Item<'a>>;
@@ -22,8 +22,8 @@ pub(crate) enum Item<'a> {
     Text(Cow<'a, str>),
     Bytes(Cow<'a, [u8]>),
     Map(Map<'a>),
-    /// A placeholder for a valid value that was discarded: a nested map or one of the variants below. Only
-    /// [`read_tree`] keeps such values.
+    /// A placeholder for a valid value that was discarded. Every decoding function except [`read_tree`] discards nested
+    /// maps and values of the variants below.
     Other,
     Negative(Int),
     /// A double, kept as raw bits to rule out floating-point arithmetic.
@@ -66,7 +66,7 @@ pub(crate) fn read_state(bytes: &[u8]) -> Result<Map<'_>, InvalidCbor> {
     CborReader { decoder: Decoder::new(bytes), lengths: Lengths::Definite, is_tree: false }.whole()
 }
 
-/// Decodes a payload. Some client libraries write indefinite lengths; only protocol 2 and later accept them.
+/// Decodes a payload. Indefinite lengths, which some client libraries write, are accepted only in protocol 2 and later.
 pub(crate) fn read_payload(bytes: &[u8], protocol: Protocol) -> Result<Map<'_>, InvalidCbor> {
     let lengths = if protocol >= Protocol::V2 { Lengths::Any } else { Lengths::Definite };
     CborReader { decoder: Decoder::new(bytes), lengths, is_tree: false }.whole()
@@ -113,8 +113,9 @@ impl<'a> CborReader<'a> {
         Ok(entries)
     }
 
-    /// Whether an array or map has another element. Every element takes at least one byte, so decoding stops at the end
-    /// of the input even if the header claims a huge count.
+    /// Whether an array or map has another element. `left` counts the remaining elements, and is `None` if the length
+    /// is indefinite. Every element takes at least one byte, so decoding stops at the end of the input even if the
+    /// header claims a huge count.
     pub(crate) fn has_next(&mut self, left: &mut Option<u64>) -> Result<bool, InvalidCbor> {
         match left {
             Some(0) => Ok(false),
@@ -230,11 +231,11 @@ mod tests {
         for (hex, why) in [
             ("", "nothing"),
             ("80", "not a map"),
-            ("a0a0", "bytes left over"),
+            ("a0a0", "trailing bytes"),
             ("a1", "cut short"),
             ("bbffffffffffffffff", "a count larger than the input"),
             ("a161619bffffffffffffffff", "an array larger than the input"),
-            ("a161617bffffffffffffffff", "a text longer than the input"),
+            ("a161617bffffffffffffffff", "a string longer than the input"),
             ("a2616101616102", "a duplicate key"),
             ("a16161a2616201616202", "a duplicate key in a nested map"),
             ("a10102", "a key that is not text"),
@@ -264,7 +265,7 @@ mod tests {
             ("bf ff", "a map without entries", vec![]),
             ("a1 7f 60 61 61 ff 61 62", "a key", text("b")),
             ("a1 61 61 7f 61 62 62 63 64 ff", "a text", text("bcd")),
-            ("a1 61 61 7f ff", "a text without chunks", text("")),
+            ("a1 61 61 7f ff", "a string without chunks", text("")),
             ("a1 61 61 5f 41 01 41 02 ff", "bytes", vec![("a".into(), "Bytes([1, 2])".into())]),
             ("a1 61 61 9f 01 9f ff bf 61 61 01 ff ff", "nested arrays and maps", other()),
         ] {
@@ -274,18 +275,18 @@ mod tests {
             assert_eq!(read_state(&bytes), Err(InvalidCbor), "{what} in state");
         }
         for (hex, why) in [
-            ("bf 61 61 01", "a map without its end"),
+            ("bf 61 61 01", "an unterminated map"),
             ("bf 61 61 ff", "a key without a value"),
             ("bf 61 61 01 61 61 02 ff", "a duplicate key"),
-            ("bf 61 61 01 7f 61 61 ff 02 ff", "a duplicate key, once in chunks"),
-            ("bf 61 61 01 ff 00", "bytes left over"),
-            ("a1 61 61 7f 7f 61 62 ff ff", "a chunked text inside a chunked text"),
-            ("a1 61 61 7f 41 62 ff", "bytes in a text"),
+            ("bf 61 61 01 7f 61 61 ff 02 ff", "a key repeated as a chunked string"),
+            ("bf 61 61 01 ff 00", "trailing bytes"),
+            ("a1 61 61 7f 7f 61 62 ff ff", "nested chunked strings"),
+            ("a1 61 61 7f 41 62 ff", "a byte string chunk in a text string"),
             ("a1 61 61 7f 61 c3 61 a4 ff", "a character split between two chunks"),
-            ("a1 61 61 7f 61 62", "a text without its end"),
-            ("a1 61 61 9f 01", "an array without its end"),
+            ("a1 61 61 7f 61 62", "an unterminated string"),
+            ("a1 61 61 9f 01", "an unterminated array"),
             ("a1 61 61 9f f9 3c 00 ff", "a float in an array"),
-            ("a1 61 61 ff", "a break without a start"),
+            ("a1 61 61 ff", "a break outside an indefinite-length item"),
         ] {
             assert_eq!(read_as(Protocol::V2, hex), Err(InvalidCbor), "{why}");
         }

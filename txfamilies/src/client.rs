@@ -8,7 +8,7 @@ use ledger_types::proto::client as proto;
 use ledger_types::{Address, PrivateKey, PublicKey};
 use prost::Message as _;
 
-/// A transaction before it is signed. The modules of the families build these with the right addresses.
+/// A transaction before it is signed. Each family's module builds these with the right input and output addresses.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct UnsignedTransaction {
     pub family_name: String,
@@ -25,7 +25,7 @@ pub struct UnsignedTransaction {
 }
 
 impl UnsignedTransaction {
-    /// A transaction with the same inputs and outputs, an empty nonce and no dependencies.
+    /// Creates a transaction with `addresses` as both inputs and outputs, an empty nonce and no dependencies.
     pub fn new(family_name: &str, family_version: &str, addresses: &[Address], payload: Vec<u8>) -> Self {
         let addresses: Vec<String> = addresses.iter().map(Address::to_string).collect();
         Self {
@@ -76,7 +76,7 @@ pub fn sign_batch(key: &PrivateKey, transactions: &[UnsignedTransaction]) -> pro
     batch_of(key, transactions.iter().map(|transaction| transaction.sign(key, &batcher)).collect())
 }
 
-/// Signs a batch of signed transactions. Each must name `batcher`; their signers may differ.
+/// Signs a batch of already signed transactions. Each must name `batcher` as its batcher; their signers may differ.
 pub fn batch_of(batcher: &PrivateKey, transactions: Vec<proto::Transaction>) -> proto::Batch {
     let header = proto::BatchHeader {
         signer_public_key: batcher.public_key().to_string(),

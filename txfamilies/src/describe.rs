@@ -1,5 +1,6 @@
-//! Describes payloads and state values in one line of plain text, such as `bgt: anna pays boris 7`. Text from clients
-//! cannot imitate the description around it: a name that is not one plain word is quoted and escaped.
+//! Describes payloads and state values in one line of plain text, such as `bgt: anna pays boris 7`. Any name that is
+//! not a single plain word is quoted and escaped, so that client-supplied text cannot be mistaken for the surrounding
+//! description.
 
 use std::fmt::Display;
 
@@ -13,7 +14,7 @@ use crate::cbor::{Item, read_state};
 use crate::topology::{self, Declaration};
 use crate::{bgt, container, dec, identity, intkey, settings, xcert, xo};
 
-/// How many entries of a policy are described.
+/// The maximum number of entries listed in a policy's description.
 const POLICY_ENTRIES: usize = 5;
 
 /// Describes a transaction's payload, or returns `None` if the family is unknown or the payload invalid.
@@ -157,8 +158,8 @@ fn of_xcert(payload: &xcert::Payload) -> String {
     format!("{verb} the certificate of {}", word(&payload.owner))
 }
 
-/// The name itself if it is one plain word, otherwise quoted and escaped. The result depends on Unicode
-/// tables, so it must not be part of a rejection.
+/// Returns a single plain word unchanged, and quotes and escapes any other name. The result depends on Unicode tables,
+/// so it must not be part of a rejection.
 fn word(name: &str) -> String {
     let is_plain = |character: char| character.is_alphanumeric() || "-_.".contains(character);
     match !name.is_empty() && name.chars().all(is_plain) {

@@ -1,5 +1,5 @@
-//! An in-memory [`Context`], for tests and for checking a genesis before there is a ledger. All transactions belong to
-//! one block until [`MemoryContext::begin_block`] is called.
+//! An in-memory [`Context`], for tests and for checking the genesis transactions before a ledger exists. All
+//! transactions belong to the same block until [`MemoryContext::begin_block`] is called.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -9,7 +9,7 @@ use ledger_types::family::{ApplyError, Context, ContextError, FamilyRegistry};
 use ledger_types::receipt::Event;
 use ledger_types::{Address, NetworkId, Protocol, Transaction, UnknownProtocol, limits, setting};
 
-/// The state, and the permissions and effects of the latest transaction.
+/// The state, plus the declared addresses, events and receipt data of the latest transaction.
 #[derive(Clone, Debug, Default)]
 pub struct MemoryContext {
     state: BTreeMap<Address, Bytes>,
@@ -24,12 +24,13 @@ pub struct MemoryContext {
 }
 
 impl MemoryContext {
-    /// An empty state, in a first block with this time in milliseconds since 1970.
+    /// Creates an empty state. `block_time_ms` is the time of the first block, in milliseconds since 1970.
     pub fn new(block_time_ms: u64) -> Self {
         Self { block_time_ms, ..Self::default() }
     }
 
-    /// Begins the next block, with the same time. The settings and the protocol are now those of the current state.
+    /// Begins the next block, keeping the block time. The settings and the protocol stored in the current state take
+    /// effect.
     pub fn begin_block(&mut self) -> Result<(), UnknownProtocol> {
         let protocol = self.state.get(&setting::address(setting::PROTOCOL));
         self.protocol = Protocol::read(protocol.map(|value| &value[..]))?;
@@ -37,7 +38,7 @@ impl MemoryContext {
         Ok(())
     }
 
-    /// Like [`Self::begin_block`], with another time.
+    /// Like [`Self::begin_block`], but also sets the block time.
     pub fn begin_block_at(&mut self, block_time_ms: u64) -> Result<(), UnknownProtocol> {
         self.block_time_ms = block_time_ms;
         self.begin_block()

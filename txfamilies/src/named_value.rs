@@ -1,5 +1,5 @@
-//! Addresses, rules and error messages for names and 32-bit values. intkey and bgt share all of them; other families
-//! use some.
+//! Addresses, rules and error messages for named 32-bit values. intkey and bgt use this whole module; other families
+//! use parts of it.
 
 use data_encoding::HEXLOWER;
 use ledger_types::Address;
@@ -11,7 +11,7 @@ use crate::cbor::{Item, Map};
 /// The maximum length of a name.
 const NAME_CHARACTERS: usize = 20;
 
-/// The address of a name: the last 64 hex characters of its SHA-512 under the namespace.
+/// The address of a name: the namespace, followed by the last 64 hex characters of the name's SHA-512.
 pub(crate) fn address(namespace: &str, name: &str) -> Address {
     let key = HEXLOWER.encode(&sha512(&[name.as_bytes()])[32..]);
     Address::from_parts(namespace, &key)

@@ -43,11 +43,11 @@ fn bearer_token(request: &Request) -> Option<String> {
     scheme.eq_ignore_ascii_case("Bearer").then(|| token.trim().to_owned())
 }
 
-/// The cause of a failure goes only to the log, because the client is not authenticated yet.
+/// Checks a token. If the check itself fails, the cause is only logged, because the client is not authenticated yet.
 fn authenticate(services: &AdminServices, token: Option<&str>) -> Result<Authentication, AdminError> {
     services.operators.authenticate(token).map_err(|error| {
-        tracing::error!(%error, "cannot read the operators");
-        AdminError::Failed("the node cannot read its operators; its log has the cause".to_owned())
+        tracing::error!(%error, "cannot read the list of operators");
+        AdminError::Failed("the node cannot read its list of operators; see its log for the cause".to_owned())
     })
 }
 
@@ -62,16 +62,17 @@ fn check_operator(
     }
     match *role >= required {
         true => Ok(()),
-        false => Err(format!("it requires the role {required}, but {name} has the role {role}")),
+        false => Err(format!("the route requires the role {required}, but {name} has the role {role}")),
     }
 }
 
-/// A node without operators trusts the programs on its own machine, but not the web pages that a browser shows there.
+/// Checks a request to a node that has no operators. Such a node trusts local programs, but not web pages, even if the
+/// browser is local.
 fn check_anonymous(request: &Request) -> Result<(), String> {
     let reason = match request.uri().path() {
         // Browsers send this header with every method except GET and HEAD, and pages cannot remove it.
         _ if request.headers().contains_key(ORIGIN) => "web pages may not use the admin port",
-        // For compatibility with version 0.1.0, which serves this route on any admin.address.
+        // Allowed from any address, for compatibility: version 0.1.0 serves this route on any `admin.address`.
         "/log" => return Ok(()),
         // If anonymous requests could add an operator, any user of the machine could lock out the node's owner.
         "/operators" if !request.method().is_safe() => {
@@ -88,8 +89,8 @@ fn is_from_loopback(request: &Request) -> bool {
     client.is_some_and(|client| client.ip().to_canonical().is_loopback())
 }
 
-/// Whether `Host` is an IP address or `localhost`. Any other name could belong to a website that has pointed it at this
-/// machine in order to read the responses (DNS rebinding).
+/// Whether `Host` is an IP address or `localhost`. Any other name could belong to a website that points its name at
+/// this machine in order to read the responses (DNS rebinding).
 fn has_literal_host(request: &Request) -> bool {
     let authority = request.headers().get(HOST).and_then(|host| Authority::try_from(host.as_bytes()).ok());
     authority.as_ref().map(Authority::host).is_some_and(|host| {

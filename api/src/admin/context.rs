@@ -1,4 +1,4 @@
-//! What the handlers of the admin port share.
+//! The state and helpers shared by the handlers of the admin port.
 
 use std::fmt::Display;
 use std::sync::Arc;

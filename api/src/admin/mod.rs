@@ -1,4 +1,4 @@
-//! The admin port: probes that are open to everyone, and the operators' routes, each of which requires a role.
+//! The admin port. Health checks and metrics are open to everyone; each of the other routes requires an operator role.
 
 mod access;
 mod backups;

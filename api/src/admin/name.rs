@@ -26,7 +26,7 @@ impl TryFrom<String> for SafeName {
             && text.starts_with(|first: char| first.is_ascii_alphanumeric())
             && text.chars().all(|c| c.is_ascii_alphanumeric() || "._-+:@".contains(c));
         is_valid.then_some(Self(text)).ok_or(
-            "a name has 1 to 64 of the characters A-Z a-z 0-9 . _ - + : @ and begins with a letter or a digit",
+            "a name must be 1 to 64 characters from A-Z a-z 0-9 . _ - + : @ and begin with a letter or a digit",
         )
     }
 }

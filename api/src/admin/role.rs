@@ -9,11 +9,11 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize, Serialize)]
 #[serde(rename_all = "lowercase", try_from = "String")]
 pub enum OperatorRole {
-    /// Reads the admin port.
+    /// May make read-only requests to the admin port.
     View,
-    /// Also creates and deletes backups.
+    /// May also create and delete backups.
     Backup,
-    /// Does everything.
+    /// May use every route.
     Admin,
 }
 

@@ -1,4 +1,4 @@
-//! What the admin port needs from the node, and the documents that it exchanges with clients.
+//! The services that the admin port needs from the node, and the port's request and response types.
 
 use std::num::NonZeroUsize;
 use std::sync::Arc;
@@ -66,10 +66,10 @@ pub enum Authentication {
 
 /// The backup sets in a node's folder. All methods except `progress` may block.
 pub trait BackupStore: Send + Sync + 'static {
-    /// Oldest first.
+    /// Lists the sets, oldest first.
     fn list(&self) -> Result<Vec<BackupSummary>, AdminError>;
 
-    /// Creates a backup set. If `is_cancelled` returns true, it stops and leaves no partial set behind.
+    /// Creates a backup set. If `is_cancelled` returns true, the backup stops and leaves no partial set behind.
     fn create(
         &self,
         request: &BackupRequest,

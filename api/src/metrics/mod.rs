@@ -68,7 +68,7 @@ impl Metrics {
         self.pipeline.clone()
     }
 
-    /// Counts a response. `route` is a route of the router, never the path from the client.
+    /// Counts a response. `route` must be a route pattern of the router, never the path that the client sent.
     pub(crate) fn count(&self, route: &str, status: StatusCode, duration: Duration) {
         let labels = RequestLabels { route: route.to_owned(), code: status.as_u16() };
         self.requests.get_or_create(&labels).inc();

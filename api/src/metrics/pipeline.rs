@@ -19,15 +19,15 @@ use super::views::ViewLog;
 pub enum Stage {
     /// A submitted list waits for a thread and has its signatures verified.
     Verify,
-    /// A batch waits in the pool until a block with it is executed here. Counted once for each such block.
+    /// A batch waits in the pool until this node executes a block that contains it. Measured once per such block.
     Pool,
     /// This node builds and executes its own block.
     Build,
-    /// This node assembles and executes the block of another node.
+    /// This node assembles and executes a block that another node proposed.
     Check,
-    /// From the proposal's arrival here, or its creation, to its notarization.
+    /// From the time this node receives or creates a proposal until the block is notarized.
     Notarize,
-    /// From the notarization to a finalization that is durable here.
+    /// From the notarization until this node has stored a finalization durably.
     Finalize,
     /// From the durable finalization until the block is written and readable.
     Commit,
@@ -62,7 +62,7 @@ pub struct CommitContents {
     pub blocks: u64,
     /// The number of committed batches, excluding rejected ones.
     pub batches: u64,
-    /// The number of transactions in these batches.
+    /// The number of transactions in the committed batches.
     pub transactions: u64,
     /// The number of rejected batches.
     pub rejected: u64,
@@ -79,7 +79,7 @@ impl CommitContents {
     }
 }
 
-/// Records what the engine measures. Each call takes a few instructions under the lock of a single metric.
+/// Records the engine's measurements. Calls are cheap: each locks a single metric for a few instructions.
 #[derive(Debug)]
 pub struct Pipeline {
     stages: [Histogram; STAGES.len()],
@@ -102,7 +102,7 @@ impl Pipeline {
         validators: impl Iterator<Item = ValidatorId>,
     ) -> Arc<Self> {
         let by_stage = Family::<StageLabels, Histogram, _>::new_with_constructor(durations as fn() -> _);
-        // All labels exist from the start, so that rates over them begin with 0 instead of no data.
+        // Create all time series up front, so that their rates start at 0 instead of showing no data.
         let stages = STAGES.map(|stage| by_stage.get_or_create_owned(&StageLabels { stage }));
         let views = Family::<ViewLabels, Counter>::default();
         let view_ends = VIEW_ENDS.map(|outcome| views.get_or_create_owned(&ViewLabels { outcome }));
@@ -121,7 +121,7 @@ impl Pipeline {
             missed_votes: missed.clone(),
         };
         pipeline.add_validators(validators);
-        let about = "Time of a stage between a request and a readable block";
+        let about = "Duration of each stage between a request and a readable block";
         registry.register_with_unit("stage_duration", about, Unit::Seconds, by_stage);
         for (name, help, histogram) in [
             (

@@ -36,7 +36,7 @@ const GAUGES: &[Read<u64>] = &[
     ("query_height", "Height of the SQL file, or 0 without a usable file", |it| it.query_height.unwrap_or(0)),
     ("view", "Current view of consensus", |it| it.status.view),
     ("ready", "Whether the node accepts batches", |it| it.is_ready.into()),
-    ("fault", "Whether a fault keeps the node from taking part", |it| it.has_fault.into()),
+    ("fault", "Whether a fault keeps the node out of the network", |it| it.has_fault.into()),
     ("pool_batches", "Batches in the pool", |it| it.status.pool_batches as u64),
     ("links", "Links to the other validators, up or down", |it| it.status.links.len() as u64),
     ("links_up", "Links to the other validators that are up", |it| it.status.peers().count() as u64),
@@ -45,7 +45,7 @@ const GAUGES: &[Read<u64>] = &[
     ("offenders", "Validators with a proven equivocation", |it| it.status.offenders.len() as u64),
 ];
 
-/// Gauges that only validators report. On a replica, their values would raise alerts.
+/// Gauges that only validators report. On a replica, their values would trigger false alerts.
 const VALIDATOR_GAUGES: &[Read<u64>] = &[
     ("votes", "Whether the node may vote", |it| {
         matches!(it.status.duty, VotingState::Votes | VotingState::Silent).into()
@@ -126,7 +126,7 @@ pub(super) fn read(
     for (name, help, read) in COUNTERS {
         registry.register(*name, *help, ConstCounter::new(read(&node)));
     }
-    let about = "Waiting time of the oldest batch that may go into a block; 0 if there is none";
+    let about = "Waiting time of the oldest batch that is eligible for a block; 0 if there is none";
     let oldest = ConstGauge::new(seconds(node.status.pool_oldest_ms.unwrap_or(0)));
     registry.register_with_unit("pool_oldest", about, Unit::Seconds, oldest);
     register_files(&mut registry, source.files());

@@ -18,7 +18,7 @@ pub struct ViewRecord {
     /// The height and id of the view's block.
     pub block: Option<(u64, BlockId)>,
     pub proposed: Option<Instant>,
-    /// When the leader's cluster had accepted the block.
+    /// When this node had NOTARIZE votes from a quorum of the leader's cluster.
     pub certified: Option<Instant>,
     pub notarized: Option<Instant>,
     pub finalized: Option<Instant>,
@@ -66,7 +66,7 @@ impl ViewRecord {
         cluster.filter(|(_, [notarize, ..])| notarize.is_some()).count()
     }
 
-    /// The arrival of the proposal or, without one, of the first vote.
+    /// When the proposal arrived or, if there is none, when the first vote arrived.
     pub(crate) fn began(&self) -> Option<Instant> {
         self.proposed.or_else(|| self.votes.values().flatten().flatten().min().copied())
     }
@@ -82,7 +82,7 @@ impl ViewRecord {
 pub struct ViewLog(Mutex<BTreeMap<(u64, u64), ViewRecord>>);
 
 impl ViewLog {
-    /// Changes the record of a view. `new` creates it if there is none.
+    /// Applies `change` to the record of a view. If there is no record yet, `new` creates it first.
     pub fn update(
         &self,
         epoch: u64,

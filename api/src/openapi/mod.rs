@@ -61,7 +61,7 @@ fn describe(operation: &Operation) -> Value {
     described
 }
 
-/// The error responses by HTTP status. Every operation may fail because of a fault in the node.
+/// The error responses, by HTTP status. Error 10 is always included, because any operation can hit an internal error.
 fn errors(kinds: &[ErrorKind]) -> Map<String, Value> {
     let mut by_status: BTreeMap<u16, Vec<String>> = BTreeMap::new();
     for kind in kinds.iter().chain([&ErrorKind::UnknownValidatorError]) {

@@ -23,7 +23,7 @@ pub(super) struct Body {
     pub(super) description: &'static str,
 }
 
-/// The successful response. Without a media type it has no content, and without a schema the content is text.
+/// The successful response. If `media` is empty, the response has no body. If `schema` is empty, the body is text.
 pub(super) struct SuccessResponse {
     pub(super) status: u16,
     pub(super) media: &'static str,
@@ -43,7 +43,7 @@ pub(super) enum Parameter {
     Head,
     Start,
     Limit,
-    /// A `limit` parameter with a route-specific default and maximum. The string is its description, which states both.
+    /// A `limit` parameter with a route-specific default and maximum. The string is the description and states both.
     OwnLimit(&'static str),
     IdPrefix,
     Signer,
@@ -117,12 +117,12 @@ impl Parameter {
                 ("query", "id", true, text("^[0-9a-f]{8,128}$"), "An id, or at least its first 8 characters.")
             }
             Signer => {
-                let description = "Return only transactions signed by this key. A request searches for 100 ms, \
+                let description = "Return only transactions signed by this key. The search stops after 100 ms, \
                                    so a page may be short or empty and still have `paging.next`.";
                 ("query", "signer", false, text("^[0-9a-fA-F]{64}([0-9a-fA-F]{2})?$"), description)
             }
             Family => {
-                let description = "Return only transactions of this family. Paging is as with `signer`.";
+                let description = "Return only transactions of this family. Paging works as for `signer`.";
                 ("query", "family", false, json!({"type": "string"}), description)
             }
             Reverse(key) => {
@@ -140,8 +140,8 @@ impl Parameter {
                     "wait",
                     false,
                     schema,
-                    "How many seconds to wait until no batch is PENDING. The node has an upper limit, \
-                     which is 3 s for UNKNOWN batches.",
+                    "How many seconds to wait until no batch is PENDING. The node caps the wait, \
+                     and waits at most 3 s for UNKNOWN batches.",
                 )
             }
             Prefix => {
@@ -179,7 +179,8 @@ impl Parameter {
                 )
             }
             FromEpoch => {
-                let description = "Omit the proofs of earlier epochs. A long list of epochs ends early.";
+                let description =
+                    "Omit the proofs of epochs before this one. A long list of epochs is truncated.";
                 ("query", "from_epoch", false, text("^[0-9]+$"), description)
             }
             After => {
@@ -253,7 +254,7 @@ pub(super) const OPERATIONS: &[Operation] = &[
         body: Some(BATCH_LIST),
         answer: SuccessResponse {
             status: 202, media: "application/json", schema: "Link",
-            description: "The batches are admitted. The link leads to their statuses.",
+            description: "The batches were admitted. The link points to their statuses.",
         },
         errors: &[SubmittedBatchesInvalid, BatchQueueFull, NoBatchesSubmitted, BadProtobufSubmitted,
             SubmissionWrongContentType, ValidatorNotReady, NodeNotReady, TooManyBatches, BODY[0], BODY[1], BODY[2]],
@@ -270,7 +271,7 @@ pub(super) const OPERATIONS: &[Operation] = &[
         json("CertificateAnswer", "The certificate as JSON and in its canonical encoding."),
         &[InvalidResourceId, BlockNotFound, CertificateNotFound, EpochInvalid]),
     get("/blocks/{id}/rejections", "getRejections", "The batches that a block rejected", &[PathId],
-        json("Rejections", "All rejections of the block, in order. ledger/FORMAT.md lists the numbers of the reasons."),
+        json("Rejections", "All rejections of the block, in order. ledger/FORMAT.md lists the reason codes."),
         &[InvalidResourceId, BlockNotFound]),
     get("/containers", "getContainers", "The containers, in the order of their addresses", &[Head, Start, Limit, After],
         json("ContainerList", "A page of definitions. It may be short or empty and still have `paging.next`."),
@@ -280,14 +281,14 @@ pub(super) const OPERATIONS: &[Operation] = &[
         &[InvalidResourceId, HeadNotFound, BatchNotFound, StateNotKept, ContainerNotFound, ContainerNameInvalid]),
     get("/containers/{name}/rows", "getRows", "The rows of a container, in key order",
         &[PathName,
-            Text("key", "Return only this row. The value as text, or a JSON array for a key of several columns. \
+            Text("key", "Return only the row with this key, given as text, or as a JSON array for a composite key. \
                          Required for a proof."),
             Text("from", "The lowest value of the key's first column, inclusive."),
             Text("to", "The highest value of the key's first column, inclusive."),
             Head, Start, Limit, Reverse("default"), Proof, FromEpoch, After],
         json("RowsAnswer", "A page of rows, or the proof if requested. A request examines up to 10,000 rows, so a page \
-                            may be short or empty and still have `paging.next`. If more rows than that share the first \
-                            8 bytes of the key's first column, they are sorted in pieces."),
+                            may be short or empty and still have `paging.next`. If over 10,000 rows share the first \
+                            8 bytes of the key's first column, they are returned in separately sorted chunks."),
         &[CountInvalid, HeadNotFound, PagingInvalid, SortInvalid, InvalidResourceId, BatchNotFound, StateNotKept,
             CertificateNotFound, EpochInvalid, ContainerNotFound, ContainerNameInvalid, RowKeyInvalid]),
     get("/dag", "getDag", "Blocks as the vertices of a graph, newest first",
@@ -302,7 +303,7 @@ pub(super) const OPERATIONS: &[Operation] = &[
         &[CountInvalid, HeadNotFound, PagingInvalid, SortInvalid, InvalidResourceId, BatchNotFound, StateNotKept]),
     get("/dec/accounts/{account}", "getAccount", "An account with its owners, holds and tokens",
         &[PathAccount, Head, After],
-        json("AccountAnswer", "The account. `truncated` means that it has more than the 1,000 holds or tokens shown."),
+        json("AccountAnswer", "The account. `truncated` means that only 1,000 of its holds or tokens are shown."),
         &[InvalidResourceId, HeadNotFound, BatchNotFound, StateNotKept, AccountInvalid, AccountNotFound]),
     get("/dec/accounts/{account}/history", "getAccountHistory", "The changes of an account's balance, newest first",
         &[PathAccount, Head, Start, Limit, After],
@@ -315,8 +316,8 @@ pub(super) const OPERATIONS: &[Operation] = &[
         text("text/event-stream",
             "`block-commit` and `state-delta` events. The id of a `state-delta` is the height of the block."),
         &[InvalidStateAddress, TooManyIds, HeightInvalid, TooManyStreams]),
-    get("/find", "getMatches", "Blocks, batches and transactions by the beginning of their ids", &[IdPrefix],
-        json("Matches", "At most 10 matches. Batches are also found while pending and after a rejection."),
+    get("/find", "getMatches", "Finds blocks, batches and transactions by id prefix", &[IdPrefix],
+        json("Matches", "At most 10 matches. The search includes pending and rejected batches."),
         &[IdPrefixInvalid]),
     get("/gates", "getGates", "The delegates of the clusters", &[], json("Gates", "The delegates."), &[]),
     get("/graph", "getGraph", "A page of the chain as Graphviz text", &[Head, Start, Limit, Reverse("block_num")],
@@ -335,7 +336,7 @@ pub(super) const OPERATIONS: &[Operation] = &[
     get("/metrics", "getMetrics", "Metrics for Prometheus", &[],
         text("application/openmetrics-text", "OpenMetrics text."), &[]),
     get("/network", "getNetwork", "The network file, the proofs of later committees, and addresses", &[FromEpoch],
-        json("HistoryAnswer", "What a light client or a new node begins with."), &[EpochInvalid, CertificateNotFound]),
+        json("HistoryAnswer", "Bootstrap data for light clients and new nodes."), &[EpochInvalid, CertificateNotFound]),
     get("/openapi.json", "getOpenApi", "This description", &[], json("Any", "An OpenAPI document."), &[]),
     get("/peers", "getPeers", "The endpoints of the connected peers", &[], json("Peers", "The endpoints."), &[]),
     Operation {
@@ -372,8 +373,8 @@ pub(super) const OPERATIONS: &[Operation] = &[
             EpochInvalid, BatchNotFound]),
     get("/state/{address}/history", "getHistory", "The values that an address has had, newest first",
         &[PathAddress, Head, Start, OwnLimit("The maximum number of revisions on a page. The default is 20, the maximum 100."), After],
-        json("RevisionList", "A revision for each block that wrote to the address, back to the value at the height \
-                              `oldest_state`. The value of a deletion is null."),
+        json("RevisionList", "One revision for each block that wrote to the address, going back as far as the height \
+                              `oldest_state`. A deletion has the value null."),
         &[CountInvalid, HeadNotFound, PagingInvalid, SortInvalid, InvalidResourceId, InvalidStateAddress, BatchNotFound]),
     get("/status", "getStatus", "The status of the node", &[], json("Status", "The status."), &[]),
     Operation {
@@ -399,7 +400,7 @@ pub(super) const OPERATIONS: &[Operation] = &[
     get("/views", "getViews", "The timeline of the newest views, as this node observed it",
         &[OwnLimit("The maximum number of views. The default is 32; the node keeps 256, in memory.")],
         json("Views", "The views, newest first. Times count from the arrival of the proposal or, without one, of the \
-                       first vote. `votes` has each validator's NOTARIZE, FINALIZE and NULLIFY; null means not heard."),
+                       first vote. `votes` has each validator's NOTARIZE, FINALIZE and NULLIFY times; null if absent."),
         &[CountInvalid]),
     get("/votes", "getVotes", "The votes that made a block final", &[Height], json("Votes", "The votes."),
         &[HeightInvalid, CertificateNotFound]),

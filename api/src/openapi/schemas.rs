@@ -341,7 +341,7 @@ fn answer(data: Value) -> Value {
     object(json!({"data": data, "link": text()}))
 }
 
-/// An envelope with one item as of a block.
+/// An envelope with one item, and the id of the block (`head`) at which the item was read.
 fn pinned(item: &str) -> Value {
     object(json!({"data": reference(item), "head": id(), "link": text()}))
 }

@@ -19,7 +19,7 @@ use crate::shapes::BatchShape;
 use crate::shared::ApiContext;
 use crate::wire::submessages;
 
-/// A body up to this size is decoded on the runtime's thread, which takes less than a millisecond.
+/// A body up to this size takes less than a millisecond to decode, so it is decoded directly on the async runtime.
 const INLINE_BODY_BYTES: usize = 64 * 1024;
 /// The field numbers of `BatchList.batches` and `Batch.transactions`.
 const BATCHES_FIELD: u32 = 1;
@@ -47,8 +47,8 @@ pub(crate) async fn submit(State(shared): State<Arc<ApiContext>>, request: Reque
     Ok(envelope::accepted(call.link_to("/batch_statuses", &[("id", &ids)])))
 }
 
-/// Decodes a BatchList and checks its signers against the roles. This check comes before signature verification, which
-/// costs far more.
+/// Decodes a `BatchList` and checks that the role policies permit its signers. This check runs before signature
+/// verification, which is far more expensive.
 fn decode_permitted(shared: &ApiContext, list: Bytes, note: &AuditNote) -> ApiResult<Vec<Batch>> {
     let batches = decode(list, shared.limits.batches_per_list)?;
     note.signers(&batches);
@@ -67,8 +67,8 @@ fn decode_permitted(shared: &ApiContext, list: Bytes, note: &AuditNote) -> ApiRe
     Ok(batches)
 }
 
-/// Decodes a BatchList of at least one batch. Decodes one batch at a time, so that a large invalid list is refused
-/// before it takes much memory.
+/// Decodes a `BatchList`, which must not be empty. Batches are decoded one at a time, so that a large invalid list is
+/// refused before it uses much memory.
 fn decode(list: Bytes, most: usize) -> ApiResult<Vec<Batch>> {
     let parts = submessages(list, BATCHES_FIELD).take(most.saturating_add(1)).collect::<Result<Vec<_>, _>>();
     let parts = parts.map_err(|_malformed| ErrorKind::BadProtobufSubmitted)?;
@@ -106,8 +106,8 @@ fn decode_one(part: Bytes, at: usize, count: usize) -> ApiResult<Batch> {
     Ok(batch)
 }
 
-/// Finds a dependency that is not a valid transaction id, with the index of its transaction. Only submissions are
-/// checked for this: existing blocks may contain rejections of such batches.
+/// Finds a dependency that is not a valid transaction id, and returns it with the index of its transaction. The check
+/// applies only to new submissions, because existing blocks may contain rejected batches with malformed dependencies.
 fn malformed_dependency(batch: &Batch) -> Option<(usize, &str)> {
     let dependencies = batch.transactions.iter().enumerate().flat_map(|(index, transaction)| {
         transaction.header.dependencies.iter().map(move |dependency| (index, dependency.as_str()))
@@ -116,7 +116,7 @@ fn malformed_dependency(batch: &Batch) -> Option<(usize, &str)> {
     dependencies.find(|(_, dependency)| dependency.parse::<TransactionId>().is_err())
 }
 
-/// The prefix of an error message that says which batch of the list is meant. Empty if the list has only one batch.
+/// An error message prefix that identifies a batch by its index in the list. Empty if the list has only one batch.
 fn place(at: usize, count: usize) -> String {
     if count == 1 { String::new() } else { format!("batch {at}: ") }
 }

@@ -51,7 +51,7 @@ fn respond(
     Ok(page.respond(shapes, call, request, pin.id))
 }
 
-/// The blocks with these ids, in the client's order and, as in Sawtooth, not paged. Unknown ids are left out.
+/// The blocks with these ids, in the order requested. Unknown ids are skipped. As in Sawtooth, the result is not paged.
 ///
 /// # Errors
 /// `AnswerTooLarge` if the blocks together exceed the size of a page.

@@ -31,7 +31,7 @@ pub(crate) async fn of_block(State(shared): State<Arc<ApiContext>>, call: Call) 
         .await
 }
 
-/// `GET /votes?height=`: the votes that make a block final, by default the head, in the topology's order.
+/// `GET /votes?height=`: the votes that make a block final, in topology order. The height defaults to the head's.
 pub(crate) async fn by_height(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
     shared
         .heavy(move |shared| {
@@ -45,7 +45,7 @@ pub(crate) async fn by_height(State(shared): State<Arc<ApiContext>>, call: Call)
         .await
 }
 
-/// A finalization. As in all responses, 64-bit numbers are strings.
+/// A finalization certificate. As in all responses, 64-bit numbers are strings.
 #[derive(Serialize)]
 struct CertificateShape<'a> {
     /// The canonical encoding, which `dgt verify-certificate` reads.
@@ -53,7 +53,7 @@ struct CertificateShape<'a> {
     epoch: String,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     epochs: Vec<EpochShape>,
-    /// The header of the block, then those of its descendants up to the block that the votes are for.
+    /// The header of the requested block, followed by the headers of its descendants up to the certified block.
     headers: Vec<Base64<Vec<u8>>>,
     sections: Vec<SectionShape<'a>>,
     statement: StatementShape,

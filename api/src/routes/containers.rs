@@ -51,7 +51,7 @@ fn read_rows(shared: &ApiContext, call: &Call) -> ApiResult {
         (RowSelection::Key(key), true) => {
             proofs::of_row(shared, &linked, containers.claim(state, &name, key)?, pin)
         }
-        (RowSelection::Range { .. }, true) => Err(invalid_key("a proof needs 'key'")),
+        (RowSelection::Range { .. }, true) => Err(invalid_key("'proof' requires 'key'")),
         (selection, false) => {
             Ok(respond(containers.rows(state, &name, selection, bounds(&request))?, &linked, &request, pin))
         }

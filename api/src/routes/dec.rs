@@ -17,7 +17,7 @@ use crate::paging::{Listed, Page};
 use crate::routes::state::page_under;
 use crate::shared::ApiContext;
 
-/// The approximate size of an entry in a history.
+/// The approximate size of one entry in an account's history.
 const ENTRY_BYTES: usize = 400;
 
 /// `GET /dec`.
@@ -51,8 +51,8 @@ pub(crate) async fn history(State(shared): State<Arc<ApiContext>>, call: Call) -
     shared.heavy(move |shared| page_of_history(shared, &call)).await
 }
 
-/// A page of an account's history. Each change names the transaction of the previous change, so only the receipts for
-/// this page have to be read.
+/// A page of an account's history. Each balance change links to the transaction that made the previous change, so only
+/// the receipts for this page have to be read.
 fn page_of_history(shared: &ApiContext, call: &Call) -> ApiResult {
     let request = call.query.page(&shared.limits)?;
     if call.query.get("reverse").is_some_and(|value| !value.eq_ignore_ascii_case("false")) {
@@ -91,7 +91,7 @@ struct BalanceEntry {
 }
 
 impl BalanceEntry {
-    /// Returns `None` unless the transaction changed the account's balance at or below the height.
+    /// Returns `None` unless the transaction changed the account's balance in a block at or below `state.height`.
     fn find(
         coin: &dyn CoinSource,
         state: StateAtHeight<'_>,

@@ -1,8 +1,9 @@
 //! `/events`: block commits and state deltas as server-sent events.
 //!
-//! Each block produces a `block-commit` event and then a `state-delta` event, whose id is the height. A client that
-//! reconnects with this id in `Last-Event-ID` continues with the next block and misses none. A stream ends after
-//! [`ApiLimits::wait_max`](crate::limits::ApiLimits::wait_max), and clients reconnect by themselves.
+//! Each block produces a `block-commit` event and then a `state-delta` event. The id of the `state-delta` event is the
+//! block's height. A client that reconnects with this id in `Last-Event-ID` resumes at the next block, so it misses
+//! nothing. A stream ends after [`ApiLimits::wait_max`](crate::limits::ApiLimits::wait_max), and clients reconnect
+//! automatically.
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -29,7 +30,8 @@ const BLOCKS_BEHIND: u64 = 1_000;
 /// An SSE comment that keeps proxies from closing a quiet stream.
 const KEEP_ALIVE: &str = ":\n\n";
 
-/// `GET /events?address=prefix,prefix`. Begins with the newest block, or after the one in `Last-Event-ID`.
+/// `GET /events?address=prefix,prefix`. The stream starts at the newest block or, if `Last-Event-ID` is set, at the
+/// block after that height.
 pub(crate) async fn stream(
     State(shared): State<Arc<ApiContext>>,
     closing: Option<Extension<Closing>>,
@@ -61,8 +63,8 @@ pub(crate) async fn stream(
 }
 
 /// # Errors
-/// `HeightInvalid` if the last event's block is too far ahead of this node. Slightly higher blocks are accepted,
-/// because browsers never reconnect after an error.
+/// `HeightInvalid` if `Last-Event-ID` is too far ahead of this node's head. A height slightly above the head is
+/// accepted, because browsers never reconnect after an error.
 fn first_height(headers: &HeaderMap, head: u64) -> ApiResult<u64> {
     let Some(value) = headers.get(LAST_EVENT_ID) else { return Ok(head) };
     let text = value.to_str().unwrap_or_default();
@@ -84,8 +86,8 @@ struct Feed {
 }
 
 impl Feed {
-    /// Waits for the next block and returns its events, or a comment if the stream has been quiet for too long. Returns
-    /// `None` when the stream ends.
+    /// Waits for the next block and returns its events, or a keep-alive comment if the stream has been quiet for too
+    /// long. Returns `None` when the stream ends.
     async fn next(&mut self) -> Option<String> {
         self.unsent = None;
         let ping_every = self.shared.limits.ping_every;

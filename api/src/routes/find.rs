@@ -1,4 +1,4 @@
-//! `/find`: blocks, batches and transactions by the first characters of their ids.
+//! `/find`: looks up blocks, batches and transactions by id prefix.
 
 use std::sync::Arc;
 
@@ -21,7 +21,8 @@ pub(crate) async fn by_prefix(State(shared): State<Arc<ApiContext>>, call: Call)
     shared
         .heavy(move |shared| {
             let reader = &shared.api.reader;
-            // Order and precedence are those of `/batch_statuses`: committed, else pending, else rejected.
+            // A batch has the same status as in `/batch_statuses`: committed takes precedence over pending, and pending
+            // over rejected.
             let mut pending = shared.api.intake.pending_with(&prefix);
             let mut decided = reader.search(&prefix, MATCHES)?;
             pending.retain(|id| decided.iter().all(|(item, _)| *item != ItemId::Batch(*id)));

@@ -1,5 +1,5 @@
-//! `/legacy`: the base URL for the `dec` command of DGT. That client needs the gates as an object, while other clients
-//! rely on `/gates` being a list, and nothing in a request tells them apart.
+//! `/legacy`: the base URL for DGT's `dec` client. That client expects `/gates` to return an object, while other
+//! clients expect a list. Their requests are indistinguishable, so `dec` needs its own base URL.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,10 +16,10 @@ use crate::shared::ApiContext;
 #[derive(Serialize)]
 struct LegacyGateShape<'a> {
     addr: String,
-    /// The fields of `/gates`. A replica has none.
+    /// The same fields as in `/gates`. `None` for a replica.
     #[serde(flatten)]
     gate: Option<GateShape<'a>>,
-    /// The client only tests whether this key is present.
+    /// Marks the responding node. Omitted if false, because the client only checks whether the key is present.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     this: bool,
 }
@@ -39,7 +39,7 @@ pub(crate) async fn gates(State(shared): State<Arc<ApiContext>>, call: Call) -> 
             gates.insert(name, LegacyGateShape { addr, gate: Some(gate), this });
         }
     }
-    // A replica has no account, but the client fails without an entry for the node that answers.
+    // A replica has no account, but the client fails unless the responding node is listed, so add a placeholder.
     if !gates.values().any(|gate| gate.this) {
         gates.insert("replica".to_owned(), LegacyGateShape { addr: String::new(), gate: None, this: true });
     }

@@ -1,7 +1,7 @@
 //! `/live`: the status, the newest blocks and the newest view as server-sent events.
 //!
-//! One task encodes the events for all listeners, and runs only while there are any. Nothing is queued: a slow listener
-//! gets the newest event of each kind.
+//! A single task encodes the events for all listeners, and runs only while at least one is connected. Nothing is
+//! queued: a slow listener receives only the newest event of each kind.
 
 mod sampler;
 
@@ -29,7 +29,8 @@ const HEADERS: [(&str, &str); 3] = [
     ("x-accel-buffering", "no"),
 ];
 
-/// The channel of the task that encodes the events. Only listeners keep it open.
+/// A weak reference to the channel on which the encoding task publishes events. The channel closes when the last
+/// listener leaves.
 #[derive(Clone, Default)]
 pub(crate) struct LiveChannel(Arc<Mutex<Weak<watch::Receiver<LiveEvents>>>>);
 
@@ -79,7 +80,7 @@ struct LiveListener {
 }
 
 impl LiveListener {
-    /// Waits for events that this listener does not have. `None` if the task has ended.
+    /// Waits for events that this listener has not received yet. Returns `None` if the encoding task has ended.
     async fn next(&mut self) -> Option<Vec<bytes::Bytes>> {
         self.events.changed().await.ok()?;
         let before = std::mem::replace(&mut self.sent, self.events.borrow_and_update().clone());

@@ -23,7 +23,7 @@ pub(crate) async fn scrape(State(shared): State<Arc<ApiContext>>) -> Response {
     ([(CONTENT_TYPE, HeaderValue::from_static(content_type))], text).into_response()
 }
 
-/// Counts a request once it has a response.
+/// Records a request in the metrics once its response is ready.
 pub(crate) async fn count(State(shared): State<Arc<ApiContext>>, request: Request, next: Next) -> Response {
     let route = request.extensions().get::<MatchedPath>().cloned();
     let begun = Instant::now();

@@ -38,7 +38,8 @@ pub(crate) async fn topology(State(shared): State<Arc<ApiContext>>, call: Call) 
     Ok(Envelope::data(shape).link(call.link(&[])).ok())
 }
 
-/// `GET /gates`: the delegates, which connect the clusters.
+/// `GET /gates`: the delegates, which are the validators designated to relay votes between clusters. Relaying is not
+/// implemented.
 pub(crate) async fn gates(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
     let topology = &shared.api.description.epochs.current().topology;
     let view = CommitteeState::of(&shared);
@@ -61,7 +62,7 @@ pub(crate) async fn families(State(shared): State<Arc<ApiContext>>, call: Call) 
 
 /// The current state of the committee, as seen by this node.
 pub(super) struct CommitteeState {
-    /// The validators with a link that is up, and this node unless it has a fault.
+    /// The validators whose link is up, plus this node unless it has a fault.
     active: BTreeSet<ValidatorId>,
     leader: ValidatorId,
 }
@@ -156,7 +157,8 @@ impl<'a> ValidatorShape<'a> {
     }
 }
 
-/// How many clusters a segment has. Each segment, and each cluster within it, is named by a letter.
+/// The number of clusters in a segment, which is a group of consecutive clusters. Each segment, and each cluster within
+/// it, is named by a letter.
 const CLUSTERS_PER_SEGMENT: u16 = 26;
 
 fn segment(cluster: u16) -> char {
@@ -171,7 +173,8 @@ fn mnemonic(id: ValidatorId) -> String {
     format!("{segment}{cluster}.{lower}{}", u32::from(id.node) + 1)
 }
 
-/// Never goes beyond `Z`, because a topology has at most 64 clusters, so at most three segments.
+/// The letter for an index, starting at `A`. Segment letters cannot run past `Z`: a topology has at most 64 clusters,
+/// and thus at most three segments.
 fn letter(index: u16) -> char {
     u8::try_from(index).ok().and_then(|index| b'A'.checked_add(index)).map_or('?', char::from)
 }

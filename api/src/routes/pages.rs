@@ -1,4 +1,4 @@
-//! What the node serves to browsers: `/dashboard/`, `/docs`, and the redirect from `/`.
+//! The routes for browsers: `/dashboard/`, `/docs`, and the redirect from `/`.
 
 use std::sync::Arc;
 
@@ -21,7 +21,7 @@ const REVALIDATE: &str = "no-cache";
 /// from disk, where they may change.
 const KEEP: &str = if cfg!(debug_assertions) { REVALIDATE } else { "public, max-age=31536000, immutable" };
 
-/// The files of the page that shows `/openapi.json`: path, media type and content.
+/// The path, media type and content of each file of the documentation page, which renders `/openapi.json`.
 const DOCS: [(&str, &str, &[u8]); 3] = [
     ("/docs", "text/html; charset=utf-8", include_bytes!("docs/page.html")),
     ("/docs/page.css", "text/css; charset=utf-8", include_bytes!("docs/page.css")),
@@ -60,7 +60,7 @@ pub(crate) async fn elsewhere(
         .into_response()
 }
 
-/// The location is relative, because a proxy may have removed a prefix of the path.
+/// Redirects to `location`. It must be relative, because a proxy may have stripped a prefix from the request path.
 fn redirect(location: &'static str) -> Response {
     (StatusCode::FOUND, [(LOCATION, location)]).into_response()
 }

@@ -84,7 +84,8 @@ pub(crate) async fn of_state(
     shared.heavy(move |shared| respond_at(shared, &call, proven_value(shared, address, pin)?, pin)).await
 }
 
-/// `GET /containers/{name}/rows?key=...&proof=true`: the claim, with a proof of each value that it depends on.
+/// `GET /containers/{name}/rows?key=...&proof=true`: the claimed result of the row lookup, with a proof of each state
+/// value that the result depends on.
 pub(super) fn of_row(shared: &ApiContext, call: &Call, claim: RowClaim, pin: Pin) -> ApiResult {
     let RowClaim { mut fields, addresses } = claim;
     fields["state"] =
@@ -114,7 +115,7 @@ struct FinalBlockShape {
     certificate: Option<Base64<Vec<u8>>>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     epochs: Vec<EpochShape>,
-    /// The header of the block, then those of its descendants up to the block that the certificate names.
+    /// The block's header, followed by the headers of its descendants up to the certified block.
     headers: Vec<Base64<Vec<u8>>>,
     id: BlockId,
 }
@@ -143,7 +144,7 @@ struct InclusionShape {
     leaf_count: usize,
     leaf_index: usize,
     path: Vec<Hash>,
-    /// The header field with the root that the path leads to.
+    /// The name of the block header field that contains the root of the Merkle path.
     root: &'static str,
     /// The transaction's index in its batch.
     transaction_index: u32,

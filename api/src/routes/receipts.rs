@@ -43,10 +43,10 @@ async fn answer(
         .await
 }
 
-/// The receipts in the client's order.
+/// The receipts of these transactions, in the order requested.
 ///
 /// # Errors
-/// `ReceiptNotFound` if one is missing, `AnswerTooLarge` if they together exceed the size of a page.
+/// `ReceiptNotFound` if any receipt is missing, `AnswerTooLarge` if their total size exceeds the page size.
 fn receipts(shared: &ApiContext, ids: &[TransactionId]) -> ApiResult<Vec<Receipt>> {
     let mut receipts = Vec::with_capacity(ids.len());
     let mut bytes = 0_usize;

@@ -19,8 +19,8 @@ use crate::shapes::Base64;
 use crate::shared::ApiContext;
 
 const DEFAULT_REVISIONS: usize = 20;
-/// The limit for revisions on a page. It is lower than in other lists, because each revision reads all receipts of its
-/// block.
+/// The maximum number of revisions per page. It is lower than for other lists, because building each revision requires
+/// reading all receipts of its block.
 const MOST_REVISIONS: usize = 100;
 
 /// `GET /state/{address}/history`.

@@ -42,7 +42,7 @@ pub(crate) async fn list(State(shared): State<Arc<ApiContext>>, call: Call) -> A
         .await
 }
 
-/// A page of the values under a prefix, in the order that the call asks for.
+/// A page of the values under a prefix, in the requested order.
 pub(super) fn page_under(
     shared: &ApiContext,
     call: &Call,
@@ -84,7 +84,7 @@ fn page_of_values(
 pub(crate) async fn fetch(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
     let pin = shared.pin(call.query.head()?, ErrorKind::BlockNotFound)?;
     let prefix = parse_prefix(call.last_segment())?;
-    // An incomplete address is valid, but has no value.
+    // An incomplete address is accepted, but results in `StateNotFound`.
     let address = Address(prefix.as_bytes().try_into().map_err(|_| ErrorKind::StateNotFound)?);
     if call.query.asks_for("proof") {
         return proofs::of_state(shared, call, address, pin).await;

@@ -18,7 +18,7 @@ pub(crate) async fn peers(State(shared): State<Arc<ApiContext>>, call: Call) -> 
     Ok(Envelope::data(status.peers().collect::<Vec<_>>()).link(call.link(&[])).ok())
 }
 
-/// `GET /status`. `endpoint` and `peers` are Sawtooth's fields; `node` has our own.
+/// `GET /status`. `endpoint` and `peers` are Sawtooth's fields. The fields specific to dgt are under `node`.
 pub(crate) async fn status(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
     // The status is read before the head. Otherwise a commit in between would make an up-to-date node seem to lag.
     let status = shared.api.status.status();
@@ -74,7 +74,7 @@ struct NodeShape<'a> {
     change: Option<&'a str>,
     duty: VotingState,
     epoch: String,
-    /// The fault that keeps the node from taking part, if there is one.
+    /// The fault that prevents the node from participating, if any.
     fault: Option<String>,
     final_height: String,
     #[serde(skip_serializing_if = "Option::is_none")]

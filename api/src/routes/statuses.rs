@@ -1,4 +1,4 @@
-//! `/batch_statuses`: the current status of batches, or their status once they are decided.
+//! `/batch_statuses`: reports the status of batches, optionally waiting until they are decided.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,9 +14,9 @@ use crate::envelope::Envelope;
 use crate::error::{ApiResult, ErrorKind};
 use crate::shared::ApiContext;
 
-/// Up to this many ids are looked up on the runtime's thread. More are looked up on a blocking thread.
+/// Up to this many ids are looked up directly on the async runtime. Longer lists are looked up on a blocking thread.
 const INLINE_IDS: usize = 16;
-/// How long a batch may take to arrive from the node that received it.
+/// How long to wait for an unknown batch, which may still be in transit from the node it was submitted to.
 const ARRIVAL: Duration = Duration::from_secs(3);
 
 /// `GET /batch_statuses?id=&wait=`.
@@ -35,8 +35,8 @@ pub(crate) async fn by_body(State(shared): State<Arc<ApiContext>>, request: Requ
     Ok(Envelope::data(statuses).ok())
 }
 
-/// Returns the statuses once no batch is PENDING, or after `wait`. It also waits for UNKNOWN batches, which may be in
-/// transit from another node, but only briefly, since they may not exist.
+/// Returns the statuses once no batch is PENDING, or when `wait` expires. An UNKNOWN batch may be in transit from
+/// another node or may not exist at all, so it delays the response only briefly.
 async fn await_statuses(
     shared: &Arc<ApiContext>,
     ids: Vec<BatchId>,
@@ -59,8 +59,8 @@ async fn await_statuses(
         if is_over || begun.elapsed() >= patience {
             return Ok(statuses);
         }
-        // Wait for a new head, because statuses change only then. After a timeout they are read one last time. An error
-        // from `changed` means that the node is stopping and publishes no more heads.
+        // Wait for a new head, because statuses change only with the head. After a timeout, read the statuses one last
+        // time. An error from `changed` means that the node is stopping and will publish no more heads.
         is_over = matches!(timeout_at(begun + patience, head.changed()).await, Ok(Err(_)));
         head.mark_unchanged();
         let open = |status: &&mut BatchStatusShape| status.status != BatchStatus::Committed;
@@ -103,9 +103,10 @@ struct InvalidShape {
 }
 
 impl BatchStatusShape {
-    /// `is_pending` must be called before the ledger lookup. A batch stays pending until its block is readable, so a
-    /// batch that is decided in between is found in the ledger. A commit or a new submission takes precedence over an
-    /// earlier rejection.
+    /// Looks up the status of a batch. A commit or a new submission takes precedence over an earlier rejection.
+    ///
+    /// `is_pending` must be called before the ledger lookup. A batch stays pending until its block is readable, so this
+    /// order cannot miss a batch that is decided between the two calls.
     fn of(shared: &ApiContext, id: &BatchId) -> ApiResult<Self> {
         let api = &shared.api;
         let is_pending = api.intake.is_pending(id);

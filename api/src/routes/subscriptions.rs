@@ -1,7 +1,7 @@
 //! `/subscriptions`: state deltas over a WebSocket, in Sawtooth's format.
 //!
-//! There is no queue. Each subscriber has one message in memory, and the next block is read after it is sent.
-//! Subscribers that do not read a message in time are dropped.
+//! There is no queue. Each subscriber has one message in memory, and the next block is read only after that message is
+//! sent. Subscribers that do not read a message in time are disconnected.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -62,7 +62,7 @@ struct Subscription {
     next: u64,
 }
 
-/// The client has disconnected or does not read its messages, or the block cannot be read.
+/// The connection must end: the client has disconnected or stopped reading, or a block could not be read.
 struct Gone;
 
 struct Subscriber {
@@ -104,7 +104,7 @@ impl Subscriber {
                 _ = ping.tick() => self.send(Message::Ping(Bytes::new())).await?,
                 is_due = due => match is_due {
                     true => self.send_next().await?,
-                    // No more heads are published: the node is stopping.
+                    // The head channel has closed, which means that the node is stopping.
                     false => return Ok(close_code::AWAY),
                 },
             }
@@ -144,7 +144,7 @@ impl Subscriber {
         self.send_next().await
     }
 
-    /// Sends the next block. It must be committed.
+    /// Sends the subscription's next block, which must already be committed.
     async fn send_next(&mut self) -> Result<(), Gone> {
         let Some(Subscription { prefixes, next }) = self.subscription.take() else { return Ok(()) };
         self.send_delta(next, &prefixes).await?;

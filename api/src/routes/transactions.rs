@@ -14,7 +14,7 @@ use crate::paging::ListFilter;
 use crate::shapes::TransactionShape;
 use crate::shared::ApiContext;
 
-/// How long one request searches for a signer or a family. Neither has an index.
+/// The time limit for one request that filters by signer or family. Neither field is indexed, so filtering is a scan.
 const SEARCH_TIME: Duration = Duration::from_millis(100);
 
 /// `GET /transactions`.

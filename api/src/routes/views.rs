@@ -27,7 +27,8 @@ pub(crate) async fn list(State(shared): State<Arc<ApiContext>>, call: Call) -> A
         .await
 }
 
-/// The timeline of a view. Times count from the arrival of the proposal or, without one, of the first vote.
+/// The timeline of a view. Times are relative to the arrival of the proposal, or of the first vote if no proposal
+/// arrived.
 #[derive(Serialize)]
 pub(crate) struct ViewShape {
     block_id: Option<BlockId>,
@@ -44,7 +45,7 @@ pub(crate) struct ViewShape {
 }
 
 impl ViewShape {
-    /// `None` if this node saw neither the proposal nor a vote, as when it fetched the block later.
+    /// Returns `None` if this node saw neither the proposal nor a vote, for example because it fetched the block later.
     pub(crate) fn of(record: &ViewRecord) -> Option<Self> {
         let began = record.began()?;
         let ms = |at: Option<Instant>| at.map(|at| milliseconds(at.duration_since(began)));

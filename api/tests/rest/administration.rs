@@ -83,7 +83,7 @@ async fn metrics_count_requests_by_route_and_not_by_path() {
     ] {
         assert!(answer.body.lines().any(|found| found == line), "{line} is not in\n{}", answer.body);
     }
-    assert!(!answer.body.contains("c10-10"), "a label for a validator outside the network");
+    assert!(!answer.body.contains("c10-10"), "an unknown validator must not appear in a label");
     let memory = answer.body.lines().find_map(|line| line.strip_prefix("dgt_memory_bytes "));
     assert!(memory.unwrap().parse::<u64>().unwrap() > 1 << 20, "{memory:?}");
     node.engine.status.lock().offenders.push(Offender {
@@ -126,15 +126,15 @@ async fn clients_revalidate_cached_items() {
         ("transactions", transaction.to_string()),
     ] {
         let answer = node.get(&format!("/{route}/{id}")).await;
-        // A shared cache would return a link that was made for another client.
+        // The response must be private: a shared cache would serve a link that was built for another client.
         assert!(answer.head.contains("cache-control: private, no-cache\r\n"), "{}", answer.head);
         assert!(answer.head.contains("x-forwarded-host"), "{}", answer.head);
         let tag =
-            answer.head.lines().find_map(|line| line.strip_prefix("etag: w/")).expect("a tag").to_owned();
+            answer.head.lines().find_map(|line| line.strip_prefix("etag: w/")).expect("no ETag").to_owned();
         let known = format!("if-none-match: \"other\", W/{tag}\r\n");
         let again = client::send(node.address, "GET", &format!("/{route}/{id}"), &known, b"").await;
         assert_eq!((again.status, again.body.as_str()), (304, ""), "{route}");
-        // An item that a rollback has removed is not found, even if a client has cached it.
+        // An item removed by a rollback must return 404, even if the client has cached it.
         let undone = client::send(node.address, "GET", &format!("/{route}/{none}"), &known, b"").await;
         assert_eq!(undone.status, 404, "{route}");
     }
@@ -154,7 +154,7 @@ async fn responses_are_compressed_on_request() {
     let end = bytes.windows(4).position(|part| part == b"\r\n\r\n").unwrap();
     let head = String::from_utf8_lossy(&bytes[..end]).to_lowercase();
     assert!(head.contains("content-encoding: gzip"), "{head}");
-    assert!(bytes[end..].windows(2).any(|part| part == [0x1f, 0x8b]), "the body is gzip");
+    assert!(bytes[end..].windows(2).any(|part| part == [0x1f, 0x8b]), "the body must be gzipped");
     assert!(!node.get("/blocks").await.head.contains("content-encoding"));
 }
 
@@ -196,6 +196,6 @@ async fn a_request_with_an_incomplete_header_times_out() {
         }
     });
     let answer = tokio::time::timeout(Duration::from_secs(20), node.get("/status"));
-    assert_eq!(answer.await.expect("the only slot is free again").status, 200);
-    tokio::time::timeout(Duration::from_secs(20), dripping).await.expect("the connection is closed").unwrap();
+    assert_eq!(answer.await.expect("the slow client still blocks the only slot").status, 200);
+    tokio::time::timeout(Duration::from_secs(20), dripping).await.expect("the socket is still open").unwrap();
 }

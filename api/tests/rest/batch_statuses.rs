@@ -141,7 +141,7 @@ async fn a_read_with_after_waits_until_the_batch_is_committed() {
     let node = Node::with_limits(limits).await;
     let batch = batch(1, &[format!("{} x", address(1))]);
     let path = format!("/state/{}?after={}", address(1), batch.id);
-    assert_eq!(node.get(&path).await.error(), (404, 71), "not committed in time");
+    assert_eq!(node.get(&path).await.error(), (404, 71), "the wait for an uncommitted batch must time out");
     assert_eq!(node.get("/blocks?after=x").await.error(), (400, 60));
 
     let node = Node::start().await;

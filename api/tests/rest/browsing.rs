@@ -12,7 +12,7 @@ use crate::node::Node;
 use crate::schema::check;
 use crate::signing::{address, batch};
 
-/// One field of each item of a list.
+/// Fetches the list at `path` and returns the given field of each item.
 async fn column(node: &Node, path: &str, field: &str) -> Value {
     let list = node.get(path).await.json();
     list["data"].as_array().unwrap().iter().map(|item| item[field].clone()).collect()
@@ -113,7 +113,7 @@ async fn the_newest_256_views_are_kept() {
     assert_eq!(column(&node, "/views?limit=1", "votes").await, votes);
 }
 
-/// Skips events until one has this value at a JSON pointer.
+/// Returns the data of the next `name` event that has `value` at the JSON pointer `pointer`. Skips other events.
 async fn event_with(stream: &mut Stream, name: &str, pointer: &str, value: &str) -> Value {
     for _ in 0..10 {
         let event = stream.next().await.unwrap();

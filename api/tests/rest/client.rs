@@ -20,7 +20,7 @@ impl Answer {
         serde_json::from_str(&self.body).unwrap_or_else(|error| panic!("{error} in {self:?}"))
     }
 
-    /// The HTTP status and the code of the error in the body.
+    /// The HTTP status, and the error code from the body.
     pub(crate) fn error(&self) -> (u16, u64) {
         (self.status, self.json()["error"]["code"].as_u64().unwrap_or_default())
     }
@@ -56,7 +56,7 @@ impl Stream {
             bytes.truncate(length);
             (length > 0).then(|| String::from_utf8(bytes).unwrap())
         };
-        timeout(Duration::from_secs(20), chunk).await.expect("a chunk or the end")
+        timeout(Duration::from_secs(20), chunk).await.expect("timed out waiting for a chunk")
     }
 }
 

@@ -1,4 +1,4 @@
-//! The routes under `/containers` on a ledger without containers. The test `containers` checks them on a real node.
+//! The routes under `/containers` on a ledger without containers. The `containers` test covers them on a real node.
 
 use api::{ContainerError, ContainerSource, JsonPage, PageBounds, RowClaim, RowSelection, StateAtHeight};
 use serde_json::{Value, json};

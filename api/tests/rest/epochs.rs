@@ -1,4 +1,4 @@
-//! `/network`, and the epochs in certificates and proofs.
+//! The `/network` route, and the lists of epochs in certificates and proofs.
 
 use api::{ApiLimits, Link};
 use base64::Engine as _;
@@ -9,7 +9,8 @@ use serde_json::{Value, json};
 use crate::node::{Node, topology};
 use crate::signing::{address, setting_batch};
 
-/// Block 1 sets the protocol. Blocks 2 to 4 are boundaries, and block 5 is in epoch 3.
+/// Starts a node with five blocks. Block 1 sets the protocol version, blocks 2 to 4 are boundaries, and block 5 is in
+/// epoch 3.
 pub(crate) async fn in_epoch_3(limits: ApiLimits) -> Node {
     let node = Node::with_limits(limits).await;
     node.commit_all(&[&setting_batch(&[(setting::PROTOCOL, json!(2))])]).await;

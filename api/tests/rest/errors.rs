@@ -166,7 +166,7 @@ async fn bodies_have_limits_on_size_and_time() {
         ..ApiLimits::default()
     };
     let node = Node::with_limits(limits).await;
-    assert_eq!(node.post("/batches", PROTOBUF, &body).await.status, 202, "exactly the limit");
+    assert_eq!(node.post("/batches", PROTOBUF, &body).await.status, 202, "a body at the size limit is valid");
     let head = "POST /batches HTTP/1.1\r\nhost: n\r\nconnection: close\r\ncontent-type: application/octet-stream\r\n";
     let declared = format!("{head}content-length: {}\r\n\r\n", body.len() + 1);
     assert_eq!(client::exchange(node.address, declared.as_bytes()).await.error(), (413, 100));
@@ -187,14 +187,14 @@ async fn request_bodies_share_a_memory_budget() {
     let mut first = TcpStream::connect(node.address).await.unwrap();
     let head = "POST /batches HTTP/1.1\r\nhost: n\r\nexpect: 100-continue\r\ncontent-length: 1000\r\n";
     first.write_all(format!("{head}content-type: {PROTOBUF}\r\n\r\n").as_bytes()).await.unwrap();
-    // The server asks for the body once it has reserved memory for it.
+    // The server sends `100 Continue` once it has reserved memory for the body.
     let mut asked = [0; 25];
     first.read_exact(&mut asked).await.unwrap();
     assert_eq!(&asked, b"HTTP/1.1 100 Continue\r\n\r\n");
     let second = node.post("/batches", PROTOBUF, &[1; 1_000]);
     tokio::pin!(second);
     let early = tokio::time::timeout(Duration::from_millis(100), &mut second).await;
-    assert!(early.is_err(), "the body was read while another one had all the memory");
+    assert!(early.is_err(), "the second body was read while the first one held the whole memory budget");
     drop(first);
     assert_eq!(second.await.error(), (400, 35), "the memory is free again after the client disconnects");
 }

@@ -9,7 +9,7 @@ use crate::client::Stream;
 use crate::node::Node;
 use crate::signing::{address, batch};
 
-/// Parses the events of one block: the commit, the changes and the id.
+/// Parses the two events of one block. Returns the `block-commit` data, the `state-delta` data and the event id.
 fn block(events: &str) -> (Value, Value, String) {
     let (commit, changes) = events.split_once("\n\n").unwrap();
     let commit = commit.strip_prefix("event: block-commit\ndata: ").unwrap_or_else(|| panic!("{events:?}"));
@@ -58,7 +58,8 @@ async fn a_client_that_reconnects_misses_no_block() {
     let (_, mut stream) = Stream::open(node.address, "/events", "last-event-id: 5\r\n").await;
     node.commit();
     assert_eq!(block(&stream.next().await.unwrap()).2, "6", "the client already had the newest block");
-    // This happens if another node, which is ahead of this one, served the client before.
+    // The last event id is above this node's head, as when the client was last connected to a node that is further
+    // ahead.
     let (answer, mut stream) = Stream::open(node.address, "/events", "last-event-id: 8\r\n").await;
     assert_eq!(answer.status, 200);
     (0..3).for_each(|_| node.commit());
@@ -104,14 +105,14 @@ async fn streams_have_limits_on_their_number_and_their_prefixes() {
             tokio::task::yield_now().await;
         }
     };
-    tokio::time::timeout(Duration::from_secs(20), freed).await.expect("a free slot");
+    tokio::time::timeout(Duration::from_secs(20), freed).await.expect("the slot should be freed");
 }
 
 #[tokio::test]
 async fn messages_to_subscribers_share_a_memory_budget() {
     let node = Node::with_limits(ApiLimits { stream_bytes: 1, ..ApiLimits::default() }).await;
     let (_, stuck) = Stream::open(node.address, "/events", "").await;
-    // More data than the kernel and the connection can buffer for a client that is not reading.
+    // Commit more data than the kernel and the connection can buffer for a client that is not reading.
     for n in 0..24 {
         let value = "x".repeat(1_000_000);
         node.commit_all(&[&batch(n, &[format!("{} {value}", address(n))])]).await;
@@ -119,7 +120,7 @@ async fn messages_to_subscribers_share_a_memory_budget() {
     let mut waiting = async {
         loop {
             let (_, mut stream) = Stream::open(node.address, "/events?address=ff", "").await;
-            // Retry until a new stream has to wait. That happens only once the unread stream is stuck.
+            // Retry until a new stream has to wait for memory, which happens only after the unread stream has stalled.
             if tokio::time::timeout(Duration::from_millis(300), stream.next()).await.is_err() {
                 return stream;
             }

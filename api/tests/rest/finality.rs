@@ -33,7 +33,7 @@ fn headers(block: &Value) -> Vec<BlockHeader> {
     headers
 }
 
-/// Computes the root that a path leads to, as in RFC 9162, section 2.1.3.2.
+/// Computes the Merkle root from a leaf and its inclusion path, as in RFC 9162, section 2.1.3.2.
 fn root_of(leaf: Hash, mut index: usize, count: usize, path: &[Hash]) -> Hash {
     let (mut last, mut hash) = (count - 1, leaf);
     for sibling in path {
@@ -51,7 +51,8 @@ fn root_of(leaf: Hash, mut index: usize, count: usize, path: &[Hash]) -> Hash {
     hash
 }
 
-/// Returns the header in a proof of inclusion, the root that its path leads to, and the content.
+/// Decodes an inclusion proof. Returns the block header, the root computed from the Merkle path, and the proven
+/// content.
 fn included(proof: &Value, domain: &[u8]) -> (BlockHeader, Hash, Bytes) {
     let content = bytes(&proof["content"]);
     let number = |name: &str| usize::try_from(proof[name].as_u64().unwrap()).unwrap();

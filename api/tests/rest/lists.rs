@@ -1,4 +1,4 @@
-//! Compares lists and their pages with a simple model: the whole list in memory.
+//! Compares paginated lists with a simple model that keeps the whole list in memory.
 
 use api::ApiLimits;
 use ledger_types::Batch;
@@ -26,7 +26,7 @@ async fn chain() -> (Node, Vec<Vec<Batch>>) {
     (node, blocks)
 }
 
-/// For each route, the positions and the ids in its list, newest block first.
+/// Returns each route with the paging positions and the ids that it should list, newest block first.
 fn model(node: &Node, blocks: &[Vec<Batch>], up_to: usize) -> [(&'static str, Vec<String>, Vec<String>); 3] {
     let reader = node.ledger.reader();
     let heights: Vec<u64> = (0..=up_to as u64).rev().collect();

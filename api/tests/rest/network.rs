@@ -98,10 +98,16 @@ async fn the_status_has_the_links_the_leader_and_the_lag() {
     ] {
         assert!(metrics.lines().any(|found| found == line), "{line} is not in\n{metrics}");
     }
-    assert!(!metrics.contains("dgt_peer_clock_offset_seconds{validator=\"c2-1\"}"), "the link is down");
+    assert!(
+        !metrics.contains("dgt_peer_clock_offset_seconds{validator=\"c2-1\"}"),
+        "a down link has no clock offset"
+    );
     node.engine.status.lock().links[0].heartbeat = None;
     let metrics = node.get("/metrics").await.body;
-    assert!(!metrics.contains("dgt_peer_final_height{validator=\"c1-2\"}"), "the report is out of date");
+    assert!(
+        !metrics.contains("dgt_peer_final_height{validator=\"c1-2\"}"),
+        "the stale height should not be exported"
+    );
 }
 
 #[tokio::test]
@@ -149,7 +155,7 @@ async fn without_a_quorum_a_node_refuses_batches_but_serves_reads() {
     assert_eq!(node.get("/blocks").await.status, 200, "reads still work");
     assert_eq!(node.get("/status").await.json()["data"]["node"]["is_quorum_heard"], json!(false));
     let own = node.get("/topology").await.json()["data"]["children"]["c1"]["children"]["n1"].clone();
-    assert_eq!(own["node_state"], "active", "the node still takes part");
+    assert_eq!(own["node_state"], "active", "the node should still be shown as active");
     let metrics = node.get("/metrics").await.body;
     for line in ["dgt_quorum_heard 0", "dgt_ready 0"] {
         assert!(metrics.lines().any(|found| found == line), "{line} is not in\n{metrics}");

@@ -1,4 +1,4 @@
-//! The node under test: a real ledger, an intake that keeps batches until the test commits them, and the API.
+//! The node under test: the API, a real ledger, and a stub pool that keeps batches until the test commits them.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -30,9 +30,9 @@ use tokio::sync::{oneshot, watch};
 use crate::client::{self, Answer};
 use crate::signing::list;
 
-/// A family for these tests. The payload `ADDRESS VALUE` sets a value, `ADDRESS` deletes it, and the payload of
-/// [`crate::signing::setting_batch`] stores settings. Any other payload is rejected, with the payload as the error
-/// message.
+/// The transaction family for these tests. The payload `ADDRESS VALUE` sets a value, and `ADDRESS` alone deletes it. A
+/// payload built by [`crate::signing::setting_batch`] stores settings. Any other payload is rejected, with the payload
+/// as the error message.
 struct Put;
 
 impl TransactionFamily for Put {
@@ -76,7 +76,8 @@ impl FamilyRegistry for Families {
     }
 }
 
-/// The number of head receivers that never wait: one in the router's state, and one in the tests' copy of it.
+/// The number of receivers on the head channel when no request is waiting: one in the router's state, and one in the
+/// tests' copy of that state.
 const IDLE_RECEIVERS: usize = 2;
 
 /// Keeps submitted batches until the test commits them.
@@ -197,7 +198,7 @@ impl StatusSource for Engine {
     }
 }
 
-/// The API treats a run as opaque, so any bytes will do.
+/// The API does not parse runs, so this stub can return arbitrary bytes.
 impl api::RunSource for Engine {
     fn run(&self, from_height: u64) -> api::PreparedRun<'_> {
         Box::pin(async move { Ok(Some(format!("from {from_height}").into())) })
@@ -232,7 +233,7 @@ impl Node {
         Self::with(limits, topology(&[1])).await
     }
 
-    /// The first validator of a network with clusters of these sizes.
+    /// Starts a node as the first validator of a network whose clusters have the given sizes.
     pub(crate) async fn in_clusters(sizes: &[u8]) -> Self {
         Self::with(ApiLimits::default(), topology(sizes)).await
     }
@@ -289,8 +290,8 @@ impl Node {
         self.post("/batches", "application/octet-stream", &list(batches)).await
     }
 
-    /// Commits all submitted batches as one block. The block is readable before the batches stop being pending, and the
-    /// new head is published last, as in a real node.
+    /// Commits all submitted batches as one block. The order is that of a real node: the block becomes readable, then
+    /// the batches stop being pending, then the new head is published.
     pub(crate) fn commit(&self) {
         let head = self.ledger.head();
         let epoch = self.api_state.description.epochs.current();
@@ -313,8 +314,8 @@ impl Node {
         self.head.send_replace(head.height + 1);
     }
 
-    /// Makes a certificate for the head with votes of all validators. The signatures are invalid, because this crate
-    /// does not verify them.
+    /// Creates a finalization of the head with a vote from every validator. The signatures are dummies, because this
+    /// crate does not verify them.
     fn finalize(&self, committee: &Topology) {
         let head = self.ledger.reader().header(self.ledger.head().height).unwrap().unwrap();
         let candidate = certificate::Candidate { view: head.view, height: head.height, block: head.id() };
@@ -346,7 +347,7 @@ impl Node {
         self.engine.status.lock().is_quorum_heard = false;
     }
 
-    /// Waits until this many requests are waiting for a new head.
+    /// Waits until at least `requests` requests are blocked waiting for a new head.
     pub(crate) async fn until_waiting(&self, requests: usize) {
         let all_wait = async {
             while self.head.receiver_count() < IDLE_RECEIVERS + requests {
@@ -371,7 +372,8 @@ impl Node {
     }
 }
 
-/// Clusters `c1`, `c2`, ... of these sizes, with validators `n1`, `n2`, ... The first of each cluster is a delegate.
+/// Builds a topology with clusters `c1`, `c2`, ... of the given sizes and validators `n1`, `n2`, ... The first
+/// validator of each cluster is a delegate.
 pub(crate) fn topology(sizes: &[u8]) -> Topology {
     let mut count = 0;
     let mut validator = |node| {

@@ -1,4 +1,4 @@
-//! The OpenAPI description matches its golden copy and the actual responses.
+//! Checks that the OpenAPI description matches its golden copy and the actual responses.
 
 use std::path::Path;
 
@@ -34,7 +34,7 @@ async fn every_get_response_matches_its_schema() {
     let head = node.ledger.head().id;
     let transaction = batch.transactions[0].id;
     let mut document = node.get("/openapi.json").await.json();
-    // These routes need their families, so the tests `money` and `containers` check them.
+    // This node lacks the transaction families behind these routes. The `money` and `containers` tests cover them.
     document["paths"]
         .as_object_mut()
         .unwrap()
@@ -79,7 +79,8 @@ async fn every_get_response_matches_its_schema() {
             checked += 1;
         }
     }
-    // The three streams have their own tests. A state value is requested both with and without its proof.
+    // The three streaming routes are skipped because they have their own tests. `/state/{address}` is requested twice:
+    // with and without a proof.
     let gets =
         document["paths"].as_object().unwrap().values().filter(|item| item.get("get").is_some()).count();
     assert_eq!(checked, gets - 3 + 1);

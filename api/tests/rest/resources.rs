@@ -1,4 +1,4 @@
-//! Single resources, compared byte for byte.
+//! Responses for single resources, compared byte for byte with the expected output.
 
 use serde_json::json;
 

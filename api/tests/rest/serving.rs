@@ -68,7 +68,7 @@ async fn the_time_limit_between_requests_is_separate_from_the_one_for_headers() 
 async fn a_client_may_send_its_whole_body_before_it_reads_the_error() {
     let node = Node::with_limits(ApiLimits { body_bytes: 1_000, ..ApiLimits::default() }).await;
     for (content_type, expected) in [("application/octet-stream", (413, 100)), ("text/plain", (400, 42))] {
-        // The body does not fit into the buffers of both sockets.
+        // The body is larger than the client's and the server's socket buffers together.
         assert_eq!(node.post("/batches", content_type, &vec![0; 32 << 20]).await.error(), expected);
     }
 }

@@ -11,7 +11,7 @@ pub(crate) fn address(n: u8) -> String {
     format!("aabbcc{}", format!("{n:02x}").repeat(32))
 }
 
-/// A batch with one transaction for each payload. Equal arguments give equal batches.
+/// A batch with one transaction for each payload. The same arguments always produce the same batch.
 pub(crate) fn batch(seed: u8, payloads: &[String]) -> Batch {
     batch_after(seed, payloads, &[])
 }
@@ -21,7 +21,7 @@ pub(crate) fn batch_after(seed: u8, payloads: &[String], dependencies: &[String]
     batch_in("aabbcc", seed, payloads, dependencies)
 }
 
-/// A batch that stores settings, all at the address of the first one.
+/// A batch that stores all the given settings at the address of the first setting.
 pub(crate) fn setting_batch(entries: &[(&str, serde_json::Value)]) -> Batch {
     batch_in(setting::NAMESPACE, 1, &[serde_json::to_string(entries).unwrap()], &[])
 }

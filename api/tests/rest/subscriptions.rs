@@ -36,7 +36,8 @@ impl Subscriber {
     }
 
     async fn next(&mut self) -> Option<Message> {
-        let next = timeout(Duration::from_secs(20), self.0.next()).await.expect("a message or the end");
+        let next =
+            timeout(Duration::from_secs(20), self.0.next()).await.expect("timed out waiting for a message");
         next.and_then(Result::ok)
     }
 
@@ -81,7 +82,7 @@ async fn a_subscriber_gets_the_newest_block_and_then_every_block() {
     assert_eq!(
         (&third["block_num"], &third["state_changes"]),
         (&json!("2"), &json!([])),
-        "no changes below the subscribed prefixes"
+        "changes outside the subscribed prefixes should be omitted"
     );
 
     for everything in [json!({}), json!({"address_prefixes": null}), json!({"address_prefixes": []})] {
@@ -112,7 +113,7 @@ async fn an_unsubscribed_client_receives_only_requested_blocks() {
     (0..3).for_each(|_| node.commit());
     let head = node.ledger.head().id;
     subscriber.say(&json!({"action": "get_block_deltas", "block_id": head}).to_string()).await;
-    assert_eq!(subscriber.hear().await["block_num"], "3", "blocks 1 to 3 were not sent");
+    assert_eq!(subscriber.hear().await["block_num"], "3", "only the requested block should be sent");
 }
 
 #[tokio::test]
@@ -190,7 +191,7 @@ async fn a_subscriber_that_never_reads_is_dropped() {
     assert_eq!(subscriber.hear().await["block_num"], "0");
     let refused = upgrade(&node, "").await;
     assert_eq!(refused.error(), (503, 109), "the only slot is taken");
-    // More data than the kernel can buffer for the connection.
+    // Commit more data than the kernel can buffer for the connection.
     for n in 0..24 {
         let value = "x".repeat(1_000_000);
         node.commit_all(&[&batch(n, &[format!("{} {value}", address(n))])]).await;
@@ -200,7 +201,7 @@ async fn a_subscriber_that_never_reads_is_dropped() {
             tokio::task::yield_now().await;
         }
     };
-    timeout(Duration::from_secs(20), freed).await.expect("a free slot");
+    timeout(Duration::from_secs(20), freed).await.expect("the slot should be freed");
     drop(subscriber);
 }
 
@@ -226,12 +227,13 @@ fn request(headers: &str) -> String {
     )
 }
 
-/// Sends a request for a subscription that must be refused, and returns the error.
+/// Sends a WebSocket upgrade request that is expected to be refused, and returns the error response.
 async fn upgrade(node: &Node, headers: &str) -> client::Answer {
     client::exchange(node.address, request(headers).as_bytes()).await
 }
 
-/// Requests a subscription and returns the HTTP status. An accepted subscription ends at once.
+/// Sends a WebSocket upgrade request and returns the HTTP status. Closes the connection at once, even if the request is
+/// accepted.
 async fn upgrade_status(node: &Node) -> u16 {
     let mut stream = TcpStream::connect(node.address).await.unwrap();
     tokio::io::AsyncWriteExt::write_all(&mut stream, request("").as_bytes()).await.unwrap();

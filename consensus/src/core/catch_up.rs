@@ -1,5 +1,5 @@
-//! Requests the final blocks that this node missed, in runs that a finalization proves (SPEC 3.11). The goal is the
-//! highest finalization verified here, never a height that a peer claims.
+//! Requests the final blocks that this node missed. They arrive in runs, each proven by a finalization (SPEC 3.11). The
+//! catch-up goal is the highest finalization that this node has verified, never a height that a peer merely claims.
 
 use std::collections::BTreeSet;
 use std::collections::btree_map::Entry;
@@ -14,11 +14,11 @@ use crate::ignored::Ignored;
 use crate::message::{BlockRange, Message, Wanted};
 use crate::record::Record;
 
-/// The minimum time that a peer gets to send a run, in milliseconds.
+/// The minimum time to wait for a peer to send a run, in milliseconds.
 const RUN_MS: u64 = 400;
 
-/// How many proposals of decided views may wait for their parents. If there are more, this node is lagging and fetches
-/// the blocks in runs instead.
+/// The maximum number of proposals from decided views that may wait for their parents. If there are more, this node is
+/// lagging and fetches the blocks in runs instead.
 const WAITING_PROPOSALS: usize = 64;
 
 /// The pending requests for runs.
@@ -64,13 +64,13 @@ impl Core {
         false
     }
 
-    /// Whether a run was requested. Final blocks are then accepted only in runs.
+    /// Whether a run has been requested. If so, final blocks are accepted only as part of a run.
     pub(super) fn is_run_asked(&self) -> bool {
         self.asked.as_ref().is_some_and(|asked| asked.is_sent)
     }
 
-    /// The peers that have the blocks which this node lacks, up to the highest finalization or to the origin; `None`
-    /// if it lacks none.
+    /// The peers to ask for the blocks that this node is missing, up to the highest finalization or the origin. Returns
+    /// `None` if no block is missing.
     fn who_has_more(&self) -> Option<Vec<ValidatorId>> {
         if let Some(goal) = self.missed_goal() {
             let signers: Vec<_> = goal.signers().filter(|signer| *signer != self.own).collect();
@@ -83,14 +83,14 @@ impl Core {
         self.is_below_origin().then(|| self.holders_of_origin())
     }
 
-    /// The highest finalization, if some block up to it is unknown.
+    /// The highest finalization, if this node is missing the finalized block or one of its ancestors.
     fn missed_goal(&self) -> Option<Certificate> {
         let goal = self.highest_finalization()?;
         let candidate = goal.certified().candidate()?;
         let is_above = candidate.height > self.blocks.head().header.height;
         let is_missing = || match self.blocks.path(candidate) {
             Path::Missing(_) => true,
-            // If no peer sends the missing entries of a final block, a run brings the whole block.
+            // Missing entries count too: if no peer sends them, a run will deliver the whole block.
             Path::Complete(path) => path.first().is_some_and(|next| self.gathers.contains(next)),
             Path::Conflict => false,
         };
@@ -128,7 +128,7 @@ impl Core {
             self.take_proof(certificate);
         }
         for (header, body) in headers.into_iter().zip(bodies) {
-            // The run contains the entries that were requested for this block.
+            // The run contains the whole body, so stop requesting this block's missing entries.
             let is_gathered = self.gathers.remove(&header.id());
             if is_gathered && let Some(block) = self.blocks.get_mut(&header.id()) {
                 block.check = Check::Waiting(None);
@@ -140,7 +140,8 @@ impl Core {
         Ok(())
     }
 
-    /// Keeps the finalization of a run. It either becomes the highest finalization or proves blocks below the highest.
+    /// Stores the finalization that came with a run. It either becomes the new highest finalization or is kept as proof
+    /// for lower blocks.
     pub(super) fn keep_finalization(&mut self, certificate: Certificate) {
         let Some(Candidate { view, height, .. }) = certificate.certified().candidate() else { return };
         if view > self.safety.floor() {

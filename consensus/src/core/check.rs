@@ -1,5 +1,5 @@
-//! Checks the blocks of peers. The shell assembles and executes them; peers send missing entries, and the proposals
-//! of blocks that are known only from a certificate.
+//! Checks the blocks that peers propose. The shell assembles and executes them. Missing entries are requested from
+//! peers, and so are the proposals of blocks that are known only from a certificate.
 
 use bytes::Bytes;
 use ledger_types::certificate::{Candidate, Certificate};
@@ -52,12 +52,13 @@ impl Core {
 
     pub(super) fn on_assembled(&mut self, id: BlockId, body: Bytes) -> Result<(), Ignored> {
         let block = self.blocks.get_mut(&id).ok_or(Ignored::Stale)?;
-        // A block without a proposal came in a run. Its body needs no record, because the block store will contain it.
+        // A block without a proposal arrived in a run. Its body will be written to the block store, so the vote store
+        // does not need it.
         let BlockSource::Proposed(propose) = &block.source else { return Err(Ignored::Unasked) };
         match &mut block.check {
             Check::Waiting(_) => return Err(Ignored::Unasked),
             Check::Assembling => block.check = Check::ExecutingAssembled,
-            // A run brought the body while the shell was assembling it.
+            // The body arrived in a run while the shell was assembling it.
             Check::ExecutingKnown { is_stored }
             | Check::Valid { is_stored }
             | Check::Invalid { is_stored }
@@ -87,7 +88,8 @@ impl Core {
             self.blocks.forget(&id);
             self.abandon(id, true);
         } else if missing.is_empty() || missing.iter().any(|index| *index >= count) {
-            // The leader's refs are invalid. If the block is certified, other validators are asked for it.
+            // The leader's refs (its references to the block's entries) are invalid. If the block is certified, request
+            // its proposal from other validators.
             self.is_refused |= block.header().view == self.view;
             self.fetch_anew(id);
         } else {
@@ -109,8 +111,8 @@ impl Core {
             let is_certified =
                 self.blocks.get(&block).is_some_and(|known| self.is_certified(known.candidate()));
             if is_certified && self.gathers.attempts(&block) >= sources.len() {
-                // Nobody has these entries, yet a quorum accepted the block, so the proposer must have signed other
-                // refs for that quorum. Ask the next signer for its copy of the proposal.
+                // No peer sent these entries, yet a quorum accepted the block. The proposer must therefore have sent
+                // that quorum a proposal with different refs. Ask the next signer for its copy of the proposal.
                 self.fetch_anew(block);
             } else if let Some((peer, wanted)) = self.gathers.next_request(block, &sources, retry_at_ms) {
                 self.request_from(peer, wanted);
@@ -119,8 +121,8 @@ impl Core {
         false
     }
 
-    /// Forgets a proposal with invalid refs and requests it from the signers of the certificate. From then on only
-    /// their answers count, because the proposer can sign any number of invalid refs.
+    /// Forgets a proposal with invalid refs and requests it again from the signers of the certificate. Only their
+    /// responses are accepted afterwards, because the proposer can sign any number of invalid refs.
     fn fetch_anew(&mut self, id: BlockId) {
         self.gathers.remove(&id);
         self.blocks.forget(&id);
@@ -132,7 +134,8 @@ impl Core {
         self.send(Recipients::One(peer), Message::Request(request));
     }
 
-    /// Whether to accept a proposal from this peer. After invalid refs, only answers to a request are accepted.
+    /// Whether to accept a proposal from this peer. Once a block has had invalid refs, its proposal is accepted only in
+    /// response to a request.
     pub(super) fn is_welcome(&mut self, from: ValidatorId, candidate: Candidate) -> bool {
         if candidate.view <= self.safety.floor() && self.is_run_asked() {
             return false;
@@ -173,7 +176,7 @@ impl Core {
         let view = self.view;
         let block = self.blocks.get_mut(&id).ok_or(Ignored::Stale)?;
         let is_stored = block.check.is_stored();
-        // A final block needs no record here: the block store will contain it.
+        // A final block need not be in the vote store, because it will be written to the block store.
         let is_here = is_stored || block.is_final;
         if !block.check.is_running() || (valid && !is_here) {
             return Err(Ignored::Unasked);
@@ -192,15 +195,15 @@ impl Core {
             || self.blocks.get(&candidate.block).is_some_and(|block| block.is_final)
     }
 
-    /// Whether the block is on a losing branch: a finalization of its view or a later one is held, and the block is not
-    /// an ancestor of the finalized one.
+    /// Whether the block is on a losing branch: this node has a finalization from the block's view or a later one, and
+    /// the block is neither the finalized block nor one of its ancestors.
     fn is_conflicting(&self, id: &BlockId) -> bool {
         let Some(block) = self.blocks.get(id) else { return false };
         let is_below = block.header().view <= self.safety.floor();
         is_below && !block.is_final && !self.decided_path().is_some_and(|path| path.leads_over(id))
     }
 
-    /// Requests the proposals of notarized blocks from the signers, one after the other.
+    /// Requests the missing proposals of notarized blocks, asking one signer at a time.
     fn fetch_certified(&mut self) {
         let now_ms = self.now.monotonic_ms;
         let missing = self.missing_proposals();

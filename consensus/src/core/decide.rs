@@ -12,7 +12,7 @@ use crate::message::Message;
 use crate::record::{Record, RecordKey};
 
 impl Core {
-    /// Keeps a finalization and raises the floor to its view.
+    /// Stores a finalization and raises the floor to its view.
     pub(super) fn on_finalization(
         &mut self,
         candidate: Candidate,
@@ -39,7 +39,7 @@ impl Core {
         }
         let held = self.finalizations.keys().next_back().copied();
         if candidate.height <= held.unwrap_or(0).max(self.blocks.head().header.height) {
-            // The final block of a later view is a descendant, so it must be higher.
+            // A block finalized in a later view descends from all earlier final blocks, so its height must be greater.
             let certificates = self.finalizations.values().cloned().chain([certificate]).collect();
             self.halt("the finalization of a later view is not for a higher block", certificates);
             return Err(Ignored::Conflicting);
@@ -52,23 +52,25 @@ impl Core {
         Ok(())
     }
 
-    /// Whether a finalization at or below the floor is still needed, because the stored finalization of the floor's
-    /// view was damaged. Waiting for a higher finalization is not enough: if the damaged one was for a boundary, none
-    /// will ever come.
+    /// Whether a finalization at or below the floor is needed to replace a damaged one: the stored finalization of the
+    /// floor's view. This node cannot just wait for a higher finalization, because none will ever come if the damaged
+    /// one was for a boundary.
     fn replaces_lost_finalization(&self, candidate: Candidate) -> bool {
         let (floor, head) = (self.safety.floor(), &self.blocks.head().header);
         let known_view = self.highest_finalization().map_or(0, Certificate::view).max(head.view);
         known_view < candidate.view && candidate.view <= floor && !self.has_finalization_of(candidate)
     }
 
-    /// Whether this node holds a finalization, from any view, of the block itself rather than of a descendant.
+    /// Whether this node has a finalization, from any view, for exactly this block. A finalization of a descendant does
+    /// not count.
     pub(super) fn has_finalization_of(&self, candidate: Candidate) -> bool {
         let finalized =
             self.finalizations.get(&candidate.height).and_then(|held| held.certified().candidate());
         finalized.is_some_and(|finalized| finalized.block == candidate.block)
     }
 
-    /// Decides blocks in height order up to the highest finalization, as far as they are executed here.
+    /// Decides blocks in height order up to the highest finalization. Stops at the first block that this node has not
+    /// executed.
     pub(super) fn decide(&mut self) -> bool {
         if let Some(block) = self.blocks.next_final() {
             return self.decide_block(block);
@@ -86,9 +88,9 @@ impl Core {
         }
     }
 
-    /// The path from the head to the highest finalized block that is reachable through known blocks. Higher
-    /// finalizations must not hold these blocks back: a restarted node has to commit the blocks in its own files before
-    /// it can get any others.
+    /// The path from the head to the highest finalized block that is reachable through known blocks. A higher
+    /// finalization with missing blocks must not delay this path, because a restarted node has to commit the blocks in
+    /// its own files before it can fetch more.
     pub(super) fn decided_path(&self) -> Option<Path> {
         let head = self.blocks.head().header.height;
         let above = self.finalizations.range(head..).rev();
@@ -102,8 +104,8 @@ impl Core {
         if header.parent != self.blocks.head().id {
             return false;
         }
-        // Find the nearest finalization at or above this block. Search `former` first: finalizations from before a
-        // rollback have lower heights.
+        // Find the nearest finalization at or above this block. Search `former` first: it contains the finalizations
+        // from before a rollback, which have lower heights.
         let held = self.former.range(header.height..).chain(self.finalizations.range(header.height..)).next();
         let certificate = held.map(|(_, held)| held.clone());
         let is_agreed = self.committee.origin().is_some_and(|origin| header.height <= origin.height);
@@ -131,7 +133,8 @@ impl Core {
             self.rise_to_origin(&header);
         }
         if let Some(finalization) = certificate.clone().filter(|_| header.is_boundary() && !is_agreed) {
-            // Peers that missed a vote would otherwise stay in this epoch until their next heartbeat is answered.
+            // Broadcast the finalization. Otherwise, peers that missed a vote would stay in this epoch until their next
+            // heartbeat is answered.
             self.send(Recipients::Others, Message::Certificate(finalization));
         }
         let certificate = certificate.map(Box::new);

@@ -9,7 +9,7 @@ use crate::message::{Message, Vote};
 use crate::views::ViewState;
 
 impl Core {
-    /// Enters the highest view that a certificate opens.
+    /// Advances to the highest view that a known certificate allows this node to enter.
     pub(super) fn enter_views(&mut self) -> bool {
         let Some(certificate) = self.opening_certificate() else { return false };
         self.view = certificate.view() + 1;
@@ -23,7 +23,7 @@ impl Core {
     }
 
     /// The highest certificate that ends the current view or a later one: a finalization, a nullification, or a
-    /// notarization whose block is executed here.
+    /// notarization of a block that this node has executed.
     fn opening_certificate(&self) -> Option<Certificate> {
         let opens = |(view, slot): (u64, &ViewState)| {
             let is_usable = |block: Candidate| self.blocks.is_executed(&block.block);
@@ -45,18 +45,19 @@ impl Core {
         self.views.newest_notarized(self.safety.floor())
     }
 
-    /// The deadline for the open tip to become final. After it, the network moves on even without batches.
+    /// The deadline by which the tip should become final. Once it has passed, the network moves on even if no batches
+    /// are pending.
     pub(super) fn tip_deadline(&self) -> Option<u64> {
         let due = self.timers.tip_deadline();
         (self.open_tip().is_some() && due > self.now.monotonic_ms).then_some(due)
     }
 
-    /// Whether the open tip has waited too long.
+    /// Whether the tip has missed its deadline to become final.
     pub(super) fn is_tip_overdue(&self) -> bool {
         self.open_tip().is_some() && self.timers.tip_deadline() <= self.now.monotonic_ms
     }
 
-    /// When this node gives up the current view, unless it already has.
+    /// The time at which this node will give up the current view, or `None` if it already has.
     pub(super) fn view_deadline(&self) -> Option<u64> {
         let is_given_up = self.safety.has_voted(VoteKind::Nullify, self.view);
         if is_given_up || self.safety.locked_up_to(self.view) >= self.view {
@@ -66,15 +67,15 @@ impl Core {
         if is_proposed { self.timers.view_deadline() } else { self.timers.proposal_deadline() }
     }
 
-    /// This node's vote, if it may be resent. The ballots contain this node's durable votes (SPEC 3.5 V5), but also
-    /// votes that it lost and that a peer sent back. Such lost votes are not resent.
+    /// This node's own vote, if it may be resent. The ballots contain this node's durable votes (SPEC 3.5 V5), but also
+    /// votes that are missing from its vote store and were sent back by a peer. The latter are never resent.
     fn own_durable_vote(&self, kind: VoteKind, view: u64) -> Option<Vote> {
         let vote = self.views.get(view)?.ballot(kind).get(self.own)?;
         (!self.safety.has_forgotten(&vote.statement) && !self.safety.is_silent(view)).then_some(vote)
     }
 
-    /// Resends what may have been lost: the NULLIFY of a view that does not end, the FINALIZE of a tip that does not
-    /// become final, and the certificates that help lagging peers.
+    /// Resends messages that may have been lost: the NULLIFY for a stalled view, the FINALIZE for a tip that is still
+    /// not final, and the certificates that lagging peers need.
     pub(super) fn repeat(&mut self) -> bool {
         let tip = self.open_tip();
         let nullify = self.own_durable_vote(VoteKind::Nullify, self.view);

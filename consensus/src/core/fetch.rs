@@ -1,4 +1,4 @@
-//! Schedules the requests for the proposals of blocks that are known only from a certificate.
+//! Schedules requests for missing proposals, when a block is known only from a certificate.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,8 +22,8 @@ struct Fetch {
 }
 
 impl Fetches {
-    /// Records that the proposal of a block is missing. If a request is due, returns the next of `signers` in turn and
-    /// what to request from it.
+    /// Records that the proposal of a block is missing. If a request is due, picks one of `signers` round-robin and
+    /// returns that peer and the request to send.
     pub(super) fn next_request(
         &mut self,
         block: BlockId,
@@ -53,7 +53,8 @@ impl Fetches {
         fetch.due_ms = now_ms;
     }
 
-    /// Whether to accept a proposal from this peer. After [`Self::retry_strictly`], each request admits one answer.
+    /// Whether to accept a proposal from this peer. After [`Self::retry_strictly`], only one response per request is
+    /// accepted.
     pub(super) fn accept(&mut self, block: &BlockId, from: ValidatorId) -> bool {
         self.0.get_mut(block).is_none_or(|fetch| !fetch.is_strict || fetch.awaited.remove(&from))
     }
@@ -62,7 +63,7 @@ impl Fetches {
         self.0.retain(|block, _| keep(block));
     }
 
-    /// When the next request for a block that is still missing is due.
+    /// The time at which the next request is due, counting only blocks that are still missing.
     pub(super) fn deadline(&self, is_missing: impl Fn(&BlockId) -> bool) -> Option<u64> {
         self.0.iter().filter(|(block, _)| is_missing(block)).map(|(_, fetch)| fetch.due_ms).min()
     }

@@ -1,4 +1,4 @@
-//! Schedules the requests for entries that undecided blocks are missing.
+//! Schedules requests for the missing entries of undecided blocks.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -45,12 +45,12 @@ impl Gathers {
         self.0.iter().filter(|(_, gather)| gather.due_ms <= now_ms).map(|(block, _)| *block).collect()
     }
 
-    /// How often the entries of a block were requested.
+    /// How many times the entries of a block have been requested.
     pub(super) fn attempts(&self, block: &BlockId) -> usize {
         self.0.get(block).map_or(0, |gather| gather.attempts)
     }
 
-    /// Returns the next of `sources` in turn and what to request from it, and schedules a retry.
+    /// Picks one of `sources` round-robin and schedules a retry. Returns that peer and the request to send.
     pub(super) fn next_request(
         &mut self,
         block: BlockId,
@@ -66,7 +66,7 @@ impl Gathers {
         Some((peer, Wanted::Entries { block, indices: gather.missing.clone() }))
     }
 
-    /// Whether entries from this peer answer an open request. If so, closes that request.
+    /// Whether this peer has an outstanding request for the block's entries. If so, marks the request as answered.
     pub(super) fn accept(&mut self, block: &BlockId, from: ValidatorId) -> bool {
         self.0.get_mut(block).is_some_and(|gather| gather.awaited.remove(&from))
     }

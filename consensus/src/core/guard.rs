@@ -17,26 +17,28 @@ use crate::message::{AnswerStanding, GuardAnswer, GuardRequest, Message, Vote, q
 use crate::record::Record;
 use crate::safety::Silence;
 
-/// How long a node with an unproven vote store waits in a view for the others to leave it, in milliseconds. After that,
-/// the node votes in the view.
+/// How long a node that cannot prove its vote store current waits for the other nodes to finish a view without it, in
+/// milliseconds. After that, the node votes in the view.
 const PATIENCE_MS: u64 = 2_000;
-/// How long a guard request is valid by the wall clock, in milliseconds. If a snapshot of the running machine is
-/// restored, answers from before the snapshot say nothing about what the node signed afterwards.
+/// How long a guard request stays valid, in milliseconds of wall-clock time. Requests must expire because a snapshot of
+/// the running machine may be restored, and answers from before the snapshot say nothing about what the node signed
+/// afterwards.
 const QUESTION_MS: u64 = 10_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Phase {
-    /// Signs nothing until the operator acts.
+    /// The node signs nothing until the operator intervenes.
     Observing,
-    /// Has no sign of lost votes. Signs nothing until enough peers confirm that.
+    /// The node has found no evidence of lost votes. It signs nothing until enough peers confirm that they have none
+    /// either.
     Asking,
-    /// Has lost vote history. Signs nothing until enough voting peers have reported their marks: the highest views in
-    /// which they may have signed.
+    /// The node has lost vote history. It signs nothing until enough voting peers have reported their marks. A peer's
+    /// mark is the highest view in which it may have signed.
     Forgot,
-    /// Cannot prove that its vote store is current. Does not vote up to a provisional bound, unless the others fail to
-    /// leave one of those views in time.
+    /// The node cannot prove that its vote store is current. It abstains in all views up to a provisional bound, unless
+    /// the other nodes fail to finish one of those views in time.
     Patient { since_ms: u64 },
-    /// Votes above its durable bound.
+    /// The node votes in all views above its durable bound.
     Voting,
 }
 
@@ -58,16 +60,16 @@ struct Seen {
 pub(super) struct Guard {
     start: Start,
     phase: Phase,
-    /// The durable bound. Votes up to this view may have been lost, so nothing is signed there.
+    /// The durable bound. Votes in views up to this one may have been lost, so the node signs nothing in those views.
     bound: u64,
-    /// The provisional bound after an unproven start. It is lifted if the others cannot leave a view without this
-    /// node.
+    /// The provisional bound, set if the node could not prove at startup that its vote store is current. It is lifted
+    /// if the other nodes cannot finish a view without this one.
     quiet: u64,
-    /// The highest incarnation under which another process ran with this node's key, as shown by a peer.
+    /// The highest incarnation (process lifetime) of any other process that used this node's key, as reported by peers.
     foreign: Option<Incarnation>,
-    /// The value of `foreign` when the bound was set. The bound covers all incarnations up to this one.
+    /// The value of `foreign` at the time the bound was set. The bound accounts for all incarnations up to this one.
     forgiven: Option<Incarnation>,
-    /// The highest view for which a peer has shown a signature that this node made but has no record of.
+    /// The highest view in which this node signed something that it has no record of and that a peer sent back.
     shown: u64,
     /// The current guard request and its hash.
     question: Option<(GuardRequest, Hash)>,
@@ -113,8 +115,8 @@ impl Guard {
         }
     }
 
-    /// Called when the records are older than the block store. The block store is written after them, so vote history
-    /// is lost. Returns whether this activates the guard.
+    /// Called when the vote store's records are older than the block store. Records are always written first, so this
+    /// means that vote history was lost. Returns whether the call activates the guard.
     pub(super) fn restore_older_records(&mut self) -> bool {
         let is_news = matches!(self.phase, Phase::Asking) || self.phase == Phase::Voting;
         let is_answered_for = self.start.standing == Standing::Trusted;
@@ -124,7 +126,7 @@ impl Guard {
         is_news && !is_answered_for
     }
 
-    /// Where the guard forbids signing.
+    /// The views in which the guard forbids signing.
     fn silence(&self) -> Silence {
         match self.phase {
             Phase::Observing | Phase::Asking | Phase::Forgot => Silence::All,
@@ -145,8 +147,8 @@ impl Guard {
         }
     }
 
-    /// Whether a request comes from another process with this node's key. Ignores the incarnations that this node knows
-    /// of, older ones, and those that the bound covers.
+    /// Whether a request comes from another process that uses this node's key. Returns false for this node's current
+    /// and previous incarnations, for older ones, and for those that the bound already accounts for.
     fn is_foreign(&mut self, request: &GuardRequest) -> bool {
         let shown = request.current;
         let is_own = shown == self.start.current || Some(shown) == self.start.previous;
@@ -192,22 +194,22 @@ impl Core {
         self.safety.set_silence(silence, self.guard.bound);
     }
 
-    /// Asks the peers and evaluates their answers. Changes only the guard's own state.
+    /// Sends guard requests to the peers and evaluates their answers. Changes only the guard's own state.
     pub(super) fn keep_guard(&mut self) -> bool {
         self.drop_old_question();
         self.ask();
         let next = match self.guard.phase {
             Phase::Asking => self.end_of_asking(),
             Phase::Forgot => self.end_of_forgetting(),
-            // The peers have left these views without this node, so the bound stays.
+            // The peers finished all views up to the provisional bound without this node, so the bound is not lifted.
             Phase::Patient { .. } if self.view > self.guard.quiet => {
-                // The node votes in either phase, but `Voting` records the bound. A recorded bound above a boundary's
-                // view would keep the node from voting in the next epoch, whose committee may need it for a quorum
-                // (SPEC 3.16 E5).
+                // Stay in `Patient` while the epoch may still end below the bound. The node votes in either phase, but
+                // entering `Voting` records the bound. A recorded bound above the boundary's view would keep the node
+                // from voting in the next epoch, whose committee may need it for a quorum (SPEC 3.16 E5).
                 (!self.may_end_before(self.guard.quiet)).then_some(Phase::Voting)
             }
             Phase::Patient { .. } if self.patience_ends_ms() <= Some(self.now.monotonic_ms) => {
-                // A new network has no vote history to lose.
+                // Do not warn in a new network, which has no vote history to lose.
                 if !self.is_network_new() {
                     let what = "voting although the vote store could not be confirmed to be up to date";
                     tracing::warn!(own = %self.own, view = self.view, "{what}");
@@ -229,15 +231,16 @@ impl Core {
         true
     }
 
-    /// Records the result of this start, so that the next start does not have to ask again whether the store is old.
+    /// Records the outcome of the startup check, so that the next start need not determine again whether the vote store
+    /// is out of date.
     fn settle(&mut self) {
         let Guard { start, quiet, foreign, .. } = self.guard;
         if quiet > self.guard.bound {
             self.guard.bound = quiet;
             self.journal.put(Record::Guard { epoch: self.committee.epoch(), bound: Some(quiet) });
         }
-        // The recorded counter must exceed that of the other process, because peers show the highest incarnation that
-        // they saw.
+        // If another process used this node's key, record a higher counter than that process had, because peers report
+        // the highest incarnation that they have seen.
         let above = foreign.filter(|life| life.counter >= start.current.counter);
         let counter = above.map_or(start.current.counter, |life| life.counter.saturating_add(1));
         if above.is_some() || start.standing == Standing::Unproven {
@@ -245,7 +248,7 @@ impl Core {
         }
     }
 
-    /// Ends the phase when a quorum, including this node, has no sign of lost votes.
+    /// Ends the `Asking` phase once a quorum, including this node, has found no evidence of lost votes.
     fn end_of_asking(&mut self) -> Option<Phase> {
         let answers = self.guard.answers.iter();
         let counted = answers.filter(|(_, heard)| heard.standing != AnswerStanding::Guarded);
@@ -262,9 +265,9 @@ impl Core {
         Some(Phase::Patient { since_ms: self.now.monotonic_ms })
     }
 
-    /// Ends the phase when a quorum of voting peers has reported its marks. The highest mark plus one bounds the lost
-    /// votes: this node can only have signed in a view if it held a certificate of the previous view, and at least one
-    /// honest signer of that certificate is among these peers.
+    /// Ends the `Forgot` phase once a quorum of voting peers have reported their marks. No lost vote can be in a view
+    /// above the highest mark plus one. To sign in a view, this node needed a certificate for the previous view, and at
+    /// least one honest signer of that certificate is among these peers.
     fn end_of_forgetting(&mut self) -> Option<Phase> {
         let answers = self.guard.answers.iter();
         let counted = answers.filter(|(_, heard)| heard.standing == AnswerStanding::Voting);
@@ -281,12 +284,12 @@ impl Core {
         tracing::warn!(
             own = %self.own,
             bound = self.guard.bound,
-            "vote history lost; not voting up to this view"
+            "vote history lost; not voting in any view up to the bound"
         );
         Some(Phase::Voting)
     }
 
-    /// Handles proof of lost vote history: a signature of this node that its store lacks.
+    /// Handles proof of lost vote history: a signature that this node made but that is missing from its vote store.
     pub(super) fn on_forgotten(&mut self) {
         let is_answered_for = self.guard.start.standing == Standing::Trusted;
         if is_answered_for || matches!(self.guard.phase, Phase::Observing | Phase::Forgot) {
@@ -295,28 +298,28 @@ impl Core {
         tracing::error!(own = %self.own, view = self.view, "own signature missing from the vote store");
         self.journal.put(Record::Guard { epoch: self.committee.epoch(), bound: None });
         self.guard.phase = Phase::Forgot;
-        // Answers to an earlier request may be older than the lost votes.
+        // Start over with a new request, because answers to an earlier one may predate the lost votes.
         (self.guard.question, self.guard.answers, self.guard.ask_at_ms) = (None, BTreeMap::new(), 0);
         self.obey_guard();
-        // Unsent votes may conflict with the lost ones.
+        // Drop unsent votes, because they may conflict with the lost ones.
         self.held.retain(|held| !held.is(Held::is_signed));
     }
 
-    /// A peer sent back one of this node's votes: checks that the store has it.
+    /// Checks that a vote that this node signed and a peer sent back is in the vote store.
     pub(super) fn check_own_vote(&mut self, vote: &Vote) {
         if self.safety.has_forgotten(&vote.statement) {
             self.on_forgotten_in(vote.statement.view());
         }
     }
 
-    /// A peer sent back one of this node's proposals: checks that the store has it.
+    /// Checks that a proposal that this node signed and a peer sent back is in the vote store.
     pub(super) fn check_own_proposal(&mut self, shown: Candidate) {
         if self.safety.has_forgotten_proposal(shown.view, shown.block) {
             self.on_forgotten_in(shown.view);
         }
     }
 
-    /// Checks that the store has this node's vote in a certificate.
+    /// If a certificate includes a vote by this node, checks that the vote is in the vote store.
     pub(super) fn check_own_part(&mut self, certificate: &Certificate) {
         let own = certificate.votes().find(|(signer, _)| *signer == self.own);
         let statement = own.and_then(|(_, vote)| certificate.certified().statement(vote.from_view));
@@ -353,8 +356,8 @@ impl Core {
 
     fn new_question(&mut self) -> GuardRequest {
         let Start { previous, current, .. } = self.guard.start;
-        // Together with the incarnation, the time makes each request unique, even after a snapshot of the running
-        // process was restored: the clock has moved on by then.
+        // The timestamp and the incarnation together make each request unique. This holds even if a snapshot of the
+        // running process is restored, because the clock will have advanced.
         let asked_ms = self.now.wall_ms;
         let (signer, signature) = (self.own, Signature::ZERO);
         let request =
@@ -420,8 +423,8 @@ impl Core {
         if let Some(proof) = answer.proof.clone() {
             let _ignored = self.on_certificate(proof);
         }
-        // The floor can stand in for the certificate, because no certificate exists at the first start after a
-        // rollback.
+        // A mark must be backed by a certificate. The floor is accepted instead, because no certificate exists at the
+        // first start after a rollback.
         let certified = answer.proof.as_ref().map_or(0, Certificate::view);
         let proven = certified.max(self.safety.floor()).saturating_add(2);
         if answer.mark > proven {
@@ -461,7 +464,7 @@ impl Core {
         }
     }
 
-    /// When to ask again, or when the waiting time in a view ends.
+    /// When to resend the guard request, or when to stop waiting for the other nodes to finish the current view.
     pub(super) fn guard_deadline(&self) -> Option<u64> {
         let ask = self.guard.is_asking().then_some(self.guard.ask_at_ms);
         ask.or_else(|| self.patience_ends_ms())

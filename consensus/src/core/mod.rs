@@ -1,20 +1,19 @@
-//! The state machine. An input changes the state, then every rule that the new state allows is applied, until none is
-//! left.
+//! The state machine. Each input updates the state. The rules below are then applied until none of them fires.
 //!
 //! | rule | when | result | module |
 //! |---|---|---|---|
 //! | decide | a finalization is held and its block is executed | `Commit` of the block and its ancestors | `decide` |
 //! | enter | a certificate of the current view or a later one is held | the next view | `enter` |
-//! | check | a proposal is here and its parent is executed | `CheckProposal` | `check` |
-//! | notarize | the current view's proposal satisfies V2 | NOTARIZE | `vote` |
-//! | notarize again | the tip is a boundary and is overdue | NOTARIZE | `boundary` |
+//! | check | a proposal has arrived and its parent is executed | `CheckProposal` | `check` |
+//! | notarize | the current view's proposal satisfies SPEC 3.5 V2 | NOTARIZE | `vote` |
+//! | notarize again | the tip is a boundary and did not become final in time | NOTARIZE | `boundary` |
 //! | finalize | a notarized block is executed | FINALIZE | `vote` |
 //! | propose | this node leads | `BuildProposal` | `propose` |
 //! | give up | a deadline has passed, or the proposal is invalid | NULLIFY | `vote` |
 //! | gather, catch up | entries or final blocks are missing | `Send` of a REQUEST | `check`, `catch_up` |
-//! | guard | this node may have lost vote history | not voting, GUARD_REQUEST | `guard` |
+//! | guard | this node may have lost vote history | voting stops, GUARD_REQUEST | `guard` |
 //! | live | once a second | HEARTBEAT | `peers` |
-//! | release | records became durable | `Send`, and the same message handled here | `release` |
+//! | release | records became durable | `Send` of held messages, which this node also handles | `release` |
 
 mod boundary;
 mod catch_up;

@@ -8,19 +8,20 @@ use super::state::Core;
 use crate::effect::Effect;
 
 impl Core {
-    /// Whether this node lacks the origin. All new votes concern blocks above it, so until the origin arrives, this
-    /// node signs nothing and its guard answers say that it does not vote.
+    /// Whether this node lacks the origin. All new votes are for blocks above the origin. Until it arrives, this node
+    /// therefore signs nothing and reports in its guard answers that it is not voting.
     pub(super) fn is_below_origin(&self) -> bool {
         let head = self.blocks.head().header.height;
         self.committee.origin().is_some_and(|origin| head < origin.height)
     }
 
-    /// Whether this node only catches up: to the origin, or to the epoch that its vote store has already reached.
+    /// Whether this node is only catching up, either to the origin or to the epoch that its vote store has already
+    /// reached.
     pub(super) fn only_follows(&self) -> bool {
         self.is_below_origin() || self.safety.has_left_epoch()
     }
 
-    /// Runs the rollback guard. A node that only follows has nothing to ask: it signs nothing in any case.
+    /// Runs the rollback guard, unless this node is only catching up and therefore signs nothing anyway.
     pub(super) fn guard_above_origin(&mut self) -> bool {
         if self.only_follows() {
             return false;
@@ -38,8 +39,8 @@ impl Core {
     pub(super) fn take_proof(&mut self, certificate: Certificate) {
         let Some(Candidate { height, .. }) = certificate.certified().candidate() else { return };
         if self.committee.origin().is_some_and(|origin| height <= origin.height) {
-            // Signed under an earlier network id: it proves the run's blocks, but its votes do not count under the
-            // current id.
+            // The certificate was signed under an earlier network id. It proves the run's blocks, but its votes do not
+            // count under the current id.
             self.former.insert(height, certificate);
             return;
         }
@@ -47,8 +48,8 @@ impl Core {
         self.keep_finalization(certificate);
     }
 
-    /// Raises the floor to the view of a block at or below the origin, and enters the next view. That needs no
-    /// certificate: the view after the origin's is the first one under the new network id.
+    /// Raises the floor to the view of a block at or below the origin, and enters the next view. No certificate is
+    /// needed, because the view after the origin's view is the first one under the new network id.
     pub(super) fn rise_to_origin(&mut self, header: &BlockHeader) {
         let (view, epoch) = (header.view, self.committee.epoch());
         self.former.retain(|height, _| *height > header.height);
@@ -66,7 +67,7 @@ impl Core {
         }
     }
 
-    /// The peers that may have the blocks up to the origin: all of them.
+    /// Returns all peers, because any of them may have the blocks up to the origin.
     pub(super) fn holders_of_origin(&self) -> Vec<ValidatorId> {
         self.committee.topology().validators().map(|(id, _)| id).filter(|id| *id != self.own).collect()
     }

@@ -1,4 +1,4 @@
-//! Recognises messages that are too old to matter, so that nobody has to verify their signatures.
+//! Recognises messages that are too old to matter, so that their signatures need not be verified.
 
 use ledger_types::certificate::Certified;
 
@@ -6,11 +6,13 @@ use super::status::CoreStatus;
 use crate::message::Message;
 
 impl CoreStatus {
-    /// Whether a message is obsolete: a core with this status will always ignore it, even if its signatures are
-    /// valid. This applies to certificates and proposals below the floor, which never falls, and to runs that begin
-    /// at or below the head. Callers should drop these unverified, or a peer could waste CPU time by replaying old
-    /// messages. The cost is small: a second PROPOSE of a decided block is not kept as evidence, and a late answer is
-    /// not marked as received.
+    /// Whether a message is obsolete: a core with this status will always ignore it, even if its signatures are valid.
+    /// This applies to certificates and proposals below the floor (which never decreases), and to runs that begin at or
+    /// below the head.
+    ///
+    /// Callers should drop obsolete messages without verifying them, or a peer could waste CPU time by replaying old
+    /// messages. Little is lost: a second PROPOSE of a decided block is not kept as evidence, and a late answer is not
+    /// marked as received.
     ///
     /// Votes and guard answers are never obsolete. An old vote shows that its signer lags (SPEC 3.5), or reveals lost
     /// vote history (G1, G3).
@@ -26,7 +28,7 @@ impl CoreStatus {
                 certificate.view() < self.final_view && !is_of_goal
             }
             Message::Propose(propose) => {
-                // A block above the head may be missing here, even if it is below the floor.
+                // This node may still need a block above its head, even if the block's view is below the floor.
                 propose.header.view < self.final_view && propose.header.height <= self.decided_height
             }
             Message::Run(run) => run.headers.first().is_some_and(|first| first.height <= self.decided_height),

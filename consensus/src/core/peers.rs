@@ -13,23 +13,23 @@ use crate::message::{Heartbeat, Message, Wanted};
 
 /// The time between two heartbeats of a node, in milliseconds.
 const HEARTBEAT_MS: u64 = 1_000;
-/// A peer that sends nothing for this long counts as unreachable, in milliseconds.
+/// A peer that sends nothing for this many milliseconds counts as unreachable.
 const SILENCE_MS: u64 = 5_000;
-/// How long a peer may keep asking for its vote bound (the view up to which it must not vote) before it counts as
-/// stuck, in milliseconds. Leaves enough time for several nodes to start together on a busy machine.
+/// A peer counts as stuck after it has been asking for its vote bound for this many milliseconds. The vote bound is the
+/// view up to which the peer must not vote. This is long enough for several nodes to start together on a busy machine.
 const DOUBT_MS: u64 = 15_000;
 /// A peer that has not asked for its vote bound for this many milliseconds is assumed to know it.
 const ASKED_MS: u64 = 3_000;
-/// A peer this many views behind gets help even while the network is busy.
+/// A peer that lags by more than this many views is sent certificates even while the network is busy.
 const FAR_BEHIND: u64 = 8;
-/// An idle network skips views on request, but at most this many above the last final one. Past views take memory, so
-/// one validator must not be able to create them without limit.
+/// An idle network skips views on request, but only up to this many views above the floor. Skipped views use memory, so
+/// a single validator must not be able to create them without limit.
 const VIEWS_LEFT_IDLE: u64 = 64;
 
 /// What is known about a peer, for operators and metrics.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct PeerStatus {
-    /// When the last message arrived from it, on the monotonic clock.
+    /// When the peer's last message arrived, on the monotonic clock.
     pub heard_ms: u64,
     /// The view in its last heartbeat.
     pub view: u64,
@@ -87,8 +87,8 @@ impl Core {
         self.peers.listened_ms <= self.now.monotonic_ms
     }
 
-    /// Records that a peer is not voting: it has asked for its vote bound, or asked the others to leave its current
-    /// view.
+    /// Records that a peer is not voting: it has asked for its vote bound, or asked the other validators to skip the
+    /// view that it is in.
     pub(super) fn note_not_voting(&mut self, peer: ValidatorId) {
         let (now_ms, lasts_ms) = (self.now.monotonic_ms, self.asked_ms());
         if peer != self.own && self.committee.vote_key(peer).is_some() {
@@ -106,15 +106,16 @@ impl Core {
         ASKED_MS.max(self.timing.delta_max_ms.saturating_mul(3))
     }
 
-    /// Whether a peer asks to leave its current view because it may not vote there (SPEC 3.10, G5). A leader that lacks
-    /// nullifications sends the same request, but only for earlier views.
+    /// Whether a peer's request for a range of views means that it may not vote in its current view and wants to leave
+    /// it (SPEC 3.10, G5). A leader that lacks nullifications sends the same kind of request, but only for earlier
+    /// views.
     pub(super) fn is_silent_in(&self, peer: ValidatorId, (from_view, to_view): (u64, u64)) -> bool {
         let view = self.peers.known.get(&peer).map_or(0, |known| known.view);
         from_view == to_view && to_view >= view
     }
 
-    /// Whether this node would leave its view for a peer that may not vote there. Only an idle view qualifies. A view
-    /// with work to do ends by itself, and such a request must not cut short a slow leader.
+    /// Whether this node would leave the current view at the request of a peer that may not vote in it. Only an idle
+    /// view qualifies: a view with pending work ends by itself, and the request must not cut off a slow leader.
     pub(super) fn would_leave_idle_view(&self) -> bool {
         let is_idle = self.pending_since_ms.is_none() && !self.is_tip_overdue();
         let is_quiet = self.timers.entered_ms().saturating_add(HEARTBEAT_MS) <= self.now.monotonic_ms;
@@ -140,7 +141,7 @@ impl Core {
         self.heard().filter(is_doubtful)
     }
 
-    /// Whether the reachable validators that vote are a quorum.
+    /// Whether the validators that are both reachable and voting form a quorum.
     pub(super) fn is_quorum_voting(&self) -> bool {
         let doubtful: BTreeSet<ValidatorId> = self.doubtful().collect();
         self.committee.quorum().is_met_by(self.heard().filter(|id| !doubtful.contains(id)))
@@ -157,7 +158,7 @@ impl Core {
         known.final_height = heartbeat.final_height;
         known.clock_offset_ms = i64::try_from(i128::from(heartbeat.wall_ms) - i128::from(wall_ms))
             .unwrap_or(if heartbeat.wall_ms > wall_ms { i64::MAX } else { i64::MIN });
-        // A slightly lagging peer catches up by itself while the network is busy, but not while it is quiet.
+        // A slightly lagging peer catches up by itself in a busy network, but needs help in an idle one.
         let is_quiet = self.timers.entered_ms().saturating_add(HEARTBEAT_MS) <= self.now.monotonic_ms;
         let lags = heartbeat.view < self.view || heartbeat.final_view < self.safety.floor();
         let is_far = heartbeat.view.saturating_add(FAR_BEHIND) < self.view;
@@ -191,7 +192,7 @@ impl Core {
         let is_quorum_heard = self.is_quorum_heard();
         let was = std::mem::replace(&mut self.peers.was_quorum_heard, is_quorum_heard);
         if is_quorum_heard && !was {
-            // Delays estimated while peers were unreachable say nothing about the present.
+            // The delay estimate from the time when peers were unreachable no longer applies.
             self.timers.on_quorum_back();
         }
         false
@@ -212,7 +213,8 @@ impl Core {
         }
     }
 
-    /// Asks the peers to leave a view in which this node may not vote. An idle network would otherwise stay there.
+    /// Asks the peers to leave a view in which this node may not vote. An idle network would otherwise stay in that
+    /// view.
     fn ask_to_leave(&mut self) {
         if matches!(self.duty(), Duty::SilentUpTo(_)) {
             let (from_view, to_view) = (self.view, self.view);
@@ -246,11 +248,11 @@ impl Core {
         self.committee.quorum().is_met_by(self.heard())
     }
 
-    /// Whether to give up the current view at once: a quorum is reachable, but the leader is not, or too few nodes of
-    /// its cluster are reachable to certify a block.
+    /// Whether to give up the current view at once. This is the case when a quorum is reachable, but either the leader
+    /// is unreachable and has not proposed, or too few nodes of its cluster are reachable to certify a block.
     pub(super) fn is_view_hopeless(&self, is_proposed: bool) -> bool {
         let leader = self.committee.leader(self.view);
-        // A boundary is voted for again without a leader (SPEC 3.16 E3).
+        // Voting on a boundary again does not need a leader (SPEC 3.16 E3).
         if !self.has_listened() || !self.is_quorum_heard() || self.open_boundary().is_some() {
             return false;
         }

@@ -1,4 +1,4 @@
-//! The leader's part: when to build a block, on which parent, and how the built block becomes a proposal (SPEC 3.5).
+//! The leader's logic: when to build a block, on which parent, and how the built block becomes a proposal (SPEC 3.5).
 
 use bytes::Bytes;
 use ledger_types::BlockHeader;
@@ -16,15 +16,15 @@ use crate::safety::Unsigned;
 /// What the leader has requested in the current view.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Building {
-    /// Nothing yet, or nothing since the pool changed.
+    /// No request yet, or none since the pool last changed.
     Idle,
-    /// It asked the shell to build a block.
+    /// The leader asked the shell to build a block.
     Asked { parent: Candidate, time_ms: u64, allow_empty: bool },
     /// The shell found nothing to propose.
     Nothing,
-    /// It asked the peers for nullifications that the proposal needs.
+    /// The leader asked its peers for nullifications that the proposal needs.
     Uncovered {
-        /// The highest view that is not covered.
+        /// The highest view that no nullification covers.
         view: u64,
     },
 }
@@ -59,7 +59,7 @@ impl Core {
         let Some(parent_time_ms) = self.blocks.header(&parent.block).map(|header| header.time_ms) else {
             return false;
         };
-        // SPEC 3.5 V2: the proposer's clock, but later than the parent.
+        // SPEC 3.5 V2: use the proposer's clock, but keep the block's time later than its parent's.
         let time_ms = self.now.wall_ms.max(parent_time_ms.saturating_add(1));
         self.building = Building::Asked { parent, time_ms, allow_empty };
         let (view, height) = (self.view, parent.height + 1);
@@ -77,7 +77,7 @@ impl Core {
         best.filter(|block| block.view > head.view).unwrap_or(head)
     }
 
-    /// The highest view between the parent's and the current one without a nullification.
+    /// The highest view between `parent_view` and the current view that no nullification covers.
     pub(super) fn uncovered_view(&self, parent_view: u64) -> Option<u64> {
         cover(&self.views.nullifications(), parent_view, self.view).err()
     }
@@ -100,9 +100,9 @@ impl Core {
         }
     }
 
-    /// Requests the nullifications that this node would need as leader, before it leads. Restored nodes lack the
-    /// nullifications of earlier views and may not sign them again. Without these requests, no leader could ever
-    /// propose once the last node that has them is restored too.
+    /// Requests in advance the nullifications that this node would need as leader. Restored nodes lack the
+    /// nullifications of earlier views and may not vote in those views again. Without these requests, no leader could
+    /// ever propose once the last node that has the nullifications is restored too.
     pub(super) fn keep_cover(&mut self) {
         let parent = self.best_parent();
         if let Some(missing) = self.uncovered_view(parent.view) {

@@ -17,7 +17,7 @@ use crate::views::{PROPOSAL_WINDOW, VOTE_WINDOW};
 
 /// The maximum number of certificates in one answer.
 const ANSWER_CERTIFICATES: usize = 16;
-/// How many requests of one peer are answered within a delta.
+/// The maximum number of requests answered per peer within one delta (the estimated message delay).
 const QUESTIONS_PER_DELTA: u32 = 16;
 /// A request for entries or blocks counts as this many requests, because the answer may be megabytes long.
 const LARGE_ANSWER: u32 = 4;
@@ -48,8 +48,8 @@ impl Core {
             Message::GuardRequest(request) => Some(request.signer),
             _ => None,
         };
-        // The answer goes to the signer, so only the signer may deliver a request. Anything else would allow
-        // reflection attacks.
+        // The answer goes to the signer, so only the signer may deliver a request. Accepting relayed requests would
+        // allow reflection attacks.
         if asker.is_some_and(|asker| asker != from) {
             return Err(Ignored::Unasked);
         }
@@ -72,7 +72,7 @@ impl Core {
                 }
                 return self.on_guard_request(&request);
             }
-            // This node must have a record of every statement with its own signature.
+            // Check that this node has a record of every statement that bears its signature.
             Message::Vote(vote) if vote.signer == self.own => self.check_own_vote(&vote),
             Message::Propose(ref propose) if propose.header.proposer == self.own => {
                 self.check_own_proposal(propose.candidate());
@@ -86,7 +86,7 @@ impl Core {
         self.on_message(message)
     }
 
-    /// The cost of a request, by the size of its answer.
+    /// The cost of a request, based on the size of its answer.
     fn cost_of(&self, wanted: &Wanted) -> u32 {
         match wanted {
             Wanted::Entries { .. } | Wanted::Blocks { .. } => LARGE_ANSWER,
@@ -120,7 +120,7 @@ impl Core {
         let candidate = propose.candidate();
         if let Some(known) = self.blocks.get_mut(&candidate.block) {
             if let BlockSource::Proposed(first) = &known.source {
-                // The same block with other refs is a second proposal.
+                // The same block with different refs counts as a second proposal.
                 let evidence = Evidence::proposals(first, &propose);
                 self.note_evidence(evidence);
                 return Err(Ignored::Duplicate);
@@ -179,7 +179,7 @@ impl Core {
         let Some(slot) = self.views.get(view) else { return Ok(()) };
         let is_news = match certified {
             Certified::Notarization(_) => slot.notarization.is_none(),
-            // A vote that covers more views may make a wider nullification.
+            // A vote that covers more views may complete a wider nullification.
             Certified::Nullification { .. } => {
                 let held = slot.nullification.as_ref().map(Certificate::from_view);
                 held.is_none_or(|from_view| vote.statement.from_view() < from_view)
@@ -241,8 +241,8 @@ impl Core {
         Ok(())
     }
 
-    /// Answers with the certificates of the requested views. If the last of them is not covered, signs a NULLIFY for
-    /// it where V4 allows that.
+    /// Answers with the certificates of the requested views. If no nullification covers the last view, signs a NULLIFY
+    /// for that view, provided that V4 allows it.
     fn answer_range(&mut self, asker: ValidatorId, from_view: u64, to_view: u64) {
         let floor = self.safety.floor();
         if from_view <= floor

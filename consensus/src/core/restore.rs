@@ -1,4 +1,4 @@
-//! Starts a core from its records, after a crash as well as for the first time (SPEC 3.9).
+//! Starts a core from its records, both at the first start and after a crash (SPEC 3.9).
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -26,9 +26,9 @@ use crate::timers::Timers;
 use crate::views::Views;
 
 impl Core {
-    /// Continues from the stored records. The core resends its votes unchanged, and builds no second block for a
-    /// view in which it proposed. Blocks above the head come again as `CheckStored`, and as `Commit` if they are
-    /// final.
+    /// Resumes from the stored records. The core resends its votes unchanged, and does not build a second block for a
+    /// view in which it already proposed. It emits `CheckStored` again for the blocks above the head, and `Commit` for
+    /// those that are final.
     ///
     /// `records` contains all live records (see [`crate::record::ARCHIVE_TAG`]) in any order, or none at the first
     /// start. `head` is the committed head: genesis at the first start.
@@ -137,7 +137,7 @@ impl Core {
                 self.views.slot(candidate.view).proposal.get_or_insert(candidate.block);
                 self.blocks.insert(TrackedBlock::restored(*propose, body));
             }
-            // A record that `RestoredSafety` has already restored, or one of another epoch or of the archive.
+            // `RestoredSafety` has already restored this record, or it belongs to another epoch or to the archive.
             _ => {}
         }
     }

@@ -1,8 +1,8 @@
 //! The core's state, and the dispatch of inputs.
 //!
-//! This module and the rule modules import each other. Each rule is a method of [`Core`], and the part of the state
-//! that only one rule changes is a type beside that rule, with private fields. Without the import cycle, these fields
-//! would have to be visible to all rules.
+//! This module and the rule modules import each other. Each rule is a method of [`Core`]. State that only one rule
+//! changes has its own type, with private fields, in that rule's module. Without the import cycle, these fields would
+//! have to be visible to all rules.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -30,7 +30,7 @@ use crate::safety::Safety;
 use crate::timers::Timers;
 use crate::views::Views;
 
-/// The state machine of one validator. The documentation of the crate shows the steps of a view.
+/// The state machine of one validator. The crate documentation shows the steps of a view.
 pub struct Core {
     pub(super) committee: Arc<Committee>,
     pub(super) own: ValidatorId,
@@ -46,13 +46,13 @@ pub struct Core {
     /// Finalizations by height: the highest one, and those of blocks that may not be durable in the block
     /// store yet.
     pub(super) finalizations: BTreeMap<u64, Certificate>,
-    /// Finalizations by height from before a rollback. They only prove the blocks of a run.
+    /// Finalizations from before a rollback, by height. They are used only to prove the blocks of a run.
     pub(super) former: BTreeMap<u64, Certificate>,
     pub(super) timers: Timers,
     /// When the oldest pending batch arrived.
     pub(super) pending_since_ms: Option<u64>,
     pub(super) building: Building,
-    /// Whether the current view's proposal must not get a vote.
+    /// Whether this node has refused to vote for the current view's proposal.
     pub(super) is_refused: bool,
     /// Leaders whose last proposal was too old by this node's clock.
     pub(super) outdated: BTreeSet<ValidatorId>,
@@ -78,7 +78,7 @@ pub struct Core {
 }
 
 impl Core {
-    /// Handles one input and returns every effect that it makes possible. `now` must not go back.
+    /// Handles one input and returns all resulting effects. `now` must not go backwards.
     pub fn handle(&mut self, now: Now, input: Input) -> Vec<Effect> {
         self.now = now;
         let outcome = if self.is_halted { Err(Ignored::Halted) } else { self.dispatch(input) };
@@ -108,7 +108,7 @@ impl Core {
         next.into_iter().flatten().min().map(|due| due.max(self.now.monotonic_ms.saturating_add(1)))
     }
 
-    /// Applies the rules, then ends the turn with its `Persist`.
+    /// Applies the rules, then emits one `Persist` for the records that changed while this input was handled.
     pub(super) fn finish_turn(&mut self) -> Vec<Effect> {
         while !self.is_halted && self.apply_rules() {}
         if let Some((id, changes)) = self.journal.close_turn() {

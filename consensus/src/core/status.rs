@@ -24,17 +24,17 @@ pub enum Role {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Duty {
     Votes,
-    /// It has just started and asks its peers about its vote history.
+    /// The node has just started and is asking its peers about its vote history.
     Asks,
-    /// It lost vote history, or must assume so, and too few voting peers have reported how far they have voted. It
-    /// signs nothing. If this lasts, too many nodes lost vote history at once.
+    /// The node lost vote history, or must assume that it did, and too few voting peers have reported the highest view
+    /// in which they voted. The node signs nothing. If this state persists, too many nodes lost vote history at once.
     Forgot,
-    /// It signs nothing in this view or below.
+    /// The node signs nothing in this view or below.
     SilentUpTo(u64),
-    /// It lacks the block of the last rollback (SPEC 3.15), or its vote store is in a later epoch than its blocks.
-    /// It catches up and signs nothing.
+    /// The node lacks the origin (SPEC 3.15), or its vote store is in a later epoch than its blocks. It catches up and
+    /// signs nothing.
     Follows,
-    /// Its vote store is damaged. It follows the chain and signs nothing until the operator acts.
+    /// The node's vote store is damaged. The node follows the chain and signs nothing until the operator intervenes.
     Observes,
 }
 
@@ -60,8 +60,8 @@ pub struct CoreStatus {
     pub heard: usize,
     /// Whether the reachable validators are a quorum. Without one nothing can be decided.
     pub is_quorum_heard: bool,
-    /// Whether the reachable validators that vote are a quorum. If this stays false, too many nodes lost vote history
-    /// at once.
+    /// Whether the validators that are both reachable and voting form a quorum. If this stays false, too many nodes
+    /// lost vote history at once.
     pub is_quorum_voting: bool,
     /// The number of validators proven faulty.
     pub offenders: usize,
@@ -88,7 +88,7 @@ impl Core {
         }
     }
 
-    /// The first evidence against each faulty validator, in the order of the validators.
+    /// The first evidence against each faulty validator, ordered by validator.
     pub fn evidence(&self) -> impl Iterator<Item = &Evidence> {
         self.evidence.values()
     }

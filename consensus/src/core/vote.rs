@@ -19,7 +19,7 @@ const TRANSIT_MS: u64 = 10_000;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Verdict {
     Accept,
-    /// Something is still missing.
+    /// A precondition is not met yet, such as having the block's body or a certificate.
     Wait,
     /// The timestamp is too far ahead. The proposal becomes acceptable at the given monotonic time.
     WaitUntil(u64),
@@ -52,7 +52,7 @@ impl Core {
         }
     }
 
-    /// The current view's proposal, while this node may still NOTARIZE it.
+    /// The current view's proposal, if this node may still vote NOTARIZE for it.
     fn current_proposal(&self) -> Option<&TrackedBlock> {
         let id = self.views.get(self.view)?.proposal?;
         let is_open = !self.is_refused && !self.safety.has_voted(VoteKind::Notarize, self.view);
@@ -93,16 +93,16 @@ impl Core {
         if is_ready { Verdict::Accept } else { Verdict::Wait }
     }
 
-    /// Whether a block has a timestamp too old to be explained by network delay. Batches that expire by block
-    /// time would become valid again in such a block.
+    /// Whether a block's timestamp is too old to be explained by network delay. Batches expire by block time, so
+    /// expired batches would become valid again in such a block.
     fn is_outdated(&self, header: &BlockHeader) -> bool {
         let delay_ms = TRANSIT_MS.saturating_add(self.timers.longest_view_ms());
         let oldest_ms = self.now.wall_ms.saturating_sub(self.timing.drift_ms).saturating_sub(delay_ms);
         header.time_ms < oldest_ms
     }
 
-    /// Whether this node's clock must be ahead: so many leaders proposed seemingly outdated blocks that at
-    /// least one of them is honest.
+    /// Whether this node can conclude that its own clock is ahead. It can when so many leaders have proposed blocks
+    /// that look outdated that at least one of those leaders must be honest.
     fn is_own_clock_ahead(&self) -> bool {
         self.committee.quorum().has_honest(self.outdated.iter().copied())
     }
@@ -116,7 +116,7 @@ impl Core {
         })
     }
 
-    /// When a proposal dated in the future may get a vote.
+    /// The time at which a future-dated proposal becomes acceptable.
     pub(super) fn proposal_hold_deadline(&self) -> Option<u64> {
         match self.judge(self.current_proposal()?) {
             Verdict::WaitUntil(due) => Some(due),
@@ -124,7 +124,7 @@ impl Core {
         }
     }
 
-    /// Votes FINALIZE for every notarized block that is executed and recorded, with all its ancestors.
+    /// Votes FINALIZE for every notarized block once that block and all its ancestors are executed and recorded.
     pub(super) fn finalize(&mut self) -> bool {
         let is_done = |block: &BlockId| {
             self.blocks.get(block).is_some_and(|it| matches!(it.check, Check::Valid { is_stored: true }))
@@ -142,7 +142,7 @@ impl Core {
         })
     }
 
-    /// Arms the view's timers, and gives the view up if they have expired or the proposal cannot succeed.
+    /// Arms the view's timers, and gives up the view if they have expired or the proposal cannot succeed.
     pub(super) fn give_up(&mut self) -> bool {
         let is_proposed = self.views.get(self.view).is_some_and(|slot| slot.proposal.is_some());
         let is_needed = self.pending_since_ms.is_some() || is_proposed || self.is_tip_overdue();
@@ -156,7 +156,8 @@ impl Core {
         (is_late || is_lost) && self.nullify(self.view)
     }
 
-    /// Votes NULLIFY for a view and for the earlier ones, back to the last view with a block to build on.
+    /// Votes NULLIFY for `view` and the preceding views, stopping just above the last view that has a block to build
+    /// on.
     pub(super) fn nullify(&mut self, view: u64) -> bool {
         let usable = self.views.iter().rev().find(|(notarized, slot)| {
             let is_usable = |block: Candidate| self.blocks.is_executed(&block.block);

@@ -13,15 +13,15 @@ use super::{
 use crate::certificates::NULLIFICATIONS_PER_PROPOSAL;
 use crate::guard::Incarnation;
 
-/// The first byte of a frame of epoch 0, and of a message outside a frame.
+/// The first byte of a frame in epoch 0, and of an unframed message.
 const MESSAGE_VERSION: u8 = 1;
-/// The first byte of a frame of any later epoch. The epoch follows.
+/// The first byte of a frame in any later epoch. It is followed by the epoch number.
 const EPOCH_VERSION: u8 = 2;
-/// The size of the longest message: a PROPOSE with nine certificates of 4096 signers. A RUN adds headers, but has
-/// only one certificate.
+/// The size of the longest message: a PROPOSE with nine certificates of 4096 signers each. A RUN contains more headers,
+/// but only one certificate.
 pub const MESSAGE_BYTES: usize = BLOCK_BYTES + 9 * 64 * (64 * 72 + 10) + 4096;
 
-/// The longest reference to one entry: a rejection with two ids and its message.
+/// The maximum size of a reference to one entry. The largest is a rejection, with two ids and a message.
 const ENTRY_REF_BYTES: usize = 2 * 64 + REJECTION_MESSAGE_BYTES + 16;
 
 const PROPOSE: u8 = 1;
@@ -199,7 +199,7 @@ impl Wanted {
             3 => {
                 let block = BlockId(reader.array("block")?);
                 let mut indices = Vec::new();
-                // Read one by one: the count cannot be trusted until the bytes are there.
+                // Do not preallocate: the count is untrusted until that many indices have been read.
                 for _ in 0..reader.u32("index count")? {
                     let index = reader.u32("index")?;
                     if indices.last().is_some_and(|last| index <= *last) {
@@ -320,7 +320,7 @@ impl GuardRequest {
             signer: validator(reader)?,
             previous: optional(reader, "incarnation flag", Incarnation::decode)?,
             current: Incarnation::decode(reader)?,
-            asked_ms: reader.u64("time of asking")?,
+            asked_ms: reader.u64("request time")?,
             signature: signature(reader)?,
         })
     }

@@ -22,8 +22,8 @@ pub enum Route {
     SendRun {
         from_height: u64,
     },
-    /// Answer with the finalization of the boundary that ended `epoch`, at a limited rate. The sender then catches up
-    /// as after any finalization that it missed.
+    /// Answer, at a limited rate, with the finalization of the boundary that ended `epoch`. The sender then catches up,
+    /// as it would after missing any other finalization.
     SendBoundary {
         epoch: u64,
     },
@@ -52,7 +52,8 @@ impl Frame {
         }
     }
 
-    /// The epoch that the message is about. It is earlier than the sender's only in answers to a lagging node.
+    /// The epoch that the message is about. This is the sender's epoch, except in answers to a lagging node, where it
+    /// may be earlier.
     fn subject_epoch(&self) -> u64 {
         match &self.message {
             Message::Certificate(certificate) => certificate.epoch().min(self.epoch),
@@ -61,8 +62,8 @@ impl Frame {
         }
     }
 
-    /// Whether this is the finalization of a boundary under an earlier network id. The core does not need it: below
-    /// the origin it asks all peers for blocks anyway.
+    /// Whether the message is a boundary's finalization that was signed under an earlier network id. The core does not
+    /// need it, because a core below the origin requests blocks from all peers anyway.
     fn is_boundary_before_rollback(&self, committee: &Committee) -> bool {
         let Message::Certificate(certificate) = &self.message else { return false };
         let heights = certificate.certified().candidate().zip(committee.origin());

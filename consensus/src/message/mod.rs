@@ -42,7 +42,7 @@ pub enum Message {
 /// A leader's proposal, without the block's entries.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Propose {
-    /// The proposer in the header is the signer.
+    /// The block's header. Its proposer is the signer of this message.
     pub header: BlockHeader,
     /// What peers need to assemble the entries. Opaque to the core, at most [`ledger_types::limits::BLOCK_BYTES`].
     pub refs: Bytes,
@@ -82,10 +82,10 @@ pub struct Request {
 pub enum Wanted {
     /// The PROPOSE of a block that is known from a certificate.
     Proposal { block: BlockId },
-    /// Certificates for these views. Where the peer has none, it may sign a NULLIFY instead.
+    /// Certificates for these views. A peer that has none may sign a NULLIFY instead.
     Range {
         from_view: u64,
-        /// The last view, inclusive; not before the first.
+        /// The last view, inclusive. Must be at least `from_view`.
         to_view: u64,
     },
     /// Entries of a proposed block.
@@ -94,7 +94,7 @@ pub enum Wanted {
         /// Indices in the block, ascending; at least one.
         indices: Vec<u32>,
     },
-    /// Final blocks from a height on.
+    /// Final blocks, starting at `from_height`.
     Blocks { from_height: u64 },
 }
 
@@ -106,15 +106,15 @@ pub struct Entries {
     pub entries: Bytes,
 }
 
-/// A chain of final blocks. The finalization of the last block proves them all. A chain that ends at the block of the
-/// last rollback needs none (SPEC 3.15).
+/// A chain of final blocks. The finalization of the last block proves them all. A chain that ends at the origin needs
+/// no finalization (SPEC 3.15).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BlockRange {
     /// The headers in height order, 1 to [`RUN_HEADERS`].
     pub headers: Vec<BlockHeader>,
-    /// The encoded blocks of the first headers, 1 to [`RUN_BODIES`]. Opaque to the core.
+    /// The encoded blocks for a prefix of `headers`, 1 to [`RUN_BODIES`]. Opaque to the core.
     pub bodies: Vec<Bytes>,
-    /// The finalization of the last header's block; `None` if that is the block of the last rollback.
+    /// The finalization of the last header's block; `None` if that block is the origin.
     pub certificate: Option<Certificate>,
 }
 
@@ -123,8 +123,8 @@ pub const RUN_HEADERS: usize = 1_024;
 /// The maximum number of bodies in one [`BlockRange`]. If they are large, fewer are sent, but at least one.
 pub const RUN_BODIES: usize = 64;
 
-/// Sent by every validator once a second, to detect unreachable and lagging validators and for monitoring. It never
-/// affects which blocks become final.
+/// Every validator sends a heartbeat once a second. Heartbeats reveal unreachable and lagging validators and are used
+/// for monitoring. They never affect which blocks become final.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Heartbeat {
     pub signer: ValidatorId,
@@ -138,22 +138,22 @@ pub struct Heartbeat {
     pub signature: Signature,
 }
 
-/// Sent by a node before it votes (SPEC 3.10). It asks each peer for the sender's latest signed statements, which the
-/// sender's store may lack, and for the highest view in which the peer has signed.
+/// Sent by a node before it starts voting (SPEC 3.10). It asks each peer for two things: the sender's latest signed
+/// statements, which the sender's own store may lack, and the highest view in which the peer has signed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct GuardRequest {
     pub signer: ValidatorId,
-    /// The incarnation that the signer's store contained at the start.
+    /// The incarnation that the signer's store contained at startup.
     pub previous: Option<Incarnation>,
     /// The signer's current incarnation.
     pub current: Incarnation,
-    /// The signer's clock when it began to ask, in milliseconds since 1970. Together with the incarnation, it keeps
-    /// answers to earlier requests from being accepted.
+    /// The signer's clock when it began sending this request, in milliseconds since 1970. Together with the
+    /// incarnation, it prevents answers to earlier requests from being accepted.
     pub asked_ms: u64,
     pub signature: Signature,
 }
 
-/// What a peer knows about the node that asked.
+/// What a peer knows about the sender of a guard request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GuardAnswer {
     pub signer: ValidatorId,
@@ -162,15 +162,16 @@ pub struct GuardAnswer {
     pub question: Hash,
     /// Whether the signer votes.
     pub standing: AnswerStanding,
-    /// The highest view in which the signer has signed or is forbidden to sign, or whose finalization it holds.
+    /// The highest view that the signer has signed in, is forbidden to sign in, or holds a finalization for.
     pub mark: u64,
     /// A certificate of view `mark - 2` or later, as evidence for `mark`. Not needed if `mark` is at most 2.
     pub proof: Option<Certificate>,
-    /// The asker's request with the highest incarnation that the signer saw.
+    /// Of the asker's guard requests that the signer has seen, the one with the highest incarnation.
     pub seen_request: Option<GuardRequest>,
-    /// The asker's vote in the highest view that the signer saw.
+    /// Of the asker's votes that the signer has seen, the one with the highest view.
     pub seen_vote: Option<Vote>,
-    /// The signature over asker, question, standing and mark. The other fields have signatures of their own.
+    /// The signature over `signer`, `asker`, `question`, `standing` and `mark`. The other fields have signatures of
+    /// their own.
     pub signature: Signature,
 }
 
@@ -178,10 +179,10 @@ pub struct GuardAnswer {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub enum AnswerStanding {
-    /// It has just started and is still waiting for answers from its peers.
+    /// The sender has just started and is still waiting for answers from its peers.
     Asking = 1,
-    /// It lost vote history, or must assume so.
+    /// The sender lost vote history, or must assume that it did.
     Guarded = 2,
-    /// It votes.
+    /// The sender is voting.
     Voting = 3,
 }

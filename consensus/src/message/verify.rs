@@ -10,14 +10,14 @@ use crate::certificates::{self, CertificateError};
 use crate::committee::Committee;
 use crate::crypto::Verifier;
 
-/// The kind byte of a PROPOSE in signed bytes. Votes have 1, 2 and 3 (SPEC 3.4).
+/// The byte that marks the signed data as a PROPOSE. Votes use 1, 2 and 3 (SPEC 3.4).
 const PROPOSE_KIND: u8 = 4;
 const REQUEST_KIND: u8 = 5;
 const HEARTBEAT_KIND: u8 = 6;
 const GUARD_REQUEST_KIND: u8 = 7;
 const GUARD_ANSWER_KIND: u8 = 8;
 
-/// Why a message is rejected.
+/// Why a message failed verification.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum VerifyError {
     #[error("{0} is not in the committee")]
@@ -41,7 +41,7 @@ pub enum VerifyError {
     Certificate(#[from] CertificateError),
 }
 
-/// A message whose signatures were checked against the committee, or a durable message of this node itself.
+/// A message whose signatures were checked against the committee, or one of this node's own durable messages.
 #[derive(Clone, Debug)]
 pub struct VerifiedMessage(Message);
 
@@ -133,7 +133,7 @@ pub(crate) fn propose_bytes(committee: &Committee, header: &BlockHeader, refs: &
     signed_proposal_bytes(committee, header.view, header.id(), sha512_256(&[refs]))
 }
 
-/// Like [`propose_bytes`], from the hashes alone.
+/// Like [`propose_bytes`], but takes the block id and the hash of the refs.
 pub(crate) fn signed_proposal_bytes(committee: &Committee, view: u64, block: BlockId, refs: Hash) -> Vec<u8> {
     let mut writer = committee.signed_bytes(PROPOSE_KIND);
     writer.u64(view).raw(&block.0).raw(&refs.0);

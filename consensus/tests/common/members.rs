@@ -38,7 +38,7 @@ pub fn topology(shape: &[usize]) -> Topology {
         name: format!("c{cluster}"),
         validators: (0..*size).map(|_| validator()).collect(),
     });
-    Topology::new(clusters.collect()).expect("a valid shape")
+    Topology::new(clusters.collect()).expect("the cluster sizes form a valid topology")
 }
 
 /// A committee with clusters of these sizes, and its validators in order.

@@ -1,7 +1,7 @@
-//! A network in memory. Cores, encodings and signatures are real; the disk, pool and executor of each node are
-//! maps. The seed determines the whole run.
+//! An in-memory network. Cores, encodings and signatures are real; each node's disk, pool and executor are simulated
+//! with maps. The seed determines the whole simulation.
 
-#![allow(dead_code, unreachable_pub, unused_imports, reason = "each test file uses its part")]
+#![allow(dead_code, unreachable_pub, unused_imports, reason = "each test file uses only some of the helpers")]
 
 mod members;
 mod shell;
@@ -53,17 +53,17 @@ pub struct Node {
     pub file: Option<Incarnation>,
     /// How many times the node moved to another machine.
     pub machine: u8,
-    /// How far the node's clock is ahead.
+    /// How far the node's wall clock is ahead of the simulated time.
     pub clock_ahead_ms: u64,
     /// The block store.
     pub chain: Vec<Committed>,
     /// Changes that are written but not synced.
     pub unsynced: VecDeque<(PersistId, Vec<Change>)>,
-    /// The shell's answers, in order.
+    /// The shell's replies to the core's effects, queued in order.
     answers: VecDeque<Input>,
     /// Messages in transit to this node, in no particular order.
     inbox: Vec<(ValidatorId, Bytes)>,
-    /// The headers and batches of the blocks executed here.
+    /// The headers and batches of the blocks that this node has executed.
     executed: BTreeMap<BlockId, (BlockHeader, Vec<u64>)>,
     pool: BTreeSet<u64>,
     pub syncs: u64,
@@ -78,7 +78,7 @@ pub struct World {
     pub sent: Vec<(ValidatorId, Message)>,
     /// On average, one in this many messages is lost. 0 disables losses.
     pub loses_one_in: u64,
-    /// Whether nodes check their vote stores at the start. If not, every store is trusted.
+    /// Whether nodes check their vote stores at startup. If not, every store is trusted.
     pub is_guarded: bool,
     /// Whether the block store is synced at every commit. If not, it is synced only up to the lowest head of
     /// all nodes.
@@ -95,7 +95,7 @@ impl World {
         world
     }
 
-    /// Like [`World::new`], but no node has started.
+    /// Like [`World::new`], but does not start the nodes.
     pub fn asleep(shape: &[usize], seed: u64) -> Self {
         let genesis = genesis(&topology(shape));
         let (committee, places) = committee(shape);
@@ -158,8 +158,8 @@ impl World {
         self.perform(node, effects);
     }
 
-    /// Kills a node. It loses all memory and everything that is not synced, except its pool, which peers would
-    /// refill.
+    /// Kills a node. It loses its in-memory state and all unsynced writes. It keeps its pool, because peers would
+    /// refill the pool anyway.
     pub fn kill(&mut self, node: usize) {
         let shell = &mut self.nodes[node];
         shell.core = None;
@@ -183,7 +183,7 @@ impl World {
         }
     }
 
-    /// Handles one random event that is possible now. Returns `false` if there is none.
+    /// Handles one event, chosen at random from those that are ready. Returns `false` if none is ready.
     pub fn step(&mut self) -> bool {
         let mut choices: Vec<(usize, u8)> = Vec::new();
         for (index, node) in self.nodes.iter().enumerate().filter(|(_, node)| node.core.is_some()) {
@@ -212,8 +212,8 @@ impl World {
         true
     }
 
-    /// Handles a possible event, or else advances the time to the next deadline. Returns `false` if nothing can
-    /// happen any more.
+    /// Handles an event if one is ready, or else advances the time to the next deadline. Returns `false` if there is
+    /// neither an event nor a deadline.
     pub fn step_or_wait(&mut self) -> bool {
         if self.step() {
             return true;
@@ -239,15 +239,15 @@ impl World {
             }
             assert!(
                 self.step_or_wait(),
-                "nothing can happen any more: {:?} {:?}",
+                "stalled with no event or deadline left: {:?} {:?}",
                 self.heights(),
                 self.statuses()
             );
         }
-        assert_eq!(limit, 0, "too slow: {:?} {:?}", self.heights(), self.statuses());
+        assert_eq!(limit, 0, "step limit reached: {:?} {:?}", self.heights(), self.statuses());
     }
 
-    /// Runs, advancing the time as needed, until only new input could cause an event.
+    /// Runs until no events or deadlines are left, advancing the time as needed.
     pub fn run_to_rest(&mut self, limit: usize) {
         for _ in 0..limit {
             if !self.step_or_wait() {
@@ -303,16 +303,16 @@ impl World {
         }
     }
 
-    /// Makes the oldest unsynced write of a node durable and reports it.
+    /// Makes a node's oldest unsynced write durable and notifies its core.
     pub fn sync(&mut self, node: usize) {
         let id = self.write(node);
         self.feed(node, Input::Persisted(id));
     }
 
-    /// Makes the oldest unsynced write of a node durable without reporting it.
+    /// Makes a node's oldest unsynced write durable without notifying its core.
     pub fn write(&mut self, node: usize) -> PersistId {
         let shell = &mut self.nodes[node];
-        let (id, changes) = shell.unsynced.pop_front().expect("something is unsynced");
+        let (id, changes) = shell.unsynced.pop_front().expect("the node has an unsynced write");
         shell.syncs += 1;
         write(&mut shell.store, &changes);
         id
@@ -325,7 +325,7 @@ impl World {
         self.perform(node, effects);
     }
 
-    /// A random number below `below`.
+    /// A random number in `0..below`.
     pub fn draw(&mut self, below: usize) -> usize {
         usize::try_from(self.draw_number() % below as u64).expect("the remainder fits in usize")
     }
@@ -371,7 +371,7 @@ pub fn records(store: &Store) -> Vec<Record> {
     store.iter().map(read).collect()
 }
 
-/// A vote store in a map, where every write is durable at once.
+/// A vote store backed by a map. Every write is immediately durable.
 pub struct MapStore<'a>(pub &'a mut Store);
 
 impl VoteStore for MapStore<'_> {

@@ -155,8 +155,8 @@ impl World {
         }
     }
 
-    /// Asserts SPEC 3.5 V5: the record of a vote or proposal is in the store before the message is sent, unless the
-    /// stored floor has reached its view.
+    /// Asserts rule V5 of SPEC 3.5: a vote or proposal must be recorded in the vote store before it is sent, unless its
+    /// view is at or below the stored floor.
     pub(super) fn assert_durable(&self, node: usize, message: &Message) {
         let shell = &self.nodes[node];
         let (key, view) = match message {
@@ -184,14 +184,18 @@ impl World {
 
     pub(super) fn commit(&mut self, node: usize, id: BlockId, header: BlockHeader, certificate: Certificate) {
         let verdict = consensus::certificates::check(&certificate, &self.committee, &Ed25519Verifier);
-        assert_eq!(verdict, Ok(()), "a commit has a valid certificate");
+        assert_eq!(verdict, Ok(()), "a commit must have a valid certificate");
         let shell = &mut self.nodes[node];
         let head = shell.chain.last().expect("the chain begins with genesis");
-        assert_eq!((header.height, header.parent), (head.header.height + 1, head.id), "commits have no gaps");
+        assert_eq!(
+            (header.height, header.parent),
+            (head.header.height + 1, head.id),
+            "a commit must extend the head"
+        );
         let finalized_at = RecordKey::FinalizedAt { height: header.height };
         assert!(
             shell.store.contains_key(&finalized_at.encode()),
-            "the finalization is durable before the commit"
+            "the finalization must be durable before the commit"
         );
         for batch in &shell.executed[&id].1 {
             shell.pool.remove(batch);
@@ -209,7 +213,8 @@ impl World {
         }
     }
 
-    /// Reports the block stores as synced up to the lowest head of all nodes, so that no node needs a run.
+    /// Reports the block stores as synced only up to the lowest head of all nodes, so that no node needs a run to catch
+    /// up.
     pub(super) fn age(&mut self) {
         let height = self.heights().into_iter().min().unwrap_or(0);
         if height.is_multiple_of(4) {

@@ -1,4 +1,5 @@
-//! Messages of the other validators. Encodes their signed bytes independently, as SPEC 3.4 defines them.
+//! Builds the other validators' messages. The signed bytes follow SPEC 3.4 and are encoded here independently of the
+//! code under test.
 
 use bytes::Bytes;
 use consensus::guard::Incarnation;
@@ -11,7 +12,7 @@ use ledger_types::{BlockHeader, Hash, PrivateKey, Signature, ValidatorId};
 use super::members::key;
 use super::subject::Subject;
 
-/// The content of a peer's guard answer.
+/// The content of a peer's answer to a guard request (SPEC 3.10).
 #[derive(Clone, Debug)]
 pub struct Answer {
     pub standing: AnswerStanding,
@@ -22,14 +23,14 @@ pub struct Answer {
 }
 
 impl Answer {
-    /// The answer of a voting peer that has signed and seen nothing.
+    /// The answer of a voting peer that has not signed or seen anything yet.
     pub const NEW: Self =
         Self { standing: AnswerStanding::Voting, mark: 0, proof: None, seen_request: None, seen_vote: None };
 }
 
 impl Subject {
     pub fn key_of(&self, place: ValidatorId) -> PrivateKey {
-        key(self.members.iter().position(|member| *member == place).expect("a validator of the committee"))
+        key(self.members.iter().position(|member| *member == place).expect("the place is in the committee"))
     }
 
     fn sign(&self, signer: ValidatorId, kind: u8, fields: &[&[u8]]) -> Signature {
@@ -45,13 +46,13 @@ impl Subject {
 
     /// A certificate signed by the given validators for the views starting at `from_view`.
     pub fn certificate_by(&self, certified: Certified, from_view: u64, by: &[ValidatorId]) -> Certificate {
-        let statement = certified.statement(from_view).expect("a valid range");
+        let statement = certified.statement(from_view).expect("`from_view` is valid for this certificate");
         let part = |place: &ValidatorId| {
             let signature = self.vote(*place, statement).signature;
             (*place, CertificateVote { from_view, signature })
         };
         Certificate::new(self.committee.epoch(), certified, by.iter().map(part))
-            .expect("only validators of the committee")
+            .expect("all signers are in the committee")
     }
 
     /// A PROPOSE without certificates.
@@ -93,7 +94,7 @@ impl Subject {
         Message::Heartbeat(Heartbeat { signer, view, final_view, final_height, wall_ms, signature })
     }
 
-    /// A guard request sent under an incarnation at the current time.
+    /// A guard request from the incarnation `current`, stamped with the current time.
     pub fn guard_request(
         &self,
         signer: ValidatorId,

@@ -21,7 +21,7 @@ use super::{Store, records, write};
 /// The body of every block that a test creates. Only the header is checked.
 pub const BODY: &[u8] = b"body";
 
-/// The kinds and views of the votes that were sent.
+/// The kind and view of each vote that was sent.
 pub type Votes = Vec<(VoteKind, u64)>;
 
 /// A core, its vote store, and its effects.
@@ -36,24 +36,24 @@ pub struct Subject {
     pub start: Start,
     /// The vote store. Every write is durable at once.
     pub store: Store,
-    /// Whether only `give_receipts` reports writes as durable.
+    /// If set, writes are not reported as durable until the test calls `give_receipts`.
     pub holds_receipts: bool,
-    /// The effects since they were last taken, except writes.
+    /// The effects that the test has not taken yet, excluding writes.
     pub effects: Vec<Effect>,
     /// The last guard request that the node sent.
     pub question: Option<GuardRequest>,
-    /// How many times a deadline was reached.
+    /// How many ticks `wait` has delivered to the core.
     pub ticks: u64,
     receipts: VecDeque<PersistId>,
 }
 
 impl Subject {
-    /// A node that trusts its empty vote store, in the first seat that satisfies `fits`.
+    /// A node that trusts its empty vote store. It takes the first seat that satisfies `fits`.
     pub fn new(shape: &[usize], fits: impl Fn(&Committee, ValidatorId) -> bool) -> Self {
         Self::starting(shape, fits, Standing::Trusted, Store::new())
     }
 
-    /// Like [`Subject::new`], with any standing and vote store.
+    /// Like [`Subject::new`], but with the given standing and vote store.
     pub fn starting(
         shape: &[usize],
         fits: impl Fn(&Committee, ValidatorId) -> bool,
@@ -61,7 +61,7 @@ impl Subject {
         store: Store,
     ) -> Self {
         let (committee, members) = committee(shape);
-        let own = *members.iter().find(|place| fits(&committee, **place)).expect("a seat fits");
+        let own = *members.iter().find(|place| fits(&committee, **place)).expect("a seat satisfies `fits`");
         let tip = genesis(committee.topology()).header;
         let now = Now { monotonic_ms: 0, wall_ms: tip.time_ms + 1_000 };
         let start = Start { previous: None, current: Incarnation { counter: 1, nonce: [1; 16] }, standing };
@@ -106,7 +106,7 @@ impl Subject {
         self.take_in(effects)
     }
 
-    /// Performs effects. Returns the votes among them.
+    /// Performs the effects. Returns the votes that they send.
     fn take_in(&mut self, effects: Vec<Effect>) -> Votes {
         let mut votes = Vec::new();
         for effect in effects {
@@ -142,8 +142,8 @@ impl Subject {
         votes
     }
 
-    /// Receives a message from its signer. A message without a single signer, or one that the node itself signed, comes
-    /// from the first of the other validators.
+    /// Delivers a message to the node, with its signer as the sender. If the message has no single signer, or the node
+    /// itself signed it, the sender is the first of the other validators.
     pub fn hear(&mut self, message: impl Said) -> Votes {
         let message = message.said();
         let first = self.others()[0];
@@ -151,7 +151,7 @@ impl Subject {
         self.hear_from(from, message)
     }
 
-    /// Receives a message from the given validator.
+    /// Delivers a message to the node, with `from` as the sender.
     pub fn hear_from(&mut self, from: ValidatorId, message: impl Said) -> Votes {
         let bytes = message.said().encode();
         let message = Message::decode(bytes.into()).expect("a valid encoding");
@@ -174,7 +174,7 @@ impl Subject {
         votes
     }
 
-    /// Takes the effects since the last call.
+    /// Takes the effects produced since the last call.
     pub fn take_effects(&mut self) -> Vec<Effect> {
         std::mem::take(&mut self.effects)
     }
@@ -197,7 +197,7 @@ impl Subject {
         self.take_messages().into_iter().filter_map(asked).collect()
     }
 
-    /// Waits until the node requests a run. Returns the peer that it asks, and the first height.
+    /// Waits until the node requests a run. Returns the request's recipient and starting height.
     pub fn asked_for_run(&mut self) -> (ValidatorId, u64) {
         for _ in 0..100 {
             for (to, wanted) in self.take_questions() {
@@ -209,7 +209,7 @@ impl Subject {
             }
             self.wait(50);
         }
-        unreachable!("the node never requests a run")
+        unreachable!("the node did not request a run within 5 s")
     }
 
     /// The other validators, in order.
@@ -224,7 +224,7 @@ impl Subject {
         Some(Record::decode(&key, value.clone().into()).expect("a stored record is readable"))
     }
 
-    /// A child of a block, proposed now by the leader of a view.
+    /// A child of `parent`, proposed at the current time by the leader of `view`.
     pub fn child(&self, parent: &BlockHeader, view: u64) -> BlockHeader {
         BlockHeader {
             view,
@@ -246,7 +246,7 @@ impl Subject {
         self.child(&self.tip, view)
     }
 
-    /// Receives a proposal with all its entries and reports it as valid.
+    /// Delivers a proposal to the node, then reports the block as assembled and valid.
     pub fn hear_block(&mut self, header: &BlockHeader) -> Votes {
         let mut votes = self.hear(self.propose(header));
         votes.extend(self.assemble(header));
@@ -277,17 +277,18 @@ impl Subject {
         Message::Run(Box::new(BlockRange { headers: chain.to_vec(), bodies, certificate }))
     }
 
-    /// A certificate by all other validators, for a single view.
+    /// A certificate signed by all other validators, for a single view.
     pub fn certificate(&self, certified: Certified) -> Certificate {
         self.certificate_from(certified, certified.view())
     }
 
-    /// A certificate by all other validators, for the views starting at `from_view`.
+    /// A certificate signed by all other validators, for the views starting at `from_view`.
     pub fn certificate_from(&self, certified: Certified, from_view: u64) -> Certificate {
         self.certificate_by(certified, from_view, &self.others())
     }
 
-    /// Enters a view through a nullification of all views before it. Returns the votes that the node sends.
+    /// Moves the node to `view` by delivering a nullification of all earlier views. Returns the votes that the node
+    /// sends.
     pub fn skip_to(&mut self, view: u64) -> Votes {
         let nullification = self.certificate_from(Certified::Nullification { view: view - 1 }, 1);
         self.hear(nullification)
@@ -349,7 +350,7 @@ fn restore(
     now: Now,
 ) -> (Core, Vec<Effect>) {
     let params = Params { committee: Arc::clone(committee), own, timing: Timing::LAN, start };
-    let index = members.iter().position(|place| *place == own).expect("a validator of the committee");
+    let index = members.iter().position(|place| *place == own).expect("the node is in the committee");
     let tip = CommittedHead { height: tip.height, block: tip.id(), header: tip.clone() };
     let live = records(store).into_iter().filter(|record| record.key().encode()[0] < ARCHIVE_TAG);
     Core::restore(params, signer(index), live, tip, now)

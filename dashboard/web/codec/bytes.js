@@ -1,4 +1,4 @@
-// Bytes as hex, base64 and text, and the ledger's encoding: big-endian integers, and a length before bytes.
+// Converts bytes to and from hex, base64, text and the ledger's encoding (big-endian integers, length-prefixed bytes).
 
 /** @type {(bytes: Bytes) => string} */
 export const toHex = bytes => Array.from(bytes, byte => byte.toString(16).padStart(2, '0')).join('');
@@ -15,7 +15,7 @@ export const toBase64 = bytes => btoa(Array.from(bytes, byte => String.fromCharC
 /** @type {(text: string) => Bytes} */
 export function fromBase64(text) {
   const binary = atob(text);
-  // Re-encode and compare, because atob accepts spaces and wrong padding, and the node does not.
+  // Re-encode and compare, because atob accepts spaces and wrong padding, which the node refuses.
   if (btoa(binary) !== text) throw new SyntaxError('base64');
   return new Uint8Array(binary.length).map((_, at) => binary.charCodeAt(at));
 }

@@ -3,7 +3,7 @@
 /** @type {(value: unknown) => string} */
 function cell(value) {
   const text = value && typeof value === 'object' ? JSON.stringify(value) : `${value ?? ''}`;
-  // Spreadsheets would run such text as a formula.
+  // Spreadsheets treat text that starts with =, +, @ or - as a formula.
   const isFormula = typeof value !== 'number' && /^\s*[=+@-]/.test(text) && !/^[+-][\d.]+$/.test(text);
   return `"${isFormula ? "'" : ''}${text.replaceAll('"', '""')}"`;
 }

@@ -1,4 +1,4 @@
-// Decodes payloads and state with the decoder of their family. If there is none or it fails, the format is guessed.
+// Decodes payloads and state with their family's decoder. If the decoder is missing or fails, the format is guessed.
 
 import { fromBase64 } from '../codec/bytes.js';
 import { attempt, guess } from '../codec/guess.js';

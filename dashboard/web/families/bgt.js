@@ -1,4 +1,4 @@
-// The family bgt: wallets of demo tokens.
+// The bgt family: wallets of demo tokens.
 
 import { decodeCbor } from '../codec/cbor.js';
 import { Message } from '../codec/protobuf.js';

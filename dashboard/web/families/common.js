@@ -1,11 +1,11 @@
-// What the decoders of several families share.
+// Helpers shared by several families' decoders.
 
 import { toHex } from '../codec/bytes.js';
 import { sha256, sha512 } from '../proof/sha2.js';
 import { fill } from '../words/format.js';
 
 /**
- * Quotes text that is not one plain word, so that it cannot imitate the sentence around it.
+ * Fills a template. Strings other than a plain word are quoted, so that they cannot pass for template text.
  * @type {(template: string, ...values: any[]) => string}
  */
 export const sentence = (template, ...values) =>

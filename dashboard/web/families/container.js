@@ -1,5 +1,4 @@
-// The family container. Rows are shown as they are stored, because the column types are only in the container's
-// definition.
+// The container family. Rows are shown as stored, because only the container's definition has the column types.
 
 import { decodeCbor } from '../codec/cbor.js';
 import { notation } from '../codec/guess.js';

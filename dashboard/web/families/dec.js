@@ -1,4 +1,4 @@
-// The family dec: the coin, accounts and tokens.
+// The dec family: the coin, accounts and tokens.
 
 import { Reader, toInteger, toText } from '../codec/bytes.js';
 import { decodeCbor } from '../codec/cbor.js';
@@ -12,8 +12,8 @@ const namespace = 'c2939e';
 const SCOPE = 'did:notary:30563010:000000000';
 const COIN = '_DEC_EMISSION_KEY_';
 /**
- * The tags of the records that are decoded from protobuf field 6. Field 5, the legacy client's view, shows these
- * records only rounded or not at all.
+ * The tags of the records that are decoded from protobuf field 6. Field 5, which the legacy client reads, rounds or
+ * omits their values.
  */
 const [ACCOUNT, HOLD, TOKEN, HOLDING, ITEM] = [3, 6, 7, 8, 9];
 
@@ -32,7 +32,7 @@ export const isAccount = text => /^0x[0-9a-f]{44}$/.test(text);
 const asMap = item => (item instanceof Uint8Array ? decodeCbor(item) : item);
 
 /**
- * The legacy client wraps parts of a map in up to two layers named `payload`.
+ * The legacy client nests some fields under a `payload` key, up to two levels deep. This flattens one level.
  * @type {(map: any) => any}
  */
 const unwrap = ({ payload, ...rest }) => ({ ...rest, ...asMap(payload) });

@@ -1,4 +1,4 @@
-// The family sawtooth_identity: policies that permit or deny keys, and the roles that use them.
+// The sawtooth_identity family: policies that permit or deny keys, and the roles that use those policies.
 
 import { Message } from '../codec/protobuf.js';
 import { families as words } from '../words/en.js';

@@ -1,4 +1,4 @@
-// The family intkey: named integers.
+// The intkey family: named integers.
 
 import { decodeCbor } from '../codec/cbor.js';
 import { families as words } from '../words/en.js';

@@ -1,4 +1,4 @@
-// The family sawtooth_settings: the network's settings, and the votes on them.
+// The sawtooth_settings family: the network's settings, and the votes on them.
 
 import { fromBase64 } from '../codec/bytes.js';
 import { Message } from '../codec/protobuf.js';
@@ -6,7 +6,7 @@ import { families as words } from '../words/en.js';
 import { dottedAddress, sentence } from './common.js';
 
 export const SETTINGS = '000000';
-/** The key prefix of the settings about voting. */
+/** The key prefix of the voting settings. */
 export const VOTE = 'sawtooth.settings.vote.';
 const [PROPOSE, ACCEPT] = [1, 1];
 

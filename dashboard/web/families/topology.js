@@ -1,4 +1,4 @@
-// The family dgt_topology: what nodes declare with their vote keys. Its state is the setting dgt.topology.
+// The dgt_topology family: declarations that nodes sign with their vote keys. Its state is the dgt.topology setting.
 
 import { Message } from '../codec/protobuf.js';
 import { families as words } from '../words/en.js';

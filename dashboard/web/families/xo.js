@@ -1,4 +1,4 @@
-// The family xo: games of tic-tac-toe.
+// The xo family: games of tic-tac-toe.
 
 import { toHex, toText } from '../codec/bytes.js';
 import { sha512 } from '../proof/sha2.js';

@@ -1,4 +1,4 @@
-// The tab's one stream of `/live`. It is closed while the tab is hidden, because browsers allow few connections.
+// The tab's single `/live` stream. It is closed while the tab is hidden, because browsers limit connections per host.
 
 import { get, urlOf } from './rest.js';
 
@@ -20,7 +20,7 @@ let heardAt;
 export const nodeTime = () => Date.now() + clockOffset;
 
 /**
- * Calls `draw` with the newest event of a kind: now, and then at most once per frame.
+ * Calls `draw` with the newest event of the given kind: immediately, then on updates, at most once per frame.
  * @type {<K extends keyof LiveEvents>(kind: K, draw: (data: LiveEvents[K]) => void, signal?: AbortSignal) => void}
  */
 export function watch(kind, draw, signal = undefined) {
@@ -73,8 +73,8 @@ export function connect() {
 async function retryLater() {
   disconnect();
   const { signal } = connection;
-  // Check whether the node is reachable. The stream can fail even if it is: the node may have too many streams, or a
-  // proxy may buffer the events.
+  // Check whether the node is reachable. The stream can fail while the node is up: the node may have too many streams,
+  // or a proxy may buffer the events.
   const status = await get(signal, 'status').catch(() => undefined);
   if (signal.aborted) return;
   if (status) publish('status', status.data);

@@ -5,7 +5,7 @@ import { frame as words } from '../words/en.js';
 
 const TIMEOUT_MS = 10_000;
 
-/** The node's error, with its title as the name. */
+/** An error response from the node. Its `title` becomes the error's `name`. */
 export class RestError extends Error {
   /** @param {{ title: string, message: string, code?: number }} error */
   constructor({ title, message, code }) {

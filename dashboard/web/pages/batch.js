@@ -1,4 +1,4 @@
-// The Batch page: its status, the reason of a rejection, and its transactions.
+// The Batch page: the batch's status, rejection reason (if any) and transactions.
 
 import { badge, blockLink, id, longText, signerLink } from '../parts/inline.js';
 import { transactionList } from '../parts/items.js';

@@ -1,4 +1,4 @@
-// The Block page: its facts, who decided it, its transactions and the batches that it rejected.
+// The Block page: the block's details, signers, transactions and rejected batches.
 
 import { SETTINGS } from '../families/settings.js';
 import { findBlock } from '../node/ledger.js';
@@ -26,7 +26,7 @@ async function content(visit) {
     block_num,
     parents: [parent],
   } = block;
-  // Block 0 has no certificate, but every proof of its state contains its header.
+  // Block 0 has no certificate, so use a state proof, which also contains the block's header.
   const path = parent
     ? `blocks/${block.id}/certificate`
     : `state/${SETTINGS.padEnd(70, '0')}?proof=true&head=${block.id}`;

@@ -1,4 +1,4 @@
-// The Blocks page: 50 blocks, from the head or from a height or date.
+// The Blocks page: lists 50 blocks, starting at the head or at a given height or date.
 
 import { findBlock, position } from '../node/ledger.js';
 import { blockLink, idLink, time } from '../parts/inline.js';

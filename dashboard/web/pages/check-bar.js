@@ -31,7 +31,7 @@ export const verifyCommand = proof =>
   );
 
 /**
- * A valid proof of something else is worth nothing, so what is `proven` must equal what the page has `shown`.
+ * Each check also compares the `proven` values with those `shown`, because a valid proof may be for another item.
  * @param {Visit} visit
  * @param {string} question
  * @param {{ label?: string, path: string, shown: unknown[], proven: (claim: Claim) => unknown[] }[]} checks

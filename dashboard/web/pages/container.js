@@ -1,4 +1,4 @@
-// The page of one container: its definition and its rows at a height or date.
+// The Container page: one container's definition and rows, as of a given height or date.
 
 import { findBlock } from '../node/ledger.js';
 import { el } from '../parts/dom.js';
@@ -8,7 +8,7 @@ import { list, pageLink, pager } from '../parts/table.js';
 import { labels, ledger, containers as words } from '../words/en.js';
 import { fill, period } from '../words/format.js';
 
-// These keep the page small, although a container can have 1,000 columns.
+// These limits keep the page small; a container can have 1,000 columns.
 const SHOWN_ROWS = 25;
 const SHOWN_COLUMNS = 16;
 const NUMERIC = ['BYTE', 'SHORT', 'INTEGER', 'LONG', 'FLOAT', 'DOUBLE'];

@@ -1,4 +1,4 @@
-// The Containers page: the containers at a height or date.
+// The Containers page: lists the containers as of a given height or date.
 
 import { findBlock } from '../node/ledger.js';
 import { href, link, signerLink, text } from '../parts/inline.js';
@@ -8,7 +8,7 @@ import { labels, ledger, containers as words } from '../words/en.js';
 import { number } from '../words/format.js';
 import { kindOf, retentionOf } from './container.js';
 
-/** The node lists containers by address, so sorting them by name needs large pages. */
+/** The page size. It is large because the node pages by address, so sorting by name works only within a page. */
 const LISTED = 1000;
 
 /** @type {Page} */

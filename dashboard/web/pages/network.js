@@ -1,4 +1,4 @@
-// The Network page: health, speed, the rings, the validators and the newest blocks, all live.
+// The Network page: health, speed, the ring diagram of votes, the validators and the newest blocks, all live.
 
 import { readValidators } from '../node/ledger.js';
 import { nodeTime, watch } from '../node/live.js';
@@ -12,7 +12,7 @@ import { footer } from '../parts/table.js';
 import { validatorTable } from '../parts/validators.js';
 import { labels, network as words } from '../words/en.js';
 
-/** How often validators and missed votes are read again, at most. */
+/** The minimum interval between reloads of the validators and their missed votes. */
 const REREAD_MS = 5000;
 const KEPT_VIEWS = 256;
 
@@ -82,7 +82,7 @@ class NetworkPage {
     this.drawStatus();
     const { view, at } = this.committee;
     const isOutdated = isNewEpoch || (node.view !== view && performance.now() - at > REREAD_MS);
-    // After a failure the table stays as it is, and a later status tries again.
+    // If the request fails, the table stays as it is, and a later status event triggers a retry.
     if (isOutdated) this.readCommittee().catch(() => (this.committee.view = undefined));
   }
 

@@ -90,7 +90,7 @@ const bySigner = async (_, hex) =>
     : [];
 
 /**
- * An address is the hash of a name, so names need no index.
+ * Addresses are derived by hashing names, so a search by name needs no index.
  * @type {Finder}
  */
 async function byName(visit) {

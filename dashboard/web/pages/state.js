@@ -1,4 +1,4 @@
-// The State page: the namespaces, and the values in one of them. The settings come with the rules for changing them.
+// The State page: the namespaces, and the selected one's values. For settings, it also shows the voting rules.
 
 import { fromBase64 } from '../codec/bytes.js';
 import { stateOf } from '../families/all.js';

@@ -1,4 +1,4 @@
-// The Transaction page: what it does, who signed it, and what it changed.
+// The Transaction page: what a transaction does, who signed it, and what it changed.
 
 import { fromBase64 } from '../codec/bytes.js';
 import { guess } from '../codec/guess.js';

@@ -1,4 +1,4 @@
-// The Transactions page: the newest transactions, or those of a signer or a family.
+// The Transactions page: the newest transactions, optionally filtered by signer or family.
 
 import { id, link, text } from '../parts/inline.js';
 import { transactionList } from '../parts/items.js';

@@ -1,4 +1,4 @@
-// The Value page: what an address held at a height or date, and who changed it.
+// The Value page: the value at an address as of a given height or date, and who changed it.
 
 import { describeState, stateOf } from '../families/all.js';
 import { findBlock, position, valueAt } from '../node/ledger.js';
@@ -31,8 +31,8 @@ async function content(visit) {
   return [
     checkBar(visit, value === null ? checks.absence : checks.value, {
       path: `state/${address}?proof=true&head=${block.id}`,
-      // Expecting no transaction id rules out the proof of a receipt. A receipt also has values, but a later
-      // transaction of its block may have overwritten them.
+      // The transaction id must be undefined, which rules out a receipt proof. A receipt also contains values, but a
+      // later transaction in the same block may have overwritten them.
       shown: [block.block_num, block.time_ms, JSON.stringify([stored]), undefined],
       proven: ({ header, values, transactionId }) => [
         header.height,

@@ -1,4 +1,4 @@
-// The figures and the newest blocks on the Network page.
+// The statistics and the newest blocks on the Network page.
 
 import { labels, network as words } from '../words/en.js';
 import { duration, fill, number } from '../words/format.js';
@@ -13,7 +13,7 @@ export class RateMeter {
   /** @type {{ at: number, total: number }[]} */
   samples = [];
 
-  /** @param {number} total The node's count of transactions, which starts at 0 again when it restarts. */
+  /** @param {number} total The node's transaction count, which resets to 0 when the node restarts. */
   rate(total) {
     const at = performance.now();
     this.samples = [...this.samples.filter(sample => sample.total <= total), { at, total }];

@@ -1,4 +1,4 @@
-// The first lines of the Network page: whether the network can decide, whether this node is healthy, and what to do.
+// The top of the Network page: whether the network can decide blocks, whether this node is healthy, and what to fix.
 
 import { groupQuorum } from '../proof/committee.js';
 import { network as words } from '../words/en.js';

@@ -1,4 +1,4 @@
-// The small parts within a line: text from the ledger, ids, links, times and badges.
+// Inline elements: text from the ledger, ids, links, times and badges.
 
 import { queryString } from '../node/rest.js';
 import { frame as words } from '../words/en.js';
@@ -6,7 +6,7 @@ import { fill, localTime, number } from '../words/format.js';
 import { el, replace } from './dom.js';
 
 /**
- * Spells out the characters that are invisible or reorder the text around them.
+ * Escapes characters that are invisible or that reorder the surrounding text.
  * @type {(value: string) => string}
  */
 export const visible = value =>

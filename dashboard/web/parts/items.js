@@ -1,4 +1,4 @@
-// How transactions and state values appear on all pages.
+// Renders transactions and state values for all pages.
 
 import { describePayload, describeState } from '../families/all.js';
 import { SETTINGS } from '../families/settings.js';

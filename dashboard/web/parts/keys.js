@@ -11,9 +11,9 @@ function moveRow(by) {
   rows[rows.findIndex(row => row.contains(document.activeElement)) + by]?.querySelector('a')?.focus();
 }
 
-/** Starts listening, and returns the dialog with its button. */
+/** Installs the key listener. Returns the help dialog and the button that opens it. */
 export function shortcuts() {
-  // Single keys get in the way of speech input, so they can be turned off.
+  // Single-key shortcuts interfere with speech input, so they can be turned off.
   const enabled = /** @type {HTMLInputElement} */ (el('input', { type: 'checkbox', checked: true }));
   const dialog = /** @type {HTMLDialogElement} */ (
     el(

@@ -1,4 +1,4 @@
-// The large parts of a page: heading, cards, facts, notices, and content that is still loading.
+// Block-level elements: headings, cards, fact lists, notices and loading placeholders.
 
 import { urlOf } from '../node/rest.js';
 import { frame as words } from '../words/en.js';
@@ -21,7 +21,7 @@ export const note = (...content) => el('p.note', {}, content);
 export const notice = (tone, title, ...content) => el(`div.notice.${tone}`, {}, el('strong', {}, title), ' ', content);
 
 /**
- * Facts without a value are left out.
+ * Renders [label, value] pairs, omitting those without a value.
  * @type {(...pairs: Fact[]) => HTMLElement}
  */
 export const facts = (...pairs) =>

@@ -8,7 +8,7 @@ import { note } from './layout.js';
 import { dot, hasHappened, rings } from './rings.js';
 import { momentsOf, stepsOf } from './story.js';
 
-/** The selectable durations for playing one view. */
+/** The playback durations per view that the user can choose from. */
 const PLAY_MS = [3000, 10_000, 1000];
 const ANNOUNCE_EVERY_MS = 10_000;
 
@@ -32,7 +32,7 @@ export class Player {
 
   /**
    * @param {AbortSignal} signal
-   * @param {(direction: number) => void} step Asks for an earlier or a later view.
+   * @param {(direction: number) => void} step Requests an earlier (-1) or a later (1) view.
    */
   constructor(signal, step) {
     signal.addEventListener('abort', () => this.setPaused(true));
@@ -79,7 +79,7 @@ export class Player {
   offer(view) {
     this.#newest = view;
     if (!view || this.#timer || this.#isPaused) return;
-    // The same view comes again if more of its votes have arrived.
+    // The node resends a view when more of its votes arrive.
     if (this.shown && compareViews(view, this.shown) === 0) this.#draw((this.shown = view), Infinity);
     else this.play(view);
   }

@@ -1,4 +1,4 @@
-// Draws one moment of a view. The leader's cluster is the inner ring; the other clusters are arcs of the outer one.
+// Draws a view at one point in time. The leader's cluster is the inner ring; the other clusters share the outer ring.
 
 import { byPlace } from '../node/ledger.js';
 import { rings as words } from '../words/en.js';

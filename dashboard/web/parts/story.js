@@ -25,7 +25,7 @@ export function stepsOf(view) {
 }
 
 /**
- * Every step gets three moments, over which its votes are spread. In real time, most would arrive at once.
+ * Returns three moments per step, so that its votes appear gradually. In real time, most votes would appear at once.
  * @type {(view: Rest.View) => number[]}
  */
 export function momentsOf(view) {

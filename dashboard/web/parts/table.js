@@ -1,4 +1,4 @@
-// Tables, with their pages and downloads.
+// Tables, with pagination and download buttons.
 
 import { toCsv } from '../codec/csv.js';
 import { frame as words } from '../words/en.js';
@@ -19,7 +19,7 @@ export function table(rows, columns) {
 }
 
 /**
- * A table that shows 50 of its rows at a time, and offers them as a download.
+ * A table that shows 50 rows at a time and offers all rows as a download.
  * @type {<Row>(rows: Row[], columns: Column<Row>[], pager?: Content) => HTMLElement}
  */
 export function list(rows, columns, pager = null) {

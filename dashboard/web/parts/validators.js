@@ -1,4 +1,4 @@
-// The table of validators: who is down, behind or Byzantine, or has a wrong clock.
+// The table of validators. It shows which are down, behind or Byzantine, or have a wrong clock.
 
 import { labels, network as words } from '../words/en.js';
 import { duration, fill, number } from '../words/format.js';

@@ -1,4 +1,4 @@
-// The trust anchor: follows a network from its network file, through rollbacks and epochs, to a final block.
+// The trust anchor: verifies a final block, starting at the network file and following each rollback and epoch.
 
 import { fromHex, fromInteger, toHex } from '../codec/bytes.js';
 import { checkCertificate } from './certificate.js';
@@ -22,7 +22,7 @@ export function parseTrust(text) {
 }
 
 /**
- * Hashes a node's answer to `/network`, and compares it with what the user trusts.
+ * Hashes a node's `/network` response, and compares the hashes with those that the user trusts.
  * @type {(answer: Rest.HistoryAnswer['data'], trust: Trust | undefined) => Anchor}
  */
 export function anchorOf(answer, trust) {
@@ -39,7 +39,7 @@ export function anchorOf(answer, trust) {
 }
 
 /**
- * Checks that the block of the first header is final. Each committee vouches for the next.
+ * Checks that the first header belongs to a final block. Each committee vouches for its successor.
  * @type {(anchor: Anchor, evidence: any) => Promise<Claim>}
  */
 export async function checkFinal(anchor, { certificate, headers, epochs }) {
@@ -64,7 +64,7 @@ async function checkChain(anchor, encoded, certificate) {
     ensure(child.epoch === parent.epoch + (parent.nextCommittee ? 1n : 0n), 'chain');
     return child;
   });
-  // The network file itself makes block 0 and the blocks of rollbacks final.
+  // Block 0 and the target block of a rollback need no certificate, because the network file defines them.
   const defined = last.height ? agreedBlock(anchor, last.height) : (anchor.genesis ?? last.id);
   ensure(certificate || last.id === defined, 'genesis');
   const committee = anchor.committees[Number(last.epoch)];
@@ -77,7 +77,7 @@ function checkHeader(anchor, { height, id, network, epoch, committee }) {
   ensure(id === (agreedBlock(anchor, height) ?? id), 'network');
   const [own, next] = anchor.committees.slice(Number(epoch));
   ensure(own, 'epoch');
-  // A committee decides only the blocks between its boundaries, although its keys can sign others.
+  // Accept a committee only for heights within its epoch, because its keys could also sign blocks at other heights.
   const hasBegun = !own.boundary || height > own.boundary.height;
   const hasEnded = next?.boundary && height >= next.boundary.height && id !== next.boundary.id;
   ensure(committee === own.hash && hasBegun && !hasEnded, 'committee');

@@ -19,7 +19,7 @@ export async function checkCertificate(base64, header, { epoch, hash, topology }
   ensure(reader.u64() === epoch, 'committee');
   ensure(reader.number(1) === FINALIZE, 'certificate');
   const view = reader.u64();
-  // Only a boundary may be finalized in a later view than its own.
+  // Only a boundary block may be finalized in a later view than the one in its header.
   ensure(view === header.view || (view > header.view && header.nextCommittee), 'certificate');
   ensure(reader.u64() === header.height && reader.hex(64) === header.id, 'certificate');
   const votes = readVotes(reader);

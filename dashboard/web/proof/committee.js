@@ -1,4 +1,4 @@
-// The hash of a committee, and its quorum (consensus/SPEC.md 3.3).
+// Computes a committee's hash and checks quorums (consensus/SPEC.md 3.3).
 
 import { concat, framed, fromHex, fromInteger, fromText, toHex } from '../codec/bytes.js';
 import { ensure } from './ensure.js';

@@ -1,4 +1,4 @@
-// Ends the check of a proof with a reason.
+// Aborts proof verification with a reason if a condition fails.
 
 import { reasons } from '../words/en.js';
 

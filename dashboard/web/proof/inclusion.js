@@ -21,7 +21,7 @@ function rootOf(node, index, last, path) {
   ensure(Number.isInteger(index) && index >= 0 && index <= last, 'root');
   for (const sibling of path.map(hash => fromHex(hash, 32))) {
     ensure(last > 0, 'root');
-    // A last node without a sibling moves up unchanged.
+    // If the last node of a level has no sibling, it moves up unchanged.
     while (index === last && index % 2 === 0) index = last = last / 2;
     node = index % 2 ? sha256([1], sibling, node) : sha256([1], node, sibling);
     [index, last] = [index >>> 1, last >>> 1];

@@ -1,4 +1,4 @@
-// SHA-2 (FIPS 180-4). WebCrypto lacks SHA-512/256, and browsers withhold it from pages on plain http.
+// SHA-2 (FIPS 180-4). WebCrypto lacks SHA-512/256, and is unavailable to pages served over plain HTTP.
 
 import { concat, fromInteger } from '../codec/bytes.js';
 
@@ -60,7 +60,7 @@ export function sha256(...parts) {
 const rotr64 = (word, bits) => (word >> bits) | (word << (64n - bits));
 
 /**
- * BigInt is slow, but only headers, keys and names pass through here.
+ * BigInt is slow, but the inputs are small: headers, keys, names and votes.
  * @type {(initial: bigint[], bytes: Bytes) => bigint[]}
  */
 function digest512(initial, bytes) {

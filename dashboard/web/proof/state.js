@@ -1,11 +1,11 @@
-// Checks that an address has a value, or none, under a state root (ledger/FORMAT.md).
+// Checks an address's value, or its absence, against a state root (ledger/FORMAT.md).
 
 import { Reader, fromBase64, fromHex, fromText, toHex } from '../codec/bytes.js';
 import { ensure } from './ensure.js';
 import { sha256 } from './sha2.js';
 
 const EMPTY = fromText('SPARSE_MERKLE_PLACEHOLDER_HASH__');
-/** A path ends at the leaf of the address, in an empty subtree, or at another leaf. */
+/** Where a proof's path ends: at the address's own leaf, in an empty subtree, or at another leaf. */
 const [PRESENT, VACANT, OTHER] = [0, 1, 2];
 
 /** @type {(bytes: Bytes) => string} */

@@ -1,4 +1,4 @@
-// The verdict on a proof or a certificate, by the rules of `dgt verify-proof` and `dgt verify-certificate`.
+// Verifies a proof or a certificate by the same rules as `dgt verify-proof` and `dgt verify-certificate`.
 
 import { reasons } from '../words/en.js';
 import { anchorOf, checkFinal } from './anchor.js';
@@ -7,8 +7,8 @@ import { checkInclusion } from './inclusion.js';
 import { checkState } from './state.js';
 
 /**
- * @param {any} document A node's answer, or the output of `dgt transaction proof`.
- * @param {any} network The `data` of `/network`.
+ * @param {any} document A node's response, or the output of `dgt transaction proof`.
+ * @param {any} network The `data` field of the `/network` response.
  * @param {Trust | undefined} trust
  * @returns {Promise<Verdict>}
  */

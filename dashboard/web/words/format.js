@@ -1,4 +1,4 @@
-// Formats numbers and times in the browser's language, and fills them into texts.
+// Formats numbers and times for the browser's locale, and inserts them into text templates.
 
 const NUMBER = new Intl.NumberFormat();
 const AMOUNT = new Intl.NumberFormat(undefined, { maximumFractionDigits: 20 });
@@ -20,7 +20,7 @@ const DURATIONS = UNITS.map(([size, unit]) => ({
 export const number = value => NUMBER.format(typeof value === 'string' ? BigInt(value) : value);
 
 /**
- * Takes the amount as decimal text, which Intl formats exactly. A number would be rounded.
+ * Takes the amount as a decimal string, which Intl formats exactly. A JavaScript number would be rounded.
  * @type {(text: string) => string}
  */
 export const amount = text => AMOUNT.format(/** @type {any} */ (text));
@@ -54,14 +54,14 @@ export const fill = (template, ...values) =>
   template.replace(/{(\d)}/g, (_, at) => (typeof values[at] === 'string' ? `${values[at]}` : number(values[at])));
 
 /**
- * Reads a height, which may have thousands separators.
+ * Parses a height, which may have thousands separators.
  * @type {(text: string) => bigint | undefined}
  */
 export const parseHeight = text =>
   /^(\d{1,19}|\d{1,3}([\s,.'’]\d{3}){1,5})$/.test(text) ? BigInt(text.replace(/\D/g, '')) : undefined;
 
 /**
- * Reads a date and time as in ISO 8601. It is local unless it names a zone; a date alone means the end of that day.
+ * Parses an ISO 8601 date and time. The default zone is the local one; a date alone means the end of that day.
  * @type {(text: string) => number}
  */
 export function parseTime(text) {

@@ -38,7 +38,7 @@ impl FilePosition {
 /// A container's entry in the SQL file.
 pub(crate) struct CatalogEntry {
     pub(crate) definition: Definition,
-    /// The number of its table, if it has one.
+    /// The number that identifies the container's table, if it has one.
     pub(crate) number: Option<i64>,
     pub(crate) copy_from: Option<Address>,
     pub(crate) percent: u8,

@@ -1,4 +1,4 @@
-//! Parses lists of columns as in `CREATE TABLE`, by letting SQLite create such a table in memory.
+//! Parses column lists in `CREATE TABLE` syntax, by having SQLite create the table in memory.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use txfamilies::container::{Column, Identifier, TableSchema};
 use crate::lexer::split;
 use crate::sqlite::message;
 
-/// SQLite accepts these keywords, but a container would not enforce them.
+/// Keywords that SQLite accepts, but whose effect containers do not implement.
 const UNSUPPORTED: [&str; 8] =
     ["AS", "AUTOINCREMENT", "CHECK", "COLLATE", "DEFAULT", "ON", "REFERENCES", "UNIQUE"];
 

@@ -1,11 +1,11 @@
-//! Splits SQL into words, quoted text and symbols. Quotes and comments end where they do for SQLite.
+//! Splits SQL into words, quoted text and symbols. Quoted text and comments are delimited exactly as in SQLite.
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Lexeme<'a> {
-    /// The whitespace and comments in front of it.
+    /// The whitespace and comments that precede the lexeme.
     pub(crate) gap: &'a str,
     pub(crate) text: &'a str,
-    /// The number of parentheses around it.
+    /// How many pairs of parentheses enclose the lexeme.
     pub(crate) depth: usize,
 }
 
@@ -28,7 +28,7 @@ impl<'a> Lexeme<'a> {
     }
 }
 
-/// Splits one statement, dropping any semicolons at its end.
+/// Splits one statement into lexemes, dropping any trailing semicolons.
 pub(crate) fn split(mut rest: &str) -> Result<Vec<Lexeme<'_>>, String> {
     if rest.contains('\0') {
         return Err("the text contains NUL; is it UTF-16 instead of UTF-8?".to_owned());
@@ -40,7 +40,7 @@ pub(crate) fn split(mut rest: &str) -> Result<Vec<Lexeme<'_>>, String> {
         let Some(first) = start.chars().next() else { break };
         let text;
         (text, rest) = start.split_at(length(start, first)?);
-        depth = depth.checked_sub((first == ')').into()).ok_or("a ) has no matching (")?;
+        depth = depth.checked_sub((first == ')').into()).ok_or("`)` has no matching `(`")?;
         lexemes.push(Lexeme { gap, text, depth });
         depth += usize::from(first == '(');
     }
@@ -48,7 +48,7 @@ pub(crate) fn split(mut rest: &str) -> Result<Vec<Lexeme<'_>>, String> {
     if lexemes.iter().any(|lexeme| lexeme.is(";")) {
         return Err("only one statement is allowed".to_owned());
     }
-    if depth > 0 { Err("a ( is not closed".to_owned()) } else { Ok(lexemes) }
+    if depth > 0 { Err("an opening `(` is not closed".to_owned()) } else { Ok(lexemes) }
 }
 
 fn skip_gap(mut text: &str) -> &str {
@@ -64,12 +64,12 @@ fn skip_gap(mut text: &str) -> &str {
 }
 
 fn length(text: &str, first: char) -> Result<usize, String> {
-    let unclosed = || format!("a {first} is not closed");
+    let unclosed = || format!("an opening {first} is not closed");
     match first {
         '[' => Ok(text.find(']').ok_or_else(unclosed)? + 1),
         '\'' | '"' | '`' => {
             let mut end = 0;
-            // A doubled quote continues the text.
+            // A doubled quote is an escaped quote and does not end the text.
             while text[end..].starts_with(first) {
                 end += text[end + 1..].find(first).ok_or_else(unclosed)? + 2;
             }

@@ -1,7 +1,8 @@
-//! SQL on containers, from a SQLite file that is derived from the ledger. Consensus never reads the file, and it can
-//! be deleted at any time.
+//! Runs SQL queries on containers, using a SQLite file that is derived from the ledger. Consensus never reads the file,
+//! so it can be deleted at any time.
 //!
-//! [`QueryFile`] is its only writer, and [`select`] answers a query from it. This crate starts no threads or processes.
+//! [`QueryFile`] is the file's only writer, and [`select`] runs a query against the file. This crate starts no threads
+//! or processes.
 #![forbid(unsafe_code)]
 
 mod catalog;

@@ -1,4 +1,4 @@
-//! How values are represented in SQLite, and what all connections to the file have in common.
+//! How values are represented in SQLite, and the setup shared by all connections to the SQL file.
 
 use std::cmp::Ordering;
 use std::path::Path;
@@ -6,7 +6,7 @@ use std::path::Path;
 use rusqlite::{Connection, ErrorCode, OpenFlags, Result, Statement};
 use txfamilies::container::{Column, ColumnType, Value, timestamp};
 
-/// The declared type that tells booleans from integers in a result.
+/// The declared column type that distinguishes booleans from integers in a result.
 pub(crate) const BOOL: &str = "BOOL INTEGER";
 
 pub(crate) fn connect(path: &Path, flags: OpenFlags) -> Result<Connection> {
@@ -15,7 +15,7 @@ pub(crate) fn connect(path: &Path, flags: OpenFlags) -> Result<Connection> {
     Ok(connection)
 }
 
-/// Orders times by the instant that they denote, in any notation. Other text sorts last.
+/// Orders timestamps chronologically, whatever their notation. Text that is not a timestamp sorts last.
 fn compare_instants(left: &str, right: &str) -> Ordering {
     match (timestamp::parse(left), timestamp::parse(right)) {
         (None, None) => left.cmp(right),
@@ -34,7 +34,7 @@ pub(crate) fn declared_type(kind: ColumnType) -> &'static str {
     }
 }
 
-/// Binds values to the first parameters. All others become NULL.
+/// Binds the values of `row` to the first parameters. The remaining parameters become NULL.
 pub(crate) fn bind_row<'a>(
     statement: &mut Statement<'_>,
     columns: impl Iterator<Item = &'a Column>,

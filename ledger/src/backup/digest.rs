@@ -1,5 +1,5 @@
-//! The record digest of a file: what `mdb_dump -n FILE | sed '1,/HEADER=END/d' | sha256sum` prints. The digest of
-//! a store with several files is that of a single file with the same chain.
+//! The record digest of a file: the output of `mdb_dump -n FILE | sed '1,/HEADER=END/d' | sha256sum`. A store has the
+//! same digest whether its chain is in one file or split across several.
 
 use std::path::Path;
 

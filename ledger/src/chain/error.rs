@@ -20,10 +20,10 @@ pub enum LedgerError {
     Missing { missing: &'static str, present: String, advice: &'static str },
     #[error("there is no ledger in {}", .0.display())]
     NoLedger(PathBuf),
-    /// A file has blocks that the block store does not have.
+    /// A file is at a greater height than the block store.
     #[error(
         "{file} is at height {height}, ahead of the block file at {blocks}: was an older block file restored? \
-         `dgt start --rebuild` rebuilds state and receipts from the blocks that are here"
+         `dgt start --rebuild` rebuilds state and receipts from the stored blocks"
     )]
     Ahead { file: String, height: u64, blocks: u64 },
     /// The network was rolled back, but these files were not, or only in part.
@@ -40,7 +40,7 @@ pub enum LedgerError {
     /// These files were rolled back, but the network file lacks the rollback.
     #[error(
         "block-01.lmdb was rolled back to height {}, block {}, and now belongs to network {network_id}, but the \
-         network file does not contain this rollback: take the network file of a node that was rolled back",
+         network file does not contain this rollback: copy the network file from a node that was rolled back",
         rollback.height,
         rollback.block
     )]
@@ -76,7 +76,7 @@ pub enum LedgerError {
     Genesis(String),
     #[error("block-01.lmdb begins with block {found}, but this network's genesis is {expected}")]
     OtherGenesis { found: Box<BlockId>, expected: Box<BlockId> },
-    /// The parent is neither committed nor executed here.
+    /// This node has neither committed nor executed the parent.
     #[error("the parent {parent} is unknown")]
     UnknownParent { parent: Box<BlockId> },
     /// The entries of a proposal do not match its header. The header may still be valid with other entries.
@@ -87,13 +87,13 @@ pub enum LedgerError {
     Check(String),
     #[error("block {height} does not follow the head at {head}")]
     NotNext { height: u64, head: u64 },
-    #[error("block {height} is final but was not executed here")]
+    #[error("block {height} is final, but this node has not executed it")]
     NotExecuted { height: u64 },
 }
 
 impl LedgerError {
-    /// Whether more space would help. The files are intact, and the node can resume once it is restarted with more
-    /// space.
+    /// Whether the error is due to a lack of space. If so, the files are intact, and the node can resume once it is
+    /// restarted with more space.
     pub fn is_out_of_space(&self) -> bool {
         matches!(self, Self::Store(error) if error.is_out_of_space())
     }

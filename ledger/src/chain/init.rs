@@ -13,8 +13,8 @@ const MAKING: &str = "making";
 /// The staging folder's name once all files are durable and ready to be moved into place.
 const MADE: &str = "made";
 
-/// Creates the files of a data directory that has none, or finishes an interrupted creation. `make` must create all
-/// four files in the given folder, sync them and close them.
+/// Creates the ledger's files if the data directory has none, or finishes an interrupted creation. `make` must create
+/// all four files in the given folder, sync them and close them.
 pub(super) fn complete(
     directory: &Path,
     make: impl FnOnce(&Path) -> Result<(), LedgerError>,

@@ -33,7 +33,7 @@ use crate::place::Head;
 use crate::reader::{CommittedStores, Reader};
 use crate::store::{ConsensusFile, StoreError};
 
-/// The open files of one data directory. They are closed, and their lock files removed, when this and the last
+/// The open files of one data directory. They are closed, and their lock files removed, when the `Ledger` and the last
 /// [`Reader`] are dropped.
 pub struct Ledger {
     // Dropped before `committed`, which holds the directory's lock.
@@ -56,23 +56,23 @@ impl Ledger {
         &self.consensus
     }
 
-    /// Loads the filters of ids into memory, so that looking up a new id rarely needs a file. This reads the index of
-    /// the newest pair, so the caller must check the pages of that pair first. Blocks may be committed meanwhile.
-    /// `go_on` is called for every id; if it returns `false`, loading ends with an interrupted read.
+    /// Loads the id filters into memory, so that looking up a new id rarely reads a file. This reads the index of the
+    /// newest pair, so the caller must check the pages of that pair first. Blocks may be committed meanwhile. `go_on`
+    /// is called for every id; if it returns `false`, loading stops with an `Interrupted` error.
     pub fn load_ids(&self, go_on: &dyn Fn() -> bool) -> Result<(), StoreError> {
         self.committed.block.load_ids(go_on)?;
         self.committed.receipts.load_ids(go_on)
     }
 
-    /// Checks each closed file that has no intact filter, and stores a filter for it. Costs nothing if there is no such
-    /// file. Blocks may be committed meanwhile, and `go_on` works as in [`Ledger::load_ids`].
+    /// Checks each closed file that has no intact id filter, and stores a filter for it. Costs nothing if all filters
+    /// are intact. Blocks may be committed meanwhile, and `go_on` works as in [`Ledger::load_ids`].
     pub fn store_filters(&self, go_on: &dyn Fn() -> bool) -> Result<(), StoreError> {
         self.committed.block.store_filters(go_on)?;
         self.committed.receipts.store_filters(go_on)
     }
 
-    /// Builds a block on a parent from the candidates, in order, until it is full or has `max_transactions`. Keeps
-    /// the block as executed. Also returns the candidates whose dependencies are not committed yet.
+    /// Builds a block on `parent` from the candidates, in order, until the block is full or has `max_transactions`.
+    /// Adds it to the executed blocks. Also returns the candidates whose dependencies are not committed yet.
     pub fn build(
         &self,
         parent: &BlockId,
@@ -85,8 +85,8 @@ impl Ledger {
         Ok((self.keep(executed), deferred))
     }
 
-    /// Executes a proposal of another node and keeps the block as executed if it is valid. Entries that do not
-    /// match the header are refused before anything is executed.
+    /// Executes another node's proposal and, if it is valid, adds it to the executed blocks. Entries that do not match
+    /// the header are refused before anything is executed.
     pub fn check(
         &self,
         header: &BlockHeader,
@@ -98,7 +98,7 @@ impl Ledger {
         Ok(self.keep(executed))
     }
 
-    /// Executes a stored block and keeps it as executed. Its rejections are not rechecked.
+    /// Executes a stored block and adds it to the executed blocks. Its rejections are not rechecked.
     pub fn replay(&self, block: &ledger_types::Block) -> Result<Arc<Executed>, LedgerError> {
         let executed =
             self.on_parent(&block.header.parent, |view| Ok(self.executor.replay(view, block)?))?;
@@ -130,9 +130,9 @@ impl Ledger {
         executed
     }
 
-    /// Runs `execute` on the state of a parent. Concurrent commits can prune the state being read. Execution then
-    /// restarts from a newer committed base. If there is none, the parent itself is too old and counts as unknown: a
-    /// competing child was committed long ago.
+    /// Runs `execute` on the parent's state. If a concurrent commit prunes the state being read, execution restarts
+    /// from a newer committed ancestor. If there is no newer one, the parent is reported as unknown: it is too old,
+    /// since a competing child was committed long ago.
     pub(crate) fn on_parent<T>(
         &self,
         parent: &BlockId,
@@ -153,7 +153,7 @@ impl Ledger {
         }
     }
 
-    /// What a block with this parent can read.
+    /// The view of the chain that a child of `parent` is executed against.
     fn view_of(&self, parent: &BlockId) -> Result<ParentView, LedgerError> {
         let reader = self.reader();
         let mut layers = Vec::new();

@@ -19,7 +19,7 @@ pub struct Moment<'a> {
 
 pub struct MomentFile<'a> {
     pub name: FileName,
-    /// The identity of a closed file. Files with the same identity have the same records.
+    /// The hash that identifies a closed file; `None` for other files. Files with the same hash have the same records.
     pub closed: Option<Hash>,
     pub records: HeldFile<'a>,
 }
@@ -38,7 +38,8 @@ impl<'a> Moment<'a> {
         Self::releasing(stores, votes, None)
     }
 
-    /// Unblocks commits before reading the closed files, which may be on a slow disk.
+    /// Takes the snapshot. Releases `writing` before reading the closed files, so that a slow disk does not block
+    /// commits.
     fn releasing(
         stores: &'a CommittedStores,
         votes: &'a ConsensusFile,

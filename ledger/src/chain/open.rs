@@ -53,8 +53,8 @@ impl Ledger {
         Ok(ledger)
     }
 
-    /// Executes the genesis batches. Writes block 0 into an empty block store; otherwise compares it with the
-    /// stored one.
+    /// Executes the genesis batches to build block 0. Writes the block if the block store is empty; otherwise compares
+    /// it with the stored block 0.
     fn write_genesis(&self, genesis: &GenesisBlock) -> Result<(), LedgerError> {
         let slot = BlockTemplate {
             network_id: genesis.lineage.first(),
@@ -105,7 +105,7 @@ impl Ledger {
                     return Err(LedgerError::Ahead { file: file.name().to_owned(), height, blocks });
                 }
                 Some(head) if head != self.head_at(head.height)? => {
-                    let reason = "differs from the block file at its height";
+                    let reason = "does not match the block at that height in the block file";
                     return Err(StoreError::damaged(file.name(), "head", reason).into());
                 }
                 Some(head) => behind = behind.min(head.height + 1),

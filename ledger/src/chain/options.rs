@@ -9,7 +9,7 @@ use ledger_types::{Batch, ConfigHash, Lineage, Verified};
 /// The contents of block 0.
 #[derive(Clone)]
 pub struct GenesisBlock {
-    /// The network's ids. Block 0 has the first; later ones come from agreed rollbacks.
+    /// The network's ids. Block 0 has the first id, and each agreed rollback adds another.
     pub lineage: Lineage,
     /// Identifies the first committee.
     pub cfg_hash: ConfigHash,
@@ -20,16 +20,16 @@ pub struct GenesisBlock {
 }
 
 pub struct OpenOptions {
-    /// The directory of the files. Created if it does not exist.
+    /// The data directory. Created if it does not exist.
     pub directory: PathBuf,
-    /// The size in bytes that each file may reach; 0 means no limit but the disk.
+    /// The maximum size of each file in bytes; 0 means that only disk space limits it.
     pub map_bytes: usize,
     /// The size in bytes at which a block or receipts file is closed, and the next pair begins; 0 means never.
     pub file_bytes: u64,
     /// Rebuilds state and receipts from the blocks.
     pub rebuild: bool,
-    /// Stores up to this size in bytes are checked before they are opened ([`crate::store::pages`]), larger ones by
-    /// [`crate::Ledger::check_large_files`]. The vote store is always checked before it is opened.
+    /// Stores up to this size in bytes are checked before they are opened ([`crate::store::pages`]). Larger stores are
+    /// checked later by [`crate::Ledger::check_large_files`]. The vote store is always checked before it is opened.
     pub check_bytes: u64,
     pub genesis: GenesisBlock,
     pub registry: Arc<dyn FamilyRegistry>,

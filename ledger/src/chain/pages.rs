@@ -1,5 +1,5 @@
-//! Checks of the files' pages. Small stores are checked before LMDB opens them, large ones while the node runs, so
-//! that a start need not read the whole disk.
+//! Checks the LMDB pages of the files. Small stores are checked before LMDB opens them. Large stores are checked while
+//! the node runs, so that startup does not have to read the whole disk.
 
 use std::path::Path;
 
@@ -7,9 +7,9 @@ use super::Ledger;
 use crate::reader::CommittedStores;
 use crate::store::{File, FileKind, FileName, StoreError, existing_files, pages};
 
-/// Checks the files of a store if together they have at most `check_bytes`. The vote store is
-/// always checked, since it decides whether this node may vote. Its seals are not checked here: a damaged vote makes
-/// the node an observer, but does not keep it from starting.
+/// Checks the files of a store if their total size is at most `check_bytes`. The vote store is always checked, since it
+/// decides whether this node may vote. Its seals are not checked here: a damaged vote stops the node from voting, but
+/// not from starting.
 pub(super) fn check_before_opening(
     directory: &Path,
     kind: FileKind,
@@ -21,8 +21,8 @@ pub(super) fn check_before_opening(
     for name in names {
         let path = name.path_in(directory);
         match size(name) {
-            // If the block store is empty too, a first start was interrupted. Otherwise an empty file counts as
-            // damaged.
+            // An empty file counts as damaged, unless the block store is empty too, which means that the first start
+            // was interrupted.
             0 if size(FileName::first(FileKind::Block)) == 0 && !FileName::has_later_pairs(directory) => {}
             _ if kind == FileKind::Consensus => _ = pages::check_structure(&path)?,
             bytes if is_small || bytes == 0 => _ = pages::check(&path, &mut |_| {})?,
@@ -34,8 +34,8 @@ pub(super) fn check_before_opening(
 
 impl Ledger {
     /// Checks the newest file of each store that was too large to check before opening. Blocks may be committed
-    /// meanwhile, but no freed page is reused until this ends. `go_on` is called for every record; if it returns
-    /// `false`, the check ends with an interrupted read.
+    /// meanwhile, but no freed page is reused until the check ends. `go_on` is called for every record; if it returns
+    /// `false`, the check stops with an `Interrupted` error.
     pub fn check_large_files(&self, check_bytes: u64, go_on: &dyn Fn() -> bool) -> Result<(), StoreError> {
         for file in self.large_stores(check_bytes).filter_map(|mut files| files.pop()) {
             let found = file.check_pages(go_on)?;

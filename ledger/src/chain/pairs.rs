@@ -1,7 +1,7 @@
-//! When the next pair of block and receipts files begins.
+//! Decides when to start the next pair of block and receipts files.
 //!
-//! The block store decides, and the receipt store follows as soon as it reaches the end of a closed block file. So a
-//! commit, the recovery from a crash and a rebuild all close receipts files in the same way.
+//! The block store switches to a new file first. The receipt store switches as soon as it reaches the last height of
+//! the closed block file. As a result, commits, crash recovery and rebuilds all close receipts files in the same way.
 
 use super::Ledger;
 use crate::place::Head;
@@ -9,7 +9,7 @@ use crate::reader::CommittedStores;
 use crate::store::{FileName, StoreError};
 
 impl Ledger {
-    /// Begins the next pair if a file of the current one has reached its size. Call it between two writes.
+    /// Starts the next pair if either file of the current pair has reached the size limit. Call it between two writes.
     pub(super) fn close_full_pair(&self) -> Result<(), StoreError> {
         let CommittedStores { block, receipts, .. } = &*self.committed;
         self.align_receipts()?;

@@ -1,5 +1,5 @@
-//! The records that blocks add to the block and receipt stores, in ascending key order, which LMDB writes many times
-//! faster.
+//! The records that blocks add to the block and receipt stores. They are produced in ascending key order, because LMDB
+//! writes sorted keys many times faster.
 
 use std::borrow::Borrow;
 use std::collections::BTreeMap;

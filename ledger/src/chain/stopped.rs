@@ -14,8 +14,8 @@ use crate::state::Top;
 use crate::store::{File, FileKind, FileLock, NumberedStore, StoreError, pages, schema};
 
 impl Reader {
-    /// Opens the data directory of a stopped node. Writes nothing and does not complete what a crash interrupted,
-    /// so it refuses files whose receipts or state have not reached the height of the blocks.
+    /// Opens the data directory of a stopped node. Writes nothing and performs no crash recovery, so it fails if the
+    /// receipt store or the state store is behind the block store.
     pub fn of_stopped(directory: &Path, network_id: NetworkId) -> Result<Self, LedgerError> {
         let lock = FileLock::take_to_read(&directory.join("node.lock"))?;
         // Check the pages first, because reading a damaged one could crash LMDB.

@@ -12,8 +12,8 @@ use crate::store::{
     ConsensusFile, Durability, File, FileKind, FileLock, FileName, NumberedStore, StoreError, lineage, schema,
 };
 
-/// Opens the four stores and checks that they belong to the network. Removes nothing before the block store, from
-/// which the rest can be rebuilt, is known to be complete.
+/// Opens the four stores and checks that they belong to the network. A rebuild needs the block store, so no file is
+/// removed until that store is known to be complete.
 pub(super) fn open_stores(
     directory: &Path,
     lock: FileLock,
@@ -57,11 +57,11 @@ fn open_file(path: &Path, kind: FileKind, map_bytes: usize) -> Result<File, Stor
     File::open_growing(path, durability, map_bytes)
 }
 
-/// Checks that the block store has exactly the rollbacks of the network file.
+/// Checks that the block store and the network file list the same rollbacks.
 pub(crate) fn check_lineage(blocks: &File, expected: &Lineage) -> Result<(), LedgerError> {
     let stored = match lineage::read(blocks)? {
         Some(stored) => stored,
-        // A new file gets its ids from the network file.
+        // A new block store takes its network ids from the network file.
         None if blocks.read()?.is_empty()? => return Ok(()),
         None => expected.first().into(),
     };

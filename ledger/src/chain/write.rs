@@ -1,4 +1,4 @@
-//! Commits of final blocks: first the block store, then receipts, then state. Only then is the new head visible to
+//! Commits final blocks: writes the block store first, then receipts, then state. Only then is the new head visible to
 //! readers.
 
 use std::sync::Arc;
@@ -10,8 +10,8 @@ use crate::place::Head;
 use crate::state_file;
 use crate::store::{File, StoreError, Writer, epochs, schema};
 
-/// The maximum number of blocks written in one transaction of each file. A power loss can undo one
-/// transaction of a file. Recovery then executes these blocks again and needs their parents' states, and at
+/// The maximum number of blocks per write, which is one LMDB transaction in each file. A power loss can undo one such
+/// transaction. Recovery then re-executes its blocks and needs their parents' states. Those still exist, because at
 /// least 64 states are always kept.
 const BLOCKS_PER_WRITE: usize = 32;
 /// Blocks are added to a write until it has this many transactions. Larger writes would save little per transaction,
@@ -24,7 +24,7 @@ const _: () =
 
 impl Ledger {
     /// Commits final blocks, in order, on top of the head. They are readable when this returns, and durable after
-    /// [`Ledger::sync`]. Until then the vote store keeps their bodies.
+    /// [`Ledger::sync`]. Until that sync, the vote store keeps their bodies.
     pub fn commit(&self, blocks: &[Arc<Executed>]) -> Result<(), LedgerError> {
         let _writing = self.writing.lock();
         let Some((first, last)) = blocks.first().zip(blocks.last()) else { return Ok(()) };
@@ -48,8 +48,8 @@ impl Ledger {
         Ok(())
     }
 
-    /// Makes everything committed durable in all three stores and returns the height reached. After an error the
-    /// contents of the disk are unknown, and the file that failed refuses all writes.
+    /// Makes all committed data durable in the block, receipt and state stores, and returns the durable height. After
+    /// an error the contents of the disk are unknown, and the file that failed refuses all writes.
     pub fn sync(&self) -> Result<u64, StoreError> {
         let height = self.head().height;
         self.committed.block.newest().sync()?;
@@ -93,7 +93,7 @@ impl Ledger {
         }
     }
 
-    /// Writes the state after the blocks, prunes old versions, and caches the new top of the tree.
+    /// Writes the blocks' state changes, prunes old versions, and caches the new top levels of the state tree.
     fn write_state(&self, blocks: &[Arc<Executed>]) -> Result<(), LedgerError> {
         self.committed.merkle.change(|writer| {
             for executed in blocks {
@@ -109,7 +109,7 @@ impl Ledger {
     }
 }
 
-/// How many of the blocks the next write takes; at least one.
+/// How many of `blocks` go into the next write; at least one.
 fn blocks_of_next_write(blocks: &[Arc<Executed>]) -> usize {
     let mut transactions = 0;
     let mut bytes = 0;
@@ -122,7 +122,7 @@ fn blocks_of_next_write(blocks: &[Arc<Executed>]) -> usize {
 }
 
 /// The blocks above a file's head. After a power loss, the receipt store and the state store may have different heads.
-/// The store that is ahead must not get a block twice, or the state would be pruned twice.
+/// A block must not be written again to the store that is ahead, or the state would be pruned twice.
 fn above_head<'a>(file: &File, blocks: &'a [Arc<Executed>]) -> Result<&'a [Arc<Executed>], StoreError> {
     let head = Head::of(file)?.map(|head| head.height);
     let held = blocks.partition_point(|executed| Some(executed.header().height) <= head);

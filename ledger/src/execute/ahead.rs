@@ -1,5 +1,5 @@
-//! Executes a block's batches in parallel, before they are added to the block. The result equals sequential execution:
-//! conflicting batches keep their order, and the block takes the outcomes in the order of the batches.
+//! Executes a block's batches in parallel, before they are added to the block. The result is the same as with
+//! sequential execution: conflicting batches keep their order, and the outcomes are added to the block in batch order.
 //!
 //! Work runs on the caller's thread and on a dedicated thread pool. On the global thread pool, execution would queue
 //! behind signature verification while votes wait for the block.
@@ -23,9 +23,9 @@ use crate::store::StoreError;
 /// Decides how batches are executed in parallel.
 #[derive(Clone)]
 pub(super) struct Ahead {
-    /// The threads besides the caller's, if any.
+    /// The threads that work alongside the caller's thread, if any.
     pub(super) helpers: Option<Arc<ThreadPool>>,
-    /// The minimum number of transactions for which parallel execution outweighs its overhead.
+    /// The minimum number of transactions for which parallel execution is worth its overhead.
     pub(super) least_transactions: usize,
     /// Splits batches into groups that do not conflict with each other.
     pub(super) plan: fn(&[&Batch]) -> Vec<Group>,
@@ -33,9 +33,9 @@ pub(super) struct Ahead {
     pub(super) pause: Arc<Pause>,
 }
 
-/// Exponential backoff for planning. After a plan with a single group, the next batch list (usually one
-/// block) is executed without a plan; each further such plan doubles the number of unplanned lists. If all batches
-/// conflict, for example over an account that all of them use, those of the next block probably will, too.
+/// Exponential backoff for planning. If all batches of a block conflict, for example because they use the same account,
+/// the batches of the next block probably will, too. So after a plan with a single group, the next list of batches
+/// (usually one block) is executed without a plan. Each further single-group plan doubles the number of lists skipped.
 pub(super) struct Pause {
     /// The maximum backoff, in batch lists.
     most: u32,
@@ -60,7 +60,7 @@ impl Pause {
         left.checked_sub(1).map(|less| *left = less).is_none()
     }
 
-    /// Records the number of groups of a plan.
+    /// Updates the backoff after a plan with this many groups.
     fn record(&self, groups: usize) {
         let mut lists = self.lists.lock();
         *lists = match groups < 2 {
@@ -70,10 +70,11 @@ impl Pause {
     }
 }
 
-/// Planning costs about a twentieth of execution. A longer pause would save little and delay parallel execution.
+/// The maximum backoff, in batch lists. Planning takes about 5% as long as execution, so a longer pause would save
+/// little and would delay the return to parallel execution.
 pub(super) const LONGEST_PAUSE: u32 = 4;
 
-/// This many transactions take about a millisecond; waking a thread takes about ten microseconds.
+/// Executing this many transactions takes about a millisecond; waking a thread takes about ten microseconds.
 pub(super) const LEAST_TRANSACTIONS: usize = 50;
 
 /// The context shared by all groups of a block.
@@ -95,8 +96,9 @@ pub(super) fn helpers(threads: usize) -> Option<Arc<ThreadPool>> {
 }
 
 impl Ahead {
-    /// The outcomes of the first batches, as if they were executed one after the other. The caller executes any
-    /// remaining batches sequentially. An error is a storage fault of this node.
+    /// Executes as many of the leading batches as it can, possibly none, and returns the outcomes that sequential
+    /// execution would give. The caller executes any remaining batches sequentially. An error is a storage fault of
+    /// this node.
     pub(super) fn execute(
         &self,
         ground: &Ground<'_>,
@@ -169,8 +171,7 @@ impl Ground<'_> {
         Ok((outcomes, past.into_branches()))
     }
 
-    /// Executes groups that no other thread has taken, until none are left or more work has been done than any block
-    /// can hold.
+    /// Claims and executes groups until none are left or the total work exceeds what any block can contain.
     fn take_turns(
         &self,
         past: &Past<'_>,

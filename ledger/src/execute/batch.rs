@@ -166,7 +166,8 @@ impl Execution<'_> {
     }
 }
 
-/// Calls `step` for each transaction of the batch, also passing those before it. Stops at the first invalid one.
+/// Calls `step` with each transaction of the batch and the transactions that precede it. Stops at the first invalid
+/// transaction.
 fn for_each_transaction(
     batch: &Batch,
     mut step: impl FnMut(&[Transaction], &Transaction) -> Result<(), Stop>,

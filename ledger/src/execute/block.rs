@@ -1,5 +1,5 @@
-//! Execution of a whole block: one that a leader builds, a voter checks, or recovery replays. All three use the
-//! same code.
+//! Execution of a whole block. Leaders build blocks, voters check them, and recovery replays them, all with the same
+//! code.
 
 use std::collections::HashSet;
 
@@ -15,7 +15,7 @@ use crate::roots::EntryList;
 use crate::store::StoreError;
 
 pub(crate) struct Built {
-    /// May have no entries.
+    /// The built block, which may have no entries.
     pub(crate) executed: Executed,
     /// The candidates whose dependencies are not committed yet.
     pub(crate) deferred: Vec<BatchId>,
@@ -91,7 +91,7 @@ impl Executor {
                 }
                 let outcome = run.outcome(&mut ahead, &entry.batch)?;
                 if outcome.as_ref().err().map(Box::as_ref) != entry.rejection.as_ref() {
-                    return Err(differs(index, "the outcome differs from execution"));
+                    return Err(differs(index, "execution gives a different outcome"));
                 }
                 run.push(entry.batch.share(), outcome);
             }
@@ -132,7 +132,7 @@ impl Executor {
     }
 }
 
-/// Fails if this program does not know the rules of blocks on this parent.
+/// Fails if this program does not know the rules that apply to a child of `parent`.
 pub(crate) fn check_rules(parent: &ParentView) -> Result<(), StoreError> {
     Rules::at(&parent.open()?).map(drop)
 }

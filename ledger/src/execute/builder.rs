@@ -54,7 +54,7 @@ struct Limits {
     bytes: usize,
     /// The batch that reaches this limit is still included whole.
     transactions: usize,
-    /// Here too, the batch that reaches the limit is included.
+    /// As with `transactions`, the batch that reaches this limit is still included.
     work: Work,
 }
 
@@ -62,8 +62,8 @@ impl Limits {
     const NONE: Self =
         Self { entries: usize::MAX, bytes: usize::MAX, transactions: usize::MAX, work: Work::UNLIMITED };
 
-    /// Whether a block of this size has room for the batch. An empty block also takes an oversized batch, in order
-    /// to reject it.
+    /// Whether a block of this size has room for the batch. An empty block has room even for an oversized batch, so
+    /// that the batch can be rejected.
     fn have_room(&self, size: BlockSize, batch: &Batch) -> bool {
         size.entries < self.entries
             && size.transactions < self.transactions
@@ -117,8 +117,8 @@ impl<'a> BlockBuilder<'a> {
         self
     }
 
-    /// Declares the complete list of entries in advance. The pushed entries must equal it, or the block must be
-    /// discarded.
+    /// Declares the complete list of entries in advance. If the entries pushed later differ from this list, the caller
+    /// must discard the block.
     pub(super) fn with_list(mut self, list: &'a EntryList) -> Self {
         self.list = Cow::Borrowed(list);
         self
@@ -135,7 +135,7 @@ impl<'a> BlockBuilder<'a> {
     }
 
     /// Takes as many items as fit into the block, assuming that all their batches are valid. Stops before a duplicate
-    /// batch, because its handling depends on the outcomes of the earlier ones.
+    /// batch, because how a duplicate is handled depends on the outcomes of the earlier batches.
     pub(super) fn window<T, E>(
         &self,
         items: &mut Peekable<impl Iterator<Item = Result<T, E>>>,
@@ -267,7 +267,7 @@ impl<'a> BlockBuilder<'a> {
         })
     }
 
-    /// Completes the block and compares it with a header. Equal headers commit to equal blocks.
+    /// Completes the block and compares its header with `header`. If the headers are equal, so are the blocks.
     pub(super) fn finish_as(self, header: &BlockHeader) -> Result<Executed, CheckError> {
         let executed = self.finish()?;
         let ours = executed.header();
@@ -282,7 +282,7 @@ impl<'a> BlockBuilder<'a> {
             ("the state root", ours.state_root == header.state_root),
         ];
         let first = what.iter().find(|(_, equal)| !equal).map_or("the header", |(what, _)| *what);
-        Err(CheckError::Differs { height: header.height, what: format!("{first} differs from execution") })
+        Err(CheckError::Differs { height: header.height, what: format!("execution disagrees on {first}") })
     }
 }
 

@@ -59,7 +59,8 @@ impl<'a> TransactionContext<'a> {
         })
     }
 
-    /// The storage fault hit by a read, if any. It must abort the block, regardless of how the family handled it.
+    /// The storage fault that a read encountered, if any. A fault must abort the block's execution, regardless of how
+    /// the family handled the error.
     pub(super) fn take_fault(&mut self) -> Option<StoreError> {
         self.fault.take()
     }

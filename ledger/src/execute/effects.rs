@@ -1,4 +1,4 @@
-//! The effects of executed batches: everything that later batches can see of them.
+//! The effects of executed batches that are visible to later batches.
 
 use std::collections::{BTreeMap, HashSet};
 
@@ -16,7 +16,8 @@ pub(super) type BatchVerdict = Result<BatchEffects, Box<Rejection>>;
 
 pub(super) struct BatchResult {
     pub(super) verdict: BatchVerdict,
-    /// Includes the changes that a rejection discards, because every node has to compute them, too.
+    /// The batch's work. It counts even if the batch is rejected, because every node still has to compute the discarded
+    /// changes.
     pub(super) work: Work,
 }
 
@@ -46,7 +47,8 @@ impl ReceiptList {
     }
 }
 
-/// The combined effects of several valid batches, in order. The sets are only looked up, never iterated.
+/// The combined effects of several valid batches, applied in order. The hash sets are used only for lookups and are
+/// never iterated.
 #[derive(Default)]
 pub(super) struct Effects {
     pub(super) changes: StateChanges,

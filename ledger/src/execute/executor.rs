@@ -36,9 +36,9 @@ impl From<&BlockHeader> for BlockTemplate {
 #[derive(Clone)]
 pub struct PendingBatch {
     pub batch: Arc<Verified<Batch>>,
-    /// Whether a missing dependency rejects the batch. Otherwise the batch keeps waiting.
+    /// If `true`, a missing dependency causes the batch to be rejected. Otherwise the batch keeps waiting.
     pub waited_enough: bool,
-    /// The committed height when the batch arrived. A rejection above this height has already decided it.
+    /// The committed height when the batch arrived. If a later block has rejected the batch, it counts as decided.
     pub since_height: u64,
 }
 

@@ -1,22 +1,26 @@
 //! Plans which batches of a block may be executed at the same time.
 //!
-//! Two batches conflict, and must keep their order, if one can see what the other does: if a declared output of one
-//! and a declared input of the other share an address, if they share a transaction (by id or by content), or if one
-//! depends on a transaction of the other. Nothing else of the block is visible: a
-//! [`Context`](ledger_types::family::Context) reads only inputs and writes only outputs, and rules and settings
-//! come from the parent's state.
+//! Two batches conflict, and must keep their order, if one can see the other's effects. That is the case if:
 //!
-//! Batches whose outputs overlap are kept in order as well, although they need not be. Outputs are nearly always
-//! declared as inputs too, so this costs little, and a single pass over the sorted prefixes is enough.
+//! - a declared output of one and a declared input of the other share an address,
+//! - they share a transaction (by id or by content), or
+//! - one depends on a transaction of the other.
+//!
+//! A batch sees nothing else of the block: a [`Context`](ledger_types::family::Context) reads only inputs and writes
+//! only outputs, and rules and settings come from the parent's state.
+//!
+//! Batches whose outputs overlap are kept in order as well, although they need not be. This lets the planner make a
+//! single pass over the sorted prefixes. It costs little parallelism, since outputs are nearly always declared as
+//! inputs too.
 
 use std::collections::HashMap;
 
 use ledger_types::{AddressPrefix, Batch, Hash, TransactionId};
 
-/// The maximum number of declarations per transaction, on average, for which planning is worthwhile.
+/// Planning is not worthwhile if transactions declare more than this many inputs, outputs and dependencies on average.
 const DECLARED_PER_TRANSACTION: usize = 16;
 
-/// The indices of batches in their list, ascending. Batches of different groups do not conflict.
+/// Ascending indices into the list of batches. Batches in different groups do not conflict.
 pub(super) type Group = Vec<usize>;
 
 /// Splits batches into groups. The order of the groups is unspecified.
@@ -41,7 +45,7 @@ pub(super) struct Access {
     pub(super) batch: usize,
 }
 
-/// What batches declare, each item with the index of its batch.
+/// Everything that can make batches conflict. Each item is paired with the index of its batch.
 #[derive(Default)]
 pub(super) struct Declared {
     pub(super) accesses: Vec<Access>,
@@ -88,8 +92,8 @@ impl Declared {
     }
 }
 
-/// Calls `join` with pairs of batches, so that any two batches end up connected if they have overlapping accesses of
-/// which at least one is an output. Makes at most two calls per access. The accesses must be sorted.
+/// Calls `join` with pairs of batches. Two batches end up connected, directly or indirectly, if an output of one
+/// overlaps an input or output of the other. Makes at most two calls per access. The accesses must be sorted.
 pub(super) fn overlaps(accesses: &[Access], mut join: impl FnMut(usize, usize)) {
     // The inputs that cover the current access, widest first.
     let mut inputs: Vec<&Access> = Vec::new();

@@ -25,7 +25,7 @@ impl Rules {
     /// Reads a block's rules from its parent's state. Fails if this program does not know them.
     pub(super) fn at(past: &Past<'_>) -> Result<Self, StoreError> {
         let protocol = Protocol::read(past.state(&setting::address(setting::PROTOCOL))?.as_deref())?;
-        // Zero would halt the chain, so it means no limit.
+        // A limit of zero would halt the chain, so zero is treated as unset.
         let number = |text: Option<String>| text?.trim().parse().ok().filter(|number| *number > 0);
         let permitted = past.setting(setting::TRANSACTION_FAMILIES)?;
         // An invalid list counts as absent. So does an empty one, as in Sawtooth.
@@ -62,7 +62,8 @@ impl Rules {
         })
     }
 
-    /// Settings must stay changeable, or a wrong list of permitted families could never be corrected.
+    /// Whether the transaction is exempt from the list of permitted families. Settings must stay changeable, or a wrong
+    /// list could never be corrected.
     fn is_always_permitted(&self, family: &str, version: &str, outputs: &[String]) -> bool {
         if self.protocol >= Protocol::V2 {
             return identity::is_governance(family, version);

@@ -1,4 +1,4 @@
-//! What the execution of a batch can read.
+//! The data that a batch can read during execution.
 
 use ledger_types::family::FamilyRegistry;
 use ledger_types::{Hash, NetworkId, TransactionId};
@@ -8,7 +8,7 @@ use super::rules::Rules;
 use super::view::Past;
 use crate::store::StoreError;
 
-/// What all batches of a block share, whichever thread executes them.
+/// The data shared by all batches of a block, whichever thread executes them.
 pub(super) struct BlockScope<'a> {
     pub(super) registry: &'a dyn FamilyRegistry,
     pub(super) rules: &'a Rules,

@@ -1,5 +1,5 @@
-//! What the execution of a block can read: committed data up to a height, and above it the effects of executed
-//! blocks that are not committed yet.
+//! The data that a block can read during execution: committed data up to a base height, plus the effects of the
+//! executed but uncommitted blocks above that height.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, HashMap};
@@ -36,7 +36,7 @@ impl ParentView {
         self.base_height
     }
 
-    /// Opens a snapshot of the state, which the many small reads of a thread share.
+    /// Opens a snapshot of the state, so that one thread's many small reads share a single read transaction.
     pub(crate) fn open(&self) -> Result<Past<'_>, StoreError> {
         let merkle = self.reader.committed().merkle.read()?;
         Ok(Past { parent: self, merkle, branches: RefCell::default() })
@@ -51,8 +51,8 @@ pub(crate) struct Past<'a> {
     branches: RefCell<Branches>,
 }
 
-/// A cache of verified branches below the top levels of the state tree. A block mostly changes what it reads, and
-/// verifying a branch costs more than reading it.
+/// A cache of verified branches below the top levels of the state tree. A block usually writes the addresses that it
+/// reads, so it needs their branches twice, and verifying a branch costs more than reading it.
 pub(crate) type Branches = HashMap<NodeKey, Arc<Branch>>;
 
 /// The committed state. Each branch is read and verified only once.
@@ -126,7 +126,7 @@ impl<'a> Past<'a> {
         tree::update(&source, height, changes).map_err(|error| committed.stored.fault(error))
     }
 
-    /// Ends reading and returns the branches that were read.
+    /// Closes the snapshot and returns the cached branches.
     pub(super) fn into_branches(self) -> Branches {
         self.branches.into_inner()
     }
@@ -143,8 +143,8 @@ impl<'a> Past<'a> {
         self.is_committed(id, Places::batch)
     }
 
-    /// Whether the batch was rejected above a height. Only leaders may use this, to skip batches: the answer
-    /// depends on how far this node has committed, so it cannot be a rule for voters.
+    /// Whether the batch was rejected above `height`. Only leaders may use this, to skip batches. The result depends on
+    /// how far this node has committed, so voters must not use it to validate a block.
     pub(super) fn has_rejection_above(&self, id: &BatchId, height: u64) -> Result<bool, StoreError> {
         if self.parent.layers.iter().any(|layer| layer.decides(id)) {
             return Ok(true);
@@ -166,7 +166,7 @@ impl<'a> Past<'a> {
         self.is_committed(hash, Places::content)
     }
 
-    /// Whether a block up to the base contains the item with this id.
+    /// Whether a block at or below the base height contains the item with this id.
     fn is_committed<I: Id>(
         &self,
         id: &I,

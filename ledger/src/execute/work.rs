@@ -1,5 +1,5 @@
-//! The work of executing batches, measured in accesses to the state. A block's size alone does not limit it: 8 MiB of
-//! small rows would be 400,000 changes, which take seconds on every node.
+//! The work of executing batches, measured in state accesses. The block size limit alone does not bound this work: 8
+//! MiB of small rows would mean 400,000 state changes, which take seconds on every node.
 
 use std::ops::AddAssign;
 
@@ -29,7 +29,7 @@ impl Work {
         }
     }
 
-    /// The work of one transaction, which counts as at least one change. `None` is a delete.
+    /// The work of one transaction. A transaction counts as at least one change. In `written`, `None` is a delete.
     pub(super) fn of<'a>(
         written: impl ExactSizeIterator<Item = &'a Option<Bytes>>,
         read_bytes: usize,
@@ -52,7 +52,7 @@ impl Work {
             && self.read_bytes < limit.read_bytes
     }
 
-    /// The message that rejects a batch with this much work, if it exceeds the limit.
+    /// The rejection message for a batch with this much work, or `None` if the work is within the limit.
     pub(super) fn excess(self, limit: Self) -> Option<String> {
         if self.changes > limit.changes {
             Some(format!("The batch makes more than {} state changes", limit.changes))

@@ -8,11 +8,12 @@ use ledger_types::{BatchId, Hash, TransactionId};
 use crate::place::{BatchPlace, TransactionPlace};
 use crate::store::schema::{self, StoreKey};
 
-/// The number of slices. The first byte of an id selects its slice. A record is written fewer than `SLICES` blocks
-/// after its own block. This is part of the file format, since all nodes must have identical files.
+/// The number of slices. The first byte of an id selects its slice. An id's index record is written fewer than `SLICES`
+/// blocks after the block that contains the id. This number is part of the file format, since all nodes must have
+/// identical files.
 pub(crate) const SLICES: u64 = 64;
 
-/// The height at which the index record is written for an id contained in the block at `height`.
+/// Given an id in the block at `height`, returns the height at which its index record is written.
 pub(crate) fn written_at(height: u64, id: &impl Id) -> u64 {
     let turns = (id.slice() + SLICES - height % SLICES) % SLICES;
     height.saturating_add(turns)
@@ -20,11 +21,11 @@ pub(crate) fn written_at(height: u64, id: &impl Id) -> u64 {
 
 /// A key of the index.
 pub(crate) trait Id: Copy + Ord + Hashed + Display {
-    /// What the index stores for it.
+    /// The position that the index stores for this id.
     type Place: ChainPosition;
 
     fn key(&self) -> StoreKey;
-    /// The first byte after the tag.
+    /// The first byte of the id, which follows the tag byte in the key.
     fn first_byte(&self) -> u8;
 
     fn slice(&self) -> u64 {

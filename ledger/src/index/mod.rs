@@ -1,9 +1,9 @@
-//! The index from ids to positions in blocks, for batches, transactions and contents.
+//! The index that maps batch ids, transaction ids and transaction content hashes to positions in blocks.
 //!
-//! Ids are random. An index record written together with its block would dirty a page that holds nothing else of that
-//! block. Therefore the ids are divided into slices, and each block writes one slice, with everything that was added
-//! to the slice since its last turn. This way, many records share a page. Records that are not written yet exist only
-//! in memory ([`Recent`]) and in the blocks.
+//! Ids are random, so writing a block's index records at once would dirty a separate page for nearly every record.
+//! Instead, the ids are divided into slices, which take turns: each block writes the records that one slice has
+//! accumulated since its last turn. This way, many records share a page. Records that are not written yet exist only in
+//! memory ([`Recent`]) and in the blocks.
 
 mod id;
 mod prefix;

@@ -15,7 +15,8 @@ use crate::store::{NumberedStore, StoreError};
 #[derive(Default)]
 pub(crate) struct Recent(RwLock<Places>);
 
-/// The positions of the ids in the newest blocks: all that are not yet in the file, and some that already are.
+/// The positions of the ids in the newest blocks. Includes every id whose index record is not yet in the file, and some
+/// whose record already is.
 #[derive(Default)]
 pub(crate) struct Places {
     batches: Table<BatchId>,
@@ -23,7 +24,7 @@ pub(crate) struct Places {
     contents: Table<Hash>,
 }
 
-/// One table of the index, by slice. Most ids that are looked up are absent, and a hash map is fastest for misses.
+/// One table of the index, with a hash map per slice. Most lookups are misses, for which a hash map is fastest.
 struct Table<I: Id>([HashMap<I, I::Place>; SLICES as usize]);
 
 impl<I: Id> Default for Table<I> {
@@ -55,11 +56,11 @@ impl Recent {
             return Ok(Some(place));
         }
         let Some((file, stored)) = blocks.find(&id.key())? else { return Ok(None) };
-        let damaged = || StoreError::damaged(file.name(), id.to_string(), "not a valid place");
+        let damaged = || StoreError::damaged(file.name(), id.to_string(), "not a valid chain position");
         I::Place::of_stored(&stored).ok_or_else(damaged).map(Some)
     }
 
-    /// Adds the contents of a block. Must be called before its records are written and before it becomes the head.
+    /// Adds a block's ids. Must be called before the block's records are written and before it becomes the head.
     pub(crate) fn add(&self, block: &Block) {
         let mut places = self.0.write();
         for (place, batch) in BatchPlace::all(block) {
@@ -85,8 +86,8 @@ impl Recent {
         places.contents.for_each(heights, &mut put)
     }
 
-    /// Evicts previously written records from the slices of these heights. Records written at these heights stay in
-    /// memory until their slice is next written, since clients mostly ask about recent batches.
+    /// For each height, evicts the records that its slice wrote on earlier turns. The records just written stay in
+    /// memory until the slice's next turn, since clients mostly query recent batches.
     pub(crate) fn forget(&self, heights: RangeInclusive<u64>) {
         for height in heights {
             // The lock is released after each height, to let readers in.
@@ -97,7 +98,8 @@ impl Recent {
         }
     }
 
-    /// Locks the in-memory index for reading. To search the file as well, open its snapshot afterwards.
+    /// Locks the in-memory index for reading. A caller that also searches the file must open its snapshot after this
+    /// call.
     pub(crate) fn read(&self) -> RwLockReadGuard<'_, Places> {
         self.0.read()
     }
@@ -116,7 +118,7 @@ impl Places {
         self.contents.get(hash)
     }
 
-    /// The ids in memory that have a prefix. They all belong to one slice.
+    /// The ids in memory that start with `prefix`. They all belong to one slice.
     pub(crate) fn with_prefix(&self, prefix: &IdPrefix) -> (Vec<BatchId>, Vec<TransactionId>) {
         let slice = BatchId(prefix.lowest()).slice();
         let batches = self.batches.of(slice).keys().filter(|id| prefix.matches(&id.0));

@@ -12,13 +12,13 @@ use crate::store::StoreError;
 /// Why a batch is not permitted.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Denial {
-    /// The first transaction that is not permitted; zero for an empty batch.
+    /// The first transaction that is not permitted; the zero id for an empty batch.
     pub transaction: TransactionId,
     /// Becomes part of a rejection, so its wording must not change.
     pub message: String,
 }
 
-/// The permissions of one state.
+/// The permissions defined by one version of the state.
 #[derive(Debug, Default)]
 pub(crate) struct Permissions(Mutex<RoleCache>);
 
@@ -52,7 +52,7 @@ impl Permissions {
         batch: &Batch,
         state: ReadState<'_>,
     ) -> Result<Option<Denial>, StoreError> {
-        // Most batches have only one family, and so need only one lookup.
+        // Look up the role once for consecutive transactions of one family. Most batches have only one family.
         for group in batch.transactions.chunk_by(|a, b| a.header.family_name == b.header.family_name) {
             let role = identity::family_role(&group[0].header.family_name);
             let Some(restriction) = self.restriction(&role, state)? else { continue };

@@ -26,7 +26,7 @@ impl HeadPermissions {
         loop {
             let (height, permissions) = self.at_head();
             match permissions.denial(batch, &|address| self.reader.state(address, height)) {
-                // Commits have pruned that state in the meantime.
+                // Concurrent commits have pruned the state at `height`. Retry at the new head.
                 Err(ReadError::NoState { .. }) if self.reader.head().height > height => {}
                 checked => return checked,
             }

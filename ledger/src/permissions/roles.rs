@@ -19,7 +19,7 @@ pub(super) type ReadState<'a> = &'a dyn Fn(&Address) -> Result<Option<Bytes>, St
 /// A policy, and the role through which it applies.
 #[derive(Debug)]
 pub(super) struct Restriction {
-    /// `None` if the policy applies by default.
+    /// `None` if no role matched and the default policy applies.
     role: Option<String>,
     policy: String,
     filter: Arc<KeyFilter>,
@@ -46,7 +46,8 @@ pub(super) struct RoleCache {
 }
 
 impl RoleCache {
-    /// The restriction of this role or, if it does not exist, of the next more general one. `None` permits every key.
+    /// The restriction for `role`. If the role does not exist, falls back to the next more general role. `None` means
+    /// that every key is permitted.
     pub(super) fn restriction(
         &mut self,
         role: &str,

@@ -7,7 +7,7 @@ use proptest::prelude::*;
 use super::key_filter::KeyFilter;
 use super::roles::{CACHED_ROLES, RoleCache};
 
-/// How many values the cache reads from an empty state to resolve the role.
+/// Resolves `role` against an empty state, and returns the number of state reads that the cache made.
 fn reads(cache: &mut RoleCache, role: &str) -> usize {
     let count = Cell::new(0);
     let state = |_: &Address| {

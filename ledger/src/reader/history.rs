@@ -22,7 +22,8 @@ impl Reader {
     /// The newest revision at or below a committed height. `None` if there is none, or if it was pruned.
     pub fn revision(&self, address: &Address, height: u64) -> Result<Option<Revision>, ReadError> {
         let view = self.0.merkle.read()?;
-        // If `height` is pruned, read the oldest kept state instead: it may still hold the value of an earlier block.
+        // If `height` is pruned, read the oldest kept state instead. Its value may have been written at or below
+        // `height`.
         let kept = height.max(state_file::oldest(&view)?);
         let state = StateView::with_top(&view, &self.0.top);
         let read =

@@ -8,18 +8,18 @@ use super::{ReadError, Reader};
 use crate::place::TransactionPlace;
 use crate::roots;
 
-/// A Merkle proof that an entry or a receipt is under a root in a block's header.
+/// A Merkle proof that an entry or a receipt is included under the corresponding root in a block's header.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Inclusion {
-    /// The transaction that the proof was requested for.
+    /// The position of the transaction for which the proof was requested.
     pub place: TransactionPlace,
     /// The encoded entry or receipt. [`roots::leaf`] computes its leaf hash.
     pub content: Bytes,
     /// The index of the leaf among all leaves of the block.
     pub index: usize,
-    /// The number of leaves, as in the header.
+    /// The number of leaves, as recorded in the block's header.
     pub count: usize,
-    /// The hashes of the siblings on the way from the leaf to the root, lowest level first.
+    /// The sibling hashes on the path from the leaf to the root, lowest level first.
     pub path: Vec<Hash>,
 }
 
@@ -41,10 +41,10 @@ impl Reader {
         let (_, body) = self.stored_block(height)?.ok_or_else(|| damaged("missing"))?;
         let entries = encoded_entries(body).map_err(|error| damaged(&error.to_string()))?;
         let inclusion = Inclusion::of(place, roots::ENTRIES, &entries, index);
-        inclusion.map(Some).ok_or_else(|| damaged("the index points beyond its entries"))
+        inclusion.map(Some).ok_or_else(|| damaged("the index points past the block's last entry"))
     }
 
-    /// Proves that the receipt of a committed transaction is among those of its block.
+    /// Proves that the receipt of a committed transaction is one of its block's receipts.
     pub fn receipt_proof(&self, id: &TransactionId) -> Result<Option<Inclusion>, ReadError> {
         let Some(place) = self.transaction_place(id)? else { return Ok(None) };
         let height = place.batch.height;
@@ -59,7 +59,9 @@ impl Reader {
             receipts.push(self.encoded_receipt(of)?.ok_or_else(|| damaged("a receipt is missing"))?);
         }
         let inclusion = index.and_then(|index| Inclusion::of(place, roots::RECEIPTS, &receipts, index));
-        inclusion.map(Some).ok_or_else(|| damaged("lacks an indexed transaction"))
+        inclusion
+            .map(Some)
+            .ok_or_else(|| damaged("the index points to a transaction that is not in the block"))
     }
 }
 

@@ -26,7 +26,8 @@ impl Reader {
 
     /// The matching ids, including those above the head.
     fn candidates(&self, prefix: &IdPrefix, limit: usize) -> Result<BTreeSet<ItemId>, ReadError> {
-        // Search memory before the file, so that an id evicted between the two searches is still found.
+        // Search the in-memory index before the files, so that an id that moves to disk between the two searches is
+        // still found.
         let (batches, transactions) = self.0.recent.read().with_prefix(prefix);
         let mut ids: BTreeSet<_> = batches.into_iter().map(ItemId::Batch).collect();
         ids.extend(transactions.into_iter().map(ItemId::Transaction));
@@ -51,14 +52,14 @@ impl Reader {
             ItemId::Block(id) => self.height_of(&id)?,
             ItemId::Batch(id) => self.batch_place(&id)?.map(|place| place.height),
             ItemId::Transaction(id) => self.transaction_place(&id)?.map(|place| place.batch.height),
-            // As in the status of a batch, a commit takes precedence over an earlier rejection.
+            // A commit takes precedence over an earlier rejection, as it does in a batch's status.
             ItemId::Rejected(id) if self.batch_place(&id)?.is_some() => None,
             ItemId::Rejected(id) => self.rejection_height(&id)?,
         })
     }
 }
 
-/// The matching ids from `first_key` on, in a table whose keys are a tag and an id.
+/// Up to `limit` ids that match `prefix`, starting at `first_key`. The table's keys must consist of a tag and an id.
 fn stored_ids(
     file: &File,
     first_key: &[u8],

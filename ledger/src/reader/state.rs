@@ -1,4 +1,4 @@
-//! Reads of the state at a height. A pruned height gives an error that says so.
+//! Reads the state at a height. Reading a pruned height fails with [`StoreError::NoState`].
 
 use bytes::Bytes;
 use ledger_types::Address;
@@ -9,13 +9,13 @@ use crate::state_file::{self, StateView};
 use crate::store::StoreError;
 
 impl Reader {
-    /// The value at an address after the block at this height. It is verified against its hash in the state tree.
+    /// The value at an address after the block at `height`. The value is verified against its hash in the state tree.
     pub fn state(&self, address: &Address, height: u64) -> Result<Option<Bytes>, ReadError> {
         self.look_at_state(|view| view.value(address, height))
     }
 
-    /// As [`Reader::state`], but also verifies the tree against the state root in the block's header, so that
-    /// neither a wrong nor a missing value goes unnoticed. `None` above the head.
+    /// Like [`Reader::state`], but also verifies the tree against the state root in the block's header, so that any
+    /// wrong or missing value is detected. Returns `None` above the head.
     pub fn proven_state(&self, address: &Address, height: u64) -> Result<Option<Bytes>, ReadError> {
         let expected = match self.try_head() {
             Some(head) if head.height == height => Some(head.state_root),
@@ -37,10 +37,10 @@ impl Reader {
         }
     }
 
-    /// The values in a range of the state, in reading order.
+    /// The addresses and values that match a range query, in the query's order.
     pub fn state_range(&self, query: &StateQuery) -> Result<Vec<(Address, Bytes)>, ReadError> {
         self.look_at_state(|view| {
-            // Fails if the height is pruned, which the presence records alone would not reveal.
+            // Read the root to fail if the height is pruned. The presence records alone do not reveal pruning.
             tree::root(view, query.height)?;
             let addresses = presence::range(view, query)?.into_iter();
             let value = |address| {

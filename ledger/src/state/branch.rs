@@ -26,7 +26,7 @@ impl Leaf {
 /// What a branch stores for one of its 16 slots.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Child {
-    /// A leaf, which has no record of its own, and its hash.
+    /// A leaf and its hash. The leaf is stored inside the branch and has no record of its own.
     Leaf(Leaf, Hash),
     /// A child branch: the version that wrote it (never newer than the parent's version) and its hash.
     Branch(u64, Hash),
@@ -42,18 +42,18 @@ impl Child {
 #[cfg(test)]
 pub(super) type Children = [Option<Child>; 16];
 
-/// An inner node with 16 slots, which cover four levels of the binary tree. Many branches are kept in memory, so space
-/// for a key hash and a value hash is allocated only for the slots that hold a leaf.
+/// An inner node with 16 slots. It covers four levels of the binary tree. Many branches are kept in memory, so only the
+/// slots that hold a leaf allocate space for a key hash and a value hash.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Branch {
-    /// The hashes of the four binary levels, as a heap: the whole range of slots at 1, its halves at 2 and 3, down to
-    /// the pairs at 8 to 15 and the slots themselves from 16 on. Index 0 is unused.
+    /// The hashes of the four binary levels, laid out like a binary heap. Index 1 covers all 16 slots, 2 and 3 cover
+    /// the halves, and so on: 8 to 15 cover pairs of slots, and 16 to 31 single slots. Index 0 is unused.
     hashes: [Hash; 32],
     /// The version that wrote each child.
     versions: [u64; 16],
-    /// The slots that have a child: bit `n` is nibble `n`.
+    /// A bitmap of the slots that have a child: bit `n` stands for nibble `n`.
     present: u16,
-    /// The slots that have a leaf.
+    /// A bitmap of the slots that have a leaf.
     leaves: u16,
     /// The key hash and the value hash of each leaf, in slot order.
     preimages: Vec<[Hash; 2]>,
@@ -84,8 +84,8 @@ impl Branch {
         }
     }
 
-    /// Creates a branch with room for `leaves` leaves, and calls `set` to set its children. The branch is built in
-    /// place: it takes more than a kilobyte, which every move would copy.
+    /// Creates a branch with room for `leaves` leaves, and calls `set` to fill in its children. The branch is built in
+    /// place because it is larger than a kilobyte, so moving it is expensive.
     pub(super) fn build<T>(leaves: usize, set: impl FnOnce(&mut Self) -> T) -> (Arc<Self>, T) {
         let mut branch = Arc::new(Self::empty(leaves));
         // Nothing else refers to the branch yet, so `make_mut` copies nothing.
@@ -105,7 +105,7 @@ impl Branch {
         std::array::from_fn(|nibble| self.child(nibble as u8))
     }
 
-    /// Changes the child at a nibble. Afterwards [`Branch::hash_ranges`] must update the hashes.
+    /// Sets the child at a nibble. The caller must then update the hashes with [`Branch::hash_ranges`].
     pub(super) fn set(&mut self, nibble: u8, child: Option<Child>) {
         let place = usize::from(nibble);
         let bit = 1 << nibble;
@@ -142,7 +142,7 @@ impl Branch {
         self.leaves
     }
 
-    /// The children and their nibbles, ascending.
+    /// The children with their nibbles, in nibble order.
     pub(super) fn iter(&self) -> impl Iterator<Item = (u8, Child)> {
         (0..16).filter_map(|nibble| Some((nibble, self.child(nibble)?)))
     }
@@ -172,9 +172,9 @@ impl Branch {
         self.hashes[1]
     }
 
-    /// Descends the four binary levels towards a nibble and appends the sibling hash of each level, upper one first.
-    /// Returns the child that represents the slot: the child itself, or the only leaf of the smallest range that
-    /// contains the slot. Returns `None` if that range is empty.
+    /// Descends the four binary levels towards a nibble's slot, appends the sibling hash at each level (top level
+    /// first), and returns the child in the slot. Stops early at a range of slots that contains only one leaf, and
+    /// returns that leaf. Stops and returns `None` at an empty range.
     pub(super) fn descend(&self, nibble: u8, siblings: &mut Vec<Hash>) -> Option<Child> {
         let mut range = 1;
         for level in (0..4).rev() {
@@ -191,7 +191,7 @@ impl Branch {
         None
     }
 
-    /// Updates the hashes of all ranges that contain a changed slot. Bit `n` of `changed` is nibble `n`.
+    /// Updates the hashes of all ranges that contain a changed slot. Bit `n` of `changed` stands for nibble `n`.
     pub(super) fn hash_ranges(&mut self, changed: u16) {
         for range in (1..16).rev() {
             let places = places(range);
@@ -212,7 +212,7 @@ impl Branch {
     }
 }
 
-/// The slots that a range of the heap covers: bit `n` is nibble `n`.
+/// A bitmap of the slots covered by index `range` of `Branch::hashes`: bit `n` stands for nibble `n`.
 fn places(range: usize) -> u16 {
     let width = 16 >> range.ilog2();
     (u16::MAX >> (16 - width)) << (range * width - 16)

@@ -7,7 +7,7 @@ use super::key::NodeKey;
 /// A failed read or update of the state. The cause is always this node's storage, never a client's input.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum StateError {
-    #[error("no state of version {version}: it was pruned or never stored")]
+    #[error("no state for version {version}: it was pruned or never stored")]
     NoVersion { version: u64 },
     #[error("state node {key} is missing")]
     MissingNode { key: NodeKey },

@@ -1,9 +1,10 @@
-//! The hashing rules of the state tree. Checking a proof requires nothing else.
+//! The hashing rules of the state tree. These rules are all that is needed to verify a proof.
 //!
 //! - key hash = SHA-256(address), value hash = SHA-256(value);
 //! - leaf = SHA-256(`"JMT::LeafNode"` || key hash || value hash);
-//! - inner = SHA-256(`"JMT::IntrnalNode"` || left || right), binary, by the bits of the key hash, highest first;
-//! - an empty subtree is the constant [`EMPTY_ROOT`], and a subtree with a single leaf is that leaf.
+//! - inner = SHA-256(`"JMT::IntrnalNode"` || left || right); the tree is binary and branches on the bits of the key
+//!   hash, highest bit first;
+//! - an empty subtree hashes to the constant [`EMPTY_ROOT`], and a subtree with a single leaf to that leaf's hash.
 
 use ledger_types::hash::sha256;
 use ledger_types::{Address, Hash};
@@ -11,10 +12,10 @@ use ledger_types::{Address, Hash};
 /// The root of a state without values, and of every empty subtree.
 pub const EMPTY_ROOT: Hash = Hash(*b"SPARSE_MERKLE_PLACEHOLDER_HASH__");
 
-/// The number of nibbles in a key hash, which limits the levels of nodes.
+/// The number of nibbles in a key hash, and therefore the maximum depth of the tree.
 pub(super) const NIBBLES: usize = 2 * Hash::LEN;
 
-/// The number of bits in a key hash, which limits the siblings in a proof.
+/// The number of bits in a key hash, and therefore the maximum number of siblings in a proof.
 pub(super) const BITS: usize = 8 * Hash::LEN;
 
 pub(crate) fn key_hash(address: &Address) -> Hash {
@@ -33,8 +34,8 @@ pub(super) fn inner(left: &Hash, right: &Hash) -> Hash {
     node(*b"JMT::IntrnalNode", left, right)
 }
 
-/// Hashes a single buffer. Most of an update's time is spent here, and hashing one buffer is faster than hashing three
-/// pieces.
+/// Hashes a node's domain and two hashes. Most of an update's time is spent here, so the three pieces are first copied
+/// into one buffer, which is faster to hash.
 fn node<const N: usize>(domain: [u8; N], left: &Hash, right: &Hash) -> Hash {
     let mut node = [0; 80];
     let node = &mut node[..N + 2 * Hash::LEN];
@@ -44,13 +45,13 @@ fn node<const N: usize>(domain: [u8; N], left: &Hash, right: &Hash) -> Hash {
     sha256(&[node])
 }
 
-/// The nibble of a key hash at a depth below 64.
+/// The nibble of a key hash at `depth`, which must be less than 64.
 pub(super) fn nibble(key_hash: &Hash, depth: usize) -> u8 {
     let byte = key_hash.0[depth / 2];
     if depth.is_multiple_of(2) { byte >> 4 } else { byte & 0x0f }
 }
 
-/// The bit of a key hash at a depth below 256.
+/// The bit of a key hash at `depth`, which must be less than 256.
 pub(super) fn bit(key_hash: &Hash, depth: usize) -> bool {
     key_hash.0[depth / 8] & (0x80 >> (depth % 8)) != 0
 }

@@ -9,9 +9,10 @@ use super::hashing::{self, NIBBLES};
 
 /// The key of a tree node: the version that wrote it, and its path from the root in nibbles.
 ///
-/// The encoding is `version (8, big-endian) || nibble count (1) || path`, 9 to 41 bytes. The path has two nibbles in
-/// each byte, high one first, and a zero at the end if its length is odd. So a block's nodes are stored after all
-/// earlier ones, and encoded keys sort like [`NodeKey`]s.
+/// The encoding is `version (8, big-endian) || nibble count (1) || path`, 9 to 41 bytes. The path packs two nibbles
+/// into each byte, high nibble first, and is padded with a zero nibble if its length is odd. Encoded keys sort in the
+/// same order as [`NodeKey`]s. The version comes first, so a block's nodes are stored after those of all earlier
+/// blocks.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct NodeKey {
     version: u64,
@@ -40,7 +41,7 @@ impl NodeKey {
         Self { version, depth: 0, path: Hash::ZERO }
     }
 
-    /// The key of a version's node on the path to a key hash, at a depth of at most 64 nibbles.
+    /// The key of the node that `version` wrote at `depth` on the path to `key_hash`. `depth` is at most 64 nibbles.
     pub(super) fn on_way(version: u64, key_hash: &Hash, depth: usize) -> Self {
         let mut path = Hash::ZERO;
         let bytes = depth.div_ceil(2);
@@ -51,7 +52,7 @@ impl NodeKey {
         Self { version, depth: u8::try_from(depth).expect("invariant: at most 64 nibbles"), path }
     }
 
-    /// The key of a child that `version` wrote.
+    /// The key of this node's child at `nibble`, where `version` is the version that wrote the child.
     pub(super) fn child(&self, version: u64, nibble: u8) -> Self {
         let mut path = self.path;
         path.0[self.depth() / 2] |= if self.depth.is_multiple_of(2) { nibble << 4 } else { nibble };

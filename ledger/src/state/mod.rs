@@ -1,16 +1,16 @@
-//! The authenticated state. It consists of a versioned radix-16 Merkle tree over the hashes of addresses, the values
-//! that its leaves refer to, and presence records, which serve scans in address order.
+//! The authenticated state. It has three parts: a versioned radix-16 Merkle tree keyed by address hashes, the values
+//! that the leaves refer to, and presence records, which allow scans in address order.
 //!
-//! A version is a block's height. Versions run from 0 (genesis) without gaps, and **every version has its own root
-//! node**, even if its block changed nothing or the state is empty. So no table from heights to trees is needed, and
-//! the state root of every kept height can be read.
+//! A version is a block's height. Versions start at 0 (genesis) and have no gaps. **Every version has its own root
+//! node**, even if its block changed nothing or the state is empty. The state root of every kept height can therefore
+//! be read directly, without a table that maps heights to trees.
 //!
 //! This module does no I/O. Trees read nodes from a [`NodeSource`], range queries read records from a
-//! [`PresenceCursor`], and records to write are returned. Every node that is read is checked against its key and
-//! against the hash in its parent. Every record also has a seal in its store. So a damaged record is an error that
-//! names it.
+//! [`PresenceCursor`], and updates return the records for the caller to write. Every node that is read is checked
+//! against its key and against the hash in its parent. The store also protects every record with a checksum (its seal).
+//! A damaged record therefore causes an error that identifies the record.
 //!
-//! [`NodeKey`], `node` and [`presence`] describe the record layouts, `hashing` the hashing rules.
+//! [`NodeKey`], `node` and [`presence`] describe the record layouts; `hashing` describes the hashing rules.
 
 mod branch;
 mod error;

@@ -8,10 +8,11 @@
 //! | 1 the tree's only leaf, only at a root | leaf |
 //! | 2 branch | bitmap of children (2), bitmap of those that are leaves (2), then per child in nibble order: age, hash (32); or a leaf. Bit `n` is nibble `n` |
 //!
-//! leaf = age, key hash (32), value hash (32). An age is the difference between the node's own version and the version
-//! that wrote the child, in LEB128: mostly one or two bytes.
+//! A leaf is encoded as age, key hash (32), value hash (32). The age is the node's own version minus the version that
+//! wrote the child. It is encoded in LEB128 and usually takes one or two bytes.
 //!
-//! A node's hash does not cover the versions of its children; the seal of its record does (`store`).
+//! A node's hash does not cover the versions of its children. They are protected by the record's checksum (the seal;
+//! see `store`).
 
 use std::ops::Deref;
 use std::sync::Arc;
@@ -90,22 +91,22 @@ impl TreeNode {
     fn check_place(&self, key: &NodeKey) -> Result<(), &'static str> {
         let depth = key.depth();
         match self {
-            Self::Branch(_) if depth >= NIBBLES => Err("a branch below the last level"),
+            Self::Branch(_) if depth >= NIBBLES => Err("the branch exceeds the maximum depth"),
             Self::Branch(branch) => {
                 let is_off = |(nibble, child)| match child {
                     Child::Leaf(leaf, _) => !key.child(key.version(), nibble).leads_to(&leaf.key_hash),
                     Child::Branch(..) => false,
                 };
                 if branch.iter().any(is_off) {
-                    return Err("a leaf is not on its path");
+                    return Err("a leaf's position does not match its key hash");
                 }
                 match branch.only() {
-                    None if branch.present() == 0 => Err("a branch without children"),
-                    Some(Child::Leaf(..)) => Err("a branch of a single leaf"),
+                    None if branch.present() == 0 => Err("the branch has no children"),
+                    Some(Child::Leaf(..)) => Err("the branch's only child is a leaf"),
                     _ => Ok(()),
                 }
             }
-            Self::Empty | Self::Leaf(_) if depth > 0 => Err("neither a root nor a branch"),
+            Self::Empty | Self::Leaf(_) if depth > 0 => Err("a non-root node must be a branch"),
             Self::Empty | Self::Leaf(_) => Ok(()),
         }
     }

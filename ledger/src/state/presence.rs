@@ -1,9 +1,9 @@
 //! Presence records. They record the versions at which an address gains or loses its value, so that scans in address
 //! order need no tree. The value itself is found through the tree, so updating an existing value writes nothing here.
 //!
-//! Key: `address (35) || bitwise-not version (8, big-endian)`, so the newest record of an address comes first. Record:
-//! `1` if the address has a value from this version on, `0` if it has none. It is valid until the address's next
-//! record.
+//! The key is `address (35) || bitwise-not version (8, big-endian)`, so the newest record of an address comes first.
+//! The record is `1` if the address has a value as of this version, and `0` if it has none. A record applies until the
+//! next newer record of the same address.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -52,7 +52,7 @@ pub fn key(address: &Address, version: u64) -> [u8; KEY_BYTES] {
 pub fn parse_key(key: &[u8]) -> Result<(Address, u64), StateError> {
     let parts = key.split_first_chunk().and_then(|(front, back)| Some((front, back.try_into().ok()?)));
     let (address, version): (&[u8; Address::LEN], [u8; 8]) =
-        parts.ok_or_else(|| damaged(key, "the key does not have 43 bytes"))?;
+        parts.ok_or_else(|| damaged(key, "the key is not 43 bytes long"))?;
     Ok((Address(*address), !u64::from_be_bytes(version)))
 }
 
@@ -88,10 +88,11 @@ pub fn changed_at(
     Ok((of == *address).then_some(version))
 }
 
-/// The stored keys of an address's records that no version from `oldest_kept` on needs, newest first: all records older
-/// than the record in effect at `oldest_kept`, plus that record itself if it marks the address as absent.
+/// The keys of an address's obsolete records, newest first. A record is obsolete if no version at or after
+/// `oldest_kept` needs it. This covers all records older than the one in effect at `oldest_kept`, plus that record
+/// itself if it marks the address as absent.
 ///
-/// An address has such records only if its presence changed at or before the oldest kept version.
+/// An address has obsolete records only if its presence changed at or before the oldest kept version.
 pub fn superseded(
     cursor: &dyn PresenceCursor,
     address: &Address,

@@ -1,4 +1,4 @@
-//! Proofs that an address has a value, or none, under a state root.
+//! Merkle proofs of an address's value, or of its absence, under a state root.
 
 use bytes::Bytes;
 use ledger_types::codec::{CodecError, Decoder, Encoder};
@@ -28,7 +28,7 @@ pub enum ProofEnd {
     },
 }
 
-/// A proof that an address has a value, or none, under a state root.
+/// A Merkle proof of an address's value, or of its absence, under a state root.
 ///
 /// Encoding: `end (1: 0 present, 1 vacant, 2 other || key hash (32) || value hash (32)) || siblings (2) || bitmap ||
 /// hashes`. The bitmap has one bit for each sibling, lowest level first, highest bit first. A bit is set if the sibling
@@ -43,14 +43,14 @@ pub struct StateProof {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum ProofError {
-    /// The proof shows presence and the claim is absence, or the reverse.
-    #[error("the proof shows presence and the claim is absence, or the reverse")]
+    /// The proof shows that the address has a value but the caller claims that it has none, or vice versa.
+    #[error("the proof and the claim disagree on whether the address has a value")]
     OtherKind,
-    /// The other address's leaf is not where this address would be.
+    /// The leaf in an absence proof is not on the address's path, or is the address's own leaf.
     #[error("the proof's leaf is not where the address would be")]
     OffPath,
-    /// The hashes lead to another state root.
-    #[error("the proof leads to another state root: {found}")]
+    /// The hashes in the proof yield a different state root.
+    #[error("the proof yields a different state root: {found}")]
     OtherRoot { found: Hash },
 }
 
@@ -64,7 +64,7 @@ impl StateProof {
         &self.siblings
     }
 
-    /// Checks that the address has this value, or none, under `root`.
+    /// Verifies that the address has `value` under `root`. A `value` of `None` claims that the address is absent.
     pub fn verify(&self, root: &Hash, address: &Address, value: Option<&[u8]>) -> Result<(), ProofError> {
         let key_hash = hashing::key_hash(address);
         let end = match (self.end, value) {
@@ -145,7 +145,7 @@ impl StateProof {
     }
 }
 
-/// Proves that an address has a value, or none, at a version. The proof does not contain the value.
+/// Proves an address's value, or its absence, at a version. The proof does not contain the value.
 pub fn prove(source: &dyn NodeSource, version: u64, address: &Address) -> Result<StateProof, StateError> {
     let target = hashing::key_hash(address);
     let end_at = |leaf: &Leaf| match leaf.key_hash == target {
@@ -159,7 +159,7 @@ pub fn prove(source: &dyn NodeSource, version: u64, address: &Address) -> Result
     };
     let mut siblings = Vec::new();
     let mut depth = 0;
-    // The loop ends, because a branch below the last level is a damaged node.
+    // The loop terminates, because `load_branch` fails on a branch that exceeds the maximum depth.
     let end = loop {
         match branch.descend(hashing::nibble(&target, depth), &mut siblings) {
             None => break ProofEnd::Vacant,

@@ -1,5 +1,5 @@
-//! Range queries over addresses. They seek from one address to the next and do not walk its versions. So a scan costs
-//! the same whether an address changed once or a million times.
+//! Range queries over addresses. A query seeks from one address to the next without iterating over an address's
+//! versions. A scan therefore costs the same whether an address changed once or a million times.
 
 use ledger_types::{Address, AddressPrefix};
 
@@ -11,16 +11,16 @@ use super::presence::{self, KEY_BYTES, PresenceCursor};
 pub struct StateQuery {
     /// Only addresses with this prefix.
     pub prefix: AddressPrefix,
-    /// The state after the block at this height.
+    /// Reads the state after the block at this height.
     pub height: u64,
-    /// The first address in reading order, inclusive.
+    /// The address at which the scan starts, inclusive. In a reverse scan it is the upper bound.
     pub start: Option<Address>,
     /// Reads from the highest address down.
     pub reverse: bool,
     pub limit: usize,
 }
 
-/// The addresses with a value that match a query, in the query's order.
+/// The addresses that match a query and have a value, in the query's order.
 pub fn range(cursor: &dyn PresenceCursor, query: &StateQuery) -> Result<Vec<Address>, StateError> {
     let (low, high) = bounds(query);
     let mut found = Vec::new();
@@ -75,7 +75,7 @@ fn beyond(
     let from = presence::key(address, u64::MAX);
     let found = if reverse { cursor.before(&from)? } else { cursor.at_or_after(&behind(address))? };
     let next = address_of(found)?;
-    // Without this check, a store that returns records out of order could be read forever.
+    // Without this check, a store that returns records out of order could cause an infinite loop.
     let goes_on = |next: &Address| if reverse { next < address } else { next > address };
     match next {
         Some(next) if !goes_on(&next) => Err(presence::damaged(&from, "the records are out of order")),

@@ -17,7 +17,7 @@ use super::tree_update::TreeUpdate;
 pub enum LoadedBranch<'a> {
     /// Shared by reference counting.
     Shared(Arc<Branch>),
-    /// In an update that is not stored yet.
+    /// Borrowed from an update that is not stored yet.
     Pending(&'a Branch),
 }
 
@@ -47,7 +47,7 @@ pub trait NodeSource {
     /// The record of a node; `None` if there is none.
     fn record(&self, key: &NodeKey) -> Result<Option<&[u8]>, StateError>;
 
-    /// The node, if this process wrote it or has read and checked it before.
+    /// The node, if it is in memory because this process wrote it or has already read and checked it.
     fn known(&self, _: &NodeKey) -> Option<LoadedBranch<'_>> {
         None
     }
@@ -62,8 +62,8 @@ impl NodeSource for BTreeMap<Vec<u8>, Bytes> {
     }
 }
 
-/// Updates that are not stored yet, on top of a store. This is the state of a block whose ancestors are notarized but
-/// not committed.
+/// A store overlaid with updates that are not stored yet. It provides the state for a block whose ancestors are
+/// notarized but not committed.
 #[derive(Clone)]
 pub struct LayeredSource<'a> {
     pending: Vec<&'a TreeUpdate>,
@@ -71,10 +71,10 @@ pub struct LayeredSource<'a> {
 }
 
 impl<'a> LayeredSource<'a> {
-    /// `pending` contains the pending updates of **one** chain of blocks, newest first.
+    /// `pending` must contain the updates of a **single** chain of blocks, newest first.
     ///
-    /// Nodes of a pending version are never read from the store, so it does no harm if the store has that height
-    /// already.
+    /// Nodes of a pending version are never read from the store, so it is harmless if the store already contains that
+    /// version.
     pub fn new(pending: impl IntoIterator<Item = &'a TreeUpdate>, base: &'a dyn NodeSource) -> Self {
         Self { pending: pending.into_iter().collect(), base }
     }

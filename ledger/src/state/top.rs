@@ -1,5 +1,6 @@
-//! A cache of the top levels of the newest committed tree. Nearly every update changes most of these levels. Its nodes
-//! were written by this process or have been read and checked, so they are not read or checked again.
+//! A cache of the top levels of the newest committed tree. Nearly every update changes most nodes in these levels.
+//! Every cached node was either written by this process or already read and checked, so it is not read or checked
+//! again.
 
 use std::sync::Arc;
 
@@ -10,14 +11,14 @@ use super::key::NodeKey;
 use super::source::LoadedBranch;
 use super::tree_update::TreeUpdate;
 
-/// How many levels of nodes are kept, from the root down. They have at most 69,905 nodes, whatever addresses clients
-/// choose.
+/// The number of levels that are cached, starting at the root. These levels have at most 69,905 nodes, no matter which
+/// addresses clients choose.
 const LEVELS: usize = 5;
-/// The number of nodes in all cached levels. `FEW_NODES` excludes the last level, which has about fifteen times as many
-/// nodes as the others together.
+/// The number of nodes in all cached levels. `FEW_NODES` excludes the deepest level, which has about fifteen times as
+/// many nodes as the other levels combined.
 const NODES: usize = (16usize.pow(LEVELS as u32) - 1) / 15;
 const FEW_NODES: usize = NODES / 16;
-/// The minimum memory that a process needs to cache the last level.
+/// The deepest level is cached only if the process may use at least this much memory.
 const MEMORY_FOR_ALL_BYTES: u64 = 3 << 29;
 
 /// Whether a node is near enough to the root to be cached.
@@ -28,7 +29,7 @@ pub(super) fn holds(key: &NodeKey) -> bool {
 /// The cached nodes, indexed by `place`.
 pub struct Top(RwLock<Vec<VersionedBranch>>);
 
-/// A node and the version that wrote it, if it is known.
+/// A cached node and the version that wrote it; `None` if no node is cached at this position.
 type VersionedBranch = Option<(u64, Arc<Branch>)>;
 
 impl Default for Top {
@@ -44,7 +45,7 @@ impl Top {
         Self(RwLock::new(vec![None; if is_scarce { FEW_NODES } else { NODES }]))
     }
 
-    /// A node of the committed state, if it is the newest one at its position.
+    /// The cached node with this key, if any. Only the newest committed node at each position is cached.
     pub(crate) fn get(&self, key: &NodeKey) -> Option<Arc<Branch>> {
         let place = place(key)?;
         let nodes = self.0.read();
@@ -60,8 +61,8 @@ impl Top {
     /// Caches the nodes that a committed update wrote.
     pub fn commit(&self, update: &TreeUpdate) {
         let mut nodes = self.0.write();
-        // A root that is empty or a leaf is not cached. Remove the previous root, so that it is not mistaken for the
-        // newest one.
+        // Evict the previous root first. If the new root is empty or a leaf, it is not cached, and the previous root
+        // would be mistaken for the newest one.
         nodes[0] = None;
         update.top().for_each(|(key, branch)| put(&mut nodes, key, LoadedBranch::Pending(branch)));
     }
@@ -83,7 +84,7 @@ fn put(nodes: &mut [VersionedBranch], key: &NodeKey, branch: LoadedBranch<'_>) {
     }
 }
 
-/// The index of a node: level by level, in the order of paths.
+/// A node's index in the cache. Nodes are ordered by level, then by path.
 fn place(key: &NodeKey) -> Option<usize> {
     holds(key).then(|| key.nibbles().fold(0, |above, nibble| 16 * above + usize::from(nibble) + 1))
 }

@@ -17,9 +17,9 @@ use super::update::Update;
 pub use super::proof::prove;
 pub use super::tree_update::TreeUpdate;
 
-/// Applies a block's changes to version `version - 1`, or to the empty tree if `version` is 0. `None` deletes an
-/// address, and has no effect if the address has no value. Any other change writes a leaf, even if the value stays the
-/// same. The result always has a root node of `version`, even without changes.
+/// Applies a block's changes to version `version - 1`, or to the empty tree if `version` is 0. A change of `None`
+/// deletes the address's value, if it has one. Any other change writes a leaf, even if the value stays the same. The
+/// result always includes a root node for `version`, even if there are no changes.
 pub fn update(
     source: &dyn NodeSource,
     version: u64,
@@ -57,7 +57,8 @@ pub(crate) fn leaf(
     Ok(None)
 }
 
-/// The oldest version to keep if `head` is the newest. Without `keep`, all versions are kept.
+/// The oldest version to keep, given the newest version `head` and the number of versions to `keep`. If `keep` is
+/// `None`, all versions are kept.
 pub fn oldest_kept(head: u64, keep: Option<NonZeroU64>) -> u64 {
     keep.map_or(0, |keep| head.saturating_sub(keep.get() - 1))
 }

@@ -8,33 +8,33 @@ use ledger_types::{Address, Hash};
 use super::branch::Branch;
 use super::key::NodeKey;
 
-/// What a block adds to the tree, and what it makes unreachable.
+/// The nodes that a block adds to the tree, and the nodes and values that it makes unreachable.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TreeUpdate {
     /// The height of the block.
     pub version: u64,
     /// The state root after the block.
     pub root: Hash,
-    /// The keys of the nodes written, ascending and all of this version, and where their records are in `records`.
-    /// Never empty, since the root node is always written.
+    /// The key of each node written, with the byte range of its record in `records`, sorted by key. All keys have this
+    /// update's version. Never empty, since the root node is always written.
     pub(super) nodes: Vec<(NodeKey, Range<usize>)>,
-    /// The encoded nodes, one after the other.
+    /// The encoded nodes, concatenated.
     pub(super) records: Vec<u8>,
-    /// The written branches near the root, which the next update needs: their keys, ascending, and their indexes in
-    /// `branches`.
+    /// The key of each branch written near the root, with its index in `branches`, sorted by key. The next update needs
+    /// these branches.
     pub(super) top: Vec<(NodeKey, usize)>,
-    /// The branches that `top` refers to. They share one allocation, because an update needs thousands of branches of
-    /// more than a kilobyte each, and frees them together.
+    /// The branches that `top` refers to. They share one allocation because an update needs thousands of branches, each
+    /// larger than a kilobyte, and frees them all at once.
     pub(super) branches: Vec<Branch>,
     /// Keys of the nodes reachable from `version - 1` but not from `version`, ascending.
     ///
     /// If `k` is the oldest version kept ([`super::tree::oldest_kept`]), the stale nodes of versions `1..=k` can be
     /// deleted. This leaves exactly the nodes reachable from versions `k` and above.
     pub stale: Vec<NodeKey>,
-    /// Values that version `version - 1` has and `version` does not: the version that wrote each, and its address,
-    /// ascending.
+    /// The values that are in version `version - 1` but not in `version`, in ascending order. Each is identified by the
+    /// version that wrote it and its address.
     pub stale_values: Vec<(u64, Address)>,
-    /// Addresses that had no value and got one (`true`), and addresses that lost their value (`false`).
+    /// Addresses that gained a value (`true`) or lost their value (`false`).
     pub presence: Vec<(Address, bool)>,
 }
 
@@ -44,7 +44,8 @@ impl TreeUpdate {
         self.nodes.iter().map(|(key, place)| (key, &self.records[place.clone()]))
     }
 
-    /// Like [`TreeUpdate::nodes`], but owned and with encoded keys. A map of these is a [`super::NodeSource`].
+    /// Like [`TreeUpdate::nodes`], but returns owned records and encoded keys. Collected into a map, they form a
+    /// [`super::NodeSource`].
     pub fn records(&self) -> impl Iterator<Item = (Vec<u8>, Bytes)> {
         self.nodes().map(|(key, record)| (key.encode().to_vec(), Bytes::copy_from_slice(record)))
     }

@@ -22,14 +22,14 @@ struct TreeChange<'a> {
     value_hash: Option<Hash>,
 }
 
-/// An update in progress. Branches below the cached levels are used like a stack: they sit at the end of
-/// `made.branches` and are popped as soon as they are encoded.
+/// An update in progress. For branches below the cached levels, `made.branches` acts as a stack: they are pushed onto
+/// its end and popped as soon as they are encoded.
 pub(super) struct Update<'a> {
     source: &'a dyn NodeSource,
     made: TreeUpdate,
 }
 
-/// A node in progress. A branch is an index into the branches of the update.
+/// A node under construction. A branch is represented by its index in the update's `branches`.
 type Made = TreeNode<usize>;
 
 impl Update<'_> {
@@ -210,7 +210,8 @@ impl Update<'_> {
         }
     }
 
-    /// Writes a node below the root, unless it is a leaf, and returns what its parent stores for it.
+    /// Returns the child entry that a parent stores for this non-root node. If the node is a branch, also writes its
+    /// record.
     fn attach(&mut self, depth: usize, way: &Hash, node: Made) -> Option<Child> {
         match node {
             Made::Empty => None,

@@ -1,4 +1,4 @@
-//! Walks through the tree of a version, for `dgt verify`.
+//! Tree traversals that `dgt verify` uses to check a version of the state.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -24,12 +24,12 @@ pub(crate) struct VersionChange {
     pub(crate) removed: BTreeMap<Hash, Leaf>,
 }
 
-/// Compares a version's tree with that of the previous version, and skips what both share. Every node that the version
-/// wrote is checked against its key and the hash in its parent. Every older node or leaf that it refers to must be in
-/// the previous version.
+/// Compares a version's tree with the previous version's, skipping the subtrees that they share. Every node written by
+/// this version is checked against its key and the hash in its parent. Every older node or leaf that this version
+/// refers to must be part of the previous version.
 ///
-/// If this succeeds for all versions after one whose [`whole`] tree was checked, the whole trees of all these versions
-/// are valid. The cost is linear in the number of stored nodes.
+/// To validate a series of versions, check the first with [`whole`] and each later one with this function. The total
+/// cost is linear in the number of stored nodes.
 pub(crate) fn compare_with_previous(
     source: &dyn NodeSource,
     version: u64,
@@ -76,7 +76,7 @@ struct TreeWalk<'a> {
 }
 
 impl TreeWalk<'_> {
-    /// Handles one of the two roots on its own. Used when at least one of them is not a branch.
+    /// Processes the old or the new root on its own. Used when at least one of the two is not a branch.
     fn root(
         &mut self,
         place: &NodeKey,
@@ -94,7 +94,7 @@ impl TreeWalk<'_> {
         }
     }
 
-    /// Compares the branches that two versions have at a position. The new one must have been written by this version.
+    /// Compares the old and the new branch at a position. The new branch must have been written by this version.
     fn branches(
         &mut self,
         place: &NodeKey,
@@ -111,7 +111,7 @@ impl TreeWalk<'_> {
         Ok(())
     }
 
-    /// Compares the children that two branches have in a slot.
+    /// Compares the old and the new child in a slot.
     fn children(
         &mut self,
         place: &NodeKey,
@@ -147,7 +147,8 @@ impl TreeWalk<'_> {
         self.branches(place, old.as_deref(), new.as_deref())
     }
 
-    /// Drops the leaves that are in both trees: they only moved, because the tree around them grew or shrank.
+    /// Removes from the result the leaves that are in both trees. Such leaves only moved, because the tree around them
+    /// grew or shrank.
     fn finish(mut self) -> Result<VersionChange, StateError> {
         let VersionChange { added, removed, .. } = &mut self.change;
         added.retain(|key_hash, leaf| {
@@ -171,13 +172,13 @@ fn foreign(key: NodeKey) -> StateError {
     StateError::DamagedNode { key, reason }
 }
 
-/// The size of a version's whole tree.
+/// The root hash and size of a version's whole tree.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Whole {
     pub(crate) root: Hash,
-    /// The number of nodes in it, whatever version wrote them.
+    /// The number of nodes in the tree, regardless of which version wrote them.
     pub(crate) nodes: u64,
-    /// The number of leaves in it.
+    /// The number of leaves in the tree.
     pub(crate) leaves: u64,
 }
 

@@ -1,7 +1,7 @@
-//! Prunes old versions of the state when the network keeps only a limited number of them. Each version is pruned in the
-//! transaction of the block that makes it too old. What is pruned, and when, follows from the chain alone, so the state
-//! stores of all nodes stay equal. The exception is a rollback, after which nodes may temporarily keep
-//! different numbers of old versions.
+//! Prunes old versions of the state when the network keeps only a limited number of them. A version is pruned in the
+//! same write transaction that stores the block with which it expires. The chain alone determines what is pruned and
+//! when, so the state stores of all nodes stay identical. The exception is a rollback, after which nodes may
+//! temporarily keep different numbers of old versions.
 
 use std::num::NonZeroU64;
 
@@ -13,14 +13,15 @@ use crate::state::presence::{self, PresenceCursor, StoredRecord};
 use crate::state::{StateError, oldest_kept};
 use crate::store::{Snapshot, StoreError, Writer, schema};
 
-/// The minimum number of versions to keep, whatever the network's setting says. Recent versions are needed because a
-/// start after a power loss executes the last blocks again, and because a block may be executed on a parent below the
+/// The minimum number of versions to keep, regardless of the network's setting. Recent versions are needed for two
+/// reasons: after a power loss, the node re-executes its last blocks, and a block may be executed on a parent below the
 /// head.
 const LEAST_KEPT: NonZeroU64 = NonZeroU64::new(64).unwrap();
-/// How many versions one block prunes at most. With two, a lowered setting takes effect within a reasonable time.
+/// The maximum number of versions pruned per block. Each block adds one version, so pruning two lets the store catch up
+/// in reasonable time after the setting is lowered.
 const STEPS_PER_BLOCK: u32 = 2;
 
-/// The oldest version that the state store has.
+/// The oldest version in the state store.
 pub(crate) fn oldest(view: &Snapshot<'_>) -> Result<u64, StoreError> {
     read_oldest(view.file_name(), view.get(schema::STATE_OLDEST)?)
 }
@@ -28,11 +29,11 @@ pub(crate) fn oldest(view: &Snapshot<'_>) -> Result<u64, StoreError> {
 fn read_oldest(file: &str, record: Option<&[u8]>) -> Result<u64, StoreError> {
     let Some(record) = record else { return Ok(0) };
     let oldest = record.try_into().map(u64::from_be_bytes).ok().filter(|oldest| *oldest > 0);
-    oldest.ok_or_else(|| StoreError::damaged(file, "oldest version", "not a height above 0"))
+    oldest.ok_or_else(|| StoreError::damaged(file, "oldest version", "expected a height greater than 0"))
 }
 
-/// Prunes the versions that the block at `height` makes too old, in the transaction that writes the block's state.
-/// `keep` is the network's setting in the state of the block's parent.
+/// Prunes the versions that expire with the block at `height`. `writer` is the transaction that writes the block's
+/// state. `keep` is the number of versions to keep, read from the network's settings at the block's parent.
 pub fn prune(writer: &mut Writer<'_>, height: u64, keep: Option<NonZeroU64>) -> Result<(), StoreError> {
     let due = oldest_kept(height, keep.map(|keep| keep.max(LEAST_KEPT)));
     let before = read_oldest(writer.file_name(), writer.get(schema::STATE_OLDEST)?)?;
@@ -44,10 +45,10 @@ pub fn prune(writer: &mut Writer<'_>, height: u64, keep: Option<NonZeroU64>) -> 
     writer.put(schema::STATE_OLDEST, &after.to_be_bytes())
 }
 
-/// Makes `version` the oldest one. The version before it must have been the oldest.
+/// Prunes `version - 1`, which must be the oldest version, so that `version` becomes the oldest.
 fn drop_before(writer: &mut Writer<'_>, version: u64) -> Result<(), StoreError> {
     if version == 1 {
-        // Version 0 has no predecessor to prune, so only its own stale list is deleted.
+        // This function is never called for version 0, so delete that version's stale list here.
         take_stale(writer, 0)?;
     }
     let stale = take_stale(writer, version)?;
@@ -74,13 +75,12 @@ fn take_stale(writer: &mut Writer<'_>, version: u64) -> Result<Stale, StoreError
         let damaged = |file: &str, reason| {
             StoreError::damaged(
                 file,
-                format!("part {part} of what height {version} made unreachable"),
+                format!("part {part} of the unreachable records at height {version}"),
                 reason,
             )
         };
         match writer.get(&key)? {
-            // A missing list is an error for every version above 0: each has its own root node and makes the previous
-            // root unreachable.
+            // Every version after 0 must have a list, because its new root node makes the previous root unreachable.
             None if part == 0 && version > 0 => return Err(damaged(writer.file_name(), "missing")),
             None => return Ok(stale),
             Some(list) => {
@@ -98,7 +98,7 @@ fn delete(writer: &mut Writer<'_>, key: &[u8]) -> Result<(), StoreError> {
         true => Ok(()),
         false => {
             let record = data_encoding::HEXLOWER.encode(key);
-            Err(StoreError::damaged(writer.file_name(), record, "missing, although it was never deleted"))
+            Err(StoreError::damaged(writer.file_name(), record, "missing, but it has not been pruned"))
         }
     }
 }
@@ -112,7 +112,7 @@ fn superseded(
     found.map_err(|error| store_error(writer.file_name(), &error))
 }
 
-/// Presence records, including changes of a write transaction.
+/// A cursor over presence records that sees the uncommitted changes of a write transaction.
 struct Written<'a>(&'a Writer<'a>);
 
 impl PresenceCursor for Written<'_> {

@@ -1,11 +1,12 @@
-//! The list of records that a height made unreachable. They can be deleted when older heights are no longer kept.
+//! The list of records that a block made unreachable. These records can be deleted once the heights before that block
+//! are no longer kept.
 //!
 //! A list is stored in parts, so that no part needs overflow pages. A part is a sequence of items, and no item is
 //! split:
 //!
 //! - `0`, version u64, nibble count u8, nibbles: a tree node;
 //! - `1`, version u64, address 35: a value;
-//! - `2`, address 35: an address that got a value or lost its value.
+//! - `2`, address 35: an address that gained or lost its value.
 //!
 //! The items appear in this order, sorted within each kind.
 
@@ -13,14 +14,14 @@ use ledger_types::Address;
 
 use crate::state::{NodeKey, TreeUpdate};
 
-/// The maximum size of a part. LMDB gives records of more than about 2,000 bytes their own pages.
+/// The maximum size of a part. LMDB moves records larger than about 2,000 bytes to overflow pages.
 const PART_BYTES: usize = 1_900;
 
 const NODE: u8 = 0;
 const VALUE: u8 = 1;
 const PRESENCE: u8 = 2;
 
-/// The records that a height made unreachable.
+/// The records that a block made unreachable.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Stale {
     pub(crate) nodes: Vec<NodeKey>,
@@ -39,7 +40,7 @@ impl Stale {
         }
     }
 
-    /// Encodes the parts. There is none if the list is empty.
+    /// Encodes the list as parts. An empty list has no parts.
     pub(crate) fn encode(&self) -> Vec<Vec<u8>> {
         let mut parts = EncodedParts(Vec::new());
         for key in &self.nodes {

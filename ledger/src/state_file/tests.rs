@@ -17,8 +17,8 @@ use crate::{GenesisBlock, Ledger, OpenOptions};
 
 type Content = BTreeMap<Address, Vec<u8>>;
 
-/// The changes of a height. They set some of a few addresses, sometimes to the same value, or delete them. Some heights
-/// change nothing.
+/// The state changes of the block at `height`. Each sets or deletes one of 16 addresses, and may write the value that
+/// the address already has. Some blocks change nothing.
 fn changes(height: u64) -> Vec<(Address, Vec<u8>)> {
     let drawn = |number: u64| height.wrapping_mul(0x9e37_79b9_7f4a_7c15).rotate_left(number as u32 * 7) >> 40;
     let count = if height.is_multiple_of(11) { 0 } else { 3 };
@@ -39,7 +39,7 @@ fn block(height: u64, keep: Option<u64>) -> Vec<Verified<Batch>> {
     batches.into_iter().chain(keep.map(keep_versions)).collect()
 }
 
-/// A stopped ledger, and the expected state at each height without the settings.
+/// A stopped ledger, with the expected state (excluding settings) at each height.
 struct Chain {
     folder: TempDir,
     blocks: Vec<Block>,
@@ -47,8 +47,8 @@ struct Chain {
 }
 
 impl Chain {
-    /// A ledger with `height` blocks above genesis. `setting` is a height and the number of versions to keep from there
-    /// on.
+    /// A ledger with `height` blocks after genesis. `setting` is `(h, n)`: the block at height `h` sets the number of
+    /// kept state versions to `n`.
     fn new(height: u64, setting: (u64, u64)) -> Self {
         let folder = tempfile::tempdir().unwrap();
         let ledger = Ledger::open(&options(folder.path())).unwrap();
@@ -77,7 +77,8 @@ impl Chain {
         digest(&self.folder.path().join(FileKind::Merkle.file_name())).unwrap()
     }
 
-    /// Checks all reads at all heights: kept heights must be complete, and pruned ones must return `NoState`.
+    /// Checks all reads at all heights: kept heights must return their full state, and pruned ones must return
+    /// `NoState`.
     fn check_reads(&self, oldest: u64) {
         let ledger = self.open();
         let reader = ledger.reader();
@@ -128,7 +129,7 @@ impl Chain {
 #[test]
 fn only_kept_versions_are_readable_and_they_are_complete() {
     let chain = Chain::new(100, (1, 16));
-    // A setting below 64 counts as 64. It takes effect with the next block.
+    // A setting below 64 is treated as 64. The setting takes effect with the next block.
     chain.check_reads(37);
     let summary = chain.verify().unwrap();
     assert_eq!((summary.state_oldest, summary.executed_height), (37, Some(100)));
@@ -156,7 +157,7 @@ fn the_same_chain_always_makes_the_same_state_file() {
     let expected = chain.digest();
     drop(Ledger::open(&OpenOptions { rebuild: true, ..options(chain.folder.path()) }).unwrap());
     assert_eq!(chain.digest(), expected, "rebuilt");
-    // With many blocks in one transaction, pruning reads lists that the same transaction wrote.
+    // When one transaction commits many blocks, pruning reads lists of stale records that this same transaction wrote.
     let folder = tempfile::tempdir().unwrap();
     let ledger = Ledger::open(&options(folder.path())).unwrap();
     for group in chain.blocks.chunks(80) {
@@ -214,7 +215,7 @@ fn a_block_is_executed_although_its_base_state_is_pruned_meanwhile() {
         let begun_on = std::cell::RefCell::new(Vec::new());
         let execute = |view: &ParentView| {
             begun_on.borrow_mut().push(view.base_height());
-            // The committer catches up during this execution.
+            // Commit all blocks in the middle of the first execution, which prunes its base state.
             if ledger.head().height == 0 {
                 ledger.commit(&executed)?;
             }
@@ -311,7 +312,7 @@ fn verify_detects_every_changed_or_missing_record_of_a_pruned_file() {
         if let Some(byte) = changed.get_mut(number % value.len().max(1)) {
             *byte ^= 1 << (number % 8);
             write(key, Some(&changed));
-            assert!(quick().is_err(), "a changed byte of {key:02x?}");
+            assert!(quick().is_err(), "a changed byte in {key:02x?} was not detected");
         }
         write(key, None);
         let error = quick().err();

@@ -17,7 +17,7 @@ pub struct FileUse {
 }
 
 impl FileUse {
-    /// Reports 0 bytes if the file system does not give the size.
+    /// The sizes of an open file. `bytes` is 0 if the file's metadata cannot be read.
     pub fn of(file: &File) -> Self {
         let bytes = std::fs::metadata(file.path()).map_or(0, |metadata| metadata.len());
         Self { name: file.name().to_owned(), bytes, map_bytes: file.map_bytes() as u64 }
@@ -27,7 +27,7 @@ impl FileUse {
 /// LMDB's statistics of a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FileStats {
-    /// The map size that the file records.
+    /// The map size stored in the file.
     pub map_bytes: usize,
     pub max_readers: u32,
     /// Current readers, including the one that reads these statistics.
@@ -73,17 +73,17 @@ impl Snapshot<'_> {
 }
 
 impl Writer<'_> {
-    /// Appends a record. Like [`Writer::put_stored`], but several times as fast, and fills pages completely.
+    /// Appends a record. Like [`Writer::put_stored`], but several times faster, and it fills pages completely.
     ///
     /// # Errors
-    /// If the key is not greater than all keys of the file.
+    /// Fails unless the key is greater than every key in the file.
     pub fn append_stored(&mut self, key: &[u8], stored: &[u8]) -> Result<(), StoreError> {
         self.count(key.len() + stored.len(), 0);
         let put = self.file.records.put_with_flags(&mut self.transaction, PutFlags::APPEND, key, stored);
         put.map_err(|source| self.file.write_error("writing", source))
     }
 
-    /// Like [`Writer::put_stored`], but keeps a record that exists already.
+    /// Like [`Writer::put_stored`], but does not overwrite an existing record.
     pub fn put_new_stored(&mut self, key: &[u8], stored: &[u8]) -> Result<(), StoreError> {
         let found = self.file.records.get(&self.transaction, key);
         match found.map_err(|source| self.file.error("reading", source))? {
@@ -105,7 +105,7 @@ impl File {
     }
 }
 
-/// The files of a store that exist, sorted.
+/// The names of a store's existing files, sorted.
 pub(crate) fn existing_files(directory: &Path, kind: FileKind) -> Result<Vec<FileName>, StoreError> {
     let mut names = FileName::all_in(directory).map_err(StoreError::io(directory.display(), "listing"))?;
     names.retain(|name| name.kind == kind && name.path_in(directory).exists());

@@ -5,13 +5,13 @@ use ledger_types::{Block, BlockHeader};
 
 use super::{File, StoreError, schema};
 
-/// Reads a block from a block file and checks that its header gives the stored id and height.
+/// Reads a block from a block file and checks that its header matches the stored id and height.
 pub(super) fn read_block(file: &File, height: u64) -> Result<Block, StoreError> {
     let damaged = |reason: String| StoreError::damaged(file.name(), format!("block {height}"), reason);
     let record = file.read()?.get_copy(&schema::block_by_height(height))?;
     let record = record.ok_or_else(|| damaged("missing".to_owned()))?;
     let Some((id, _)) = record.split_first_chunk::<64>() else {
-        return Err(damaged("shorter than an id".to_owned()));
+        return Err(damaged("too short to contain a block id".to_owned()));
     };
     let block = Block::decode(record.slice(64..)).map_err(|error| damaged(error.to_string()))?;
     match block.id().0 == *id && block.header.height == height {
@@ -20,7 +20,8 @@ pub(super) fn read_block(file: &File, height: u64) -> Result<Block, StoreError> 
     }
 }
 
-/// The header of a file's first block. Its seal is not checked, which would mean reading the whole block.
+/// The header of a file's first block. The record's checksum is not verified, because that would mean reading the whole
+/// block.
 pub(super) fn first_header(file: &File) -> Result<Option<BlockHeader>, StoreError> {
     let view = file.read()?;
     let Some((_, stored)) = view.stored(&[schema::BLOCK_BY_HEIGHT])?.next().transpose()? else {
@@ -34,6 +35,6 @@ pub(super) fn first_header(file: &File) -> Result<Option<BlockHeader>, StoreErro
 pub(crate) fn header_of(body: &[u8]) -> Result<BlockHeader, String> {
     let header =
         body.split_first_chunk().and_then(|(len, rest)| rest.get(..u32::from_be_bytes(*len) as usize));
-    let header = header.ok_or("shorter than its header")?;
+    let header = header.ok_or("too short to contain the block header")?;
     BlockHeader::decode(Bytes::copy_from_slice(header)).map_err(|error| error.to_string())
 }

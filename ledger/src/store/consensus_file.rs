@@ -1,5 +1,5 @@
-//! The vote store. Misreading a vote could make the node vote twice, so damaged records are listed instead of just
-//! failing the read. The consensus crate defines what the records mean.
+//! The vote store. Misreading a vote could make the node vote twice, so a read reports which records are damaged
+//! instead of just failing. The consensus crate defines what the records mean.
 
 use std::os::unix::fs::MetadataExt as _;
 use std::time::SystemTime;
@@ -15,9 +15,9 @@ pub type RecordChange = (Vec<u8>, Option<Vec<u8>>);
 
 #[derive(Clone, Debug, Default)]
 pub struct Records {
-    /// Keys and values of the records whose seal matches.
+    /// Keys and values of the records whose checksum is valid.
     pub sound: Vec<(Vec<u8>, Bytes)>,
-    /// The keys of the other records.
+    /// The keys of the records whose checksum is invalid.
     pub damaged: Vec<Vec<u8>>,
 }
 
@@ -26,8 +26,8 @@ pub struct ConsensusFile {
 }
 
 impl ConsensusFile {
-    /// Checks that an open file is the vote store of a network, or initializes it as one if it is empty. Returns
-    /// whether it was empty.
+    /// Checks that an open file is the vote store of the given network. An empty file is initialized as such a store.
+    /// Also returns whether the file was empty.
     pub fn new(file: File, network_id: NetworkId) -> Result<(Self, bool), StoreError> {
         let was_empty = schema::check_meta(&file, FileKind::Consensus, network_id)?;
         Ok((Self { file }, was_empty))
@@ -56,16 +56,16 @@ impl ConsensusFile {
         })
     }
 
-    /// All intact records whose tag (the first byte of the key) is below `tag`, in key order. Damaged records are
-    /// listed whatever their tag, since the damage may have changed it.
+    /// All intact records whose tag (the first byte of the key) is less than `tag`, in key order. Damaged records are
+    /// listed regardless of their tag, since the damage may have changed it.
     pub fn records_below(&self, tag: u8) -> Result<Records, StoreError> {
         let mut records = Records::default();
         self.collect(&[], tag, &mut records)?;
         Ok(records)
     }
 
-    /// Like [`Self::records_below`], but does not search the rest of the file for damage, so its time does not grow
-    /// with the chain.
+    /// Like [`Self::records_below`], but does not search the rest of the file for damage, so its running time does not
+    /// grow with the chain.
     pub fn only_records_below(&self, tag: u8) -> Result<Records, StoreError> {
         let mut records = Records::default();
         (0..tag).try_for_each(|prefix| self.collect(&[prefix], tag, &mut records))?;

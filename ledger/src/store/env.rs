@@ -15,7 +15,7 @@ use super::gate::ReadGate;
 use super::lock::ReaderTable;
 use super::{StoreError, seal};
 
-/// How long opening waits for a stock LMDB tool to close the file.
+/// How long [`File::open`] waits for a stock LMDB tool, such as `mdb_dump`, to close the file.
 const STOCK_TOOL_PATIENCE: Duration = Duration::from_secs(5);
 
 /// When commits are durable.
@@ -25,25 +25,27 @@ pub enum Durability {
     EveryCommit,
     /// Each commit keeps the file consistent, but a power loss may undo the commits since the last [`File::sync`].
     UntilSync,
-    /// Before [`File::sync`], a power loss may leave the file inconsistent. Only for files that nobody uses until then.
+    /// A power loss before [`File::sync`] may leave the file inconsistent. Use this only for files that nothing else
+    /// uses until they are synced.
     OnlySync,
 }
 
 #[derive(Clone, Copy, Debug)]
 pub struct FileOptions {
     pub durability: Durability,
-    /// The size of the memory map in bytes, a multiple of 4,096. 0 takes the size that the file records. The file
-    /// itself grows only as needed.
+    /// The size of the memory map in bytes, a multiple of 4,096. 0 means the size stored in the file. The file itself
+    /// grows only as needed.
     pub map_bytes: usize,
     pub must_exist: bool,
 }
 
 impl FileOptions {
-    /// Opens an existing file with the map size that it records.
+    /// Opens an existing file with the map size stored in it.
     pub const EXISTING: Self = Self { durability: Durability::EveryCommit, map_bytes: 0, must_exist: true };
 }
 
-/// An open LMDB file. Dropping it closes the file and removes its `-lock` file, unless another process has it open.
+/// An open LMDB file. Dropping it closes the file. It also removes the `-lock` file, unless another process still has
+/// the LMDB file open.
 pub struct File {
     pub(super) env: Env<WithoutTls>,
     pub(super) records: Database<'static, Raw, Raw>,
@@ -54,19 +56,19 @@ pub struct File {
     map_bytes: AtomicUsize,
     /// The size up to which the map grows automatically; `None` if it never does.
     pub(super) most_map_bytes: Option<usize>,
-    /// Admits reads through the map and holds them back while the map is resized.
+    /// Every read through the map passes this gate, which blocks reads while the map is resized.
     pub(super) gate: ReadGate,
     /// The writer lock: held during a write transaction and while the map grows.
     pub(super) turn: Mutex<()>,
-    /// Whether the disk has reported a failure. Nothing is written after one.
+    /// Whether the disk has reported a failure. Once it has, nothing more is written.
     has_failed: AtomicBool,
     // Declared after `env`: the environment must be closed before its reader table is removed.
     reader_table: ReaderTable,
 }
 
 impl File {
-    /// Opens or creates a file. Waits a few seconds for a stock LMDB tool that has it open. On a read-only file system,
-    /// a file that must exist is opened for reading only.
+    /// Opens or creates a file. If a stock LMDB tool has the file open, waits a few seconds for the tool to close it.
+    /// On a read-only file system, the file is opened read-only if `must_exist` is set.
     pub fn open(path: &Path, options: FileOptions) -> Result<Self, StoreError> {
         Self::open_with(path, options, EnvFlags::empty())
     }
@@ -75,14 +77,15 @@ impl File {
         Self::open(path, FileOptions::EXISTING)
     }
 
-    /// Opens a file that nothing writes to: read-only and without LMDB's lock file, so that tools of any LMDB version
-    /// can read it meanwhile. The caller must hold `node.lock`.
+    /// Opens a file that nothing writes to. It is opened read-only and without LMDB's lock file, so that tools of any
+    /// LMDB version can read it at the same time. The caller must hold `node.lock`.
     pub(super) fn open_closed(path: &Path) -> Result<Self, StoreError> {
         Self::open_with(path, FileOptions::EXISTING, EnvFlags::READ_ONLY | EnvFlags::NO_LOCK)
     }
 
-    /// Lets tools of any LMDB version read a file that has just been closed, as [`File::open_closed`] does. It unlinks
-    /// the reader table, which need not be shared because it only protects readers from a writer.
+    /// Unlinks the reader table of a file that has just been marked as closed, so that tools of any LMDB version can
+    /// read the file, as with [`File::open_closed`]. This is safe because the table only protects readers from a
+    /// writer, and the file no longer has one.
     pub(super) fn retire(&self) {
         self.reader_table.unlink();
     }
@@ -107,10 +110,10 @@ impl File {
                 let records = opener.open_database::<Raw, Raw>(transaction, None)?;
                 Ok::<_, heed::Error>(heed::CommitOrAbort::<_, ()>::Commit(records))
             })
-            .map_err(failed("opening the main database of"))?
+            .map_err(failed("opening the main database"))?
             .unwrap_commit()
             .expect("invariant: the unnamed database always exists");
-        env.clear_stale_readers().map_err(failed("clearing stale readers of"))?;
+        env.clear_stale_readers().map_err(failed("clearing stale readers"))?;
         let tree = env.read_txn().and_then(|transaction| records.stat(&transaction));
         Ok(Self {
             page_bytes: tree.map_err(failed("reading"))?.page_size as usize,
@@ -141,8 +144,8 @@ impl File {
         self.map_bytes.load(Ordering::Relaxed)
     }
 
-    /// Keeps the pages of the newest state from being overwritten. The caller reads them without the map, which may
-    /// grow meanwhile.
+    /// Keeps the pages of the newest state from being overwritten. The caller reads them with ordinary file reads, so
+    /// the map is free to grow in the meantime.
     pub(super) fn hold_pages(&self) -> Result<PageHold<'_>, StoreError> {
         let _pass = self.gate.enter();
         self.env.read_txn().map(PageHold).map_err(|source| self.error("reading", source))
@@ -162,7 +165,8 @@ impl File {
     /// Makes all commits so far durable.
     ///
     /// # Errors
-    /// If the disk reports a failure, its contents are unknown, and all later writes and syncs are refused.
+    /// Fails if the disk reports a failure. The disk's contents are then unknown, so all later writes and syncs are
+    /// refused.
     pub fn sync(&self) -> Result<(), StoreError> {
         self.check_intact()?;
         // Syncing accesses the map.
@@ -186,7 +190,7 @@ impl File {
         self.has_failed.store(true, Ordering::Relaxed);
     }
 
-    /// Checks the seal of a stored value and returns the value without it.
+    /// Checks the seal (trailing checksum) of a stored value and returns the value without it.
     pub(super) fn unsealed<'v>(&self, key: &[u8], stored: &'v [u8]) -> Result<&'v [u8], StoreError> {
         seal::open(key, stored).ok_or_else(|| {
             let record = data_encoding::HEXLOWER.encode(key);
@@ -206,7 +210,7 @@ impl File {
     /// Resizes the map. The caller must hold `turn` and have exclusive access at the gate.
     ///
     /// # Errors
-    /// If the process cannot get that much address space. The map is then unchanged.
+    /// Fails if the process cannot get that much address space. The map is then unchanged.
     #[allow(unsafe_code)]
     pub(super) fn remap(&self, bytes: usize) -> Result<(), Errno> {
         // LMDB unmaps the old map before it requests the new one, and has no map if that fails. So check first that the
@@ -220,7 +224,7 @@ impl File {
         // gate pass; this module ensures that all of them do. A [`PageHold`] is a transaction too, but it cannot read, and
         // ending it changes only the reader table (`mdb_txn_end`).
         if let Err(error) = unsafe { self.env.resize(bytes) } {
-            // Any further access to the map would be invalid. A killed process leaves a consistent file.
+            // Any further access to the map would be invalid. Aborting is safe: it leaves the file consistent.
             tracing::error!(file = self.name, %error, "cannot resize the memory map; aborting");
             std::process::abort();
         }
@@ -291,9 +295,10 @@ fn open_env(path: &Path, options: FileOptions, access: EnvFlags) -> heed::Result
         open.map_size(options.map_bytes);
     }
     // SAFETY: a memory map is sound only while nothing else changes the file. `node.lock` keeps other dgt processes out
-    // of the data directory, and LMDB's lock file synchronizes other LMDB processes. NO_LOCK bypasses it, but only for
-    // closed files, which nothing but a rollback writes, under `node.lock`. NO_SYNC is only for new files, which are
-    // synced before anything else opens them. On a read-only file system LMDB works without its lock file.
+    // of the data directory, and LMDB's lock file synchronizes other LMDB processes. NO_LOCK bypasses the lock file,
+    // but is used only for closed files. Only a rollback writes to those, and it holds `node.lock`. NO_SYNC is used
+    // only for new files, which are synced before anything else opens them. On a read-only file system LMDB works
+    // without its lock file.
     unsafe {
         open.flags(flags);
         open.open(path)

@@ -1,4 +1,4 @@
-//! The committees that a block store records, one with each boundary (`ledger/FORMAT.md`). The state cannot supply past
+//! The committees recorded in a block store, one per boundary (`ledger/FORMAT.md`). The state cannot supply past
 //! committees: it holds only the newest one, and old versions of the state may be pruned.
 
 use std::path::Path;
@@ -24,8 +24,8 @@ pub(crate) fn put(writer: &mut Writer<'_>, epoch: &Epoch) -> Result<(), StoreErr
     schema::set_format(writer, schema::EPOCHS_FORMAT_VERSION)
 }
 
-/// The epoch that follows the newest block of a stopped node, read from the block store alone. `None` stands for
-/// epoch 0. The caller holds the folder's lock.
+/// The epoch that a stopped node's next block will belong to, read from the block store alone. `None` means epoch 0.
+/// The caller must hold the folder's lock.
 pub fn newest_in(directory: &Path) -> Result<Option<Epoch>, StoreError> {
     // Check the pages first, because reading a damaged one could crash LMDB.
     pages::check_stores(directory, &[FileKind::Block])?;
@@ -34,7 +34,7 @@ pub fn newest_in(directory: &Path) -> Result<Option<Epoch>, StoreError> {
     after(blocks.newest(), &blocks.read_block(head.height)?.header)
 }
 
-/// The epoch of a stored block's children. `None` stands for epoch 0.
+/// The epoch that the children of a stored block belong to. `None` means epoch 0.
 pub(crate) fn after(file: &File, header: &BlockHeader) -> Result<Option<Epoch>, StoreError> {
     let number = header.next_epoch();
     (number > 0).then(|| read(file, number)).transpose()

@@ -38,11 +38,11 @@ pub enum StoreError {
     UnknownVersion { file: String, found: u32, known: u32 },
     #[error("{file}: belongs to network {found}, not {expected}")]
     OtherNetwork { file: String, found: NetworkId, expected: NetworkId },
-    /// One file of a store with several numbered files is missing. `last_height` is `None` if no other file shows where
-    /// it ends.
+    /// One of a store's numbered files is missing. `last_height` is `None` if the other files do not show where the
+    /// missing one ends.
     #[error(
         "{name} is missing; it holds the heights from {first_height} {}: mount its disk, or restore it from a backup{}",
-        last_height.map_or("on".to_owned(), |last| format!("to {last}")),
+        last_height.map_or("onward".to_owned(), |last| format!("to {last}")),
         if name.kind == FileKind::Receipts { "; `dgt start --rebuild` rebuilds it from the blocks" } else { "" }
     )]
     MissingFile { name: FileName, first_height: u64, last_height: Option<u64> },
@@ -55,7 +55,7 @@ pub enum StoreError {
     #[error("{file}: page {page} is damaged: {reason}")]
     DamagedPage { file: String, page: u64, reason: String },
     #[error(
-        "{file}: the state of height {height} is no longer kept; the oldest one kept is that of height {oldest}"
+        "{file}: the state of height {height} is no longer kept; the oldest kept state is at height {oldest}"
     )]
     NoState { file: String, height: u64, oldest: u64 },
     /// The files are intact, but the next blocks need a newer version of dgt.
@@ -84,7 +84,7 @@ impl StoreError {
         move |source| Self::Failed { file: file.to_string(), operation, source: source.into() }
     }
 
-    /// A damaged record of a file. `record` is a human-readable description.
+    /// Builds the error for a damaged record. `record` identifies the record in human-readable form.
     pub fn damaged(file: &str, record: impl Into<String>, reason: impl std::fmt::Display) -> Self {
         Self::Damaged { file: file.to_owned(), record: record.into(), reason: reason.to_string() }
     }

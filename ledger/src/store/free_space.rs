@@ -4,11 +4,11 @@ use std::path::Path;
 
 use super::{File, StoreError};
 
-/// The disk space that must stay free, in bytes. It covers concurrent writes to the vote store and one other store. A
-/// write larger than half the reserve needs free space for its own size plus half the reserve.
+/// The disk space that must stay free, in bytes. It leaves room for two concurrent writes: one to the vote store and
+/// one to another store. A write larger than half the reserve needs free space for its own size plus half the reserve.
 pub const RESERVE_BYTES: u64 = 32 << 20;
 
-/// The free bytes available to this process's user on the disk that holds a folder.
+/// The number of free bytes that this process's user can use on the disk containing `folder`.
 pub fn free_bytes(folder: &Path) -> std::io::Result<u64> {
     let disk = rustix::fs::statvfs(folder)?;
     Ok(disk.f_bavail.saturating_mul(disk.f_frsize))
@@ -75,7 +75,7 @@ mod tests {
         drop((ledger, reader));
 
         let ledger = open(1 << 26);
-        // The block store may have had room for the block when another store did not.
+        // The block store may have committed the block before another store ran out of room.
         assert!([head.height, head.height + 1].contains(&ledger.head().height));
         if ledger.head() == head {
             ledger.commit(std::slice::from_ref(&block)).unwrap();

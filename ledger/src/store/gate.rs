@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use parking_lot::{Condvar, Mutex};
 
-/// The maximum number of reads at once. LMDB's table has room for 126 readers, so no read fails because the
-/// table is full.
+/// The maximum number of concurrent reads. It is below the 126 slots of LMDB's reader table, so that no read fails for
+/// lack of a slot.
 const READS_AT_ONCE: usize = 100;
 /// How long a resize blocks new reads. The timeout prevents a deadlock: the thread whose read delays the resize may
 /// itself be waiting for one of the blocked reads.
@@ -38,8 +38,8 @@ impl ReadGate {
         (state.readers == 0).then(act)
     }
 
-    /// Holds back new reads and runs `act` once the current ones have ended. Returns `None` without running `act` if
-    /// they take too long.
+    /// Blocks new reads and runs `act` once the current reads have ended. Returns `None` without running `act` if they
+    /// take too long.
     pub(super) fn try_alone<T>(&self, act: impl FnOnce() -> T) -> Option<T> {
         let mut state = self.state.lock();
         state.is_closed = true;
@@ -58,7 +58,7 @@ impl ReadGate {
             if let Some(done) = self.try_alone(&mut act) {
                 return done;
             }
-            // Let the delayed reads run first.
+            // Let the blocked reads run before trying again.
             self.changed.wait_for(&mut self.state.lock(), PATIENCE);
         }
     }
@@ -117,7 +117,7 @@ mod tests {
                 gate.alone(|| ());
                 ended.send(()).unwrap();
             });
-            // New reads go ahead while the other thread keeps trying.
+            // New reads still succeed while the other thread keeps trying to get exclusive access.
             for _ in 0..3 {
                 drop(gate.enter());
             }

@@ -1,4 +1,4 @@
-//! Grows memory maps with their files, while other threads read and write.
+//! Grows a file's memory map as the file grows, while other threads read and write.
 
 use std::path::Path;
 
@@ -6,12 +6,13 @@ use super::{Durability, File, FileOptions, StoreError, Writer};
 
 /// The map size of a new file.
 const FIRST_MAP_BYTES: usize = 16 << 20;
-/// A map grows when it is smaller than this many times the file's size. The headroom is for `mdb_load`: a file restored
-/// from a dump gets the same map size, but may need twice as many pages.
+/// A map grows when it is less than `SPARE` times the file's size. The headroom is for `mdb_load`: a file restored from
+/// a dump has the same map size, but may need twice as many pages.
 const SPARE: usize = 4;
 
 impl File {
-    /// Opens or creates a file whose map grows as needed, up to `most_map_bytes`. With 0, only the disk limits it.
+    /// Opens or creates a file whose map grows as needed, up to `most_map_bytes`. 0 means that only the disk limits the
+    /// size.
     pub fn open_growing(
         path: &Path,
         durability: Durability,
@@ -29,7 +30,7 @@ impl File {
         Ok(file)
     }
 
-    /// Opens or creates another file with the durability and the size limit of this one.
+    /// Opens or creates another file with the same durability and size limit as this one.
     pub(super) fn open_alike(&self, path: &Path) -> Result<Self, StoreError> {
         Self::open_growing(path, self.durability, self.most_map_bytes.unwrap_or(0))
     }
@@ -57,8 +58,8 @@ impl File {
         }
     }
 
-    /// Grows the map before it is full, if it may grow. Holds back reads only if more than half of the map is in use.
-    /// The caller must hold `turn`.
+    /// Grows the map before it is full, if its limit allows. If more than half of the map is in use, this briefly
+    /// blocks new reads; otherwise the map grows only if no read is in progress. The caller must hold `turn`.
     pub(super) fn grow_ahead(&self, used_bytes: usize) {
         let map_bytes = self.map_bytes();
         if self.most_map_bytes.is_none_or(|most| map_bytes >= most) || used_bytes <= map_bytes / SPARE {
@@ -76,7 +77,7 @@ impl File {
         }
     }
 
-    /// Doubles a full map. Returns `false` if it may not grow.
+    /// Doubles the size of a full map, up to its limit. Returns `false` if the map is not allowed to grow.
     fn grow(&self) -> Result<bool, StoreError> {
         let _turn = self.turn.lock();
         let map_bytes = self.map_bytes();
@@ -114,7 +115,7 @@ mod tests {
         let reader = ledger.reader();
         let is_over = AtomicBool::new(false);
         std::thread::scope(|scope| {
-            // The page check reads the file itself, so a growing map does not disturb it.
+            // The page check does not read through the map, so resizing the map does not affect it.
             scope.spawn(|| {
                 while !is_over.load(Ordering::Relaxed) {
                     reader.committed().block.newest().check_pages(&|| true).unwrap();
@@ -129,7 +130,7 @@ mod tests {
                     }
                 });
             }
-            // Each block is larger than the free part of the first map.
+            // Each block is larger than the free space in the initial map.
             let refused = (1..=8).find_map(|height| {
                 let batches: Vec<_> = (0..2).map(|index| put(2 * height + index, &[7; 900_000])).collect();
                 ledger.commit(&[build(&ledger, &batches)]).err()
@@ -138,7 +139,7 @@ mod tests {
             assert!(refused.is_none(), "{refused:?}");
         });
         assert!(sizes(&ledger).iter().all(|bytes| *bytes >= 8 * FIRST as u64), "{:?}", sizes(&ledger));
-        // The file records the new map size.
+        // The new map size is stored in the file.
         drop((reader, ledger));
         let file = File::open(&folder.path().join("block-01.lmdb"), FileOptions::EXISTING);
         assert!(file.unwrap().map_bytes() >= 8 * FIRST);

@@ -1,11 +1,11 @@
-//! The rollbacks that a block store records (`ledger/FORMAT.md`). They determine the network id of each of its blocks.
+//! The rollbacks recorded in a block store (`ledger/FORMAT.md`). They determine each block's network id.
 
 use ledger_types::codec::{CodecError, Decoder, Encoder};
 use ledger_types::{BlockId, Lineage, NetworkId, Rollback};
 
 use super::{File, FileKind, StoreError, schema};
 
-/// Reads the rollbacks that a block store records; `None` if it was never rolled back.
+/// Reads the rollbacks recorded in a block store; `None` if the store was never rolled back.
 pub(crate) fn read(file: &File) -> Result<Option<Lineage>, StoreError> {
     let view = file.read()?;
     let mut found: Option<Lineage> = None;

@@ -1,4 +1,4 @@
-//! Advisory locks on a node's files. The system releases them when their process ends.
+//! Advisory locks on a node's files. The operating system releases a lock when the process that holds it exits.
 
 use std::fs::{File, OpenOptions, TryLockError};
 use std::io::{ErrorKind, Read as _, Seek as _, Write as _};
@@ -18,8 +18,8 @@ pub enum LockError {
     Io { path: PathBuf, source: std::io::Error },
 }
 
-/// An exclusive lock on a file that contains the owner's process id. Dropping it removes the file. A killed process
-/// leaves the file behind, but not the lock.
+/// An exclusive lock on a lock file, which contains the owner's process id. Dropping the lock removes the file. If the
+/// process is killed, the file remains but the lock is released.
 #[derive(Debug)]
 pub struct FileLock {
     /// `None` if the file system is read-only and has no lock file.
@@ -38,8 +38,8 @@ impl FileLock {
                 Err(TryLockError::WouldBlock) => return Err(held(file, path)),
                 Err(TryLockError::Error(source)) => return Err(io(source)),
             }
-            // The previous owner may have removed the file after we opened it and before we locked it. Then no other
-            // process can see the file that we locked.
+            // The previous owner may have removed the file after we opened it but before we locked it. Our lock would
+            // then be on a file that no other process can see, so try again.
             if !is_still_at(&file, path) {
                 continue;
             }
@@ -49,8 +49,8 @@ impl FileLock {
         }
     }
 
-    /// Like [`FileLock::take`], for callers that only read the guarded files. Also works on a read-only file system.
-    /// Even there an existing lock is honoured, because its owner may be writing to the same folder through another
+    /// Like [`FileLock::take`], for callers that only read the guarded files. Also works on a read-only file system. An
+    /// existing lock is honoured even in that case, because its owner may be writing to the same folder through another
     /// mount.
     pub fn take_to_read(path: &Path) -> Result<Self, LockError> {
         match Self::take(path) {
@@ -72,7 +72,7 @@ impl FileLock {
     }
 }
 
-/// Builds the error that names the process in a lock file.
+/// Builds the [`LockError::Held`] error, with the process id read from the lock file.
 fn held(mut file: File, path: &Path) -> LockError {
     let mut holder = String::new();
     let known = file.read_to_string(&mut holder).is_ok() && !holder.trim().is_empty();
@@ -82,7 +82,7 @@ fn held(mut file: File, path: &Path) -> LockError {
 
 impl Drop for FileLock {
     fn drop(&mut self) {
-        // Remove the file while the lock is still held, so that no other process's new file is removed.
+        // Remove the file before releasing the lock. Afterwards, the path could refer to another process's lock file.
         if self.file.as_ref().is_some_and(|file| is_still_at(file, &self.path)) {
             let _ = std::fs::remove_file(&self.path);
         }
@@ -97,13 +97,13 @@ fn is_still_at(file: &File, path: &Path) -> bool {
     }
 }
 
-/// LMDB's reader table, which is in a file beside the data file. LMDB never removes it. Dropping this removes it,
-/// unless another process has the data file open and therefore holds a lock on the table.
+/// LMDB's reader table, a file beside the data file. LMDB never removes it. Dropping a `ReaderTable` removes it, unless
+/// another process has the data file open and therefore holds a lock on the table.
 pub(super) struct ReaderTable(PathBuf);
 
 impl ReaderTable {
     pub(super) fn of(file: &Path) -> Self {
-        // The table is beside the target of a symbolic link.
+        // If `file` is a symbolic link, the table is beside the link's target.
         let mut table = file.canonicalize().unwrap_or_else(|_| file.to_owned()).into_os_string();
         table.push("-lock");
         Self(table.into())

@@ -19,7 +19,7 @@ pub enum FileKind {
 }
 
 impl FileKind {
-    /// All four, in the order in which they are opened.
+    /// All four kinds, in the order in which their stores are opened.
     pub const ALL: [Self; 4] = [Self::Block, Self::Merkle, Self::Receipts, Self::Consensus];
 
     /// Whether the store can span several numbered files.
@@ -67,7 +67,7 @@ impl FileName {
         (1..=last).contains(&number).then_some(name)
     }
 
-    /// The files in a directory, sorted, including symbolic links whose target is missing.
+    /// The node's LMDB files in a directory, sorted, including broken symbolic links.
     pub fn all_in(directory: &Path) -> io::Result<Vec<Self>> {
         let mut names = Vec::new();
         for entry in fs::read_dir(directory)? {
@@ -77,24 +77,24 @@ impl FileName {
         Ok(names)
     }
 
-    /// The first file that exists in a directory.
+    /// The first of the node's LMDB files in a directory, skipping broken symbolic links.
     pub fn any_in(directory: &Path) -> Option<Self> {
         Self::all_in(directory).ok()?.into_iter().find(|name| name.path_in(directory).exists())
     }
 
-    /// The file of a store with the highest number, or the name of its first file if none is found.
+    /// The name of a store's highest-numbered file, or of its first file if none is found.
     pub fn newest_in(directory: &Path, kind: FileKind) -> Self {
         let names = Self::all_in(directory).unwrap_or_default();
         names.into_iter().rfind(|name| name.kind == kind).unwrap_or(Self::first(kind))
     }
 
-    /// Whether a directory has files of a second or later pair.
+    /// Whether a directory has any file with a number above 1.
     pub fn has_later_pairs(directory: &Path) -> bool {
         Self::all_in(directory).is_ok_and(|names| names.iter().any(|name| name.number > 1))
     }
 
-    /// The stores that have no file in a directory. If there are several pairs, the block and receipt stores are
-    /// omitted, because opening them gives a better error, with the heights of the missing file.
+    /// The stores whose first file is missing from a directory. If there are several pairs, the block and receipt
+    /// stores are never listed, because opening them gives a better error that includes the missing file's heights.
     pub fn missing_stores(directory: &Path) -> Vec<FileKind> {
         let has_later_pairs = Self::has_later_pairs(directory);
         let kinds = FileKind::ALL.into_iter().filter(|kind| !(has_later_pairs && kind.is_numbered()));
@@ -109,8 +109,8 @@ impl FileName {
         self.path_in(directory).with_extension("filter")
     }
 
-    /// Durably removes the file and its filter, if they exist. The target of a symbolic link stays, since it may be
-    /// somebody's archive.
+    /// Durably removes the file and its filter, if they exist. If the file is a symbolic link, its target is kept,
+    /// since it may be somebody's archive.
     pub fn remove_from(self, directory: &Path) -> io::Result<()> {
         unless_missing(fs::remove_file(self.filter_in(directory)))?;
         unless_missing(fs::remove_file(self.path_in(directory)))?;

@@ -1,4 +1,5 @@
-//! Keys and small values of the four stores (`ledger/FORMAT.md`). A key is a tag byte and the table's key, big-endian.
+//! Keys and small values of the four stores (`ledger/FORMAT.md`). Each key is a tag byte that selects a table, followed
+//! by the key within that table. Integers are big-endian.
 
 use std::ops::{Deref, Range};
 
@@ -32,16 +33,16 @@ pub(crate) const CONTENT_PLACE: u8 = 0x06;
 pub(crate) const ROLLBACK: u8 = 0x07;
 pub(crate) const EPOCH: u8 = 0x08;
 
-/// The tags of the records that a new file copies from the one that is being closed.
+/// The tags of the records that a new file copies from its predecessor.
 pub(super) const INHERITED: [u8; 4] = [META[0], HEAD[0], ROLLBACK, EPOCH];
 
 pub(crate) const REJECTION: u8 = 0x02;
-/// The highest tag of the receipt store, so that new records go to the end of the B-tree.
+/// This is the receipt store's highest tag, so that new receipts are appended at the end of the B-tree.
 pub(crate) const RECEIPT: u8 = 0x03;
 
 pub(crate) const STATE_OLDEST: &[u8] = &[0x02];
 pub(crate) const STATE_PRESENCE: u8 = 0x03;
-/// The highest tag of the state store, so that new records go to the end of the B-tree.
+/// This is the state store's highest tag, so that new versions are appended at the end of the B-tree.
 pub(crate) const STATE_VERSION: u8 = 0x04;
 const VERSION_ROOT: u8 = 0x00;
 const VERSION_VALUE: u8 = 0x01;
@@ -49,7 +50,7 @@ const VERSION_STALE: u8 = 0x02;
 pub(crate) const VERSION_NODE: u8 = 0x03;
 
 impl FileKind {
-    /// The tables keyed by id. Unlike a height, an id does not reveal which file holds the record.
+    /// The tags of the tables that are keyed by id. Unlike a height, an id does not reveal which file holds the record.
     pub(crate) fn id_tags(self) -> &'static [u8] {
         match self {
             Self::Block => &[HEIGHT_BY_BLOCK, BATCH_PLACE, TRANSACTION_PLACE, CONTENT_PLACE],
@@ -139,8 +140,8 @@ pub(super) fn mark_closed(file: &File) -> Result<(), StoreError> {
     })
 }
 
-/// Checks that a closed file still has all its records. `mdb_load` accepts a truncated dump, and the resulting file
-/// has valid pages and seals.
+/// Checks that a closed file still has all its records. This is needed because `mdb_load` accepts a truncated dump, and
+/// the resulting file has valid pages and checksums.
 pub(super) fn check_complete(file: &File, kind: FileKind) -> Result<(), StoreError> {
     let found = file.read()?.len()?;
     match meta_of(file, kind)?.records {
@@ -266,7 +267,7 @@ pub(crate) fn receipt(place: TransactionPlace) -> StoreKey {
     StoreKey::new(&[&[RECEIPT], &place.encode()])
 }
 
-/// The prefix of the keys of a block's receipts.
+/// The key prefix of a block's receipts.
 pub(crate) fn receipts_of(height: u64) -> StoreKey {
     StoreKey::new(&[&[RECEIPT], &height.to_be_bytes()])
 }
@@ -275,7 +276,7 @@ pub(crate) fn state_presence(key: &[u8; presence::KEY_BYTES]) -> StoreKey {
     StoreKey::new(&[&[STATE_PRESENCE], key])
 }
 
-/// The prefix of all records that a height wrote.
+/// The key prefix of all state records written at `height`.
 pub(crate) fn state_version(height: u64) -> StoreKey {
     StoreKey::new(&[&[STATE_VERSION], &height.to_be_bytes()])
 }
@@ -284,17 +285,17 @@ pub(crate) fn state_root(height: u64) -> StoreKey {
     StoreKey::new(&[&[STATE_VERSION], &height.to_be_bytes(), &[VERSION_ROOT]])
 }
 
-/// The value that a height wrote at an address.
+/// The key of the value written to `address` at `height`.
 pub(crate) fn state_value(height: u64, address: &Address) -> StoreKey {
     StoreKey::new(&[&[STATE_VERSION], &height.to_be_bytes(), &[VERSION_VALUE], &address.0])
 }
 
-/// The prefix of the values that a height wrote.
+/// The key prefix of the values written at `height`.
 pub(crate) fn state_values(height: u64) -> StoreKey {
     StoreKey::new(&[&[STATE_VERSION], &height.to_be_bytes(), &[VERSION_VALUE]])
 }
 
-/// One part of the list of records that a height made unreachable.
+/// The key of one part of a stale list, which names the records that the block at `height` made unreachable.
 pub(crate) fn state_stale(height: u64, part: u32) -> StoreKey {
     StoreKey::new(&[&[STATE_VERSION], &height.to_be_bytes(), &[VERSION_STALE], &part.to_be_bytes()])
 }

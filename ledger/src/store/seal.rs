@@ -1,13 +1,14 @@
 //! The seal of a record: a checksum of its key and value, stored at the end of the value. LMDB's pages have no
-//! checksums, so without seals a byte that the disk changed would be served as valid data.
+//! checksums, so without seals a byte corrupted on disk would be served as valid data.
 //!
-//! A CRC-32 detects every change within 32 consecutive bits and misses one in 4 billion others. It does not protect
-//! against tampering: hashes tie blocks, receipts and state to the headers, and signatures protect votes.
+//! A CRC-32 detects every change confined to 32 consecutive bits, and misses only one in 4 billion other changes.
+//! Protection against tampering comes from elsewhere: hashes tie blocks, receipts and state to the headers, and
+//! signatures protect votes.
 
 const LEN: usize = 4;
 /// The key of the meta record. It is the only record without a seal, because it identifies the file's format.
 const META: &[u8] = &[0x00];
-/// The reason in an error about a record whose seal does not match.
+/// The reason reported for a record whose seal does not match.
 pub(super) const BROKEN: &str = "checksum mismatch";
 
 /// The seal of a record; `None` for the meta record, which has none.
@@ -15,7 +16,7 @@ pub(super) fn of(key: &[u8], value: &[u8]) -> Option<[u8; LEN]> {
     (key != META).then(|| sum(key, value).to_be_bytes())
 }
 
-/// A value as it is stored.
+/// The stored form of a value: the value followed by its seal.
 pub(crate) fn sealed(key: &[u8], value: &[u8]) -> Vec<u8> {
     [value, of(key, value).as_ref().map_or(&[][..], |seal| seal)].concat()
 }
@@ -31,7 +32,7 @@ pub(super) fn open<'a>(key: &[u8], stored: &'a [u8]) -> Option<&'a [u8]> {
 
 fn sum(key: &[u8], value: &[u8]) -> u32 {
     let mut hasher = crc32fast::Hasher::new();
-    // Includes the length, so that splitting the same bytes differently into key and value changes the seal.
+    // Include the key length, so that splitting the same bytes differently into key and value changes the seal.
     hasher.update(&(key.len() as u64).to_be_bytes());
     hasher.update(key);
     hasher.update(value);
@@ -53,7 +54,7 @@ mod tests {
                     changed[at] ^= change;
                     assert_eq!(open(key, &changed), None);
                 }
-                assert_eq!(open(key, &stored[..at]), None, "a truncated record");
+                assert_eq!(open(key, &stored[..at]), None, "a truncated record was accepted");
             }
             for at in 0..key.len() {
                 let mut other = key.to_vec();

@@ -9,17 +9,17 @@ use super::{File, StoreError};
 /// A key and its value, both borrowed from the memory map.
 pub type KeyValue<'a> = (&'a [u8], &'a [u8]);
 
-/// A snapshot of a file. Every read checks the seal of a record and returns the value without it; only
-/// [`Snapshot::for_each_stored`] returns values as they are stored.
+/// A snapshot of a file. Every read verifies the record's seal (its checksum) and returns the value without the seal.
+/// Only [`Snapshot::for_each_stored`] returns values as they are stored.
 pub struct Snapshot<'a> {
     pub(super) file: &'a File,
     pub(super) transaction: RoTxn<'a, WithoutTls>,
-    // Declared after the transaction, which must end first.
+    // Declared after the transaction, so that the transaction is dropped first.
     pub(super) _pass: Pass<'a>,
 }
 
 impl File {
-    /// Starts a snapshot. Keep it short: it keeps old pages in use, and the map cannot grow meanwhile.
+    /// Opens a snapshot. Drop it soon: while it is open, old pages cannot be reused and the map cannot grow.
     pub fn read(&self) -> Result<Snapshot<'_>, StoreError> {
         let pass = self.gate.enter();
         let transaction = self.env.read_txn().map_err(|source| self.error("reading", source))?;
@@ -61,7 +61,7 @@ impl Snapshot<'_> {
         self.for_each_stored(prefix, |key, stored| visit(key, self.open(key, stored)?))
     }
 
-    /// Like [`Snapshot::for_each`], but with the values as they are stored: with their seals, which are not checked.
+    /// Like [`Snapshot::for_each`], but passes the values as stored, with their seals. The seals are not verified.
     pub fn for_each_stored<E: From<StoreError>>(
         &self,
         prefix: &[u8],

@@ -12,10 +12,10 @@ use super::{File, KeyValue, StoreError, free_space, seal};
 pub struct Writer<'a> {
     pub(super) file: &'a File,
     pub(super) transaction: RwTxn<'a>,
-    /// The value being appended, with its seal.
+    /// A buffer for the value being appended, followed by its seal (its checksum).
     sealed: Vec<u8>,
     size: WriteSize,
-    // Declared after the transaction, which must end first.
+    // Declared after the transaction, so that the transaction is dropped first.
     _turn: MutexGuard<'a, ()>,
 }
 
@@ -50,8 +50,8 @@ impl File {
         Ok(Writer { file: self, transaction, sealed: Vec::new(), size, _turn: turn })
     }
 
-    /// Like [`File::error`], for writes. If the disk becomes full during a write, LMDB reports an I/O error. It has
-    /// then given up before syncing anything, so the existing data is unchanged.
+    /// Like [`File::error`], but for writes. If the disk fills up during a write, LMDB reports an I/O error. In that
+    /// case LMDB aborts before syncing anything, so the existing data is unchanged.
     pub(super) fn write_error(&self, operation: &'static str, source: heed::Error) -> StoreError {
         let is_failure = matches!(&source, heed::Error::Io(error) if error.raw_os_error() == Some(Errno::IO.raw_os_error()));
         match free_space::check(self) {
@@ -66,14 +66,14 @@ impl Writer<'_> {
         self.file.name()
     }
 
-    /// Reads a value, including changes of this transaction.
+    /// Reads a value. Sees this transaction's uncommitted changes.
     pub fn get(&self, key: &[u8]) -> Result<Option<&[u8]>, StoreError> {
         let stored = self.file.records.get(&self.transaction, key);
         let stored = stored.map_err(|source| self.file.error("reading", source))?;
         stored.map(|stored| self.file.unsealed(key, stored)).transpose()
     }
 
-    /// The first record whose key is `key` or greater, including changes of this transaction.
+    /// The first record whose key is `key` or greater. Sees this transaction's uncommitted changes.
     pub fn at_or_after(&self, key: &[u8]) -> Result<Option<KeyValue<'_>>, StoreError> {
         let found = self.file.records.get_greater_than_or_equal_to(&self.transaction, key);
         let found = found.map_err(|source| self.file.error("reading", source))?;
@@ -105,7 +105,7 @@ impl Writer<'_> {
         }
     }
 
-    /// Writes a value that has its seal already, or that belongs to a file without seals.
+    /// Writes a value without adding a seal. The value must already have one, unless the file does not use seals.
     pub fn put_stored(&mut self, key: &[u8], stored: &[u8]) -> Result<(), StoreError> {
         self.count(key.len() + stored.len(), 1);
         let put = self.file.records.put(&mut self.transaction, key, stored);
@@ -133,8 +133,8 @@ impl Writer<'_> {
     /// Makes the changes visible, and durable according to the file's [`Durability`](super::Durability).
     ///
     /// # Errors
-    /// If the disk reports a failure, its contents are unknown, and all later writes are refused. A full map or disk
-    /// does no harm.
+    /// If the disk reports a failure, the file's contents are unknown, so all later writes are refused. A full map or a
+    /// full disk only fails this commit.
     pub fn commit(self) -> Result<(), StoreError> {
         let file = self.file;
         // So far, all changes are only in memory.

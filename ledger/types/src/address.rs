@@ -9,12 +9,12 @@ fixed_bytes! {
 }
 
 impl Address {
-    /// Joins a namespace of 6 characters and a key of 64, both lower-case hex.
+    /// Joins a 6-character namespace and a 64-character key, both lower-case hex.
     pub fn from_parts(namespace: &str, key: &str) -> Result<Self, ParseIdError> {
         format!("{namespace}{key}").parse()
     }
 
-    /// The first `len` bytes, or all if there are fewer.
+    /// The first `len` bytes, or the whole address if `len` exceeds its length.
     pub fn prefix(mut self, len: usize) -> AddressPrefix {
         let len = len.min(Self::LEN);
         self.0[len..].fill(0);
@@ -22,11 +22,11 @@ impl Address {
     }
 }
 
-/// The first 0 to 35 bytes of addresses. The empty prefix covers every address. Prefixes are ordered by their
-/// bytes, so a prefix sorts before everything it covers.
+/// An address prefix of 0 to 35 bytes. The empty prefix covers every address. Prefixes are ordered by their bytes, so a
+/// prefix sorts before everything it covers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct AddressPrefix {
-    /// Padded with zeros, so that the derived order is the order of the bytes.
+    /// Padded with zeros, so that the derived `Ord` sorts prefixes lexicographically.
     bytes: [u8; Address::LEN],
     len: u8,
 }

@@ -54,7 +54,7 @@ impl<T> Verified<T> {
 }
 
 impl Verified<Batch> {
-    /// Wraps a batch of a block that this node finalized earlier: its signatures were verified then.
+    /// Wraps a batch from a block that this node has already finalized. The signatures were verified at that time.
     pub fn of_final_block(batch: Batch) -> Self {
         Self(Arc::new(batch))
     }
@@ -72,7 +72,7 @@ pub enum BatchError {
     Signature(SignatureError),
     #[error("transaction {index}: {error}")]
     Transaction { index: usize, error: TransactionError },
-    /// The transaction names another batcher.
+    /// The transaction's header specifies a batcher other than the batch's signer.
     #[error("transaction {index}: batcher_public_key is not the batch's signer")]
     Batcher { index: usize },
     #[error("transaction_ids has a duplicate")]
@@ -89,8 +89,8 @@ pub enum BatchError {
 }
 
 impl Batch {
-    /// Checks the structure of a received batch, but no signature. Drops the unsigned fields: trace, timestamp and
-    /// unknown ones.
+    /// Checks the structure of a received batch, but not its signatures. Drops the fields that are not signed: `trace`,
+    /// `timestamp` and any unknown fields.
     pub fn from_proto(message: proto::Batch) -> Result<Self, BatchError> {
         let id = message.header_signature.parse().map_err(|_| BatchError::IdFormat)?;
         let transactions = message.transactions.into_iter().map(Transaction::from_proto);
@@ -108,7 +108,7 @@ impl Batch {
         let header =
             proto::BatchHeader::decode(header_bytes.clone()).map_err(|_| BatchError::HeaderNotDecodable)?;
         let signer = header.signer_public_key.parse().map_err(BatchError::SignerKey)?;
-        // Not `collect`: collecting results loses the size hint and reallocates with every doubling.
+        // Avoids `collect`: collecting `Result`s loses the size hint, so the vector would reallocate as it grows.
         let mut checked = Vec::with_capacity(transactions.len());
         for (index, transaction) in transactions.enumerate() {
             let transaction = transaction.map_err(|error| BatchError::Transaction { index, error })?;
@@ -172,7 +172,7 @@ impl Batch {
         }
     }
 
-    /// Reads the stored form and checks the batch's structure, but no signature.
+    /// Reads the stored form and checks the batch's structure, but not its signatures.
     pub fn decode(reader: &mut Decoder) -> Result<Self, BatchError> {
         let id = BatchId(reader.array("batch id")?);
         let header_bytes = reader.bytes("batch header")?;

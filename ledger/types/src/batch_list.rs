@@ -1,4 +1,4 @@
-//! Encoding of batches that one node sends to another: their stored forms, one after the other.
+//! The encoding of batches that one node sends to another: the concatenation of their stored forms.
 
 use bytes::Bytes;
 
@@ -11,8 +11,8 @@ pub fn encode<'a>(batches: impl IntoIterator<Item = &'a Batch>) -> Bytes {
     writer.finish().into()
 }
 
-/// Decodes batches and checks their structure, but no signature. Empty input gives an empty list. Each batch owns
-/// its bytes, so keeping one does not keep the whole input in memory.
+/// Decodes batches and checks their structure, but not their signatures. Empty input gives an empty list. Each batch
+/// owns its bytes, so keeping one does not keep the whole input in memory.
 pub fn decode(bytes: Bytes) -> Result<Vec<Batch>, BatchError> {
     let len = bytes.len();
     let mut reader = Decoder::new(bytes);

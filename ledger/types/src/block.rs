@@ -1,5 +1,5 @@
-//! A block: a header, which the block's id hashes, and an ordered list of entries. Layout: ledger/FORMAT.md,
-//! "block".
+//! A block: a header and an ordered list of entries. The block's id is the hash of the header. Layout:
+//! ledger/FORMAT.md, "block".
 
 use std::sync::Arc;
 
@@ -21,7 +21,7 @@ const BLOCK_DOMAIN: &[u8] = b"dgt-block";
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BlockHeader {
     pub network_id: NetworkId,
-    /// The number of boundaries below this block. It selects the committee.
+    /// The number of boundary blocks before this block. It determines which committee votes on the block.
     pub epoch: u64,
     /// The view in which the block was proposed; 0 for genesis.
     pub view: u64,
@@ -44,7 +44,7 @@ pub struct BlockHeader {
     pub receipts_root: Hash,
     /// Identifies the committee.
     pub cfg_hash: ConfigHash,
-    /// The next committee. Only a boundary block has one.
+    /// Identifies the next committee. Set only in a boundary block.
     pub next_cfg_hash: Option<ConfigHash>,
 }
 
@@ -115,14 +115,14 @@ impl BlockHeader {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Rejection {
     pub batch: BatchId,
-    /// The first invalid transaction of the batch; zero if the batch is empty.
+    /// The first invalid transaction of the batch; all zeros if the batch is empty.
     pub transaction: TransactionId,
     pub reason: RejectionReason,
     /// The explanation for clients; at most [`limits::REJECTION_MESSAGE_BYTES`] bytes.
     pub message: String,
 }
 
-/// The kinds of reasons for a rejection. Their numbers are stored.
+/// The reasons for which a batch can be rejected. The discriminants are stored in blocks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[repr(u16)]
 pub enum RejectionReason {
@@ -136,7 +136,7 @@ pub enum RejectionReason {
     BadAddress = 4,
     /// A dependency is not committed.
     MissingDependency = 5,
-    /// Another committed batch has this transaction, or one with the same header.
+    /// Another committed batch contains this transaction, or a transaction with the same header.
     DuplicateTransaction = 6,
     /// The family's code panicked.
     Panic = 7,
@@ -192,7 +192,7 @@ impl Rejection {
 /// The verdict on one batch.
 #[derive(Clone, Debug)]
 pub enum Entry {
-    /// The batch is committed. Shared with the pool.
+    /// The batch is committed. The `Arc` is shared with the pool.
     Batch(Arc<Batch>),
     Rejection(Rejection),
 }
@@ -205,8 +205,8 @@ impl Entry {
         }
     }
 
-    /// The stored form, which is also the leaf under `entries_root`: a tag byte (0 batch, 1 rejection), then the
-    /// content.
+    /// The stored form, which is also a leaf of the Merkle tree under `entries_root`: a tag byte (0 for a batch, 1 for
+    /// a rejection), then the content.
     pub fn encode(&self) -> Vec<u8> {
         let mut writer = Encoder::new();
         self.write(&mut writer);
@@ -247,7 +247,7 @@ pub enum BlockError {
     Codec(#[from] CodecError),
     #[error("block: {0}")]
     Batch(#[from] BatchError),
-    #[error("block: entry_count differs from the entries")]
+    #[error("block: entry_count does not match the number of entries")]
     EntryCount,
 }
 
@@ -287,7 +287,7 @@ impl Block {
         Self::encode_parts(&self.header, entries.as_bytes())
     }
 
-    /// As [`Block::encode`], from entries that are already encoded and length-prefixed.
+    /// Like [`Block::encode`], but takes entries that are already encoded and length-prefixed.
     pub fn encode_parts(header: &BlockHeader, entries: &[u8]) -> Vec<u8> {
         let header = header.encode();
         let mut writer = Encoder::with_capacity(4 + header.len() + entries.len());

@@ -17,13 +17,13 @@ use crate::topology::ValidatorId;
 /// The first byte of every encoded certificate.
 pub const CERTIFICATE_VERSION: u8 = 1;
 
-/// The kinds of votes. Their numbers are signed and stored.
+/// The kinds of votes. The discriminants are part of the signed and stored bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[repr(u8)]
 pub enum VoteKind {
     /// "This is the one block I accept in this view."
     Notarize = 1,
-    /// "This notarized block is durable and executed here; I will never nullify its view."
+    /// "I have stored this notarized block durably and executed it; I will never nullify its view."
     Finalize = 2,
     /// "I finalize nothing in these views, now or later."
     Nullify = 3,
@@ -44,7 +44,7 @@ pub enum Statement {
     Notarize(Candidate),
     /// Makes the notarized block final.
     Finalize(Candidate),
-    /// Gives up the views from `from_view` to `view`, both included; `from_view <= view`.
+    /// Gives up the views from `from_view` to `view`, inclusive. Requires `from_view <= view`.
     Nullify {
         from_view: u64,
         /// The view that the voter wants to leave.
@@ -79,9 +79,9 @@ impl Statement {
         }
     }
 
-    /// Appends the 88 bytes of fields that every vote has: view, height, block and `from_view`. Height and block
-    /// are zero in a NULLIFY. The caller writes the kind byte, followed by whatever binds the statement to its
-    /// network.
+    /// Appends the 88 bytes of fields that every vote has: view, height, block and `from_view`. Height and block are
+    /// zero in a NULLIFY. The caller must first write the kind byte and, for signing, the fields that bind the
+    /// statement to its network.
     pub fn encode_fields(&self, writer: &mut Encoder) {
         self.certified().encode_fields(writer);
         writer.u64(self.from_view());
@@ -107,11 +107,12 @@ impl Statement {
 /// What a certificate proves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Certified {
-    /// A quorum accepted the block in its view, so no other block can be notarized there.
+    /// A quorum accepted the block in its view, so no other block can be notarized in that view.
     Notarization(Candidate),
     /// The block and its ancestors are final.
     Finalization(Candidate),
-    /// Validators may leave the view: none of its blocks is or will become final.
+    /// Validators may leave the view: it has no finalization and never will. A block notarized in the view can still
+    /// become final as an ancestor of a later block.
     Nullification { view: u64 },
 }
 
@@ -140,8 +141,8 @@ impl Certified {
         }
     }
 
-    /// The statement of a signer with this `from_view`. `None` if no honest validator signs it: `from_view` is
-    /// above the view, or differs from it in a vote for a block.
+    /// The statement that a signer with this `from_view` signed. `None` if no honest validator would sign it, because
+    /// `from_view` is above the view or, in a vote for a block, differs from the view.
     pub fn statement(&self, from_view: u64) -> Option<Statement> {
         match *self {
             Self::Notarization(candidate) => {
@@ -180,12 +181,12 @@ impl Certified {
 /// One signer's entry in a certificate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CertificateVote {
-    /// The first view that the signer gave up. Equals the certificate's view unless it is a nullification.
+    /// The first view that the signer gave up in a nullification. In other certificates, the certificate's view.
     pub from_view: u64,
     pub signature: Signature,
 }
 
-/// The signers of one cluster. The section of the proposing cluster is the *cluster certificate*.
+/// The signers from one cluster. The section for the proposer's cluster is called the *cluster certificate*.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Section {
     pub cluster: u16,
@@ -193,7 +194,7 @@ pub struct Section {
     pub votes: Vec<(u16, CertificateVote)>,
 }
 
-/// Statements of one kind about one view by many signers. Well-formed, but not necessarily valid.
+/// Votes of one kind for one view, from multiple signers. Well-formed, but not necessarily valid.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Certificate {
     epoch: u64,
@@ -230,14 +231,15 @@ impl Certificate {
         self.certified.view()
     }
 
-    /// The first view that the certificate covers: the highest `from_view` of a nullification's signers, since
-    /// every signer gave up only the views from there on; otherwise its own view.
+    /// The first view that the certificate covers. For a nullification, this is the highest `from_view` among the
+    /// signers, because not all of them gave up the earlier views. For other certificates, it is the certificate's
+    /// view.
     pub fn from_view(&self) -> u64 {
         self.votes.values().map(|vote| vote.from_view).max().unwrap_or(self.view())
     }
 
-    /// Whether this is a finalization of the block. A boundary may be finalized in a later view than the one in its
-    /// header.
+    /// Whether this is a finalization of the block. A boundary block may be finalized in a later view than the one in
+    /// its header.
     pub fn finalizes(&self, header: &BlockHeader) -> bool {
         let Certified::Finalization(Candidate { view, height, block }) = self.certified else { return false };
         let is_its_view = view == header.view || (view > header.view && header.is_boundary());
@@ -312,7 +314,7 @@ impl Certificate {
         Ok(Self { epoch, certified, votes })
     }
 
-    /// As [`Certificate::decode`], but refuses trailing bytes.
+    /// Like [`Certificate::decode`], but refuses trailing bytes.
     pub fn from_bytes(bytes: Bytes) -> Result<Self, CodecError> {
         let mut reader = Decoder::new(bytes);
         let certificate = Self::decode(&mut reader)?;

@@ -92,8 +92,8 @@ impl Encoder {
     }
 }
 
-/// Reads values from a byte string. Byte fields are slices of it, never copies. Every method takes the name of the
-/// field for its error.
+/// Reads values from a byte string. Byte fields are returned as slices of the input, never as copies. Every method that
+/// reads a field takes the field's name, for use in errors.
 #[derive(Debug)]
 pub struct Decoder {
     input: Bytes,
@@ -139,7 +139,7 @@ impl Decoder {
         Ok(self.input.slice(range))
     }
 
-    /// As [`Decoder::bytes`], for UTF-8.
+    /// Like [`Decoder::bytes`], but for a UTF-8 string.
     pub fn string(&mut self, what: &'static str) -> Result<String, CodecError> {
         let bytes = self.bytes(what)?;
         match std::str::from_utf8(&bytes) {
@@ -148,8 +148,8 @@ impl Decoder {
         }
     }
 
-    /// Reads a `u32` count of items that take at least `least_bytes` each. Refuses a count for which too few bytes
-    /// remain, so callers can safely preallocate that many items.
+    /// Reads a `u32` count of items that take at least `least_bytes` each. Fails if the remaining input is too short
+    /// for that many items, so callers can safely use the count to preallocate.
     pub fn count(&mut self, least_bytes: usize, what: &'static str) -> Result<usize, CodecError> {
         let count = self.u32(what)? as usize;
         if count.saturating_mul(least_bytes) > self.input.len() - self.at {
@@ -158,7 +158,7 @@ impl Decoder {
         Ok(count)
     }
 
-    /// The error for a field whose value no encoder writes.
+    /// Returns the error for a field with an invalid value.
     pub fn bad<T>(&self, what: &'static str) -> Result<T, CodecError> {
         Err(CodecError::BadValue { at: self.at, what })
     }

@@ -9,7 +9,8 @@ pub struct Epoch {
     pub number: u64,
     /// The height of `block`.
     pub height: u64,
-    /// The parent of the epoch's first voted block: block 0, or the boundary that ends the previous epoch.
+    /// The parent of the first block that this epoch's committee votes on. It is either block 0 or the boundary that
+    /// ends the previous epoch.
     pub block: BlockId,
     pub topology: Topology,
 }

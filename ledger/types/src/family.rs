@@ -14,8 +14,8 @@ pub trait TransactionFamily: Send + Sync {
     /// Describes the family for display and for the route `/tx_families`.
     fn describe(&self) -> FamilyDescription;
 
-    /// The protocol that introduced the family. Under earlier protocols the family counts as unknown, matching older
-    /// versions of dgt.
+    /// The protocol version that introduced the family. Under earlier versions the family is treated as unknown, just
+    /// as older releases of dgt treat it.
     fn since(&self) -> Protocol {
         Protocol::V1
     }
@@ -41,7 +41,7 @@ pub trait FamilyRegistry: Send + Sync {
     /// The family with exactly this name and version.
     fn find(&self, name: &str, version: &str) -> Option<&dyn TransactionFamily>;
 
-    /// As [`Self::find`], among the families that exist under a protocol.
+    /// Like [`Self::find`], but considers only the families that exist under `protocol`.
     fn find_under(&self, protocol: Protocol, name: &str, version: &str) -> Option<&dyn TransactionFamily> {
         self.find(name, version).filter(|family| family.since() <= protocol)
     }
@@ -49,7 +49,7 @@ pub trait FamilyRegistry: Send + Sync {
     fn describe_all(&self) -> Vec<FamilyDescription>;
 }
 
-/// The state and the receipt, as one transaction may read and change them.
+/// A transaction's access to the state and to its own receipt.
 pub trait Context {
     /// Reads the value at an address. A declared input must cover it.
     fn get(&mut self, address: &Address) -> Result<Option<Bytes>, ContextError>;
@@ -71,8 +71,9 @@ pub trait Context {
     /// Adds opaque data to the receipt.
     fn add_receipt_data(&mut self, data: Bytes) -> Result<(), ContextError>;
 
-    /// Reads a network setting from the state after the parent block; no input needs to cover it. Changes within
-    /// the block stay invisible, so all its transactions read the same value in whatever order they are executed.
+    /// Reads a network setting from the state as of the parent block. No declared input needs to cover the setting.
+    /// Changes made in the current block are not visible, so all its transactions read the same value regardless of
+    /// execution order.
     fn setting(&mut self, key: &str) -> Result<Option<String>, ContextError>;
 
     /// The rules by which the block is executed.
@@ -111,7 +112,8 @@ pub enum ContextError {
     DeleteUnauthorized(Address),
     #[error("{what} exceeds the limit of {limit}")]
     Limit { what: &'static str, limit: usize },
-    /// The state could not be read: a fault of this node, never of the transaction. Execution of the block stops.
+    /// The state could not be read. This is a fault in this node, never in the transaction, so execution of the block
+    /// stops.
     #[error("state could not be read: {0}")]
     State(String),
 }

@@ -14,8 +14,8 @@ pub fn sha256(parts: &[&[u8]]) -> Hash {
     if has_instructions() { Hash(sha2(parts)) } else { Hash(ring(&SHA256, parts)) }
 }
 
-/// Whether the processor has SHA-256 instructions. With them, `sha2` takes half of ring's time for short inputs
-/// such as Merkle tree nodes; without them, ring's assembly takes half of `sha2`'s time.
+/// Whether the processor has SHA-256 instructions. If it does, `sha2` is twice as fast as `ring` for short inputs such
+/// as Merkle tree nodes. If it does not, `ring`'s assembly is twice as fast as `sha2`.
 fn has_instructions() -> bool {
     #[cfg(target_arch = "x86_64")]
     return std::arch::is_x86_feature_detected!("sha");
@@ -38,11 +38,12 @@ fn sha2(parts: &[&[u8]]) -> [u8; 32] {
 const INITIAL: [u32; 8] =
     [0x6a09_e667, 0xbb67_ae85, 0x3c6e_f372, 0xa54f_f53a, 0x510e_527f, 0x9b05_688c, 0x1f83_d9ab, 0x5be0_cd19];
 
-/// The longest message that fits into two blocks together with its padding: a one bit and the length in bits.
+/// The longest message that fits into two 64-byte blocks, leaving 9 bytes for the padding: a 1 bit and the message's
+/// length in bits.
 const SHORT: usize = 2 * 64 - 9;
 
-/// Pads and hashes a message of at most two blocks in one call, which covers every node of a Merkle tree; `None` if
-/// the message is longer.
+/// Pads and hashes a message of at most [`SHORT`] bytes in one call. Returns `None` for a longer message. Every Merkle
+/// tree node is short enough.
 fn short(parts: &[&[u8]]) -> Option<[u8; 32]> {
     let mut blocks = [[0; 64]; 2];
     let bytes = blocks.as_flattened_mut();
@@ -75,8 +76,8 @@ pub fn sha512(parts: &[&[u8]]) -> [u8; 64] {
     ring(&SHA512, parts)
 }
 
-/// Hashes with `ring`, which takes about half of `sha2`'s time on processors without hash instructions. Few
-/// processors have SHA-512 instructions.
+/// Hashes with `ring`, which is about twice as fast as `sha2` on processors without hash instructions. Few processors
+/// have SHA-512 instructions.
 fn ring<const N: usize>(algorithm: &'static Algorithm, parts: &[&[u8]]) -> [u8; N] {
     let mut context = Context::new(algorithm);
     parts.iter().for_each(|part| context.update(part));

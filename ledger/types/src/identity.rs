@@ -16,7 +16,7 @@ pub const ROLE_PREFIX: &str = "00001d01";
 pub const ALLOWED_KEYS: &str = "sawtooth.identity.allowed_keys";
 /// The key of a policy entry that matches every key.
 pub const ANY_KEY: &str = "*";
-/// The policy that applies where no role does.
+/// The policy that is used when no role applies.
 pub const DEFAULT_POLICY: &str = "default";
 /// The fallback role for signers to whom no more specific role applies.
 pub const TRANSACTOR: &str = "transactor";
@@ -45,7 +45,7 @@ pub fn policy_address(name: &str) -> Address {
     address(POLICY_PREFIX, [(name, 62)])
 }
 
-/// The name is split into four parts, as [for settings](crate::setting::address).
+/// The address of a role. The name is split into four parts, like [a setting's key](crate::setting::address).
 pub fn role_address(name: &str) -> Address {
     let mut parts = name.splitn(4, '.');
     address(ROLE_PREFIX, [14, 16, 16, 16].map(|length| (parts.next().unwrap_or(""), length)))
@@ -60,13 +60,13 @@ fn address<const N: usize>(prefix: &str, parts: [(&str, usize); N]) -> Address {
     address.parse().expect("invariant: prefix and parts have 70 hex characters")
 }
 
-/// Finds a policy in the state value at its address. An invalid value counts as absent: only the identity family
-/// writes there.
+/// Finds a policy in the state value at its address. An undecodable value is treated as absent. That should not occur,
+/// because only the identity family writes to these addresses.
 pub fn policy_of(name: &str, state_value: &[u8]) -> Option<Policy> {
     PolicyList::decode(state_value).ok()?.policies.into_iter().find(|policy| policy.name == name)
 }
 
-/// As [`policy_of`], for a role.
+/// Like [`policy_of`], but for a role.
 pub fn role_of(name: &str, state_value: &[u8]) -> Option<Role> {
     RoleList::decode(state_value).ok()?.roles.into_iter().find(|role| role.name == name)
 }

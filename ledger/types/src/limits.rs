@@ -1,5 +1,4 @@
-//! Limits that are the same in every network. Those that members can change are settings
-//! ([`setting`](crate::setting)).
+//! Limits that are the same in every network. Limits that members can change are in [`setting`](crate::setting).
 
 pub const REST_BODY_BYTES: usize = 10 * 1024 * 1024;
 pub const BATCHES_PER_LIST: usize = 1_000;
@@ -7,21 +6,23 @@ pub const TRANSACTIONS_PER_BATCH: usize = 1_000;
 pub const PAYLOAD_BYTES: usize = 1024 * 1024;
 /// Applies to inputs, outputs and dependencies separately.
 pub const ADDRESSES_PER_TRANSACTION: usize = 1_000;
-/// The longest input, output or dependency, in characters: a dependency has 128, an address 70.
+/// The maximum length of an input, output or dependency. A dependency has 128 characters, and an address has 70.
 pub const ADDRESS_BYTES: usize = 128;
 pub const NONCE_BYTES: usize = 256;
 pub const FAMILY_NAME_BYTES: usize = 128;
 pub const FAMILY_VERSION_BYTES: usize = 32;
 pub const STATE_VALUE_BYTES: usize = 1024 * 1024;
-/// From protocol 2 on, a batch with more state changes is rejected, and a block with this many takes no further batch.
+/// The maximum number of state changes in a batch, under protocol 2 and later. A batch that exceeds it is rejected, and
+/// a block that has reached it is full.
 pub const STATE_CHANGES: usize = 10_000;
-/// Like [`STATE_CHANGES`], for the total size of the written values. A small transaction can rewrite a large value.
+/// Like [`STATE_CHANGES`], but for the total size of the values written. This limit is needed because a small
+/// transaction can rewrite a large value.
 pub const STATE_CHANGE_BYTES: usize = 16 * 1024 * 1024;
-/// Like [`STATE_CHANGES`], for the total size of the values that are read.
+/// Like [`STATE_CHANGES`], but for the total size of the values read.
 pub const STATE_READ_BYTES: usize = 128 * 1024 * 1024;
-/// The maximum number of bytes a block's entries can have, so no batch can be larger.
+/// The maximum total size of a block's entries, and therefore also of a single batch.
 pub const BLOCK_BYTES: usize = 8 * 1024 * 1024;
-/// The maximum number of bytes of all batches in the pool together.
+/// The maximum total size of the batches in the pool.
 pub const POOL_BYTES: usize = 64 * 1024 * 1024;
 /// The maximum number of batches in the pool.
 pub const POOL_BATCHES: usize = 20_000;

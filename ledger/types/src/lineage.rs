@@ -1,12 +1,12 @@
-//! The ids of a network. The first comes from the network file; every agreed rollback makes a new one, which
-//! invalidates all older signatures.
+//! The successive ids of a network. The first id is derived from the network file. Every agreed rollback creates a new
+//! id, which invalidates all older signatures.
 
 use serde::{Deserialize, Serialize};
 
 use crate::hash::sha512_256;
 use crate::{BlockId, NetworkId};
 
-/// The members' agreement to go back to a block and discard all later blocks.
+/// The members' agreement to revert to a block and discard all later blocks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Rollback {
@@ -16,8 +16,8 @@ pub struct Rollback {
 }
 
 impl Rollback {
-    /// The network's id after this rollback: SHA-512/256 of `"dgt-rollback"`, the id before it, the height as 8
-    /// big-endian bytes and the block id.
+    /// The network's id after this rollback: SHA-512/256 of `"dgt-rollback"`, the previous network id, the height as 8
+    /// big-endian bytes, and the block id.
     fn network_after(&self, before: &NetworkId) -> NetworkId {
         let height = self.height.to_be_bytes();
         NetworkId(sha512_256(&[b"dgt-rollback", before.as_bytes(), &height, self.block.as_bytes()]).0)
@@ -70,7 +70,7 @@ impl Lineage {
         &self.rollbacks
     }
 
-    /// The block that the last rollback went back to.
+    /// The most recent rollback. Its block is the origin.
     pub fn origin(&self) -> Option<Rollback> {
         self.rollbacks.last().map(|(rollback, _)| *rollback)
     }
@@ -82,7 +82,7 @@ impl Lineage {
         last.map_or(self.first, |(_, id)| *id)
     }
 
-    /// The block at this height that a rollback went back to, unless a later rollback discarded it.
+    /// The target block of a rollback to this height, unless a later rollback discarded that block.
     pub fn agreed(&self, height: u64) -> Option<BlockId> {
         let last = self.rollbacks.iter().rev().find(|(rollback, _)| rollback.height <= height);
         last.filter(|(rollback, _)| rollback.height == height).map(|(rollback, _)| rollback.block)
@@ -129,7 +129,7 @@ mod tests {
         let up = Lineage::new(first, [to(2, 1), to(4, 2)]);
         assert_eq!(ids(&up, 0..7), [0, 0, 0, 1, 1, 2, 2]);
         let down = Lineage::new(first, [to(4, 1), to(2, 2)]);
-        assert_eq!(ids(&down, 0..7), [0, 0, 0, 2, 2, 2, 2], "the first rollback has no blocks left");
+        assert_eq!(ids(&down, 0..7), [0, 0, 0, 2, 2, 2, 2], "no height should keep the first rollback's id");
         let both = Lineage::new(first, [to(3, 1), to(1, 2), to(4, 3)]);
         assert_eq!(ids(&both, 0..7), [0, 0, 2, 2, 2, 3, 3]);
     }

@@ -10,15 +10,15 @@ use crate::setting;
 /// The rules by which a block is executed. The setting `dgt.protocol` in the parent's state selects them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Protocol {
-    /// The rules of networks without the setting, and of block 0 of every network.
+    /// The rules for networks without the setting, and for block 0 of every network.
     #[default]
     V1,
-    /// Adds committee changes, signer permissions, further families, CBOR of indefinite length in payloads, and the
-    /// setting values that Sawtooth documents.
+    /// Adds committee changes, signer permissions, more transaction families, indefinite-length CBOR in payloads, and
+    /// the setting values that Sawtooth documents.
     V2,
 }
 
-/// The network's rules are newer than this program.
+/// The network uses newer rules than this program supports.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 #[error(
     "the network's setting dgt.protocol is {needed}, but this dgt supports only up to {}: install a newer version",
@@ -43,8 +43,8 @@ impl Protocol {
 
     /// The rules for blocks whose parent has this value at the setting's address.
     ///
-    /// Programs that know only V1 store any value that members vote for, so a high number alone does not prove that
-    /// a newer program agreed to it. Votes under V2 and later therefore also store the previous number in
+    /// A program that supports only V1 stores any value that members vote for, so a high number alone does not prove
+    /// that a newer program accepted it. Under V2 and later, a vote therefore also stores the previous number in
     /// [`setting::PROTOCOL_BEFORE`], which no vote under V1 can write. Without that entry, the value 2 selects V2 and
     /// any other value selects V1.
     pub fn read(state_value: Option<&[u8]>) -> Result<Self, UnknownProtocol> {
@@ -87,7 +87,7 @@ mod tests {
     fn networks_without_the_setting_use_the_first_rules() {
         assert_eq!(Protocol::read(None), Ok(Protocol::V1));
         assert_eq!(read(&[]), Ok(Protocol::V1));
-        assert_eq!(read(&[("dgt.protocol.", "2")]), Ok(Protocol::V1), "another key at the same address");
+        assert_eq!(read(&[("dgt.protocol.", "2")]), Ok(Protocol::V1), "a colliding key must be ignored");
         assert_eq!(Protocol::read(Some(b"\xff")), Ok(Protocol::V1));
     }
 

@@ -1,14 +1,18 @@
-//! Computes quorums; no other module does (SPEC 3.3).
+//! Computes quorums (SPEC 3.3). All quorum arithmetic is in this module.
 //!
-//! A quorum needs more than two thirds of all nodes *and* a node quorum in a quorum of clusters. Two quorums share an
-//! honest node if at most `f(N)` nodes are faulty anywhere, and also if at most `f(C)` clusters have more than
-//! `f(n_c)` faulty nodes. A topology may choose the quorum by nodes, which drops the second condition (E12).
+//! A quorum needs more than two thirds of all nodes. In addition, a quorum of the clusters must each reach their own
+//! node quorum, unless the topology selects the quorum by nodes (SPEC E12).
+//!
+//! With both requirements, any two quorums share an honest node under either fault model (SPEC 3.1), where `f` is
+//! [`faulty`]:
+//! - M1: at most `f(N)` of all `N` nodes are faulty.
+//! - M2: at most `f(C)` of the `C` clusters have more than `f(n_c)` faulty nodes, where `n_c` is the cluster's size.
 
 pub use crate::topology::faulty;
 use crate::topology::{QuorumRule, Topology, ValidatorId};
 
-/// `ceil((n + f + 1) / 2)`: two such groups out of `n` share more than `f` members. Applies to the nodes of a cluster
-/// and to the clusters of a network.
+/// The quorum of a group of `n` members: `ceil((n + f + 1) / 2)`. Any two such quorums share more than `f` members.
+/// Applies to the nodes of a cluster and to the clusters of a network.
 pub const fn group_quorum(size: usize) -> usize {
     (size + faulty(size) + 1).div_ceil(2)
 }
@@ -22,7 +26,7 @@ pub const fn flat_quorum(size: usize) -> usize {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Quorum {
     rule: QuorumRule,
-    /// For each cluster, a bit for every place that has a validator.
+    /// For each cluster, a bitmap of the places that have a validator.
     places: Vec<u64>,
     shape: Vec<usize>,
     node_quorums: Vec<usize>,
@@ -80,7 +84,8 @@ impl Quorum {
         self.flat_quorum
     }
 
-    /// Whether these numbers of distinct nodes per cluster are a quorum. Ignores clusters beyond the shape.
+    /// Whether the nodes form a quorum, given the number of distinct nodes in each cluster. Ignores counts for clusters
+    /// that do not exist.
     pub fn is_met(&self, counts: &[usize]) -> bool {
         let clusters = counts.iter().zip(&self.node_quorums).filter(|(count, least)| count >= least).count();
         let nodes: usize = counts.iter().zip(&self.shape).map(|(count, size)| count.min(size)).sum();
@@ -92,8 +97,9 @@ impl Quorum {
         self.is_met(&self.counts(signers))
     }
 
-    /// Whether this committee can take over: all its newcomers are ready, and so is a quorum. Ready newcomers alone are
-    /// not enough, because removing a live validator while another is dead could stop the network for good.
+    /// Whether this committee can take over: all its newcomers are ready, and the ready validators form a quorum.
+    /// Checking only the newcomers is not enough, because removing a live validator while another is down could halt
+    /// the network permanently.
     pub fn can_take_over(
         &self,
         newcomers: impl IntoIterator<Item = ValidatorId>,
@@ -103,7 +109,7 @@ impl Quorum {
             && self.is_met_by(ready.iter().copied())
     }
 
-    /// Whether at least one of these nodes is honest, whichever of the two bounds on faulty nodes holds.
+    /// Whether these nodes must include an honest one under both fault models, M1 and M2.
     pub fn has_honest(&self, nodes: impl IntoIterator<Item = ValidatorId>) -> bool {
         let counts = self.counts(nodes);
         let beyond = counts.iter().zip(&self.shape).filter(|(count, size)| **count > faulty(**size)).count();
@@ -111,7 +117,8 @@ impl Quorum {
             && beyond > faulty(occupied(&self.shape))
     }
 
-    /// How many arbitrary failures these nodes tolerate while remaining a quorum. `None` if they are not a quorum.
+    /// How many of these nodes can fail, in the worst case, while the rest still form a quorum. `None` if the nodes are
+    /// not a quorum to begin with.
     pub fn may_fail(&self, up: impl IntoIterator<Item = ValidatorId>) -> Option<usize> {
         let counts = self.counts(up);
         let in_total = counts.iter().sum::<usize>().checked_sub(self.flat_quorum)?;
@@ -132,8 +139,8 @@ impl Quorum {
         2 * self.flat_quorum - self.shape.iter().sum::<usize>()
     }
 
-    /// Whether the quorum by nodes is as safe as the quorum by clusters: any two quorums then share more nodes than
-    /// the largest cluster has, and more than can be faulty under M2 (SPEC 3.1).
+    /// Whether the quorum by nodes is as safe as the quorum by clusters. It is if the overlap of any two quorums
+    /// exceeds both the size of the largest cluster and the number of nodes that can be faulty under M2 (SPEC 3.1).
     pub fn is_safe_by_nodes(&self) -> bool {
         let shared = self.overlap();
         let mut sizes = self.shape.clone();

@@ -10,7 +10,7 @@ use crate::ids::TransactionId;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Receipt {
     pub transaction: TransactionId,
-    /// All sets in address order, then all deletes in address order.
+    /// All writes in address order, then all deletions in address order.
     pub state_changes: Vec<StateChange>,
     /// In the order in which the family added them.
     pub events: Vec<Event>,
@@ -30,13 +30,13 @@ pub struct StateChange {
 pub struct Event {
     /// For example `settings/update`.
     pub event_type: String,
-    /// Pairs of key and value to filter by.
+    /// Key-value pairs that subscribers can filter on.
     pub attributes: Vec<(String, String)>,
     pub data: Bytes,
 }
 
 impl Receipt {
-    /// The stored form, which is also the leaf under a block's `receipts_root`.
+    /// The stored form, which is also a leaf of the Merkle tree under a block's `receipts_root`.
     pub fn encode(&self) -> Vec<u8> {
         let mut writer = Encoder::new();
         writer.raw(&self.transaction.0).u32(count(self.state_changes.len()));

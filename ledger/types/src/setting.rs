@@ -22,11 +22,11 @@ pub const TRANSACTION_FAMILIES: &str = "sawtooth.validator.transaction_families"
 pub const BLOCK_MAX_BYTES: &str = "dgt.consensus.block_max_bytes";
 /// The initial estimate of the network delay.
 pub const DELTA0_MS: &str = "dgt.consensus.delta0_ms";
-/// The largest estimate of the network delay.
+/// The upper bound on the estimate of the network delay.
 pub const DELTA_MAX_MS: &str = "dgt.consensus.delta_max_ms";
-/// Has no effect. It stays valid because network files and votes may contain it.
+/// Has no effect. The key is still accepted because network files and votes may contain it.
 pub const RETAIN_HEIGHTS: &str = "dgt.consensus.retain_heights";
-/// The maximum number of coins that the dec faucet pays at once. If unset or 0, the faucet is disabled.
+/// The maximum number of coins that the `dec` faucet pays per request. If unset or 0, the faucet is disabled.
 pub const DEC_FAUCET: &str = "dgt.dec.faucet";
 /// The public keys that may alter and drop any container, comma-separated.
 pub const CONTAINER_ADMINS: &str = "dgt.container.admins";
@@ -34,8 +34,8 @@ pub const CONTAINER_ADMINS: &str = "dgt.container.admins";
 pub const KEEP_VERSIONS: &str = "dgt.state.keep_versions";
 /// The rules by which the next block is executed ([`Protocol`](crate::Protocol)).
 pub const PROTOCOL: &str = "dgt.protocol";
-/// The value of [`PROTOCOL`] before it was raised. It is stored at the address of [`PROTOCOL`]. A vote on this key
-/// would write to another address, so no vote can forge the entry.
+/// The value of [`PROTOCOL`] before it was raised. This entry is stored at the address of [`PROTOCOL`], not at its own.
+/// A direct vote on this key would write to the key's own address, so no vote can forge the entry.
 pub const PROTOCOL_BEFORE: &str = "dgt.protocol.before";
 /// The committee that votes on the next block, as JSON. Under protocol 1 it is fixed at genesis.
 pub const TOPOLOGY: &str = "dgt.topology";
@@ -65,8 +65,8 @@ pub struct PermittedFamily {
     pub namespaces: Vec<String>,
 }
 
-/// The address of a setting. The key is split at dots into at most four parts, of which the last keeps all further
-/// dots. Each part gives the first 16 hex characters of its SHA-256; missing parts count as empty.
+/// The address of a setting. The key is split at dots into at most four parts; the fourth part keeps any remaining
+/// dots. Each part contributes the first 16 hex characters of its SHA-256. Missing parts count as empty strings.
 pub fn address(key: &str) -> Address {
     let mut parts = key.splitn(4, '.');
     let key: String =
@@ -74,8 +74,9 @@ pub fn address(key: &str) -> Address {
     Address::from_parts(NAMESPACE, &key).expect("invariant: the key has 64 hex characters")
 }
 
-/// Finds a key in the state value at its address, which several keys may share. A value that is not a `Setting`
-/// message counts as absent: only the settings family writes there.
+/// Looks up a key in the state value at the key's address. Several keys may share an address. A value that is not a
+/// `Setting` message is treated as absent. That should not occur, because only the settings family writes to these
+/// addresses.
 pub fn value_of(key: &str, state_value: &[u8]) -> Option<String> {
     let setting = Setting::decode(state_value).ok()?;
     setting.entries.into_iter().find(|entry| entry.key == key).map(|entry| entry.value)

@@ -1,4 +1,4 @@
-//! The two signature schemes of clients. The length of the public key tells them apart.
+//! The two signature schemes that clients can use. The length of the public key identifies the scheme.
 //!
 //! - secp256k1: ECDSA over the message's SHA-256; compact signatures (64 bytes) with low S; compressed keys (33 bytes).
 //! - ed25519: exactly the signatures that `verify_strict` accepts; keys of 32 bytes.
@@ -55,7 +55,7 @@ pub enum PublicKey {
 }
 
 impl PublicKey {
-    /// Whether any signature can be valid under this key: it is a point of its curve, and not of small order.
+    /// Whether a signature can ever be valid under this key: the key is a point on its curve and is not of small order.
     pub fn is_usable(&self) -> bool {
         match self {
             Self::Ed25519(bytes) => verifying::ed25519_key(bytes).is_some_and(|key| !key.has_small_order),
@@ -110,7 +110,7 @@ pub fn verify_all<'a>(
 }
 
 impl SignedMessage<'_> {
-    /// Verifies the signature, except for the equation of an ed25519 signature, which it adds to `equations`.
+    /// Verifies the signature. For ed25519, the final equation check is deferred: the equation is added to `equations`.
     fn check(&self, number: usize, equations: &mut Strict) -> Result<(), SignatureError> {
         let curve = self.key.curve();
         let key_invalid = SignatureError::KeyInvalid(curve);
@@ -163,7 +163,8 @@ impl std::str::FromStr for PublicKey {
     }
 }
 
-/// A private key, wiped from memory when dropped. Used by tools that sign; a node holds only its vote key.
+/// A private key, wiped from memory when dropped. Tools use it to sign. The only key of this type in a node is its vote
+/// key.
 #[derive(Clone)]
 pub struct PrivateKey {
     curve: Curve,
@@ -171,7 +172,7 @@ pub struct PrivateKey {
 }
 
 impl PrivateKey {
-    /// Fails if a secp256k1 secret is not a scalar between 1 and the group order. ed25519 takes any bytes.
+    /// Fails if a secp256k1 secret is zero or is not below the group order. Any bytes are a valid ed25519 secret.
     pub fn from_bytes(curve: Curve, secret: [u8; 32]) -> Result<Self, SignatureError> {
         if curve == Curve::Secp256k1 && secp256k1::SecretKey::from_secret_bytes(secret).is_err() {
             return Err(SignatureError::KeyInvalid(curve));
@@ -251,7 +252,7 @@ mod tests {
             [SignatureError::Invalid, SignatureError::KeyInvalid].map(|error| error(Curve::Ed25519));
         assert_eq!(verify_all([good, bad, other]), Err((1, invalid)));
         assert_eq!(verify_all([good, other, bad]), Err((1, no_key)));
-        // Try every position in a long list.
+        // Put the invalid signature at every position in a list that spans several groups.
         for at in 0..3 * TOGETHER {
             let mut claims = [good; 3 * TOGETHER];
             assert_eq!(verify_all(claims), Ok(()));
@@ -266,7 +267,7 @@ mod tests {
             [Curve::Secp256k1, Curve::Ed25519].map(|curve| PrivateKey::from_bytes(curve, [7; 32]).unwrap());
         let publics = keys.clone().map(|key| key.public_key());
         for pattern in 0..3u32.pow(5) {
-            // For each signature: 0 is valid, 1 has an s above the group order, 2 signs another message.
+            // The kind of each signature: 0 = valid, 1 = s is above the group order, 2 = signed over another message.
             let kinds: Vec<u32> = (0..5).map(|place| pattern / 3u32.pow(place) % 3).collect();
             for curves in 0..2usize.pow(5) {
                 let curve_of = |number: usize| curves >> number & 1;

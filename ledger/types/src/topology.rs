@@ -12,7 +12,7 @@ use crate::ids::{ConfigHash, fixed_bytes};
 use crate::limits;
 
 fixed_bytes! {
-    /// The ed25519 public key of a validator's votes.
+    /// The ed25519 public key that verifies a validator's votes.
     VoteKey, 32
 }
 fixed_bytes! {
@@ -25,7 +25,8 @@ pub const fn faulty(size: usize) -> usize {
     size.saturating_sub(1) / 3
 }
 
-/// A validator's place in the topology, which it keeps when others come and go. Both indices count from 0.
+/// A validator's place in the topology. It stays the same when other validators join or leave. Both indices count from
+/// 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct ValidatorId {
     pub cluster: u16,
@@ -104,12 +105,12 @@ pub struct Topology {
 
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum TopologyError {
-    /// There is no validator at all, or a cluster without places.
+    /// The topology has no validators at all, or a cluster has no places.
     #[error("{0} has no validators")]
     Empty(String),
     #[error("{what} exceeds the limit of {limit}")]
     TooMany { what: String, limit: usize },
-    /// A name or a key occurs twice. Clusters and validators share one set of names.
+    /// A name or a key occurs twice. Clusters and validators share one namespace.
     #[error("{0} appears twice in the topology")]
     Duplicate(String),
     #[error("the name {0:?} is empty or longer than 64 bytes")]

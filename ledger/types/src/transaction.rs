@@ -1,5 +1,4 @@
-//! A signed transaction. It keeps the header bytes that the client signed; nothing is encoded again for
-//! verification.
+//! A signed transaction. It keeps the header bytes that the client signed, so verification never has to re-encode them.
 
 use std::sync::OnceLock;
 
@@ -59,7 +58,7 @@ impl Transaction {
         Self::from_parts(id, message.header, message.payload)
     }
 
-    /// As [`Transaction::from_proto`], from the stored parts.
+    /// Like [`Transaction::from_proto`], but takes the stored parts.
     pub fn from_parts(
         id: TransactionId,
         header_bytes: Bytes,
@@ -87,8 +86,9 @@ impl Transaction {
         verify_all([self.claim()]).map_err(|(_, error)| TransactionError::Signature(error))
     }
 
-    /// Identifies the transaction independently of its signature: a second signature over the same header must not
-    /// make a second transaction. The header contains the payload's hash. Computed once.
+    /// Identifies the transaction independently of its signature, so that signing the same header again does not create
+    /// a new transaction. The hash also covers the payload, because the header contains the payload's hash. The result
+    /// is cached.
     pub fn content_hash(&self) -> Hash {
         *self.content_hash.get_or_init(|| sha512_256(&[b"dgt-txn-content", &self.header_bytes]))
     }

@@ -1,9 +1,11 @@
 //! Fast signature verification that does not change which signatures are valid.
 //!
-//! Three savings:
+//! There are three optimizations:
 //! - Parsed public keys are cached. Parsing computes a square root, which costs a tenth of a verification.
-//! - `verify_strict` computes another square root to test R for small order. Comparing R's bytes shows the same.
-//! - Comparing R with the result of the equation takes an inversion. Signatures verified together share one.
+//! - R is tested for small order by comparing its bytes with a table. `verify_strict` computes another square root to
+//!   get the same result.
+//! - Comparing R with the result of the verification equation requires a field inversion. Signatures that are verified
+//!   together share a single inversion.
 
 use std::sync::{LazyLock, Mutex};
 
@@ -81,8 +83,8 @@ pub(crate) fn secp256k1_key(bytes: &[u8; 33]) -> Option<secp256k1::PublicKey> {
     SECP256K1.get(bytes, |bytes| secp256k1::PublicKey::from_byte_array_compressed(*bytes).ok())
 }
 
-/// ed25519 signatures that are verified together. Each is valid exactly if `VerifyingKey::verify_strict` accepts
-/// it: its own equation holds, neither the key nor R has small order, and s is reduced.
+/// ed25519 signatures that are verified together. A signature is valid if and only if `VerifyingKey::verify_strict`
+/// accepts it: its own equation holds, neither the key nor R has small order, and s is reduced.
 #[derive(Default)]
 pub(crate) struct Strict {
     /// The R that each verification equation expects: sB - kA.
@@ -131,8 +133,8 @@ impl Strict {
     }
 }
 
-/// A cache of parsed keys, indexed by some of their bytes. A new key replaces the one in its slot, so memory is
-/// bounded. An attacker who targets a slot only makes others parse their keys again.
+/// A cache of parsed keys, in which two bytes of a key select its slot. A new key replaces the one in its slot, so
+/// memory is bounded. An attacker who targets a slot can only force the evicted keys to be parsed again.
 struct Parsed<const N: usize, K>(Vec<CachedKey<N, K>>);
 
 type CachedKey<const N: usize, K> = Mutex<Option<([u8; N], K)>>;
@@ -173,8 +175,8 @@ mod tests {
     use crate::hash::sha512;
 
     /// Verifies the signature with this module and with `verify_strict`, asserts that both agree, and returns the
-    /// result. Also checks the equation against ring, whose arithmetic does not depend on the processor, because
-    /// validity must be the same on all processors.
+    /// result. Validity must be the same on all processors, so this also checks the equation against `ring`, whose
+    /// arithmetic does not depend on the processor.
     fn agreed(key: &VerifyingKey, message: &[u8], signature: &Signature) -> bool {
         let strict = key.verify_strict(message, signature).is_ok();
         let ours = Ed25519Key::parse(key.as_bytes()).unwrap();
@@ -187,7 +189,8 @@ mod tests {
         strict
     }
 
-    /// Non-canonical encodings of the same points: y at or above the field's prime, and a sign bit where x is 0.
+    /// Non-canonical encodings of small-order points: either y is at or above the field's prime, or the sign bit is set
+    /// although x is 0.
     fn not_canonical() -> Vec<[u8; 32]> {
         let mut found = Vec::new();
         for (low, sign) in [(0xed, 0x7f), (0xee, 0x7f), (0xed, 0xff), (0xee, 0xff), (0xec, 0xff)] {
@@ -226,7 +229,7 @@ mod tests {
         }
     }
 
-    /// With R the identity and s = ka, the equation holds even for an honest key. Only the small-order check on R
+    /// If R is the identity and s = ka, the equation holds even for an honest key. Only the small-order check on R
     /// rejects the signature.
     #[test]
     fn a_signature_whose_r_is_the_identity_is_rejected() {
@@ -259,7 +262,7 @@ mod tests {
         }
     }
 
-    /// All equations share one inversion.
+    /// The invalid signature must be identified even though all equations share one inversion.
     #[test]
     fn the_first_invalid_signature_of_many_is_found() {
         let signing: Vec<_> = (0..20u8).map(|number| SigningKey::from_bytes(&[number; 32])).collect();
@@ -280,8 +283,8 @@ mod tests {
         }
     }
 
-    /// For such a key, scalars that are equal modulo the group's order give different points. So the key must be
-    /// multiplied by exactly the same k as in `verify_strict`.
+    /// If a key has a small-order component, multiplying it by scalars that are equal modulo the group order can give
+    /// different points. So the key must be multiplied by exactly the same k as in `verify_strict`.
     #[test]
     fn keys_with_a_small_order_component_are_verified_like_verify_strict() {
         let torsion = CompressedEdwardsY(SMALL_ORDER[4]).decompress().unwrap();
@@ -306,7 +309,7 @@ mod tests {
         let signing = SigningKey::from_bytes(&[7; 32]);
         let signature = signing.sign(b"message");
         assert!(agreed(&signing.verifying_key(), b"message", &signature));
-        // s + L is the same number modulo the group's order.
+        // Add the group order L to s. The sum is congruent to s, but not reduced.
         let mut bytes = signature.to_bytes();
         let order = (-Scalar::ONE).to_bytes();
         let mut carry = 1u16;

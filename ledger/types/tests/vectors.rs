@@ -1,4 +1,5 @@
-//! Checks of received batches: batches of real clients, a violation of every rule, and every limit.
+//! Tests the validation of received batches, using batches from real clients, a violation of each rule, and batches at
+//! each limit.
 
 use bytes::Bytes;
 use data_encoding::HEXLOWER;
@@ -68,7 +69,7 @@ fn batches_of_real_clients_are_accepted_with_their_ids_and_bytes() {
             let known = list(&vectors, "transactions")
                 .iter()
                 .find(|known| known["transaction_id"] == transaction.id.to_string());
-            // One transaction of the vectors exists only inside its batch.
+            // One transaction appears only inside its batch, and has no vector of its own.
             if let Some(known) = known {
                 assert_eq!(transaction.header_bytes, bytes(&known["header_hex"]));
                 assert_eq!(transaction.payload, bytes(&known["payload_hex"]));
@@ -94,7 +95,7 @@ fn batches_that_sawtooth_refuses_are_refused_for_the_right_reason() {
                 of_first(TransactionError::Signature(invalid))
             }
             "bad batch signature" | "batch signed by another key" => BatchError::Signature(invalid),
-            other => panic!("a vector unknown to this test: {other}"),
+            other => panic!("no expected error is defined for this vector: {other}"),
         };
         let [batch] = batches(&vector["batch_list_hex"]).try_into().unwrap();
         assert_eq!(check(batch).err(), Some(expected), "{description}");
@@ -102,7 +103,7 @@ fn batches_that_sawtooth_refuses_are_refused_for_the_right_reason() {
 }
 
 fn key(number: u8) -> PrivateKey {
-    PrivateKey::from_bytes(Curve::Ed25519, [number; 32]).expect("any bytes make an ed25519 key")
+    PrivateKey::from_bytes(Curve::Ed25519, [number; 32]).expect("any 32 bytes are an ed25519 key")
 }
 
 fn sound_header(payload: &[u8]) -> proto::TransactionHeader {
@@ -304,7 +305,7 @@ fn batches_are_accepted_up_to_each_limit() {
 
 #[test]
 fn a_second_signature_does_not_change_the_content_hash() {
-    // Signing the same bytes again, with another nonce, changes only the id.
+    // Simulates signing the same header again with another signing nonce, which changes only the id.
     let transaction = check(batch_of(numbered(1))).unwrap().transactions[0].clone();
     let mut again = transaction.clone();
     again.id.0[0] ^= 1;

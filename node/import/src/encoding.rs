@@ -15,7 +15,7 @@ pub struct TextEncoding(&'static Encoding);
 impl TextEncoding {
     pub(crate) const UTF_8: Self = Self(UTF_8);
 
-    /// A byte-order mark takes precedence over `given`.
+    /// Detects the file's encoding. A byte-order mark takes precedence over `given`.
     pub(crate) fn detect(file: &mut (impl Read + Seek), given: Option<Self>) -> Result<Self, ImportError> {
         let mut start = Vec::new();
         file.rewind()?;
@@ -36,7 +36,8 @@ impl TextEncoding {
         }
     }
 
-    /// Reads the whole file, because its only non-ASCII character may be in the last line.
+    /// Detects the encoding from the content. Reads the whole file, because its only non-ASCII character may be in the
+    /// last line.
     fn by_content(mut file: impl BufRead) -> Result<Self, ImportError> {
         let (mut has_utf8, mut has_other) = (false, false);
         let mut part = Vec::new();
@@ -47,22 +48,21 @@ impl TextEncoding {
             }
         }
         if has_utf8 && has_other {
-            let flags =
-                "--encoding utf-8 to find the damaged lines, or another such as --encoding windows-1252";
-            return Err(format!("only a part of this file is valid UTF-8; add {flags}").into());
+            let flags = "--encoding utf-8 to find the damaged lines, or name another encoding, e.g. --encoding windows-1252";
+            return Err(format!("only part of this file is valid UTF-8; add {flags}").into());
         }
         Ok(Self(if has_other { WINDOWS_1252 } else { UTF_8 }))
     }
 
-    /// The content without a byte-order mark. UTF-8 is passed on unchecked. In other encodings, U+FFFD replaces
-    /// invalid bytes.
+    /// Returns a reader that yields the content as UTF-8, without a byte-order mark. UTF-8 input is passed through
+    /// unchecked. In other encodings, invalid bytes are replaced with U+FFFD.
     pub(crate) fn decode<'a>(self, file: impl Read + 'a) -> Box<dyn Read + 'a> {
         let mut builder = DecodeReaderBytesBuilder::new();
         builder.encoding((self != Self::UTF_8).then_some(self.0)).utf8_passthru(true).strip_bom(true);
         Box::new(builder.build(file))
     }
 
-    /// Whether output of [`Self::decode`] came from valid bytes.
+    /// Whether `decoded`, a piece of output from [`Self::decode`], came from input that was valid in this encoding.
     pub(crate) fn was_valid(self, decoded: &[u8]) -> bool {
         str::from_utf8(decoded).is_ok_and(|text| self == Self::UTF_8 || !text.contains('\u{fffd}'))
     }

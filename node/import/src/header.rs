@@ -11,10 +11,10 @@ use crate::records::{CsvRecord, CsvRecords, Dialect};
 use crate::source::{ImportError, quoted};
 
 const SEPARATORS: [u8; 4] = *b",;\t|";
-/// How many records are searched for the header, which may follow a title.
+/// How many records to search for the header. It need not be the first record, because a title may precede it.
 const SEARCHED: usize = 20;
 
-/// What the cells under a heading are for.
+/// How the cells under a heading are used.
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum CellUse {
     Column(usize),
@@ -125,7 +125,7 @@ fn uses<'a>(
         if let CellUse::Column(position) = found
             && uses.contains(&found)
         {
-            return Err(format!("the header has the column {} twice", schema.columns()[position].name));
+            return Err(format!("the header names the column {} twice", schema.columns()[position].name));
         }
         uses.push(found);
     }

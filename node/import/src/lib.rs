@@ -1,7 +1,7 @@
-//! Turns files into checked rows of a container. Memory use does not depend on the size of a file.
+//! Converts files into validated rows for a container. Memory use does not depend on the file size.
 //!
-//! [`CsvTable`] reads CSV as spreadsheets and other programs save it, and [`GridDbTable`] reads GridDB's exports. Both
-//! yield [`SourceRow`]s. [`StagedRows`] keeps them until the whole input has been checked.
+//! [`CsvTable`] reads CSV files saved by spreadsheets and other programs, and [`GridDbTable`] reads GridDB's exports.
+//! Both yield [`SourceRow`]s. [`StagedRows`] stores the rows until the whole input has been checked.
 //!
 //! If a date or a number is ambiguous, the error names the flag of `dgt container import` that resolves it.
 #![forbid(unsafe_code)]

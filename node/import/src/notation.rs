@@ -8,7 +8,7 @@ use crate::options::CsvOptions;
 use crate::source::quoted;
 use crate::time::DateOrder;
 
-/// Detected per column, so a file can combine British dates with decimal points.
+/// A date and number format. It is detected per column, so a file can combine day-first dates with decimal points.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Notation {
     /// Decimal point; month before day.
@@ -34,7 +34,7 @@ impl Notation {
         }
     }
 
-    /// The options take precedence over the notation.
+    /// Parses a cell. A format that is set in `options` overrides this notation.
     pub(crate) fn parse(self, kind: ColumnType, cell: &str, options: &CsvOptions) -> Result<Value, String> {
         let text = cell.trim();
         match kind {
@@ -60,7 +60,8 @@ impl Notation {
     }
 }
 
-/// Fractions are rounded to the nearest float, but never to zero, and whole numbers must keep their digits.
+/// Rounds a fraction to the nearest float. Fails if a nonzero number would become zero, or if a whole number would lose
+/// digits.
 fn parse_number(kind: ColumnType, number: &str) -> Result<Value, String> {
     let value = kind.parse(number)?;
     let (float, shortest): (f64, &dyn ToString) = match &value {
@@ -105,7 +106,8 @@ impl Clues {
             }
             _ if options.decimal.is_some() => None,
             _ => match Notation::BOTH.map(|it| it.decimal().normalize(text)) {
-                // A bad cell must not decide how the good ones are read.
+                // Ignore a cell that is invalid in both notations, so that it cannot affect how the valid cells are
+                // read.
                 readings if readings.iter().flatten().all(|number| kind.parse(number).is_err()) => None,
                 [Some(_), _] if point_is_decimal && text.contains('.') => Some(&mut self.only_american),
                 readings => self.classify(readings),

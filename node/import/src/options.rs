@@ -12,14 +12,14 @@ pub struct CsvOptions {
     pub encoding: Option<TextEncoding>,
     pub decimal: Option<DecimalSign>,
     pub times: TimeOptions,
-    /// Texts that mean NULL, besides the empty cell.
+    /// Strings that are read as NULL, in addition to the empty cell.
     pub nulls: Vec<String>,
     /// The headings of a file that has no header.
     pub headings: Vec<String>,
-    /// Headings that differ from the name of their column.
+    /// Maps a heading to a column with a different name.
     pub mapped: Vec<(String, Identifier)>,
     /// Headings whose cells are not imported.
     pub ignored: Vec<String>,
-    /// Columns that the file lacks, with their value in all rows.
+    /// Columns that the file lacks, each with the value to use in every row.
     pub constants: Vec<(Identifier, String)>,
 }

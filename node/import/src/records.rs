@@ -1,7 +1,7 @@
 //! Splits CSV into records and cells.
 //!
-//! The crate `csv` does not fit here: it cannot tell an empty string (`""`) from NULL (nothing), and after a quote that
-//! is never closed it silently reads the rest of the file into one cell.
+//! The `csv` crate is unsuitable here. It cannot distinguish an empty string (`""`) from NULL (an empty cell), and
+//! after an unclosed quote it silently reads the rest of the file into one cell.
 
 use std::io::{BufReader, Bytes, Read};
 use std::mem;
@@ -9,14 +9,14 @@ use std::mem;
 use crate::encoding::TextEncoding;
 use crate::source::ImportError;
 
-/// The size limit of a record, several times the size of the largest valid row as text.
+/// The size limit of a record. It is several times the size of the largest valid row in text form.
 const RECORD_BYTES: usize = 1 << 20;
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Dialect {
     pub(crate) encoding: TextEncoding,
     pub(crate) separator: u8,
-    /// Whether a backslash between quotes escapes the next character.
+    /// Whether a backslash inside quotes escapes the next character.
     pub(crate) has_escapes: bool,
 }
 
@@ -36,13 +36,13 @@ impl CsvCell {
 pub(crate) struct CsvRecord {
     pub(crate) line: u64,
     pub(crate) text: String,
-    /// At least one.
+    /// Never empty.
     pub(crate) cells: Vec<CsvCell>,
-    /// Why the cells cannot be trusted.
+    /// If the record is malformed, the reason.
     pub(crate) flaw: Option<String>,
 }
 
-/// Skips empty lines. Lines end with LF, CR LF or CR.
+/// An iterator over the records of a file. It skips empty lines. Lines may end with LF, CR LF or CR.
 pub(crate) struct CsvRecords<'a> {
     bytes: Bytes<BufReader<Box<dyn Read + 'a>>>,
     dialect: Dialect,

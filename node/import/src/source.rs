@@ -1,15 +1,15 @@
-//! What reading a file yields.
+//! The rows and errors that result from reading a file.
 
 use txfamilies::container::{Row, RowError};
 
-/// A record of a file with its values, or the reason why it has none.
+/// One record of a file, with either its parsed values or the reason why it is invalid.
 #[derive(Clone, Debug, PartialEq)]
 pub struct SourceRow {
     /// The line on which the record begins, counted from 1.
     pub line: u64,
-    /// The record as the file has it, without the final line break.
+    /// The record as it appears in the file, without the final line break.
     pub text: String,
-    /// Checked against the schema.
+    /// The values, already checked against the schema.
     pub values: Result<Row, RowError>,
 }
 
@@ -20,7 +20,7 @@ pub enum ImportError {
     Io(#[from] std::io::Error),
     #[error("{0}")]
     Invalid(String),
-    #[error("the temporary file for checked rows (TMPDIR selects its folder): {0}")]
+    #[error("cannot use the temporary file for checked rows (set TMPDIR to choose its folder): {0}")]
     Staging(#[from] rusqlite::Error),
 }
 
@@ -30,7 +30,7 @@ impl From<String> for ImportError {
     }
 }
 
-/// Quotes the start of a text for a message, with control characters escaped.
+/// Quotes up to 64 bytes of `text` for use in a message, and escapes control characters.
 pub(crate) fn quoted(text: &str) -> String {
     let start = &text[..text.floor_char_boundary(64)];
     format!("{start:?}{}", if start.len() < text.len() { "..." } else { "" })

@@ -1,5 +1,5 @@
-//! Keeps checked rows in a temporary SQLite database, sorted by address. That finds repeated keys in a file of any size,
-//! allows a merge with the rows on the ledger, and ensures that what is sent is what was checked.
+//! Stores checked rows in a temporary SQLite database, sorted by address. Staging detects duplicate keys in a file of
+//! any size, allows a merge with the rows on the ledger, and ensures that exactly the checked rows are sent.
 
 use ledger_types::Address;
 use rusqlite::{Connection, OptionalExtension as _};
@@ -22,7 +22,7 @@ pub enum Comparison {
 
 impl StagedRows {
     pub fn new() -> Result<Self, ImportError> {
-        // Without a name, SQLite spills to a file that disappears with the process.
+        // An empty path opens a temporary database, which spills to a file that is gone when the process exits.
         let database = Connection::open("")?;
         database.execute_batch(
             "PRAGMA journal_mode = OFF;

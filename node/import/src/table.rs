@@ -16,16 +16,16 @@ pub struct CsvTable<'a> {
     schema: &'a TableSchema,
     options: &'a CsvOptions,
     header: CsvHeader,
-    /// One for each column.
+    /// The notation of each column.
     notations: Vec<Notation>,
     /// The initial values of every row: the user's constants, and NULL in the other columns.
     template: Row,
-    /// The line on which the first multi-line record begins. Such a record may be caused by two stray quotes.
+    /// The line on which the first multi-line record begins. Such a record may be the result of two stray quotes.
     first_multiline: Option<u64>,
 }
 
 impl<'a> CsvTable<'a> {
-    /// Reads the whole file to find out how it is written.
+    /// Scans the whole file to detect its encoding, separator, header, and date and number formats.
     pub fn survey(
         file: &mut (impl Read + Seek),
         schema: &'a TableSchema,
@@ -50,8 +50,8 @@ impl<'a> CsvTable<'a> {
         let is_detected = encoding != TextEncoding::UTF_8 && self.options.encoding != Some(encoding);
         let encoding = is_detected.then(|| format!("reading the file as {encoding}"));
         let below_title = self.header.record.iter().filter(|header| header.line > 1);
-        let title =
-            below_title.map(|header| format!("skipping the text above the header in line {}", header.line));
+        let title = below_title
+            .map(|header| format!("the header is on line {}; skipping the text above it", header.line));
         let missing = self
             .missing_columns()
             .map(|it| format!("the file has no column {}, so it will be NULL", it.name));
@@ -73,7 +73,8 @@ impl<'a> CsvTable<'a> {
         Ok(self.records(file)?.map(move |record| record.map(row)))
     }
 
-    /// Skips empty rows. Also skips lines that contain only spaces, unless they could be values of a one-column file.
+    /// Returns the records below the header, except those with only empty cells. Lines that contain only spaces are
+    /// also skipped, unless the file has a single column, where such a line could be a value.
     fn records(
         &self,
         file: &mut (impl Read + Seek),
@@ -179,7 +180,9 @@ fn template(schema: &TableSchema, header: &CsvHeader, options: &CsvOptions) -> R
         let position = schema.columns().iter().position(|column| column.name == *name);
         let at = position.ok_or_else(|| format!("--set: there is no column {name}"))?;
         if header.uses.contains(&CellUse::Column(at)) {
-            return Err(format!("--set: the file has the column {name}; add --ignore {name} to override it"));
+            return Err(format!(
+                "--set: the file already has the column {name}; add --ignore {name} to override it"
+            ));
         }
         row[at] = constant(schema.columns()[at].kind, text, options)
             .map_err(|reason| format!("--set {name}: {reason}"))?;

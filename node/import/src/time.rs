@@ -1,4 +1,4 @@
-//! Dates and times as people write them. They are rewritten to ISO 8601, which the family parses.
+//! Parses dates and times in everyday formats by rewriting them to ISO 8601, which the container family can parse.
 
 use std::str::FromStr;
 
@@ -67,7 +67,7 @@ impl TimeOptions {
             DateOrder::Mdy | DateOrder::Dmy => (third, second, first),
         };
         let century = match year.len() {
-            2 if self.order.is_none() => return Err("has a year of two digits; add --dates dmy, mdy or ymd"),
+            2 if self.order.is_none() => return Err("has a two-digit year; add --dates dmy, mdy or ymd"),
             // Choose the century as POSIX does: two-digit years stand for 1969 to 2068.
             2 if year < "69" => "20",
             2 => "19",
@@ -76,7 +76,7 @@ impl TimeOptions {
         Ok(format!("{century}{year}-{:02}-{day:0>2}", month_number(month).ok_or(INVALID)?))
     }
 
-    /// Splits an upper-case time into the 24-hour clock and the offset, which may be empty.
+    /// Splits an upper-case time into the time of day in 24-hour format and the UTC offset, which may be empty.
     fn iso_clock<'a>(&self, time: &'a str) -> Result<(String, &'a str), &'static str> {
         let suffix = time.trim_start_matches(|it: char| it.is_ascii_digit() || ":.,".contains(it));
         let (hour, rest) = time[..time.len() - suffix.len()].split_once(':').ok_or(INVALID)?;

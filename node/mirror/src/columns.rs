@@ -1,4 +1,4 @@
-//! The types and values of containers, as PostgreSQL writes them.
+//! Converts the column types and values of containers to and from PostgreSQL's notation.
 
 use txfamilies::container::{ColumnType, Definition, DefinitionSlot, Value};
 
@@ -27,7 +27,9 @@ pub(crate) fn from_sql_text(kind: ColumnType, text: Option<&str>) -> std::result
     match kind {
         ColumnType::Bool if matches!(text, "t" | "f") => Ok(Value::Bool(text == "t")),
         ColumnType::Blob => kind.parse(text.strip_prefix("\\x").unwrap_or(text)),
-        ColumnType::Timestamp => kind.parse(text).map_err(|reason| format!("{reason} in whole milliseconds")),
+        ColumnType::Timestamp => {
+            kind.parse(text).map_err(|reason| format!("{reason} (must be whole milliseconds)"))
+        }
         _ => kind.parse(text),
     }
 }
@@ -36,6 +38,6 @@ pub(crate) fn from_sql_text(kind: ColumnType, text: Option<&str>) -> std::result
 pub(crate) fn decode_definition(encoded: &[u8]) -> Result<Definition> {
     match DefinitionSlot::decode(encoded).map_err(|reason| undecodable("a definition", reason))? {
         DefinitionSlot::Live(definition) => Ok(*definition),
-        DefinitionSlot::Dropped { .. } => Err(undecodable("a definition", "it has no columns")),
+        DefinitionSlot::Dropped { .. } => Err(undecodable("a definition", "the container was dropped")),
     }
 }

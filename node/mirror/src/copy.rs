@@ -13,7 +13,7 @@ use txfamilies::container::timestamp;
 
 use crate::error::Result;
 
-/// The signature, no flags and no extension.
+/// The COPY file header: the signature, an empty flags field and an empty header extension.
 const HEADER: &[u8] = b"PGCOPY\n\xff\r\n\0\0\0\0\0\0\0\0\0";
 const TRAILER: &[u8] = b"\xff\xff";
 const JSONB_VERSION: u8 = 1;

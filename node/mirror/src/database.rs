@@ -19,7 +19,7 @@ const READ_CURSOR: &str = include_str!("../sql/queries/read_cursor.sql");
 /// The newest block in a mirror.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct MirrorCursor {
-    /// Shows which rollbacks the mirror has followed.
+    /// The network id, which shows which rollbacks the mirror has applied.
     pub network: NetworkId,
     pub height: u64,
     pub block: BlockId,
@@ -35,7 +35,7 @@ impl MirrorCursor {
         })
     }
 
-    /// Locks and moves the stored cursor, which must equal this one.
+    /// Locks the cursor in the database and moves it to `to`. Fails unless the stored cursor equals `self`.
     async fn move_to(self, to: Self, database: &Transaction<'_>) -> Result<Row> {
         let [old, new] = [self, to].map(|cursor| (cursor.network.to_string(), cursor.block.to_string()));
         let update = include_str!("../sql/queries/move_cursor.sql");
@@ -45,7 +45,7 @@ impl MirrorCursor {
     }
 }
 
-/// A connection to a mirror. After an error, open a new one: a commit may have succeeded unnoticed.
+/// A connection to a mirror. Reopen it after any error, because a commit that seemed to fail may have succeeded.
 pub struct Mirror {
     session: DatabaseSession,
     cursor: MirrorCursor,
@@ -105,7 +105,7 @@ impl Mirror {
             return Ok(());
         }
         let end = runs.iter().fold(self.cursor, |cursor, run| {
-            assert_eq!(run.parent, cursor.block, "a run must continue the mirror");
+            assert_eq!(run.parent, cursor.block, "a run must start right after the cursor");
             MirrorCursor { height: run.last.height, block: run.last.id(), ..cursor }
         });
         let database = begin(&mut self.session.client).await?;
@@ -118,7 +118,7 @@ impl Mirror {
         if is_complete { Ok(()) } else { self.refresh().await }
     }
 
-    /// Removes everything above a block.
+    /// Removes everything above the block that `to` points to.
     pub async fn roll_back(&mut self, to: MirrorCursor) -> Result<()> {
         let database = begin(&mut self.session.client).await?;
         self.cursor.move_to(to, &database).await?;

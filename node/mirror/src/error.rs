@@ -13,10 +13,10 @@ pub enum MirrorError {
     #[error("the cursor has moved: another feed writes to this database, or a dump was restored")]
     CursorMoved,
     #[error(
-        "the schema ledger is not a complete mirror: a restore is under way, or another program uses that name"
+        "the schema `ledger` is not a complete mirror: a restore is under way, or another program uses that name"
     )]
     Incomplete,
-    /// The only error after which it is pointless to reconnect.
+    /// The only error that reconnecting cannot fix.
     #[error("{0}")]
     Incompatible(String),
 }

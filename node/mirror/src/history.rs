@@ -10,7 +10,7 @@ use crate::copy::CopyField::{Bigint, Bytea, Hex, Integer, Jsonb, Null, Text, Tim
 use crate::copy::{CopyRows, copy, without_nul};
 use crate::error::Result;
 
-/// Where a transaction is in the chain, in the database's types.
+/// A transaction's position in the chain, in the integer types that the database uses.
 #[derive(Clone, Copy)]
 pub(crate) struct MirrorPosition {
     pub(crate) height: i64,

@@ -27,7 +27,8 @@ struct JournalEntry {
     fields: SqlTexts,
 }
 
-/// The part of a definition that rows need. It is kept small, because a block can name thousands of containers.
+/// The part of a container's definition that is needed to encode its rows. It is kept small, because one block can
+/// touch thousands of containers.
 struct RowLayout {
     container: i64,
     kinds: Vec<ColumnType>,
@@ -52,11 +53,12 @@ impl RowLayout {
     }
 }
 
-/// A step never spans blocks, so all mirrors have the same steps, however the blocks were grouped into runs.
+/// A group of journal entries that one SQL statement can apply. A step never spans blocks, so all mirrors have the same
+/// steps, regardless of how the blocks were grouped into runs.
 #[derive(Default)]
 struct JournalStep {
     number: i64,
-    /// Height, container and verb.
+    /// The height, container and verb that all entries of the step share.
     subject: (i64, i64, &'static str),
     keys: HashSet<SqlTexts>,
 }

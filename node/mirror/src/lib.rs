@@ -1,4 +1,4 @@
-//! The ledger in PostgreSQL (docs/postgresql.md).
+//! Mirrors the ledger in PostgreSQL (docs/postgresql.md).
 //!
 //! Verified blocks become [`RunRows`], which a [`Mirror`] stores as history and as a journal of container changes. The
 //! functions in the folder `sql` fill the containers' tables from that journal. In the other direction, a

@@ -12,7 +12,7 @@ use crate::run::RunRows;
 use crate::schema::begin;
 use crate::submission::{self, PublishedRows};
 
-/// What a node answered to a batch.
+/// A node's response to a posted batch.
 pub struct PostedBatch {
     pub id: BatchId,
     pub refusal: Option<String>,
@@ -21,8 +21,8 @@ pub struct PostedBatch {
 pub struct PublishQueue<'a>(pub(crate) &'a mut Client);
 
 impl PublishQueue<'_> {
-    /// Stores the ids of all pending batches. Call it before applying blocks: in a restored dump, rows can be unsigned
-    /// although the ledger has decided their batch.
+    /// Signs the pending submissions and stores their batch ids. Call this before applying blocks: a restored dump can
+    /// contain rows that have no batch id yet, even though their batch already has a verdict on the ledger.
     pub async fn sign_all(self, key: &PrivateKey) -> Result<()> {
         let database = begin(self.0).await?;
         for row in database.query(include_str!("../sql/queries/unsigned_submissions.sql"), &[]).await? {
@@ -60,7 +60,8 @@ impl PublishQueue<'_> {
     }
 }
 
-/// Signs a submission, and stores either its batch's id or the reason why it has no batch.
+/// Signs a submission (the rows of one database transaction). Stores the id of the resulting batch, or the reason why
+/// no batch could be built.
 async fn sign(database: &Transaction<'_>, key: &PrivateKey, submission: &str) -> Result<Option<Batch>> {
     match read(database, submission).await?.and_then(|parts| submission::sign(key, submission, &parts)) {
         Ok(batch) => {

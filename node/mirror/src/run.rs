@@ -1,4 +1,4 @@
-//! Consecutive blocks, converted as far as is possible without the database.
+//! Converts consecutive blocks into rows, doing all the work that needs no database connection.
 
 use bytes::Bytes;
 use ledger_types::receipt::Receipt;
@@ -9,7 +9,7 @@ use crate::copy::without_nul;
 use crate::error::{MirrorError, Result, undecodable};
 use crate::history::{HistoryRows, MirrorPosition};
 
-/// What a mirror stores. It is chosen once, so that the history has no gaps.
+/// What a mirror stores. The scope cannot be changed later, so the history never has gaps.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MirrorScope {
     Everything,
@@ -27,13 +27,13 @@ pub struct RunRows {
     pub(crate) last: BlockHeader,
     pub(crate) next_epoch: Option<Epoch>,
     pub(crate) history: Option<HistoryRows>,
-    /// Decoded later, one at a time, because rows can be much larger once decoded.
+    /// These are decoded later, one at a time, because their rows can be much larger once decoded.
     pub(crate) container_transactions: Vec<(MirrorPosition, Transaction, Receipt)>,
     pub(crate) verdicts: Vec<BatchDecision>,
 }
 
 impl RunRows {
-    /// Takes at least one verified block, and the encoded receipts of each.
+    /// Converts verified blocks, given the encoded receipts of each. `blocks` must not be empty.
     pub fn new(
         blocks: &[Block],
         receipts: &[Vec<Bytes>],
@@ -78,7 +78,7 @@ impl RunRows {
             let at = MirrorPosition { height: block.header.height.cast_signed(), position };
             let receipt =
                 Receipt::decode(receipt.clone()).map_err(|error| undecodable("a receipt", error))?;
-            // Stop at an unknown protocol, under which this program could misread containers without noticing.
+            // Stop if the protocol changes to an unknown version: this program could silently misread containers.
             if let Some(change) = receipt.state_changes.iter().find(|change| change.address == protocol) {
                 Protocol::read(change.value.as_deref())
                     .map_err(|error| MirrorError::Incompatible(error.to_string()))?;

@@ -19,15 +19,15 @@ pub const SCHEMA: [&str; 8] = [
 const VERSION: i32 = 1;
 const INSPECT: &str = include_str!("../sql/queries/inspect.sql");
 
-/// Begins a transaction that does not depend on the database's defaults. Under a statement timeout, a large block would
-/// fail again and again.
+/// Begins a transaction that overrides the database's default isolation level and statement timeout. With a timeout, a
+/// large block would fail on every retry.
 pub(crate) async fn begin(client: &mut Client) -> Result<Transaction<'_>> {
     let database = client.build_transaction().isolation_level(IsolationLevel::ReadCommitted).start().await?;
     database.batch_execute("SET LOCAL statement_timeout = 0").await?;
     Ok(database)
 }
 
-/// Creates the schemas unless they exist. Returns whether it did.
+/// Creates the schemas if they do not exist. Returns whether they were created.
 pub async fn install(client: &mut Client) -> Result<bool> {
     let database = begin(client).await?;
     // Take a lock, because two feeds may start at once.
@@ -55,7 +55,7 @@ pub(crate) async fn check(database: &Transaction<'_>) -> Result<()> {
     match database.query_one("SELECT ledger.version()", &[]).await?.try_get(0)? {
         VERSION => Ok(()),
         other => Err(MirrorError::Incompatible(format!(
-            "the schema ledger has version {other}, but this program knows version {VERSION}"
+            "the schema `ledger` has version {other}, but this program requires version {VERSION}"
         ))),
     }
 }

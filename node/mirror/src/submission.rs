@@ -1,5 +1,5 @@
-//! Turns the rows of one database transaction into a batch. The same rows always give the same bytes, so the ledger
-//! commits them once, however often they are signed and posted.
+//! Turns a submission (the rows of one database transaction) into a batch. The same rows always produce the same bytes,
+//! so the ledger commits them only once, no matter how often they are signed and posted.
 
 use ledger_types::limits::PAYLOAD_BYTES;
 use ledger_types::{Batch, PrivateKey};
@@ -9,7 +9,7 @@ use txfamilies::{UnsignedTransaction, sign_batch};
 
 use crate::columns::from_sql_text;
 
-/// Leaves room for the payload's other fields.
+/// The size limit for the rows in one payload. It leaves room for the payload's other fields.
 const ROWS_BYTES: usize = PAYLOAD_BYTES - 1024;
 
 /// A submission's rows for one container.
@@ -52,7 +52,7 @@ impl PublishedRows {
     }
 }
 
-/// The error says why the rows cannot form a batch.
+/// Builds and signs the batch for a submission. The error says why the rows cannot form a batch.
 pub(crate) fn sign(key: &PrivateKey, submission: &str, parts: &[PublishedRows]) -> Result<Batch, String> {
     let mut transactions = Vec::new();
     for part in parts {

@@ -1,4 +1,4 @@
-//! The sets in the `backup` folder of a running node.
+//! Manages the backup sets in a running node's `backup` folder.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -15,7 +15,8 @@ use super::admin_error;
 use crate::home::Home;
 use crate::{backup, clock, thread};
 
-/// A backup is aborted when the node's disk has less free space, well before the node would have to stop voting.
+/// A backup is aborted if free space on the node's disk falls below this limit, well before the node would have to stop
+/// voting.
 const MIN_FREE_MIB: u64 = 256;
 
 pub(crate) struct LiveBackups {
@@ -53,7 +54,7 @@ impl LiveBackups {
         backup::finish(created, request.keep)
     }
 
-    /// Publishes the progress, or aborts the backup.
+    /// Publishes the progress. Aborts the backup if it was cancelled or the disk is nearly full.
     fn report(&self, progress: SetProgress<'_>, is_cancelled: bool) -> Result<(), SetError> {
         if is_cancelled {
             return Err(SetError::Aborted("the client disconnected, or the node is stopping".to_owned()));

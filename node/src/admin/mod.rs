@@ -1,4 +1,4 @@
-//! The node's side of the admin port: its operators, and backups while it runs.
+//! The node's implementation of the admin port's operator accounts and live backups.
 
 mod backups;
 mod operators;
@@ -13,16 +13,16 @@ use crate::config::Settings;
 use crate::home::Home;
 use crate::reason::reason;
 
-/// A warning if the admin port listens beyond loopback without both operators and TLS.
+/// Returns a warning if the admin port listens on a non-loopback address and lacks operator accounts or TLS.
 ///
 /// # Errors
-/// If the file of operators is invalid.
+/// Fails if the operators file is invalid.
 pub(crate) fn exposure(home: &Home, settings: &Settings) -> anyhow::Result<Option<String>> {
     let problem = match (OperatorFile::of(home).requires_token()?, &settings.admin_tls_certificate) {
         _ if settings.admin.ip().is_loopback() => return Ok(None),
         (true, Some(_)) => return Ok(None),
         (true, None) => "without TLS, operators on other machines are refused",
-        (false, _) => "without operators, other machines can change this node's log level",
+        (false, _) => "no operators are defined, so other machines can change this node's log level",
     };
     Ok(Some(format!("admin.address is {}: {problem}", settings.admin)))
 }

@@ -34,8 +34,8 @@ struct OperatorList {
 struct StoredOperator {
     name: SafeName,
     role: OperatorRole,
-    /// A token has 256 random bits. Unlike a password, it needs neither a salt nor a slow hash, and the time that it
-    /// takes to compare hashes does not help to guess it.
+    /// A token has 256 random bits, so unlike a password it needs neither a salt nor a slow hash. Timing the hash
+    /// comparison does not help an attacker to guess the token.
     token_sha256: Hash,
 }
 
@@ -49,7 +49,7 @@ impl StoredOperator {
     }
 }
 
-/// The file is read for every request, so a change takes effect at once, whichever process makes it.
+/// The operators file. It is read for every request, so a change by any process takes effect at once.
 pub(crate) struct OperatorFile(PathBuf);
 
 impl OperatorFile {
@@ -62,13 +62,14 @@ impl OperatorFile {
         Ok(self.read()?.is_some())
     }
 
-    /// `None` only if there is no file. An empty or unreadable file, or a dangling link, must not open the port.
+    /// Returns `None` only if the file does not exist. An empty or unreadable file, or a dangling symlink, must not
+    /// disable authentication.
     fn read(&self) -> Result<Option<Vec<StoredOperator>>> {
         if self.0.symlink_metadata().is_err_and(|error| error.kind() == ErrorKind::NotFound) {
             return Ok(None);
         }
         let text = read_text_file(&self.0)?;
-        // The parser's own error quotes the line, into which somebody may have pasted a token.
+        // Build a custom message: the parser's error quotes the offending line, which might contain a pasted token.
         let list: OperatorList = toml::from_str(&text).map_err(|error| {
             let before = text.bytes().take(error.span().map_or(0, |span| span.start));
             let line = 1 + before.filter(|byte| *byte == b'\n').count();

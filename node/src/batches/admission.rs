@@ -9,7 +9,7 @@ use ledger_types::{Batch, BatchId, Verified};
 use super::arriving::Arriving;
 use crate::clock::Clock;
 
-/// How long after its rejection a batch may still arrive from other nodes, in milliseconds.
+/// For this many milliseconds after a batch is rejected, a copy from a peer counts as a late duplicate.
 pub(super) const LATE_MS: u64 = 10_000;
 
 pub(crate) struct Admission {
@@ -27,13 +27,13 @@ impl Admission {
 
     /// Adds batches to the pool, all or none. Low-priority threads must not call this, because it takes the
     /// pool's lock.
-    #[allow(clippy::disallowed_methods, reason = "this is the way into the pool")]
+    #[allow(clippy::disallowed_methods, reason = "this is the pool's only entry point")]
     pub(super) fn admit(&self, batches: Vec<Verified<Batch>>, source: BatchSource) -> Result<(), AdmitError> {
         self.pool.admit(batches, source, &self.reader, self.clock.now().monotonic_ms)
     }
 
-    /// Whether a batch is committed or was rejected recently. A peer's copy of a recently rejected batch is a
-    /// late duplicate and must not change the status that the client sees. After `LATE_MS`, it counts as a
+    /// Whether a batch is committed or was rejected recently. A peer's copy of a recently rejected batch is a late
+    /// duplicate and must not change the status that the client sees. A copy that arrives after `LATE_MS` counts as a
     /// retry by the client.
     pub(super) fn is_decided(&self, id: &BatchId) -> Result<bool, StoreError> {
         let wall_ms = self.clock.now().wall_ms;

@@ -1,5 +1,5 @@
-//! Batches from peers whose signatures are not verified yet. If a proposal names one, the execution thread
-//! verifies it at once instead of requesting it from a peer.
+//! Batches from peers whose signatures are not verified yet. If a proposal refers to such a batch, the execution thread
+//! verifies it immediately instead of requesting it from a peer.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -76,7 +76,7 @@ impl Arriving {
         new
     }
 
-    /// Claims a batch for verification. `None` if another thread already has.
+    /// Claims a batch for verification. Returns `None` if another thread has already claimed it.
     pub(super) fn begin(self: &Arc<Self>, arrival: Arrival) -> Option<Begun> {
         let mut held = self.held.lock();
         let stage = held.batches.get_mut(&arrival)?;
@@ -119,7 +119,7 @@ impl Arriving {
 }
 
 impl ArrivingBatches {
-    /// The entries of a batch id, from all peers.
+    /// The entries for a batch id, one for each peer that sent it.
     fn of(&self, id: &BatchId) -> impl Iterator<Item = (&Arrival, &VerificationStage)> {
         let id = *id;
         self.batches.range((id, NetKey::ZERO)..).take_while(move |((of, _), _)| *of == id)

@@ -1,4 +1,4 @@
-//! Sends the batches of this node's clients to all peers, and resends batches that stay pending.
+//! Sends batches from this node's clients to all peers, and resends batches that stay pending.
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ const FRAME_BYTES: usize = 1 << 20;
 
 /// How long a batch is pending before it is resent, and the interval between resends, in milliseconds.
 const REPEAT_MS: u64 = 2_000;
-/// Maximum number of batches per resend. One is enough to tell a peer that a block is needed.
+/// Maximum number of batches per resend. Even one batch tells a peer that a block is needed.
 const REPEATED: usize = 100;
 
 pub(crate) struct Broadcast {
@@ -41,8 +41,8 @@ impl Broadcast {
         }
     }
 
-    /// Resends long-pending batches, including those received from a peer, to all peers. A peer that lost them would
-    /// see no pending work, and so would never vote to replace an idle leader. Most calls do nothing.
+    /// Resends long-pending batches, including those received from a peer, to all peers. Otherwise a peer that lost
+    /// them would see no pending work, and would never vote to replace an idle leader. Most calls do nothing.
     pub(crate) fn repeat(&self, now_ms: u64) {
         let is_old = |since_ms: u64| since_ms.saturating_add(REPEAT_MS) <= now_ms;
         let mut repeated_ms = self.repeated_ms.lock();

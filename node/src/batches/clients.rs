@@ -1,6 +1,6 @@
-//! Takes batches from clients: verifies their signatures once, on all cores, adds them to the pool, and sends
-//! them to the peers. Batches queued at a stage are processed together, which amortizes the overhead of small
-//! ones.
+//! Receives batches from clients: verifies their signatures once, on all cores, adds them to the pool, and sends them
+//! to the peers. Batches queued at the same stage are processed together, which amortizes the overhead for small
+//! batches.
 
 use std::collections::VecDeque;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
@@ -22,9 +22,9 @@ use super::hooks::EngineHooks;
 use super::verifiers::Verifiers;
 use crate::thread::Joined;
 
-/// Bytes of batches that one job verifies, unless a single batch is larger. This takes a few milliseconds.
+/// Maximum bytes of batches per verification job, unless a single batch is larger. A job takes a few milliseconds.
 const PIECE_BYTES: usize = 16 << 10;
-/// Bytes of batches that are admitted together, unless a single submission is larger. The limit is low because peers
+/// A group of submissions that are admitted together stops growing at this many bytes. The limit is low because peers
 /// should receive a batch soon after it enters the pool.
 const GROUP_BYTES: usize = 64 << 10;
 /// Maximum bytes of client batches accepted but not yet admitted; further submissions wait. Each batch is
@@ -32,7 +32,7 @@ const GROUP_BYTES: usize = 64 << 10;
 pub(super) const TAKEN_BYTES: usize = 32 << 20;
 const BATCH_BYTES: usize = 1 << 10;
 
-/// Adds verified submissions to the pool, and tells the peers and the engine.
+/// Adds verified submissions to the pool, broadcasts them to the peers, and notifies the engine.
 #[derive(Clone)]
 pub(crate) struct ClientAdmission {
     pub(crate) admission: Arc<Admission>,
@@ -46,7 +46,8 @@ pub(crate) struct ClientIntake {
     engine: EngineHooks,
     room: Arc<Semaphore>,
     batches: Arc<ClientBatches>,
-    // Declared after `batches`: dropping this joins the thread, which exits only once `batches` is dropped.
+    // Must be declared after `batches`: dropping this field joins the thread, which exits only once `batches` is
+    // dropped.
     _thread: Joined,
 }
 
@@ -56,7 +57,7 @@ struct ClientBatches {
     /// Limit on concurrent jobs: one for each core.
     most_jobs: usize,
     waiting: Mutex<Waiting>,
-    // Dropped last: this ends the admission thread, and the files are closed only after that.
+    // Must be dropped last: dropping it ends the admission thread, after which shutdown closes the ledger's files.
     verified: Sender<Vec<VerifiedSubmission>>,
 }
 
@@ -84,11 +85,12 @@ struct Submitted {
 struct SubmissionProgress {
     /// The verified batches, by index.
     verified: Vec<Option<Verified<Batch>>>,
-    /// How many are not verified yet.
+    /// The number of batches that are not verified yet.
     left: usize,
     /// The reply channel. `None` once the reply is sent.
     answer: Option<AdmissionReply>,
-    /// The submission's share of [`TAKEN_BYTES`], held until it is admitted or has no queued batches left.
+    /// The submission's share of [`TAKEN_BYTES`]. It is released once the submission is admitted or, if the submission
+    /// fails, once its last batch has left the queue.
     room: Option<OwnedSemaphorePermit>,
 }
 
@@ -125,8 +127,8 @@ impl ClientIntake {
         let sizes: Vec<usize> = batches.iter().map(Batch::encoded_len).collect();
         let room = sizes.iter().map(|bytes| bytes + BATCH_BYTES).sum::<usize>().min(TAKEN_BYTES);
         let room = u32::try_from(room).map_err(|_| IntakeError::QueueFull)?;
-        // A client that disconnects while it waits here leaves nothing behind. After this point, its batches
-        // count towards the limit.
+        // If a client disconnects while waiting for this permit, its batches are simply dropped. Once the permit is
+        // acquired, they count towards `TAKEN_BYTES`.
         let room = self.room.clone().acquire_many_owned(room).await.map_err(|_| stops())?;
         let (answer, answered) = oneshot::channel();
         self.batches.put(batches, &sizes, answer, room);
@@ -167,7 +169,7 @@ impl ClientBatches {
     }
 
     fn spawn(self: &Arc<Self>) {
-        // A weak reference: jobs that are still queued when the node stops must not keep its files open.
+        // Use a weak reference, so that jobs still queued at shutdown do not keep the ledger's files open.
         let batches = Arc::downgrade(self);
         let work = move || batches.upgrade().map_or((), |batches| batches.work());
         self.verifiers.spawn(BatchSource::Client, work);
@@ -216,8 +218,8 @@ impl ClientBatches {
 }
 
 impl Submitted {
-    /// Verifies the batch at an index, unless the submission is already answered or its client is gone.
-    /// Returns the whole submission after its last batch.
+    /// Verifies the batch at index `place`, unless the submission is already answered or its client has disconnected.
+    /// Returns the whole submission once its last batch is verified.
     fn verify(&self, batch: Batch, place: usize) -> Option<VerifiedSubmission> {
         let is_over =
             |progress: &SubmissionProgress| progress.answer.as_ref().is_none_or(oneshot::Sender::is_closed);
@@ -278,7 +280,8 @@ impl ClientAdmission {
         }
     }
 
-    /// Admits even if a client has disconnected: every batch in the pool must also reach the peers and a block.
+    /// Admits a group of submissions, even if a client has disconnected. Every batch that enters the pool must also
+    /// reach the peers and be included in a block.
     fn admit(&self, group: Vec<VerifiedSubmission>) {
         let mut admitted = Vec::new();
         let mut answers = Vec::new();
@@ -289,7 +292,7 @@ impl ClientAdmission {
                     admitted.extend(batches);
                     answers.push(answer);
                 }
-                // A client that has disconnected needs no answer, here and below.
+                // Send errors are ignored, here and below: a client that has disconnected needs no reply.
                 Err(error) => _ = answer.send(Err(refusal(error))),
             }
         }

@@ -36,9 +36,11 @@ impl Collector {
         Self { admission, pool_changed: Box::new(pool_changed) }
     }
 
-    /// Looks for batches in the pool, among the arriving batches, and in the batch list that a peer sent. Any that are
-    /// not in the pool yet are verified immediately and added if there is room. They are kept because the proposal's
-    /// view may fail, and a peer that answers in parts must not be asked for the same part twice.
+    /// Looks for batches in the pool, among the arriving batches, and in the batch list that a peer sent.
+    ///
+    /// Batches found outside the pool are verified immediately, and added to the pool if it has room. Keeping them
+    /// there helps in two cases: the proposal's view may fail, and a peer may send the batches in several parts, none
+    /// of which should be requested twice.
     pub(crate) fn collect(
         &self,
         wanted: Vec<BatchId>,
@@ -69,17 +71,18 @@ impl Collector {
             self.admit(vec![batch.clone()])?;
         }
         search.add(verified.iter().map(|verified| Arc::new(verified.batch.clone())));
-        // Drop before waiting: until then, these batches count as being verified.
+        // Drop the guards before waiting: while they exist, `wait_for` counts these batches as still being verified.
         drop(verified);
         self.admission.arriving.wait_for(&search.wanted);
         Ok(())
     }
 
-    /// Ignores a malformed list, and one in which a wanted batch has an invalid signature.
+    /// Takes the wanted batches from the list that a peer sent. Ignores the whole list if it is malformed or if a
+    /// wanted batch has an invalid signature.
     fn take_sent(&self, search: &mut Search, sent: Bytes) -> Result<(), StoreError> {
         let mut wanted: HashSet<BatchId> = search.wanted.iter().copied().collect();
         let mut batches = batch_list::decode(sent).unwrap_or_default();
-        // Deduplicate by id, so that copies are not verified.
+        // Keep only the first copy of each wanted batch, so that duplicates are not verified.
         batches.retain(|batch| wanted.remove(&batch.id));
         let verified: Result<Vec<_>, _> = batches.into_par_iter().map(Batch::verify).collect();
         let verified = verified.unwrap_or_default();

@@ -1,9 +1,8 @@
 //! The admission pipeline, which takes a batch from the socket to the pool.
 //!
-//! Client batches arrive through [`ClientIntake`], peer batches through [`PeerIntake`]. Low-priority threads
-//! verify their signatures ([`Verifiers`]). Then they enter the pool through [`Admission`], on one thread for
-//! clients and one for peers. A batch that a proposal refers to may skip the queue: [`Collector`] looks for
-//! it at every stage.
+//! Client batches arrive through [`ClientIntake`], peer batches through [`PeerIntake`]. Low-priority threads verify
+//! their signatures ([`Verifiers`]). The batches then enter the pool through [`Admission`], on one thread for clients
+//! and one for peers. A batch that a proposal refers to may skip the queue: [`Collector`] looks for it at every stage.
 //!
 //! This module does not import the engine, and calls it only through [`EngineHooks`].
 

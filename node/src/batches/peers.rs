@@ -22,15 +22,16 @@ use crate::thread::Joined;
 /// Per-peer limits on the number and total size of unverified frames.
 pub(super) const ARRIVING_FRAMES: usize = 512;
 const ARRIVING_BYTES: usize = 2 << 20;
-/// Bytes of batches that one job verifies, unless a single batch is larger.
+/// Maximum bytes of batches per verification job, unless a single batch is larger.
 const PIECE_BYTES: usize = 8 << 10;
-/// Larger frames are decoded on a blocking thread.
+/// Frames larger than this are decoded on a blocking thread.
 pub(super) const SMALL_FRAME_BYTES: usize = 32 << 10;
 
 pub(crate) struct PeerIntake {
     quotas: PeerQuotas,
     batches: Arc<PeerBatches>,
-    // Declared after `batches`: dropping this joins the thread, which exits only once `batches` is dropped.
+    // Must be declared after `batches`: dropping this field joins the thread, which exits only once `batches` is
+    // dropped.
     _admission: Joined,
 }
 
@@ -38,7 +39,7 @@ pub(crate) struct PeerIntake {
 struct PeerBatches {
     verifiers: Arc<Verifiers>,
     admission: Arc<Admission>,
-    // Dropped last: this ends the admission thread, and the files are closed only after that.
+    // Must be dropped last: dropping it ends the admission thread, after which shutdown closes the ledger's files.
     verified: Sender<Vec<VerifiedBatch>>,
 }
 
@@ -61,8 +62,8 @@ impl PeerIntake {
         Ok(Self { quotas, batches, _admission: thread })
     }
 
-    /// Takes a frame of batches, which are verified later. If a signature turns out to be invalid, the
-    /// sender's next frame is refused.
+    /// Accepts a frame of batches, which are verified later. If a signature turns out to be invalid, the sender's next
+    /// frame is refused.
     ///
     /// # Errors
     /// If the frame violates the protocol.
@@ -84,11 +85,13 @@ impl PeerIntake {
 }
 
 impl PeerBatches {
-    /// Queues a frame's new batches, if the pool has room, and schedules their verification. Both happen in one
-    /// synchronous call: if a closing link could cancel it in between, the batches would stay queued forever.
+    /// Queues a frame's new batches, if the pool has room, and schedules their verification. Both steps happen in one
+    /// synchronous call. Otherwise a closing link could cancel the call between them, leaving the batches queued
+    /// forever.
     fn hold(self: &Arc<Self>, from: NetKey, frame: Bytes, permit: Permit) -> Result<(), String> {
         let batches = unknown(frame, &self.admission)?;
-        // Checked before the signatures, so that a peer's batches cost almost nothing while the pool is full.
+        // Check for room before verifying signatures, so that a peer's batches cost almost nothing while the pool is
+        // full.
         let (count, bytes) = self.admission.pool.size();
         if !has_room(count, bytes, &batches) {
             return Ok(());
@@ -101,7 +104,7 @@ impl PeerBatches {
                 bytes += more;
                 piece.push(next);
             }
-            // A weak reference: jobs that are still queued when the node stops must not keep its files open.
+            // Use a weak reference, so that jobs still queued at shutdown do not keep the ledger's files open.
             let batches = Arc::downgrade(self);
             let verify = move || batches.upgrade().map_or((), |batches| batches.verify(&piece));
             self.verifiers.spawn(BatchSource::Peer, verify);
@@ -126,7 +129,7 @@ fn admit_all(checked: &Receiver<Vec<VerifiedBatch>>, admission: &Admission, engi
         let group: Vec<Vec<VerifiedBatch>> = std::iter::once(first).chain(checked.try_iter()).collect();
         let mut is_new = false;
         for VerifiedBatch { batch, .. } in group.iter().flatten() {
-            // The batch may have been decided while it was queued.
+            // The batch may have been committed or rejected while it was queued.
             match admission.is_decided(&batch.id) {
                 Ok(false) => {}
                 Ok(true) => continue,
@@ -147,11 +150,11 @@ fn admit_all(checked: &Receiver<Vec<VerifiedBatch>>, admission: &Admission, engi
     }
 }
 
-/// The batches of a frame that are neither pending nor decided here.
+/// Decodes a frame, and returns the batches that are neither pending nor decided on this node.
 fn unknown(frame: Bytes, admission: &Admission) -> Result<Vec<Batch>, String> {
     let mut batches = batch_list::decode(frame).map_err(|error| format!("invalid batch list: {error}"))?;
     if batches.len() > BATCHES_PER_LIST {
-        return Err(format!("{} batches in one frame", batches.len()));
+        return Err(format!("{} batches in one frame exceed the limit", batches.len()));
     }
     batches.retain(|batch| {
         let decided = admission.is_decided(&batch.id).inspect_err(unreadable);
@@ -160,8 +163,8 @@ fn unknown(frame: Bytes, admission: &Admission) -> Result<Vec<Batch>, String> {
     Ok(batches)
 }
 
-/// Whether a pool that holds `count` batches totalling `bytes` has room for these peer batches. A batch that
-/// is dropped here can be fetched from the proposer if a proposal refers to it.
+/// Whether a pool that contains `count` batches totalling `bytes` has room for these peer batches. A batch that is
+/// dropped for lack of room can be fetched from the proposer if a proposal refers to it.
 pub(super) fn has_room(count: usize, bytes: usize, batches: &[Batch]) -> bool {
     let more: usize = batches.iter().map(Batch::encoded_len).sum();
     let (most, most_bytes) = BatchSource::Peer.limits();

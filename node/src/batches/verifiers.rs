@@ -1,5 +1,5 @@
-//! Low-priority threads that verify the signatures of batches. When there is more to verify than the machine
-//! can handle, votes and blocks continue, and only new batches wait.
+//! Low-priority threads that verify the signatures of batches. When there is more to verify than the machine can
+//! handle, voting and block processing continue, and only new batches are delayed.
 
 use std::collections::VecDeque;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -12,11 +12,11 @@ use parking_lot::{Condvar, Mutex};
 
 use crate::thread;
 
-/// The threads' `nice` increment, which leaves them a tenth of a busy core.
+/// The threads' `nice` increment. On a busy core, it leaves them about a tenth of the CPU time.
 const NICENESS: i32 = 10;
 
-/// One thread for each core. Clients and peers get equal time while both have batches waiting, so that
-/// neither has to wait for all batches of the other.
+/// A thread pool with one thread per core. Clients and peers get equal time while both have batches waiting, so that
+/// neither side waits for the other's whole backlog.
 pub(crate) struct Verifiers(Arc<SharedJobs>);
 
 #[derive(Default)]
@@ -30,7 +30,7 @@ struct SharedJobs {
 struct Queues {
     of_clients: VecDeque<Job>,
     of_peers: VecDeque<Job>,
-    /// How much more time clients have used than peers since both last had jobs queued, in nanoseconds.
+    /// The time spent on client jobs minus the time spent on peer jobs, in nanoseconds. Reset when a queue is empty.
     lead_of_clients: i64,
     is_stopped: bool,
 }
@@ -65,7 +65,7 @@ impl Drop for Verifiers {
         let left = (std::mem::take(&mut queues.of_clients), std::mem::take(&mut queues.of_peers));
         drop(queues);
         self.0.changed.notify_all();
-        // Outside the lock, because dropping a job drops everything that it holds.
+        // Drop the jobs outside the lock, because dropping a job also drops everything that it captured.
         drop(left);
     }
 }
@@ -76,8 +76,8 @@ impl SharedJobs {
         let _ = rustix::process::nice(NICENESS);
         while let Some((source, job)) = self.next() {
             let begun = Instant::now();
-            // The panic is already in the log, and whoever waits for the job notices when its captured values
-            // are dropped.
+            // The panic has already been logged. Callers waiting for the job notice the failure when its captured
+            // values are dropped.
             if catch_unwind(AssertUnwindSafe(job)).is_err() {
                 tracing::error!("a verification job panicked");
             }
@@ -85,7 +85,7 @@ impl SharedJobs {
         }
     }
 
-    /// Waits for the next job. `None` when the threads must end.
+    /// Waits for the next job. Returns `None` when the thread should exit.
     fn next(&self) -> Option<(BatchSource, Job)> {
         let mut queues = self.queues.lock();
         self.changed.wait_while(&mut queues, |it| {

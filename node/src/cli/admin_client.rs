@@ -19,7 +19,7 @@ use crate::text_file::read_text_file;
 const TOKEN_VARIABLE: &str = "DGT_TOKEN";
 
 /// Arguments of commands that always use the admin port. There is no flag for the token itself, because `ps` would
-/// show it.
+/// reveal the token.
 #[derive(Clone, Debug, Args)]
 pub(super) struct AdminConnection {
     /// URL of the node's admin port.
@@ -33,7 +33,7 @@ pub(super) struct AdminConnection {
 /// Arguments of commands that work on local files unless they are given a URL.
 #[derive(Debug, Args)]
 pub(super) struct OptionalAdmin {
-    /// Ask a running node at this admin port, such as http://127.0.0.1:8115.
+    /// Send the request to a running node's admin port, such as http://127.0.0.1:8115.
     #[arg(long)]
     #[allow(rustdoc::bare_urls, reason = "this is help text")]
     url: Option<String>,
@@ -55,7 +55,7 @@ impl AdminConnection {
         let token = self.token()?;
         ensure!(
             token.is_none() || url.starts_with("https:") || http::is_own_machine(&url),
-            "{}: a token is sent to other machines only over https",
+            "{}: https is required to send a token to another machine",
             http::without_password(&url)
         );
         Ok(AdminClient { url, token })
@@ -75,7 +75,7 @@ impl AdminConnection {
     }
 }
 
-/// Each method returns the field `data` of the response.
+/// A client for the admin port. Its requests return the `data` field of the response.
 pub(super) struct AdminClient {
     url: String,
     token: Option<String>,
@@ -90,7 +90,7 @@ impl AdminClient {
         self.send(Method::PUT, path, text, Some(PATIENCE))
     }
 
-    /// Waits as long as the node works on the request.
+    /// Sends a POST request and waits for the response without a timeout.
     pub(super) fn post<T: DeserializeOwned>(&self, path: &str, document: &impl Serialize) -> Result<T> {
         self.send(Method::POST, path, &serde_json::to_string(document)?, None)
     }
@@ -115,7 +115,7 @@ impl AdminClient {
         }
         let request = request.body(body).context("--url is not a valid URL")?;
         let data = self.data_of(Answer::read(agent.run(request), url)?)?;
-        serde_json::from_value(data).context("unexpected answer; is --url a node's admin port?")
+        serde_json::from_value(data).context("unexpected response; is --url a node's admin port?")
     }
 
     fn data_of(&self, Answer { url, status, json, .. }: Answer) -> Result<Value> {

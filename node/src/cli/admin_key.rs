@@ -12,7 +12,7 @@ use crate::keys::{ADMIN, KeyFiles, read_pair};
 
 #[derive(Debug, Args)]
 pub(super) struct AdminKey {
-    /// File of the private key [default: keys/admin.priv in the node's folder].
+    /// The private key file [default: keys/admin.priv in the node's folder].
     #[arg(long, value_name = "FILE")]
     key: Option<PathBuf>,
     /// The node's folder.
@@ -21,18 +21,18 @@ pub(super) struct AdminKey {
 }
 
 impl AdminKey {
-    /// The user's private key. Fails unless its public key is authorized for the action.
+    /// Reads the user's private key. Fails unless its public key is in `authorized`.
     pub(super) fn among(&self, authorized: &[String], action: &str) -> Result<PrivateKey> {
         let path = match &self.key {
             Some(path) => path.clone(),
             None => KeyFiles::new(&Home::new(&self.home)?.keys(), "admin").private,
         };
         if !path.exists() {
-            bail!("{} does not exist; use --key with the file of an authorized key", path.display());
+            bail!("{} does not exist; pass an authorized key's file with --key", path.display());
         }
         let (key, is_assumed) = read_pair(&path, ADMIN)?;
         let public = key.public_key();
-        // If the .pub file is missing, this may also be an ed25519 key, which earlier versions created.
+        // Without a .pub file the curve is unknown, so also try ed25519, which earlier versions used for this key.
         let earlier = PrivateKey::from_bytes(Curve::Ed25519, *key.secret_bytes()).ok().filter(|_| is_assumed);
         let is_authorized = |key: &PrivateKey| authorized.contains(&key.public_key().to_string());
         [Some(key), earlier].into_iter().flatten().find(is_authorized).with_context(|| {

@@ -17,14 +17,14 @@ const POLL: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Args)]
 pub(super) struct Archive {
-    /// The folder for the files. An existing archive is continued, even if its files were moved away.
+    /// The folder for the archive files. An existing archive is resumed, even if its files were moved elsewhere.
     #[arg(value_name = "DIR")]
     folder: PathBuf,
     /// URLs of nodes or folders of other archives, separated by commas.
     #[arg(long, required = true, value_delimiter = ',', value_name = "SOURCE")]
     from: Vec<ChainSource>,
-    /// Keep running, and finish a file this long after its first block, such as 20s or 1h [default: copy the
-    /// blocks that exist, then exit].
+    /// Keep running, and finish each file this long (such as 20s or 1h) after writing its first block [default: copy
+    /// the existing blocks, then exit].
     #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
     every: Option<Duration>,
     #[command(flatten)]
@@ -52,7 +52,7 @@ impl Archive {
             }
         }
         let height = archive.cursor().height;
-        ensure!(!tracker.all_fail(), "no source works; the archive ends at block {height}");
+        ensure!(!tracker.all_fail(), "all sources failed; the archive ends at block {height}");
         Ok(writeln!(out, "the archive ends at block {height}")?)
     }
 }

@@ -43,9 +43,9 @@ enum Command {
     },
     /// Show one committed batch.
     Show {
-        /// The batch's id or the first characters of it.
+        /// The batch's id, or a prefix of it.
         batch_id: String,
-        /// Print only this key of the batch or its header.
+        /// Print only this field of the batch or its header.
         #[arg(short, long)]
         key: Option<String>,
         #[command(flatten)]
@@ -66,7 +66,7 @@ enum Command {
     Submit {
         /// The file, or - for standard input.
         file: PathBuf,
-        /// Wait up to this many seconds for the batches, and fail unless all are COMMITTED; 0 does not wait.
+        /// Wait up to this many seconds for the batches, and fail unless all are COMMITTED; 0 means do not wait.
         #[arg(long, default_value_t = 0, value_name = "SECONDS")]
         wait: u64,
     },

@@ -41,11 +41,11 @@ pub(super) enum Bgt {
         name: String,
         #[command(flatten)]
         connection: Connection,
-        /// Output format: a line, or a document that includes the owner.
+        /// Output format: a single line, or a document that also includes the owner.
         #[arg(short = 'F', long, value_enum, default_value_t = DocumentFormat::Default)]
         format: DocumentFormat,
     },
-    /// List the payments of a wallet, newest first, with the balance after each.
+    /// List a wallet's payments, newest first, with the balance after each.
     History {
         /// The wallet's name.
         name: String,
@@ -90,7 +90,7 @@ pub(super) struct Transfer {
     signing: Signing,
 }
 
-/// Refuses an empty name. The ledger accepts it, but most likely it comes from an unset shell variable.
+/// Refuses an empty name. The ledger would accept it, but it most likely comes from an unset shell variable.
 fn wallet(name: &str) -> Result<String, String> {
     if name.is_empty() { Err("a wallet needs a name".to_owned()) } else { Ok(name.to_owned()) }
 }
@@ -99,10 +99,10 @@ fn wallet(name: &str) -> Result<String, String> {
 pub(super) struct Signing {
     #[command(flatten)]
     pub(super) connection: Connection,
-    /// File of the private key [default: ~/.dgt/keys/default.priv, created if missing].
+    /// The private key file [default: ~/.dgt/keys/default.priv, created if missing].
     #[arg(long, value_name = "FILE")]
     key: Option<PathBuf>,
-    /// Wait up to this many seconds for the batch to be committed; 0 does not wait.
+    /// Wait up to this many seconds for the batch to be committed; 0 means do not wait.
     #[arg(long, default_value_t = 30, value_name = "SECONDS")]
     pub(super) wait: u64,
 }
@@ -191,7 +191,7 @@ fn rows(wallets: &Wallets) -> Vec<Row> {
     cells.collect()
 }
 
-/// Decodes the wallets in an item of /state or in the answer of /state/{address}: both have them under `data`.
+/// Decodes the wallets in the `data` field of a `/state` list item or a `/state/{address}` response.
 fn wallets_of(item: &Value) -> Result<Wallets> {
     decode_wallets(&bytes_at(item, "/data")?).map_err(|error| anyhow::anyhow!("{error}"))
 }

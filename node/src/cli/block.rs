@@ -49,17 +49,18 @@ enum Command {
     },
     /// Show one block.
     Show {
-        /// The block's number, its id or the first characters of its id.
+        /// The block's number, its id, or a prefix of its id.
         block: String,
-        /// Print only this key of the block or its header.
+        /// Print only this field of the block or its header.
         #[arg(short, long)]
         key: Option<String>,
         #[command(flatten)]
         style: DocumentStyle,
     },
-    /// List the votes that made a block final. Column BLOCK is the block voted for: this one or a descendant.
+    /// List the votes that made a block final. The BLOCK column shows the block that was voted for, which may be a
+    /// descendant of the given block.
     Votes {
-        /// The block's number, its id or the first characters of its id.
+        /// The block's number, its id, or a prefix of its id.
         block: String,
         #[command(flatten)]
         style: ListStyle,
@@ -99,11 +100,11 @@ impl Block {
     }
 }
 
-/// The maximum number of digits of a block number. A longer text is a shortened id, even if it has only
+/// The maximum number of digits in a block number. A longer argument is treated as an id prefix, even if it is all
 /// digits.
 const NUMBER_DIGITS: usize = 15;
 
-/// The block number, unless the text is an id.
+/// Parses a block number. Returns `None` if the argument is an id.
 fn number_of(block: &str) -> Option<u64> {
     block.parse().ok().filter(|_| block.len() <= NUMBER_DIGITS)
 }
@@ -122,7 +123,7 @@ fn find(connection: &Connection, block: &str) -> Result<Value> {
     Ok(page["data"][0].clone())
 }
 
-/// The REST interface returns 64-bit numbers as text.
+/// Parses a block's height. The REST interface returns 64-bit numbers as strings.
 fn height_of(block: &Value) -> Result<u64> {
     text_at(block, "/header/block_num")?.parse().context("block_num is not a number")
 }

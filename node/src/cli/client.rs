@@ -18,16 +18,16 @@ use crate::http;
 pub(super) const DEFAULT_URL: &str = "http://127.0.0.1:8108";
 /// Timeout of a request, in addition to the time that the node is asked to wait.
 pub(super) const PATIENCE: Duration = Duration::from_secs(30);
-/// Size limit of an answer.
+/// Maximum size of a response body.
 const ANSWER_BYTES: u64 = 64 << 20;
 /// Error code for an address without a value.
 const STATE_NOT_FOUND: u64 = 75;
-/// Error code of a node that does not accept batches now. Older nodes put other text before the [`REASON`].
+/// Error code for a node that is not accepting batches. In the message, older nodes put other text before [`REASON`].
 const NOT_READY: u64 = 15;
 /// Precedes the reason in an error message.
 const REASON: &str = "Reason: ";
 
-/// The address for local clients of a node that listens on `api`: loopback instead of a wildcard address.
+/// The address at which local clients reach a node that listens on `api`. A wildcard address becomes loopback.
 pub(super) fn reached(mut api: SocketAddr) -> SocketAddr {
     if api.ip().is_unspecified() {
         api.set_ip(if api.is_ipv6() { Ipv6Addr::LOCALHOST.into() } else { Ipv4Addr::LOCALHOST.into() });
@@ -41,7 +41,7 @@ pub(super) fn rest_url(settings: &Settings) -> String {
     format!("{scheme}://{}", reached(settings.api))
 }
 
-/// Users may omit the scheme of `base` or add a slash at its end.
+/// Appends `path` to `base`. Users may omit the scheme from `base`, or add a trailing slash.
 pub(super) fn join_url(base: &str, path: &str) -> String {
     let scheme = if base.contains("://") { "" } else { "http://" };
     format!("{scheme}{}{path}", base.trim_end_matches('/'))
@@ -108,7 +108,7 @@ impl Connection {
         Answer::read(agent.get(&url).call(), url)?.document(self)
     }
 
-    /// Gets the statuses of batches. The node waits up to `wait` while one is pending.
+    /// Gets the statuses of batches. If any is pending, the node delays its response for up to `wait`.
     pub(super) fn statuses(&self, ids: &[String], wait: Duration) -> Result<Vec<Value>> {
         let url = self.url(&format!("/batch_statuses?wait={}", wait.as_secs()));
         let request = self.agent(PATIENCE + wait).post(&url).header("Content-Type", "application/json");
@@ -116,12 +116,12 @@ impl Connection {
         match &answer.document(self)?["data"] {
             Value::Array(statuses) if statuses.len() == ids.len() => Ok(statuses.clone()),
             _ => {
-                bail!("{}: the answer does not have one status for each batch", http::without_password(&url))
+                bail!("{}: expected one status per batch in the response", http::without_password(&url))
             }
         }
     }
 
-    /// Posts a SQL query. The node limits how long it runs.
+    /// Posts a SQL query. There is no response timeout, because the node limits how long a query runs.
     pub(super) fn query(&self, request: &Value) -> Result<Value> {
         let url = self.url("/query");
         let agent: Agent = http::config(&url).timeout_connect(Some(PATIENCE)).build().into();
@@ -165,7 +165,7 @@ impl Connection {
     }
 }
 
-/// An HTTP answer, successful or not.
+/// An HTTP response, successful or not.
 pub(super) struct Answer {
     /// The URL to show in messages, without any password.
     pub(super) url: String,
@@ -183,20 +183,20 @@ impl Answer {
         })?;
         let status = response.status();
         let body = response.body_mut().with_config().limit(ANSWER_BYTES).read_to_string();
-        let text = body.with_context(|| format!("reading the answer from {url}"))?;
+        let text = body.with_context(|| format!("reading the response from {url}"))?;
         let json = serde_json::from_str(&text).ok();
         Ok(Self { url, status, text, json })
     }
 
-    /// The error in the answer, or null.
+    /// The `error` field of the response, or null.
     fn error(&self) -> &Value {
         self.json.as_ref().map_or(&Value::Null, |json| &json["error"])
     }
 
-    /// The document of a successful answer; otherwise the node's error message.
+    /// Returns the JSON body of a successful response. Otherwise fails with the node's error message.
     fn document(self, asked: &Connection) -> Result<Value> {
         if self.status.is_success() {
-            return self.json.with_context(|| format!("{}: the answer is not JSON", self.url));
+            return self.json.with_context(|| format!("{}: the response is not JSON", self.url));
         }
         let Self { url, status, .. } = &self;
         let error = self.error();

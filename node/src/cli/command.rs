@@ -33,7 +33,7 @@ enum Command {
     Init(init::Init),
     /// Prepare a node's folder to join a running network, or to replace one of its machines.
     Join(join::Join),
-    /// Run a node; without options, a network of one in ./dgt_clust/c1/dgt1.
+    /// Run a node. Without options, this runs a single-node network in ./dgt_clust/c1/dgt1.
     Start(start::Start),
     /// Show and check a node's settings.
     Config(config::Config),
@@ -71,7 +71,7 @@ enum Command {
     Proposal(proposal::Proposal),
     /// Control who may submit batches, with policies and roles.
     Identity(identity::Identity),
-    /// Show the network's clusters and validators, and propose to add, replace or remove some.
+    /// Show the network's clusters and validators, and propose additions, replacements or removals.
     Topology(topology::Topology),
     /// Give a running validator a new vote key.
     Rotate(rotate::Rotate),
@@ -95,32 +95,32 @@ enum Command {
     Digest(digest::Digest),
     /// Write the records of an LMDB file as text, exactly as `mdb_dump -n` does.
     Dump(dumps::Dump),
-    /// Create an LMDB file from a dump, completely or not at all.
+    /// Create an LMDB file from a dump, atomically.
     Load(dumps::Load),
     /// Create, verify and restore backups of a running or stopped node.
     #[command(subcommand)]
     Backup(backup::Backup),
-    /// Copy verified blocks into files, from which a replica can follow the chain without a connection.
+    /// Copy verified blocks into files, from which a replica can follow the chain offline.
     Archive(archive::Archive),
-    /// Mirror the ledger in PostgreSQL, and publish the rows that are inserted there.
+    /// Mirror the ledger in PostgreSQL, and publish rows inserted in PostgreSQL to the ledger.
     Feed(feed::Feed),
     /// Export a ledger as JSON lines or CSV, from a stopped node's files or a running node.
     Export(export::Export),
-    /// Run mdb_dump, mdb_load, mdb_stat or mdb_copy with the options of the stock LMDB tools. A link to this
-    /// binary with one of these names does the same.
+    /// Run mdb_dump, mdb_load, mdb_stat or mdb_copy, with the same options as the standard LMDB tools. You can also run
+    /// them through a link to this binary that is named after the tool.
     #[command(subcommand)]
     Mdb(mdb::Mdb),
     /// Verify the chain in a stopped node's files.
     Verify(verify::Verify),
     /// Roll a stopped node back to a block that all members agreed on, under a new network id.
     Rollback(rollback::Rollback),
-    /// Verify offline that a block is final, from the answer of /blocks/{id}/certificate.
+    /// Verify offline that a block is final, using the response from /blocks/{id}/certificate.
     VerifyCertificate(VerifyCertificate),
-    /// Verify offline a proof of a state value, its absence, a transaction or a receipt.
+    /// Verify a proof offline. It may prove a state value, the absence of a value, a transaction or a receipt.
     VerifyProof(VerifyProof),
     /// Check that a node takes part in its network and accepts batches.
     Healthcheck(status::Healthcheck),
-    /// Find problems of a node and its machine, and say how to fix them.
+    /// Diagnose problems with a node and its machine, and suggest fixes.
     Doctor(Box<doctor::Doctor>),
     /// Print a completion script for a shell.
     Completions(completions::Completions),
@@ -136,7 +136,7 @@ pub(crate) fn run() -> ExitCode {
     let program = words.next().unwrap_or_default();
     let command = match mdb::Mdb::named(&program, words.collect()) {
         Some(tool) => Command::Mdb(tool),
-        // Exits here, with its own code, for invalid usage, --help and --version.
+        // On invalid usage, --help or --version, clap exits here with its own exit code.
         None => Cli::parse().command,
     };
     let mut out = Stdout::new();

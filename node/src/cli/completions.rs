@@ -16,7 +16,7 @@ pub(super) struct Completions {
 
 impl Completions {
     pub(super) fn run(self, out: &mut dyn Write, mut program: Command) -> Result<()> {
-        // The generator panics if it cannot write, so it writes to memory.
+        // The generator panics on a write error, so generate the script in memory first.
         let mut script = Vec::new();
         clap_complete::generate(self.shell, &mut program, "dgt", &mut script);
         out.write_all(&script)?;

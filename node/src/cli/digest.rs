@@ -12,8 +12,8 @@ use super::dumps::lock_to_read;
 
 #[derive(Debug, Args)]
 pub(super) struct Digest {
-    /// Data folders of stopped nodes, or single LMDB files [default: ./dgt_clust/c1/dgt1/data]. In a folder, the
-    /// numbered files of a store count as one.
+    /// Data folders of stopped nodes, or single LMDB files [default: ./dgt_clust/c1/dgt1/data]. In a folder, all
+    /// numbered files of a store are hashed together.
     paths: Vec<PathBuf>,
 }
 
@@ -38,7 +38,7 @@ impl Digest {
                 bail!("{}: no ledger in this folder", path.display());
             }
             for kind in FileKind::ALL.into_iter().filter(|kind| !missing.contains(kind)) {
-                // A store goes by the name of its first file, so that all nodes print the same lines.
+                // Print a store under the name of its first file, so that all nodes print the same lines.
                 print(out, &path.join(kind.file_name()), digest_store(&path, kind)?)?;
             }
         }
@@ -46,7 +46,7 @@ impl Digest {
     }
 }
 
-/// Prints a line like `sha256sum`, followed by the number of records.
+/// Prints a line in the format of `sha256sum`, followed by the number of records.
 fn print(out: &mut dyn Write, file: &Path, found: FileDigest) -> Result<()> {
     writeln!(out, "{}  {}  {} records", found.sha256, file.display(), found.records)?;
     Ok(())

@@ -76,7 +76,7 @@ impl HistoryOptions {
         })
     }
 
-    /// Prints a row for each transaction. `details` gives its last two cells.
+    /// Prints a row for each transaction. `details` returns the row's last two cells.
     fn print(
         self,
         out: &mut dyn Write,
@@ -111,12 +111,13 @@ impl HistoryOptions {
 }
 
 impl Written {
-    /// Reads the value from the receipt, because a block may write to an address several times.
+    /// Reads the value from the transaction's receipt, not from the state, because a later transaction in the same
+    /// block may have overwritten it.
     fn read(connection: &Connection, id: &str, address: &str) -> Result<Self> {
         let receipts = connection.get("/receipts", &[("id", id)])?;
         let mut changes = receipts["data"][0]["state_changes"].as_array().into_iter().flatten();
         let change = changes.find(|change| change["address"] == address);
-        let change = change.with_context(|| format!("the receipt of {id} has no change of {address}"))?;
+        let change = change.with_context(|| format!("the receipt of {id} has no change to {address}"))?;
         Ok(Self {
             transaction: connection.get(&path_of("transactions", id)?, &[])?["data"].take(),
             kind: text_at(change, "/type")?.to_owned(),

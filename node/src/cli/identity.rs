@@ -43,7 +43,7 @@ enum Command {
     /// Create and list policies: named lists of permitted and denied keys.
     #[command(subcommand)]
     Policy(PolicyCommand),
-    /// Create and list roles, which say what a policy applies to.
+    /// Create and list roles, which determine where a policy applies.
     #[command(subcommand)]
     Role(RoleCommand),
 }
@@ -52,11 +52,11 @@ enum Command {
 enum PolicyCommand {
     /// Create a policy, or replace all entries of an existing one.
     Create {
-        /// The policy's name. The policy `default` applies wherever no role does.
+        /// The policy's name. The policy named `default` is used when no role applies.
         #[arg(value_parser = NonEmptyStringValueParser::new())]
         name: String,
-        /// "PERMIT_KEY KEY" or "DENY_KEY KEY", where KEY is a public key, or * for all keys. The first entry that
-        /// matches decides; a key that matches none is denied.
+        /// "PERMIT_KEY KEY" or "DENY_KEY KEY", where KEY is a public key, or * for all keys. The first matching entry
+        /// wins. A key that matches no entry is denied.
         #[arg(required = true, value_name = "ENTRY", value_parser = entry)]
         entries: Vec<(EntryType, String)>,
         #[command(flatten)]
@@ -68,9 +68,9 @@ enum PolicyCommand {
 
 #[derive(Debug, Subcommand)]
 enum RoleCommand {
-    /// Create a role, or give an existing one another policy.
+    /// Create a role, or assign a different policy to an existing role.
     Create {
-        /// transactor, transactor.batch_signer, transactor.transaction_signer, or
+        /// The role's name: transactor, transactor.batch_signer, transactor.transaction_signer, or
         /// transactor.transaction_signer.FAMILY.
         #[arg(value_parser = NonEmptyStringValueParser::new())]
         name: String,
@@ -93,7 +93,8 @@ struct Signing {
     wait: u64,
 }
 
-/// Parses a policy entry. The ledger accepts any text as its key, but a malformed key would silently match nobody.
+/// Parses a policy entry and validates its key. The ledger accepts any text as a key, so a malformed key would silently
+/// match nobody.
 fn entry(text: &str) -> Result<(EntryType, String), String> {
     let (kind, key) = match text.split_whitespace().collect::<Vec<_>>()[..] {
         ["PERMIT_KEY", key] => (EntryType::PermitKey, key),
@@ -174,7 +175,7 @@ fn warn_unless_enforced(role: &str) {
     let enforced: Vec<String> =
         general.into_iter().chain(restricted.map(|name| identity::family_role(name))).collect();
     if !enforced.iter().any(|name| name == role) {
-        eprintln!("warning: the role {role:?} has no effect; nodes enforce {}", enforced.join(", "));
+        eprintln!("warning: the role {role:?} has no effect; the enforced roles are {}", enforced.join(", "));
     }
 }
 

@@ -34,7 +34,7 @@ impl Init {
         }
         let keys = NewNode::read_or_make(&home)?;
         let name = self.name.or_else(|| Some(home.path().file_name()?.to_str()?.to_owned()));
-        let name = name.context("the folder's name cannot be the node's name; set one with --name")?;
+        let name = name.context("cannot derive a node name from the folder; set one with --name")?;
         let member = keys.member(&name)?;
         home.create()?;
         keys.write(&home)?;
@@ -50,7 +50,7 @@ impl Init {
         let folder = self.home.display();
         writeln!(out, "start it with: dgt start --home {folder}")?;
         writeln!(out)?;
-        writeln!(out, "To join a running network, use `dgt join`. To found one with other members:")?;
+        writeln!(out, "To join a running network, use `dgt join`. To create one with other members:")?;
         writeln!(
             out,
             "  1. Send {} to the member who runs `dgt genesis new --member FILE...`.",
@@ -59,7 +59,7 @@ impl Init {
         writeln!(out, "  2. Set network.address and network.peers in {}.", settings.display())?;
         writeln!(
             out,
-            "  3. Start it with the members' network file: dgt start --home {folder} --network network.toml"
+            "  3. Start the node with the shared network file: dgt start --home {folder} --network network.toml"
         )?;
         Ok(())
     }

@@ -1,4 +1,4 @@
-//! Reads fields of the REST interface's answers.
+//! Reads fields from REST responses.
 
 use anyhow::{Context as _, Result, bail};
 use base64::Engine as _;
@@ -9,12 +9,12 @@ use super::output::Cell;
 
 /// The text at a JSON pointer such as `/header/signer_public_key`.
 pub(super) fn text_at<'a>(item: &'a Value, path: &str) -> Result<&'a str> {
-    item.pointer(path).and_then(Value::as_str).with_context(|| format!("the answer has no text at {path}"))
+    item.pointer(path).and_then(Value::as_str).with_context(|| format!("the response has no text at {path}"))
 }
 
-/// A 64-bit number, which answers contain as text.
+/// The 64-bit number at a JSON pointer. Responses encode these numbers as strings.
 pub(super) fn number_at(item: &Value, path: &str) -> Result<u64> {
-    text_at(item, path)?.parse().with_context(|| format!("the answer has no number at {path}"))
+    text_at(item, path)?.parse().with_context(|| format!("the response has no number at {path}"))
 }
 
 pub(super) fn cell_at(item: &Value, path: &str) -> Result<Cell> {
@@ -28,7 +28,7 @@ pub(super) fn id_at(item: &Value, path: &str) -> Result<Cell> {
 /// Decodes the base64 text at a JSON pointer.
 pub(super) fn bytes_at(item: &Value, path: &str) -> Result<Vec<u8>> {
     let text = text_at(item, path)?;
-    BASE64_STANDARD.decode(text).with_context(|| format!("the answer has invalid base64 at {path}"))
+    BASE64_STANDARD.decode(text).with_context(|| format!("the response has invalid base64 at {path}"))
 }
 
 /// The length of a list, or 0 if it is missing.

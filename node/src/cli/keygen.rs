@@ -14,7 +14,7 @@ pub(super) struct Keygen {
     /// The key's name.
     #[arg(default_value = "default")]
     name: String,
-    /// The folder for the two files [default: ~/.dgt/keys].
+    /// The folder for the private and public key files [default: ~/.dgt/keys].
     #[arg(long, value_name = "DIR")]
     key_dir: Option<PathBuf>,
     /// The signature scheme; Sawtooth clients use secp256k1.

@@ -11,7 +11,7 @@ use super::output::printable;
 
 #[derive(Debug, Args)]
 pub(super) struct LogFilter {
-    /// A level, or levels by target such as info,consensus=debug. It applies until the node stops.
+    /// A log level, or levels per target such as info,consensus=debug. The filter applies until the node stops.
     filter: Option<String>,
     #[command(flatten)]
     admin: AdminConnection,

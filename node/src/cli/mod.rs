@@ -1,7 +1,7 @@
 //! The command line: one binary with a subcommand for each task. Results go to stdout, everything else to stderr.
 //!
-//! Commands write to the output they are given and return whether they succeeded; only [`run`] knows exit codes. When
-//! the reader of stdout closes it early, as `head` does, a command ends without an error.
+//! Commands write to the output they are given and return whether they succeeded; only [`run`] deals with exit codes.
+//! If the reader of stdout closes the pipe early, as `head` does, the command exits without an error.
 #![allow(clippy::print_stderr, reason = "commands print warnings and hints to stderr")]
 
 mod admin_client;

@@ -24,11 +24,11 @@ pub(super) struct NodeFlags {
     /// Address of the admin port [setting: admin.address].
     #[arg(long, value_name = "ADDRESS")]
     admin: Option<SocketAddr>,
-    /// Be a replica without a vote that copies the chain from these URLs or folders, separated by commas [setting:
+    /// Run as a non-voting replica, copying the chain from these comma-separated URLs or folders [setting:
     /// network.follow].
     #[arg(long, value_name = "SOURCE", value_parser = clap::builder::NonEmptyStringValueParser::new())]
     follow: Vec<String>,
-    /// Size limit of each LMDB file in GiB; by default, only the disk limits them [setting: store.map_gib].
+    /// Size limit of each LMDB file in GiB; by default, disk space is the only limit [setting: store.map_gib].
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..=4096))]
     map_gib: Option<u16>,
     /// Format of the log [setting: log.format].
@@ -69,7 +69,7 @@ impl NodeFlags {
             let Some((key, value)) = text.split_once('=') else { bail!("--set {text}: expected KEY=VALUE") };
             flags.push(Flag { flag: "--set", key: key.to_owned(), value: value.to_owned() });
         }
-        // A setting's own flag overrides --set.
+        // Dedicated flags come last, so that they override --set.
         flags.extend(named.into_iter().flatten());
         Ok(flags)
     }

@@ -18,11 +18,12 @@ const COLUMNS: &[Column] =
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Operators {
-    /// Add an operator and print the token. From the first operator on, the admin port requires a token.
+    /// Add an operator and print the new token. Once the first operator is added, the admin port requires a token.
     Add {
         /// The name that the audit log shows.
         name: SafeName,
-        /// view reads the admin port, backup also creates and deletes backups, admin does everything.
+        /// The operator's role: `view` can read from the admin port, `backup` can also create and delete backups, and
+        /// `admin` can do everything.
         #[arg(long, value_name = "view|backup|admin")]
         role: OperatorRole,
         #[command(flatten)]

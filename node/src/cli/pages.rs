@@ -37,7 +37,7 @@ impl Window {
         Self { limit: self.limit.or(is_read.then_some(SHOWN)), ..self }
     }
 
-    /// At most `limit` items from `start` on, in reverse order, as of the block `head`.
+    /// At most `limit` items starting at `start`, in reverse order, as of the block `head`.
     pub(super) fn reversed(start: Option<String>, limit: Option<u64>, head: String) -> Self {
         Self { start, limit, reverse: true, head: Some(head) }
     }
@@ -94,8 +94,8 @@ pub(super) fn read_list(
         query.extend(end.head.as_deref().map(|head| ("head", head)));
         query.extend(end.next.as_deref().map(|start| ("start", start)));
         let page = connection.get(path, &query)?;
-        let items = page["data"].as_array().with_context(|| format!("{path}: the answer has no list"))?;
-        // A limit of 0 asks only for the head.
+        let items = page["data"].as_array().with_context(|| format!("{path}: the response has no list"))?;
+        // With a limit of 0, the caller wants only the head, so discard the items.
         take(if left == 0 { &[] } else { items })?;
         left = left.saturating_sub(items.len() as u64);
         let start = end.next;
@@ -108,12 +108,12 @@ pub(super) fn read_list(
             return Ok(end);
         }
         if end.next == start {
-            bail!("{path}: the answer does not continue the list");
+            bail!("{path}: the response does not advance to the next page");
         }
     }
 }
 
-/// The path of an item. Refuses ids that would change the path.
+/// The URL path of an item. Refuses ids that are not alphanumeric, because they could point to a different path.
 pub(super) fn path_of(resource: &str, id: &str) -> Result<String> {
     match !id.is_empty() && id.bytes().all(|byte| byte.is_ascii_alphanumeric()) {
         true => Ok(format!("/{resource}/{id}")),

@@ -42,7 +42,7 @@ impl Peer {
         if style.format == Format::Default {
             return print_links(out, &named_status(&self.connection)?);
         }
-        // The formats for programs match the output of the `sawtooth` command.
+        // The machine-readable formats match the output of the `sawtooth` command.
         let answer = self.connection.get("/peers", &[])?;
         let peers = answer["data"].as_array().map(Vec::as_slice).unwrap_or_default();
         let mut peers: Vec<&str> = peers.iter().filter_map(Value::as_str).collect();
@@ -77,7 +77,7 @@ pub(super) fn print_links(out: &mut dyn Write, status: &Value) -> Result<()> {
     list.finish(None)
 }
 
-/// Adds the validator's name to its place, if they differ.
+/// Appends the validator's name to a field that contains its place, unless name and place are the same.
 fn add_name(field: &mut Value, names: &BTreeMap<String, String>) {
     let validator = field.as_str().unwrap_or_default();
     if let Some(name) = names.get(validator).filter(|name| *name != validator) {

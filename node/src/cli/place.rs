@@ -12,7 +12,7 @@ use crate::{engine, unused, wiring};
 
 #[derive(Debug, Args)]
 pub(super) struct Place {
-    /// The node's data folder [default: the one in --home]. Its network file is read from ../etc.
+    /// The node's data folder [default: the data folder in --home]. The network file is read from DATA_DIR/../etc.
     #[arg(value_name = "DATA_DIR", conflicts_with = "home")]
     directory: Option<PathBuf>,
     /// The folder of the stopped node.
@@ -40,8 +40,8 @@ pub(super) fn read_network(file: &Path) -> Result<Genesis> {
     wiring::read_network(file)?.genesis().with_context(|| file.display().to_string())
 }
 
-/// What the next start of this stopped node will report if it does not vote at once, for example after a restore: the
-/// command to run and its consequences.
+/// If this stopped node will not vote right after its next start, for example after a restore, returns the message that
+/// it will log. The message names the command to run and its consequences.
 ///
 /// # Errors
 /// If the node is running, or if its next start will be refused.

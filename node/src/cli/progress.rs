@@ -9,13 +9,13 @@ const EVERY: Duration = Duration::from_millis(200);
 /// Shows the progress of tasks if standard error is a terminal.
 #[derive(Default)]
 pub(super) struct Progress {
-    /// The current task and its start.
+    /// The current task and when it started.
     task: Option<(String, Instant)>,
     shown: Option<Instant>,
 }
 
 impl Progress {
-    /// Updates the line: `done` of `all` units, if the total is known.
+    /// Updates the line to show that `done` units are complete. `all` is the total, if known.
     pub(super) fn show(&mut self, task: &str, unit: &str, done: u64, all: Option<u64>) {
         let start = match &self.task {
             Some((known, start)) if known == task => *start,

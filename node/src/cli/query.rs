@@ -14,7 +14,7 @@ use super::client::{Connection, DEFAULT_URL};
 use super::output::{Cell, Format, List, ListStyle, printable};
 use crate::text_file::read_text;
 
-/// The highest value of the setting `query.request_bytes`.
+/// The maximum allowed value of the setting `query.request_bytes`.
 const SQL_BYTES: u64 = 1 << 20;
 
 #[derive(Debug, Args)]
@@ -23,11 +23,12 @@ pub(super) struct Query {
     /// A SELECT statement, or - to read it from standard input.
     #[arg(required = true)]
     sql: Option<String>,
-    /// The value of the next ? in the statement: a JSON value, or else text. Numbers such as 007 and 1.10 are text.
+    /// Value for the next ? in the statement, parsed as JSON if possible and otherwise passed as text. Numbers such as
+    /// 007 and 1.10 stay text.
     #[arg(short, long = "parameter", value_name = "VALUE", allow_hyphen_values = true)]
     parameters: Vec<String>,
     /// URL of the node's REST interface.
-    // Not a `Connection`, whose flag is global and would clash with that of `reindex`.
+    // `Connection` is not used here, because its `--url` flag is global and would clash with the `--url` of `reindex`.
     #[arg(long, env = "DGT_API_URL", hide_env_values = true, default_value = DEFAULT_URL)]
     url: String,
     #[command(flatten)]
@@ -38,7 +39,7 @@ pub(super) struct Query {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Build the indexes that were added to large containers. Queries may be refused meanwhile.
+    /// Build the indexes that were added to large containers. Queries may be refused during the build.
     Reindex(AdminConnection),
 }
 
@@ -54,11 +55,12 @@ impl Query {
 
         let parameters: Vec<Value> = self.parameters.into_iter().map(parameter).collect();
         let answer = Connection::new(self.url).query(&json!({"sql": sql, "parameters": parameters}))?;
-        print(serde_json::from_value(answer).context("unexpected answer")?, self.style.format, out)
+        print(serde_json::from_value(answer).context("unexpected response")?, self.style.format, out)
     }
 }
 
-/// A number whose digits would change, such as 1.10 or a long account number, stays text.
+/// Parses a parameter as JSON, falling back to text. A number stays text if parsing would change its digits, as with
+/// 1.10 or a long account number.
 fn parameter(text: String) -> Value {
     match serde_json::from_str(&text) {
         Ok(Value::Number(number)) if number.to_string() != text => text.into(),
@@ -99,7 +101,8 @@ fn shorten_time(value: &mut Value) {
     }
 }
 
-/// As in GridDB's shell, `max(value)` is headed `value`, unless two columns would then have the same heading.
+/// Shortens a heading such as `max(value)` to `value`, as GridDB's shell does, unless two columns would then have the
+/// same heading.
 fn headings(columns: Vec<String>) -> Vec<String> {
     let aggregated = |name: &str| {
         let (function, column) = name.strip_suffix(')')?.split_once('(')?;

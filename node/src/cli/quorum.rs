@@ -36,11 +36,11 @@ pub(super) fn rule_name(rule: QuorumRule) -> &'static str {
     }
 }
 
-/// The flag of the commands that create a network.
+/// The `--quorum` flag, shared by the commands that create a network.
 #[derive(Clone, Copy, Debug, Default, Args)]
 pub(super) struct QuorumChoice {
-    /// Whose votes decide a block [default: nodes if there are several clusters and that is equally safe, else
-    /// clusters].
+    /// The quorum rule for deciding a block [default: `nodes` if there are several clusters and it is as safe as
+    /// `clusters`; otherwise `clusters`].
     #[arg(long, value_enum, value_name = "RULE")]
     quorum: Option<QuorumBy>,
 }
@@ -58,8 +58,8 @@ impl QuorumChoice {
         network.with_rule(rule)
     }
 
-    /// The `--quorum` flag prefixed with `separator`, for repeating the choice in another command. Empty if it was not
-    /// given.
+    /// The `--quorum` flag prefixed with `separator`, for repeating the choice in another command. Empty if the flag
+    /// was not given.
     pub(super) fn flag(self, separator: &str) -> String {
         self.quorum.map(|by| format!("{separator}--quorum={}", rule_name(by.into()))).unwrap_or_default()
     }
@@ -76,7 +76,7 @@ pub(super) fn print_quorum(out: &mut dyn Write, topology: &Topology) -> Result<(
     print_advice(out, topology)
 }
 
-/// Explains the choice of the rule where it matters, and warns if a single failure would stop the network.
+/// Compares the quorum rules if the other rule has an advantage, and warns if a single failure would stop the network.
 pub(super) fn print_advice(out: &mut dyn Write, topology: &Topology) -> Result<()> {
     if let Some(choice) = choice(topology) {
         writeln!(out, "{choice}")?;
@@ -91,13 +91,13 @@ pub(super) fn print_advice(out: &mut dyn Write, topology: &Topology) -> Result<(
 /// Describes how many nodes may be down in the worst case.
 pub(super) fn tolerance(topology: &Topology) -> String {
     match clusters::spare_anywhere(topology) {
-        0 => "one node that is down can stop the network".to_owned(),
+        0 => "a single node failure can stop the network".to_owned(),
         1 => "any one node may be down".to_owned(),
         nodes => format!("any {nodes} nodes may be down"),
     }
 }
 
-/// Compares the two rules. `None` if the other rule has no advantage.
+/// Compares the two rules. Returns `None` if the other rule has no advantage over the current one.
 fn choice(topology: &Topology) -> Option<String> {
     let [by_clusters, by_nodes] =
         [QuorumRule::Clusters, QuorumRule::Nodes].map(|rule| topology.clone().with_rule(rule));

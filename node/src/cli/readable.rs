@@ -12,7 +12,7 @@ pub(super) const SUMMARY: &str = "summary";
 /// The field with a block's time.
 pub(super) const TIME: &str = "time";
 
-/// Adds these fields to a block, batch or transaction and to everything in it.
+/// Adds the time and summary fields to a block, batch or transaction, and to everything nested in it.
 pub(super) fn annotate(document: &mut Value) {
     if let Some(time) = time_of(document) {
         document[TIME] = time.into();

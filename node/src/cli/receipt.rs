@@ -21,7 +21,7 @@ pub(super) struct Receipt {
 enum Command {
     /// Show the receipts of committed transactions: state changes, events and data.
     Show {
-        /// Transaction ids or their first characters, separated by commas or spaces.
+        /// Transaction ids or id prefixes, separated by commas or spaces.
         #[arg(required = true, value_delimiter = ',')]
         transaction_ids: Vec<String>,
         #[command(flatten)]

@@ -25,7 +25,7 @@ pub(super) struct Rollback {
     /// Height of the last block to keep.
     #[arg(long, value_name = "HEIGHT")]
     to_height: u64,
-    /// Id of that block, as all members agreed.
+    /// Id of the last block to keep, as agreed by all members.
     #[arg(long, value_name = "ID")]
     to_block: BlockId,
     /// Id of the network before the rollback; needed only to roll back to the same block again.
@@ -67,14 +67,14 @@ impl Rollback {
             report(out, "would roll", &undone, before, after)?;
             return report_committee(out, committee, &home);
         }
-        // Update the network file first: from then on, the node refuses to start until the rollback is complete.
+        // Update the network file first. Once it is updated, the node refuses to start until the rollback is complete.
         if step == Step::Whole {
             tell(&network, &rollback)?;
         }
         files.run(&rollback, &VoidVotes)?;
         report(out, "rolled", &undone, before, after)?;
         report_committee(out, committee, &home)?;
-        writeln!(out, "Run this on every other node. Start them when all have printed the same network.")?;
+        writeln!(out, "Run this on all other nodes. Start the nodes once all print the same network id.")?;
         Ok(())
     }
 }
@@ -99,7 +99,7 @@ fn step(
     }
     if stored != told {
         bail!(
-            "block-01.lmdb was rolled back, but the network file does not say so: copy it from another node"
+            "block-01.lmdb was rolled back, but the network file was not: copy the network file from another node"
         );
     }
     let is_last = done.last().is_some_and(|(last, _)| last == wanted);
@@ -118,7 +118,7 @@ fn step(
 fn tell(path: &Path, rollback: &ledger_types::Rollback) -> Result<()> {
     let text = read_text_file(path)?;
     let text = format!("{}\n{}", text.trim_end(), NetworkFile::rollback_toml(rollback));
-    NetworkFile::parse(&text).with_context(|| format!("{} with the rollback added", path.display()))?;
+    NetworkFile::parse(&text).with_context(|| format!("adding the rollback to {}", path.display()))?;
     write_whole(path, &text)
 }
 
@@ -138,11 +138,11 @@ fn report(
     Ok(())
 }
 
-/// Names the validators that vote after the rollback, and whether this node is one of them (SPEC 3.16 E11).
+/// Prints the validators that vote after the rollback, and whether this node is one of them (SPEC 3.16 E11).
 fn report_committee(out: &mut dyn Write, committee: &Topology, home: &Home) -> Result<()> {
     let validators: Vec<String> = committee.validators().map(|(id, _)| names::both(committee, id)).collect();
     writeln!(out, "committee       {}", validators.join(", "))?;
-    // A rollback needs no keys, so it must not fail for lack of them.
+    // A rollback needs no keys, so unreadable keys are reported instead of causing an error.
     let seat = match VoteKeys::read(home).as_ref().map(|keys| keys.seat_in(committee)) {
         Ok(Some((id, key))) => format!("votes as {} with keys/{}.priv", names::both(committee, id), key.name),
         Ok(None) => "has no vote key of this committee".to_owned(),
@@ -169,8 +169,9 @@ fn report_done(
     Ok(())
 }
 
-/// Removes the votes, which are void under the new network id. Keeps the finalizations of the remaining blocks, and
-/// the evidence of the remaining epochs: later epoch numbers will stand for other committees.
+/// Removes the votes, which are void under the new network id. Keeps the finalizations of the remaining blocks and the
+/// evidence from the remaining epochs. Evidence from later epochs is removed, because their numbers will be reused for
+/// other committees.
 struct VoidVotes;
 
 impl Votes for VoidVotes {
@@ -249,7 +250,10 @@ mod tests {
         assert!(step(&never, &never, &to(5), Some(once.current())).is_err(), "another network");
         assert_eq!(step(&never, &once, &to(5), None).unwrap(), Step::Rest);
         assert!(step(&never, &once, &to(4), None).unwrap_err().to_string().contains("--to-height 5"));
-        assert!(step(&once, &never, &to(5), None).is_err(), "the network file is behind");
+        assert!(
+            step(&once, &never, &to(5), None).is_err(),
+            "a network file without the rollback must be refused"
+        );
         assert_eq!(step(&once, &once, &to(5), None).unwrap(), Step::None);
         assert_eq!(step(&once, &once, &to(5), Some(never.current())).unwrap(), Step::None);
         assert_eq!(step(&once, &once, &to(5), Some(once.current())).unwrap(), Step::Whole);

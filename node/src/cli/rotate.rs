@@ -30,8 +30,8 @@ pub(super) struct Rotate {
     /// URL of the node's REST interface [default: the one in its settings].
     #[arg(long, env = "DGT_API_URL")]
     url: Option<String>,
-    /// Delete the keys that earlier rotations retired, instead of rotating. After a rollback to before those
-    /// rotations, this node could not vote.
+    /// Instead of rotating, delete the keys that earlier rotations retired. This node will then be unable to vote if
+    /// the network is rolled back to a block before those rotations.
     #[arg(long)]
     forget: bool,
     /// Wait up to this many seconds for each step.
@@ -43,7 +43,7 @@ impl Rotate {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         let home = Home::new(&self.home)?;
         check_node_can_read(&home)?;
-        // A second command could overwrite a key that this one has already announced.
+        // Take a lock, because a concurrent `dgt rotate` could overwrite a key that has already been announced.
         let _lock = FileLock::take(&home.keys().join("rotate.lock"))?;
         let connection = Connection::new(match &self.url {
             Some(url) => url.clone(),
@@ -69,7 +69,7 @@ fn check_node_can_read(home: &Home) -> Result<()> {
     if let Ok(owner) = lock.metadata().map(|lock| lock.uid()) {
         ensure!(
             owner == rustix::process::geteuid().as_raw(),
-            "run this command as user {owner}, like the node: only its owner can read a key"
+            "run this command as user {owner}, who runs the node: a key file is readable only by its owner"
         );
     }
     ensure!(holder(&lock).is_some(), "no validator is running in {}; start it first", home.path().display());
@@ -114,8 +114,8 @@ fn announce_next_key(connection: &Connection, signer: &NodeSigner<'_>, wait: Dur
 }
 
 fn forget(out: &mut dyn Write, connection: &Connection, signer: &NodeSigner<'_>) -> Result<()> {
-    // A key moves from a proposal to an agreed change, and then into the committee. Read them in that order, so that a
-    // key that moves meanwhile is not missed.
+    // A key moves from a proposal to an agreed change, and then into the committee. Read these three in the same order,
+    // so that a key is not missed if it moves between reads.
     let proposed = open_changes(connection)?;
     let membership = read_membership(connection)?;
     let changes =

@@ -10,7 +10,7 @@ use super::pages::{Window, read_list};
 /// The length of a full id of a block, batch or transaction.
 const ID_CHARS: usize = 128;
 const ADDRESS_CHARS: usize = 70;
-/// Anything shorter is more likely a typo than an abbreviated id.
+/// The minimum length of an abbreviated id. Anything shorter is more likely a typo.
 const FEWEST_CHARS: usize = 4;
 /// How many of the newest items are searched.
 const SEARCHED: u64 = 10_000;
@@ -37,7 +37,7 @@ impl Kind {
 /// Expands the abbreviated id of a committed item. Any other text is returned unchanged.
 ///
 /// # Errors
-/// If none or several of the newest items match.
+/// Unless exactly one of the newest items matches.
 pub(super) fn whole_id(connection: &Connection, kind: Kind, given: &str) -> Result<String> {
     if !is_beginning(given, ID_CHARS) {
         return Ok(given.to_owned());
@@ -53,7 +53,7 @@ pub(super) fn whole_id(connection: &Connection, kind: Kind, given: &str) -> Resu
 /// Expands an abbreviated address, using the state at block `head` or at the newest block.
 ///
 /// # Errors
-/// If none or several addresses match.
+/// Unless exactly one address matches.
 pub(super) fn whole_address(connection: &Connection, given: &str, head: Option<&str>) -> Result<String> {
     if !is_beginning(given, ADDRESS_CHARS) {
         return Ok(given.to_owned());

@@ -1,4 +1,4 @@
-//! What the commands that copy the chain have in common.
+//! Code shared by the commands that copy the chain.
 
 use std::path::PathBuf;
 
@@ -13,7 +13,7 @@ use crate::runs::{ChainSource, Fetched, VerifiedRun};
 
 #[derive(Debug, Args)]
 pub(super) struct NetworkChoice {
-    /// The network file with which blocks are verified [default: etc/network.toml in --home].
+    /// The network file used to verify blocks [default: etc/network.toml in --home].
     #[arg(long, value_name = "FILE")]
     network: Option<PathBuf>,
     /// The folder of a node of this network. Only its network file is read.
@@ -27,12 +27,12 @@ impl NetworkChoice {
             return read_network(given);
         }
         let path = Home::new(&self.home)?.network_file();
-        ensure!(path.exists(), "blocks are verified with the network file: pass it with --network FILE");
+        ensure!(path.exists(), "a network file is needed to verify blocks: pass it with --network FILE");
         read_network(&path)
     }
 }
 
-/// Tracks the answers of sources, and warns about those that fail.
+/// Tracks the responses from sources, and warns when a source fails.
 pub(super) struct SourceTracker {
     sources: Vec<ChainSource>,
     /// The result of the last request to each source.
@@ -53,7 +53,7 @@ impl SourceTracker {
         }
     }
 
-    /// Records a request's result, and returns its run. A repeated failure is printed once.
+    /// Records a request's result and returns the fetched run, if any. A repeated failure is printed only once.
     pub(super) fn note(&mut self, Fetched { source, result }: Fetched) -> Option<VerifiedRun> {
         let before = self.results[source].replace(result.as_ref().map(drop).map_err(String::clone));
         if let Err(trouble) = &result
@@ -68,8 +68,8 @@ impl SourceTracker {
         Some(run)
     }
 
-    /// Whether no source has more blocks. On a busy network that may never happen, so reaching a block created after
-    /// tracking began also counts.
+    /// Whether the sources have no more blocks. On a busy network they may never run out, so this is also true after
+    /// reaching a block that was created after tracking began.
     pub(super) fn has_reached_end(&self) -> bool {
         self.requests_without_blocks >= self.sources.len() || self.newest_block_ms > self.began_ms
     }

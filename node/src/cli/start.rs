@@ -18,14 +18,14 @@ use crate::{log, names};
 pub(super) struct Start {
     #[command(flatten)]
     node: NodeFlags,
-    /// The network file for the first start [default: create a network of one with this node's keys].
+    /// The network file for the first start [default: create a single-node network with this node's keys].
     #[arg(long, value_name = "FILE")]
     network: Option<PathBuf>,
     /// Rebuild state and receipts from the blocks.
     #[arg(long)]
     rebuild: bool,
-    /// The vote store was restored or is damaged: ask the peers how far this node has voted, and do not vote until it
-    /// is past that.
+    /// Declare that the vote store was restored or is damaged. The node asks its peers how far it has voted, and does
+    /// not vote until it is past that point.
     #[arg(long, conflicts_with = "trust_vote_store")]
     restored: bool,
     /// Trust the vote store even if it seems outdated. If it lacks votes, this node may sign conflicting votes.
@@ -57,7 +57,7 @@ impl Start {
     }
 }
 
-/// Prints where the node's files and interfaces are, and commands to try.
+/// Prints the startup banner: the node's folders and addresses, and some commands to try.
 fn greet(out: &mut dyn Write, started: &Started<'_>) -> std::io::Result<()> {
     let Started { home, genesis, topology, seat, api, scheme, height, beginning, .. } = started;
     let new = match beginning {
@@ -97,7 +97,7 @@ fn suggest(out: &mut dyn Write, started: &Started<'_>) -> std::io::Result<()> {
     let program = std::env::args().next().unwrap_or_else(|| "dgt".to_owned());
     let api = reached(*api);
     // With TLS, suggest curl instead of dgt: a certificate rarely names the local address, and only curl can be told to
-    // accept it anyway.
+    // ignore the mismatch.
     let is_plain = *scheme == "http";
     let url = match api.port() {
         8108 => String::new(),

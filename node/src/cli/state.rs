@@ -31,7 +31,7 @@ pub(super) struct State {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// List values in the order of their addresses.
+    /// List state values, ordered by address.
     List {
         /// List only addresses with this hexadecimal prefix.
         #[arg(default_value = "")]
@@ -43,14 +43,14 @@ enum Command {
     },
     /// List the transactions that changed a value, newest first.
     History {
-        /// The address (70 hexadecimal characters) or the first characters of it.
+        /// The address (70 hexadecimal characters), or a prefix of it.
         address: String,
         #[command(flatten)]
         history: HistoryOptions,
     },
     /// Show one value.
     Show {
-        /// The address (70 hexadecimal characters) or the first characters of it.
+        /// The address (70 hexadecimal characters), or a prefix of it.
         address: String,
         /// Read the value as of this block instead of the newest one.
         #[arg(long, value_name = "BLOCK_ID")]

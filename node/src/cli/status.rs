@@ -88,13 +88,14 @@ fn membership_lines(node: &Value) -> impl Iterator<Item = (&'static str, String)
     [text("epoch"), transition("joining"), transition("leaving"), text("change")].into_iter().flatten()
 }
 
-/// The state of the network in one word. Replicas and older nodes do not report it.
+/// The status line for the state of the network, with the number of further nodes that may fail. Replicas and older
+/// nodes do not report the state.
 pub(super) fn network_state(node: &Value) -> Option<(&'static str, String)> {
     let may_fail = node["may_fail"].as_u64().map(|count| format!(", {count} more may fail"));
     Some(("state", format!("{}{}", node["network_state"].as_str()?, may_fail.unwrap_or_default())))
 }
 
-/// How far a replica is behind, and a line for each of its sources.
+/// Status lines for a follower: how far behind it is, then one line for each of its sources.
 fn following_lines(following: &Value) -> Result<Vec<(&'static str, String)>> {
     let seconds = following["behind_ms"].as_u64().unwrap_or_default().div_ceil(1000);
     let mut lines = vec![("behind", format!("at most {seconds} s"))];
@@ -105,7 +106,7 @@ fn following_lines(following: &Value) -> Result<Vec<(&'static str, String)>> {
     Ok(lines)
 }
 
-/// Rate and remaining time while the node is catching up.
+/// Formats the catch-up rate and the remaining time. Empty unless the node is catching up.
 fn going(node: &Value) -> String {
     let going = &node["catching_up"];
     let rate = going["blocks_per_second"].as_u64().map(|rate| format!(": {rate} blocks a second"));
@@ -134,13 +135,13 @@ pub(super) struct Healthcheck {
     /// dgt_clust/c1/dgt1].
     #[arg(long, value_name = "DIR")]
     home: Option<PathBuf>,
-    /// Seconds to wait for an answer.
+    /// Seconds to wait for a response.
     #[arg(long, default_value_t = 5, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(1..=600))]
     timeout: u64,
 }
 
 impl Healthcheck {
-    /// Fails unless the node takes part in its network and accepts batches.
+    /// Fails unless the node is participating in its network and accepting batches.
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         let variable = |name| std::env::var_os(name).filter(|value| !value.is_empty());
         // --home overrides DGT_API_URL, which may be set for other commands.
@@ -156,16 +157,19 @@ impl Healthcheck {
     }
 }
 
-/// The admin port of the node that runs in a folder.
+/// A connection to the admin port of the node whose folder is `home`.
 fn local_admin(home: Option<PathBuf>) -> Result<Connection> {
     let is_named = home.is_some();
     let home = Home::new(&home.unwrap_or_else(|| PathBuf::from("dgt_clust/c1/dgt1")))?;
     let settings = settings_of(&home)?;
     let admin = settings.admin;
-    // Check that this node is running, because otherwise another node on the same port could answer for it.
+    // Check that this node is running. Otherwise, the response could come from another node that uses the same port.
     let is_stopped = (is_named || home.path().exists()) && is_free(&home.vote_lock());
     ensure!(!is_stopped, "no node is running in {}", home.path().display());
-    ensure!(admin.port() > 0, "admin.address has port 0, so the system chose the port: pass it with --url");
+    ensure!(
+        admin.port() > 0,
+        "admin.address has port 0, so the system chose the port; pass the URL with --url"
+    );
     let is_foreign = holder(&home.vote_lock()).is_some_and(|pid| is_of_another_process(admin.port(), pid));
     ensure!(!is_foreign, "{admin} belongs to another process; pass the address of this node with --url");
     Ok(Connection::local_admin(&settings))

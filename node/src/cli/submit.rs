@@ -13,7 +13,7 @@ use serde_json::Value;
 use super::batch::statuses;
 use super::client::Connection;
 
-/// Size limit of the batches in one request, below the default limit of nodes.
+/// Size limit for the batches in one request. It is below a node's default limit for a request body.
 const REQUEST_BYTES: usize = 8 << 20;
 /// Size limit of the input file.
 const FILE_BYTES: u64 = 1 << 30;
@@ -26,8 +26,8 @@ pub(super) fn run(out: &mut dyn Write, connection: &Connection, file: &Path, wai
     if ids.is_empty() {
         bail!("{}: the file contains no batches", file.display());
     }
-    // Even when not waiting, report the batches that are already committed. If this lookup fails, the
-    // submission will report the cause.
+    // Even when not waiting, report the batches that are already committed. A failure of this lookup is ignored, since
+    // the submission will report the cause.
     let known =
         if wait.is_zero() { statuses(connection, &ids, wait).unwrap_or_default() } else { Vec::new() };
     let mut accepted = 0;
@@ -70,7 +70,7 @@ pub(super) struct BatchRejected(pub(super) String);
 /// Submits a batch and waits until it is committed.
 ///
 /// # Errors
-/// [`BatchRejected`], or another error if the outcome is unknown.
+/// [`BatchRejected`] if the batch is rejected, or another error if the outcome is unknown.
 pub(super) fn commit(connection: &Connection, batch: proto::Batch, wait: Duration) -> Result<()> {
     let id = batch.header_signature.clone();
     submit(connection, vec![batch])?;
@@ -85,7 +85,7 @@ pub(super) fn commit(connection: &Connection, batch: proto::Batch, wait: Duratio
 /// Waits for the batches to be committed and prints the status and id of each.
 ///
 /// # Errors
-/// If a batch is not committed after the wait. Without a wait, all are reported as pending.
+/// If a batch is still not committed after `wait`. If `wait` is zero, all batches are reported as pending instead.
 pub(super) fn report(
     out: &mut dyn Write,
     connection: &Connection,
@@ -132,7 +132,7 @@ fn read_file(file: &Path) -> Result<Vec<u8>> {
     }
 }
 
-/// Splits batches, in order, into requests that a node accepts.
+/// Splits batches, in order, into requests that are small enough for a node to accept.
 fn requests(batches: Vec<proto::Batch>) -> Vec<Vec<proto::Batch>> {
     let mut requests: Vec<Vec<proto::Batch>> = Vec::new();
     let mut bytes = 0;

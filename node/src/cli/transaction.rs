@@ -50,9 +50,9 @@ enum Command {
     },
     /// Show one committed transaction.
     Show {
-        /// The transaction's id or the first characters of it.
+        /// The transaction's id, or a prefix of it.
         transaction_id: String,
-        /// Print only this key of the transaction or its header.
+        /// Print only this field of the transaction or its header.
         #[arg(short, long)]
         key: Option<String>,
         #[command(flatten)]
@@ -60,7 +60,7 @@ enum Command {
     },
     /// Print a proof of a transaction and its changes, for `dgt verify-proof FILE --network-id ID`.
     Proof {
-        /// The transaction's id or the first characters of it.
+        /// The transaction's id, or a prefix of it.
         transaction_id: String,
         /// The network file to include in the proof.
         #[arg(long, value_name = "FILE", default_value = "dgt_clust/c1/dgt1/etc/network.toml")]

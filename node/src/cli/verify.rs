@@ -21,7 +21,8 @@ use crate::home::Home;
 
 #[derive(Debug, Args)]
 pub(super) struct Verify {
-    /// The node's data folder [default: the one in --home]. Its network file is read from ../etc.
+    /// The node's data folder [default: the one in --home]. The network file is read from ../etc, relative to this
+    /// folder.
     #[arg(value_name = "DATA_DIR", conflicts_with = "home")]
     directory: Option<PathBuf>,
     /// The folder of the stopped node.
@@ -92,7 +93,7 @@ struct Network {
 impl Network {
     fn read(path: &Path) -> Result<Self> {
         let genesis = read_network(path)?;
-        // The block id only determines the order of leaders, which does not matter for certificates.
+        // The block id only determines the order of leaders, which does not matter for certificates, so zero will do.
         let committee = Committee::new(genesis.lineage.clone(), 0, genesis.topology, &BlockId::ZERO);
         let genesis = GenesisBlock {
             lineage: genesis.lineage,
@@ -114,7 +115,8 @@ impl CertificateCheck for Certificates {
         let Certified::Finalization(candidate) = certificate.certified() else {
             return Err("the certificate is not a finalization".to_owned());
         };
-        // A vote store that is newer than the block store may have votes of committees that are unknown here.
+        // If the vote store is newer than the block store, it may contain votes from committees that the stored blocks
+        // do not define yet. Skip those votes.
         if height > chain.height && certificate.epoch() > chain.epochs.len() as u64 {
             return Ok(None);
         }
@@ -152,7 +154,7 @@ fn print(
         if missing > 0 {
             writeln!(
                 out,
-                "{}: the last {missing} blocks are missing here; the next start adds them",
+                "{}: the last {missing} blocks are missing from this file; the node will add them at its next start",
                 FileName::newest_in(directory, kind)
             )?;
         }
@@ -160,7 +162,7 @@ fn print(
     if summary.finalized_ahead > 0 {
         writeln!(
             out,
-            "{}: the next start adds {} finalized blocks",
+            "{}: the node will add {} finalized blocks at its next start",
             FileName::newest_in(directory, FileKind::Block),
             summary.finalized_ahead
         )?;
@@ -172,12 +174,15 @@ fn executed(summary: &Summary, quick: bool) -> String {
     match summary.executed_height {
         _ if quick => "no (--quick)".to_owned(),
         Some(height) if height == summary.head.height && summary.state_oldest > 0 => format!(
-            "from height {} on; the state needed to execute older blocks is no longer kept",
+            "starting at height {}; the state needed to execute older blocks is no longer kept",
             summary.state_oldest + 1
         ),
         Some(height) if height == summary.head.height => "yes".to_owned(),
         height => {
-            format!("{} blocks; the next start executes the others", height.map_or(0, |height| height + 1))
+            format!(
+                "{} blocks; the rest are executed at the next start",
+                height.map_or(0, |height| height + 1)
+            )
         }
     }
 }
@@ -188,6 +193,6 @@ fn finalizations(summary: &Summary) -> String {
     };
     match summary.head.height.saturating_sub(found) {
         0 => found.to_string(),
-        missing => format!("{found}; {missing} blocks have none, which is not an error"),
+        missing => format!("{found}; {missing} blocks have no finalization, which is not an error"),
     }
 }

@@ -1,4 +1,4 @@
-//! Reads the TOML file, flattened to dotted names with their line numbers.
+//! Reads the TOML settings file into a flat list of values, each with its dotted name and line number.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -83,7 +83,8 @@ fn text_of(
     match value {
         DeValue::String(text) if field.is_string() => Ok(text.clone().into_owned()),
         DeValue::Boolean(is_on) if matches!(field, Field::Switch(_)) => Ok(is_on.to_string()),
-        // Pass on a number that overflows `i128` as written, so that the range check refuses and quotes it.
+        // If a number overflows `i128`, pass it on as written, so that the range check refuses it and quotes it in the
+        // error.
         DeValue::Integer(number) if field.is_number() => {
             Ok(i128::from_str_radix(number.as_str(), number.radix())
                 .map_or_else(|_| number.as_str().to_owned(), |number| number.to_string()))

@@ -38,7 +38,7 @@ impl SettingKey {
         KEYS.iter().find(|key| key.name == name)
     }
 
-    /// The setting with the most similar name, if there is a similar one.
+    /// The name of the setting that is most similar to `name`, if any is close enough.
     pub(super) fn nearest(name: &str) -> Option<&'static str> {
         let name = &*name.to_ascii_lowercase();
         let last = name.rsplit('.').next().unwrap_or(name);
@@ -49,7 +49,7 @@ impl SettingKey {
         KEYS.iter().min_by_key(distance).filter(|key| distance(key) <= 3).map(|key| key.name)
     }
 
-    /// The environment variable that sets it.
+    /// The environment variable for this setting.
     pub(crate) fn variable(&self) -> String {
         format!("DGT_{}", self.name.replace('.', "_").to_ascii_uppercase())
     }
@@ -79,18 +79,18 @@ pub(crate) const KEYS: &[SettingKey] = &[
     SettingKey::text("api.dashboard", "Whether the node serves its dashboard at /dashboard/.", |it| {
         Field::Switch(&mut it.limits.dashboard)
     }),
-    SettingKey::number("api.limits.body_bytes", "The largest request body, bytes.", 1..=1024 * MIB, |it| {
+    SettingKey::number("api.limits.body_bytes", "The request body limit, in bytes.", 1..=1024 * MIB, |it| {
         Field::Number(&mut it.limits.body_bytes)
     }),
     SettingKey::number(
         "api.limits.bodies_bytes",
-        "The total bytes of all request bodies held at once; at least body_bytes.",
+        "The limit on the total size of all request bodies in memory; must be at least body_bytes.",
         1..=1024 * 1024 * MIB,
         |it| Field::Number(&mut it.limits.bodies_bytes),
     ),
     SettingKey::number(
         "api.limits.answers_bytes",
-        "The total bytes of all large responses that their clients have not read yet.",
+        "The limit on the total size of all large responses that clients have not read yet.",
         1..=1024 * 1024 * MIB,
         |it| Field::Number(&mut it.limits.answers_bytes),
     ),
@@ -123,13 +123,13 @@ pub(crate) const KEYS: &[SettingKey] = &[
     }),
     SettingKey::number(
         "api.limits.page_bytes",
-        "Bytes of content after which a page ends early.",
+        "The content size, in bytes, at which a page ends early.",
         1..=1024 * MIB,
         |it| Field::Number(&mut it.limits.page_bytes),
     ),
     SettingKey::number(
         "api.limits.concurrent_heavy",
-        "Lists read, and large submissions decoded, at the same time; further ones wait.",
+        "How many heavy operations (reading a list, decoding a large submission) may run at once; others wait.",
         1..=100_000,
         |it| Field::Number(&mut it.limits.concurrent_heavy),
     ),
@@ -141,13 +141,13 @@ pub(crate) const KEYS: &[SettingKey] = &[
     ),
     SettingKey::number(
         "api.limits.connections",
-        "Connections served at the same time; further ones wait to be accepted.",
+        "The maximum number of concurrent connections; others wait to be accepted.",
         1..=1_000_000,
         |it| Field::Number(&mut it.limits.connections),
     ),
     SettingKey::number(
         "api.limits.header_timeout_ms",
-        "How long a request's header may take to arrive, counted from connecting for the first request.",
+        "How long a request's header may take to arrive. The first request is timed from when the connection opens.",
         1..=HOUR_MS,
         |it| Field::Millis(&mut it.limits.header_timeout),
     ),
@@ -159,19 +159,19 @@ pub(crate) const KEYS: &[SettingKey] = &[
     ),
     SettingKey::number(
         "api.limits.streams",
-        "Subscribers at the same time; further ones are refused.",
+        "The maximum number of concurrent subscribers; others are refused.",
         0..=1_000_000,
         |it| Field::Number(&mut it.limits.streams),
     ),
     SettingKey::number(
         "api.limits.stream_bytes",
-        "The total bytes of all messages held for subscribers; further messages wait.",
+        "The limit on the total size of all messages buffered for subscribers; further messages wait.",
         1..=1024 * 1024 * MIB,
         |it| Field::Number(&mut it.limits.stream_bytes),
     ),
     SettingKey::number(
         "api.limits.message_bytes",
-        "The largest message from a subscriber, bytes.",
+        "The size limit for a message from a subscriber, in bytes.",
         1..=16 * MIB,
         |it| Field::Number(&mut it.limits.message_bytes),
     ),
@@ -195,7 +195,7 @@ pub(crate) const KEYS: &[SettingKey] = &[
     ),
     SettingKey::text(
         "admin.address",
-        "The address of the operator's routes; by default on loopback, 7 ports above the API.",
+        "The address of the admin port; by default on loopback, at the API's port plus 7.",
         |it| Field::Address(&mut it.admin),
     ),
     SettingKey::text(
@@ -213,12 +213,12 @@ pub(crate) const KEYS: &[SettingKey] = &[
     ),
     SettingKey::text(
         "network.transport",
-        "The transport of the links to the other validators, tcp or quic; the same on all nodes.",
+        "The transport for links to the other validators: tcp or quic. It must be the same on all nodes.",
         |it| Field::Transport(&mut it.transport),
     ),
     SettingKey::text(
         "network.peers",
-        "The other validators, as c1-2=HOST:PORT,c2-1=HOST:PORT, or by their names in the network file.",
+        "The other validators, as c1-2=HOST:PORT,c2-1=HOST:PORT. Names from the network file work as well.",
         |it| Field::Peers(&mut it.peers),
     ),
     SettingKey::text(
@@ -229,7 +229,7 @@ pub(crate) const KEYS: &[SettingKey] = &[
     ),
     SettingKey::text(
         "network.follow",
-        "Makes this node a replica of these sources: URLs of nodes or folders, separated by commas.",
+        "Makes this node a replica that follows these sources: folders or node URLs, separated by commas.",
         |it| Field::Sources(&mut it.follow),
     ),
     SettingKey::text(
@@ -284,33 +284,33 @@ pub(crate) const KEYS: &[SettingKey] = &[
     }),
     SettingKey::number(
         "query.answer_mib",
-        "The size limit of a result and of each value that a query computes, MiB.",
+        "The size limit, in MiB, for a result and for each value that a query computes.",
         1..=32,
         |it| Field::Number(&mut it.query.answer_mib),
     ),
     SettingKey::number(
         "query.memory_mib",
-        "The memory that SQLite may use for one query, MiB.",
+        "The memory that SQLite may use for one query, in MiB.",
         32..=1 << 20,
         |it| Field::Number(&mut it.query.memory_mib),
     ),
     SettingKey::number(
         "store.map_gib",
-        "The largest size of each LMDB file, GiB; 0 for no limit but the size of the disk.",
+        "The maximum size of each LMDB file, in GiB. With 0, only the size of the disk limits it.",
         0..=4096,
         |it| Field::Number(&mut it.map_gib),
     ),
     SettingKey::number(
         "store.file_mib",
-        "When the block file or the receipts file reaches this size, MiB, both are closed and the next pair \
-         begins. 0: never.",
+        "When the block file or the receipts file reaches this size in MiB, both are closed and a new pair \
+         is started. With 0, the files are never closed.",
         0..=1 << 30,
         |it| Field::Number(&mut it.file_mib),
     ),
     SettingKey::number(
         "store.check_mib",
-        "Stores up to this size, MiB, are checked for damage before the node serves, larger ones while \
-         it runs.",
+        "Stores up to this size in MiB are checked for damage at startup; larger ones are checked while \
+         the node is running.",
         0..=1 << 30,
         |it| Field::Number(&mut it.check_mib),
     ),

@@ -9,7 +9,7 @@ use super::keys::{KEYS, SettingKey};
 use super::settings::{Settings, admin_beside};
 use super::source::SettingSource;
 
-/// Environment variables that belong to commands, not to a node's settings.
+/// Environment variables that configure CLI commands and do not correspond to a node setting.
 const OTHER_VARIABLES: [&str; 5] = ["DGT_ADMIN_URL", "DGT_API_URL", "DGT_CONFIG", "DGT_HOME", "DGT_TOKEN"];
 
 /// A value from the command line.
@@ -65,7 +65,7 @@ impl ResolvedSettings {
 /// Merges the layers in order of increasing precedence: defaults, file, environment, flags.
 ///
 /// # Errors
-/// Names the first invalid value, or two settings that contradict each other.
+/// If a value is invalid or two settings contradict each other. The error names the first problem found.
 pub(crate) fn resolve(
     file: Option<&Path>,
     environment: impl IntoIterator<Item = (String, String)>,

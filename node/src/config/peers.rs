@@ -22,7 +22,7 @@ pub(crate) fn parse_peers(text: &str) -> Result<Vec<(String, String)>, String> {
     Ok(peers)
 }
 
-/// Formats a list as [`parse_peers`] reads it.
+/// Formats a list of peers in the syntax that [`parse_peers`] accepts.
 pub(crate) fn format_peers(peers: &[(String, String)]) -> String {
     peers.iter().map(|(peer, endpoint)| format!("{peer}={endpoint}")).collect::<Vec<_>>().join(",")
 }

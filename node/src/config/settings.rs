@@ -44,7 +44,7 @@ pub(crate) struct Settings {
     pub(crate) sweep: bool,
     /// Maximum size of each LMDB file, in GiB. With 0, only the disk limits it.
     pub(crate) map_gib: usize,
-    /// The size in MiB at which block and receipts files are closed. With 0, they never are.
+    /// The size in MiB at which block and receipts files are closed. With 0, they are never closed.
     pub(crate) file_mib: usize,
     /// Stores up to this size in MiB are checked at startup, larger ones in the background.
     pub(crate) check_mib: usize,
@@ -101,8 +101,8 @@ impl Settings {
     }
 }
 
-/// The default admin address: on loopback, at a fixed offset from the API port. If the system assigns the API
-/// port, it assigns this one, too.
+/// The default admin address: on loopback, at a fixed offset from the API port. If the system assigns the API port
+/// (port 0), it also assigns the admin port.
 pub(super) fn admin_beside(api: SocketAddr) -> SocketAddr {
     let port = match api.port() {
         0 => 0,

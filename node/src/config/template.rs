@@ -4,7 +4,7 @@ use super::file::FileValues;
 use super::keys::KEYS;
 use super::settings::Settings;
 
-/// A settings file with every setting as a comment: what it does, and its default.
+/// A settings file in which every setting is commented out, with its description and its default value.
 pub(crate) fn template() -> String {
     template_with(&FileValues::new())
 }

@@ -31,7 +31,7 @@ fn flag(key: &str, value: &str) -> Flag {
     Flag { flag: "--set", key: key.to_owned(), value: value.to_owned() }
 }
 
-/// Three values of a setting, none of them the default.
+/// Three valid values for a setting, all different from its default.
 fn others(key: &SettingKey) -> [String; 3] {
     let texts = match key.name {
         "api.address" | "admin.address" => ["127.0.0.1:1", "0.0.0.0:2", "[::1]:3"],
@@ -120,7 +120,7 @@ fn the_template_shows_the_defaults() {
     }
 }
 
-/// `DGT_BLESS=1` updates the table. Review the diff before committing.
+/// Run with `DGT_BLESS=1` to update the table in `docs/settings.md`. Review the diff before committing.
 #[test]
 fn the_settings_page_matches_the_keys() {
     const HEAD: &str = "| setting | default | range | meaning |\n|---|---|---|---|\n";
@@ -138,7 +138,8 @@ fn the_settings_page_matches_the_keys() {
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/settings.md");
     let page = std::fs::read_to_string(path).unwrap();
     let (before, rest) = page.split_once(HEAD).expect("docs/settings.md has no table of settings");
-    let (found, after) = rest.split_once("\n\n").expect("an empty line ends the table");
+    let (found, after) =
+        rest.split_once("\n\n").expect("the table of settings should end with an empty line");
     if std::env::var_os("DGT_BLESS").is_some() {
         std::fs::write(path, format!("{before}{HEAD}{table}\n\n{after}")).unwrap();
         return;

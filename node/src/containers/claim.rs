@@ -1,8 +1,8 @@
 //! Looks up a row by its key. A node runs the lookup on its state, and `dgt verify-proof` repeats it on the values in a
 //! proof.
 //!
-//! The row's own value is not enough: expired rows and those of dropped containers stay in the state until they are
-//! swept, and only the definition gives the values their names and types.
+//! The lookup also needs the container's definition. Expired rows and rows of dropped containers stay in the state
+//! until they are swept, and only the definition has the names and types of the columns.
 
 use api::ContainerError;
 use bytes::Bytes;
@@ -20,7 +20,8 @@ pub(super) enum RowLookup {
     Absent,
 }
 
-/// What the container holds for a key, as the fields of a proof. `read` returns the value at an address.
+/// Looks up `key` in the container and returns the result as the JSON fields of a proof. `read` returns the state value
+/// at an address.
 pub(crate) fn row_claim<E: From<ContainerError>>(
     name: &str,
     key: &str,

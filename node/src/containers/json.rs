@@ -1,4 +1,4 @@
-//! Definitions, rows and keys as the REST interface writes and reads them.
+//! Converts definitions, rows and keys to and from the formats of the REST interface.
 
 use api::ContainerError;
 use ledger_types::Address;
@@ -26,7 +26,7 @@ pub(super) fn row(schema: &TableSchema, address: Address, row: &[Value]) -> Json
     json!({"address": address, "values": values(schema, row)})
 }
 
-/// One value for each column.
+/// The row as a JSON array with one value for each column, padded with nulls.
 pub(super) fn values(schema: &TableSchema, row: &[Value]) -> Json {
     let padded = row.iter().chain(std::iter::repeat(&Value::Null));
     schema.columns().iter().zip(padded).map(|(column, value)| column.kind.to_json(value)).collect()
@@ -36,7 +36,8 @@ pub(super) fn parse_name(text: &str) -> Result<Identifier, ContainerError> {
     text.parse().map_err(ContainerError::InvalidName)
 }
 
-/// A key of one column is the value's text. A key of several is a JSON array of strings and integers.
+/// Parses a row's key. A single-column key is the value as plain text. A multi-column key is a JSON array of strings
+/// and integers.
 pub(super) fn parse_key(schema: &TableSchema, text: &str) -> Result<Row, ContainerError> {
     let texts = match schema.key().len() {
         1 => Some(vec![text.to_owned()]),

@@ -1,11 +1,11 @@
-//! Fills a page up to its limits.
+//! Builds one page of a list response, within the limits on item count and size.
 
 use api::{JsonPage, PageBounds};
 use serde_json::Value;
 
-/// How many state values a request examines at most.
+/// The maximum number of state values that one request examines.
 pub(super) const EXAMINED_VALUES: usize = 10_000;
-/// An upper bound for an indented line of JSON with a field's name and a number.
+/// An upper bound on the size of an indented line of JSON that contains a field name and a number.
 const LINE_BYTES: usize = 48;
 
 pub(super) struct PageBuilder<'a> {
@@ -37,8 +37,8 @@ impl<'a> PageBuilder<'a> {
     }
 }
 
-/// An upper bound for an item's size in a response. The stored size is no such bound: a row that is stored in 3 bytes
-/// can expand to 999 NULLs.
+/// An upper bound on an item's size in a response. The stored size cannot serve as a bound: a row that is stored in 3
+/// bytes can expand to 999 NULLs.
 fn response_bytes(item: &Value) -> usize {
     let escaped = |byte| if matches!(byte, ..b' ' | b'"' | b'\\' | 0x7f..) { r"\u0000".len() } else { 1 };
     let content = match item {

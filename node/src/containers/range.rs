@@ -1,8 +1,8 @@
 //! Reads a range of rows in key order, a page at a time.
 //!
-//! A row's address reflects only the first 8 bytes of the key's first column. Rows that share these bytes form a
-//! *group*, which is read whole and sorted. A group that exceeds the budget of a request is split, and each piece is
-//! sorted separately. The pieces depend only on the state, so any node can serve the next page.
+//! Rows are ordered in the state by only the first 8 bytes of the key's first column. Rows that share these bytes form
+//! a *group*, which is read in full and then sorted. A group that exceeds the scan budget of a request is split, and
+//! each piece is sorted separately. The pieces depend only on the state, so any node can serve the next page.
 
 use std::iter::Peekable;
 use std::ops::RangeInclusive;
@@ -47,7 +47,7 @@ impl RowRange<'_> {
         }
     }
 
-    /// The addresses of the range, without those of expired rows.
+    /// The address range to scan, narrowed to exclude expired rows.
     fn addresses(&self) -> RangeInclusive<Address> {
         let definition = self.definition;
         let unexpired = definition.expiry_limit(self.block_time_ms).map(|limit| Value::Integer(limit + 1));
@@ -101,7 +101,8 @@ impl RowRange<'_> {
                 group = self.definition.first_address(&key[0])..=self.definition.last_address(&key[0]);
                 rows.extend(self.contains(&key[0]).then_some(KeyedRow { key, address, stored }));
             } else if group == ALL_ADDRESSES {
-                // A row of a dropped container must not use up the budget of the group after it.
+                // This row belongs to a dropped container. Treat it as a group of its own, so that it does not count as
+                // part of the next group when the budget runs out.
                 break;
             }
         }
@@ -140,7 +141,7 @@ fn sort_key(value: &Value) -> (i64, &str) {
     }
 }
 
-/// What a request may still read.
+/// How many more values and bytes a request may read.
 #[derive(PartialEq)]
 struct ScanBudget {
     values: usize,
@@ -160,7 +161,8 @@ impl ScanBudget {
     }
 }
 
-/// Parses `GROUP` or `GROUP-ROW`: the address at which a group begins and, to resume inside it, that of the next row.
+/// Parses a paging position, `GROUP` or `GROUP-ROW`. `GROUP` is the address at which a group begins. `ROW` is the
+/// address of the next row, if the page resumes inside that group.
 fn parse_position(text: &str) -> Result<(Address, Option<Address>), ContainerError> {
     let parse = |text: &str| text.parse().map_err(|_| ContainerError::InvalidStart);
     match text.split_once('-') {

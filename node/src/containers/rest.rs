@@ -1,4 +1,4 @@
-//! Answers the requests under `/containers`.
+//! Handles the requests under `/containers`.
 
 use api::{ContainerError, ContainerSource, JsonPage, PageBounds, RowClaim, RowSelection, StateAtHeight};
 use bytes::Bytes;

@@ -1,4 +1,4 @@
-//! Lazy scans of the containers' part of the state.
+//! Lazy scans over the part of the state that stores containers.
 
 use std::iter::from_fn;
 use std::ops::RangeInclusive;
@@ -30,7 +30,7 @@ impl<'a> ScannedState<'a> {
     }
 }
 
-/// The definitions from an address on, including those of dropped containers. No rows are read.
+/// The container definitions at or after the address `start`, including those of dropped containers. No rows are read.
 pub(super) fn slots(
     state: ScannedState<'_>,
     start: Address,
@@ -50,8 +50,8 @@ pub(super) fn ascending(
         .take_while(move |found| found.as_ref().map_or(true, |(address, _)| range.contains(address)))
 }
 
-/// Like [`ascending`], in reverse. It looks up the lowest address in use beforehand and ends the scan there, because a
-/// seek below that address would have to skip every row that was ever swept from a time series.
+/// Like [`ascending`], but in reverse order. It first looks up the lowest address in use and ends the scan there,
+/// because a seek below that address would have to skip every row that was ever swept from a time series.
 pub(super) fn descending(
     state: ScannedState<'_>,
     prefix: AddressPrefix,
@@ -64,7 +64,8 @@ pub(super) fn descending(
     Ok(walk(state, prefix, lowest.and(Some(highest)), true, step))
 }
 
-/// Seeks one value at a time. `step` says where to continue after each. Ends after an error.
+/// Iterates over state values with one seek per value. Given the address just found, `step` returns the address at
+/// which to continue. The iteration ends after an error.
 fn walk(
     state: ScannedState<'_>,
     prefix: AddressPrefix,
@@ -80,7 +81,7 @@ fn walk(
     })
 }
 
-/// Adds or subtracts 1. Returns `None` on overflow.
+/// Increments or decrements an address, depending on `operation`. Returns `None` on overflow.
 fn adjacent(address: &Address, operation: fn(u8, u8) -> (u8, bool)) -> Option<Address> {
     let mut next = *address;
     for byte in next.0.iter_mut().rev() {
@@ -94,5 +95,5 @@ fn adjacent(address: &Address, operation: fn(u8, u8) -> (u8, bool)) -> Option<Ad
 }
 
 pub(super) fn damaged(reason: String) -> ReadError {
-    ReadError::damaged("state", "a value of the family container", reason)
+    ReadError::damaged("state", "of the container family", reason)
 }

@@ -8,8 +8,9 @@ use txfamilies::container::{DefinitionSlot, StoredRow, is_definition_address};
 /// container with that name.
 const PARTS: u64 = 255;
 
-/// The addresses of expired rows, and of the rows of dropped containers with this name. `scan` returns the values under
-/// a prefix in the order of their addresses. It should be lazy, because the search usually ends at the first live row.
+/// Returns the addresses of the container's expired rows, and of the rows left by dropped containers of the same name.
+/// `scan` returns the values under a prefix in address order. It should be lazy, because the search usually ends at the
+/// first live row.
 pub(crate) fn sweepable<V: AsRef<[u8]>, I: Iterator<Item = Result<(Address, V)>>>(
     slot: &DefinitionSlot,
     block_time_ms: u64,

@@ -1,4 +1,4 @@
-//! The setting `containers.sweep`: a thread that submits sweeps as a client would, one batch at a time.
+//! Implements the setting `containers.sweep`: a thread that submits sweeps as a client would, one batch at a time.
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
@@ -26,7 +26,7 @@ use crate::thread::Joined;
 const INTERVAL: Duration = Duration::from_secs(10);
 const COMMIT_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Stops its thread on drop, which must happen before the runtime ends.
+/// Stops its thread when dropped. It must be dropped before the runtime shuts down.
 pub(crate) struct Sweeper {
     _stop: DropGuard,
     _thread: Joined,
@@ -55,12 +55,12 @@ struct SweepWorker {
     key: PrivateKey,
     runtime: Handle,
     stop: CancellationToken,
-    /// How far each container has been swept. The next search begins there, so that it need not skip all rows that were
-    /// ever swept.
+    /// How far each container has been swept. The next search resumes from this mark, so that it does not have to skip
+    /// over every row that was ever swept.
     swept: BTreeMap<Identifier, SweepMark>,
 }
 
-/// What determines which rows under a name can be swept.
+/// The values that determine which rows can be swept under a container name.
 #[derive(Clone, Copy, PartialEq)]
 struct SweepMark {
     drops: u64,
@@ -105,8 +105,8 @@ impl SweepWorker {
     }
 
     /// Rows expire by block time, which does not advance on an idle network. If rows have expired by the local clock,
-    /// this submits an empty sweep to force a new block. The sweep lists no rows, because it would be rejected if the
-    /// local clock is ahead and they have not expired by block time.
+    /// this method submits an empty sweep to force a new block. A sweep that listed the rows could be rejected: if the
+    /// local clock is ahead, they may not have expired by block time yet.
     fn advance_block_time(&self) -> Result<()> {
         let state = ScannedState::Newest(&self.node.reader);
         let now_ms = wall_ms();
@@ -133,7 +133,7 @@ impl SweepWorker {
         })
     }
 
-    /// The addresses at which rows may have become due since the last complete sweep.
+    /// The address range in which rows may have become sweepable since the last complete sweep.
     fn unswept(&self, slot: &DefinitionSlot, time_ms: u64) -> Option<RangeInclusive<Address>> {
         let done = self.swept.get(slot.name()).unwrap_or(&SweepMark { drops: 0, expiry_limit: None });
         let due = SweepMark::of(slot, time_ms);

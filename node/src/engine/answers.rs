@@ -1,4 +1,4 @@
-//! The thread that answers peers' requests for blocks and batches. An answer may require reading megabytes from disk,
+//! The thread that serves peers' requests for blocks and batches. A response may require reading megabytes from disk,
 //! which must not block the driver.
 
 use std::collections::BTreeMap;
@@ -16,7 +16,7 @@ use parking_lot::Mutex;
 use crate::network::Links;
 use crate::runs::range;
 
-/// Maximum number of queued requests per peer. A peer retries a dropped request.
+/// Maximum number of queued requests per peer. Further requests are dropped, and the peer retries them.
 const WAITING_PER_PEER: usize = 8;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -37,7 +37,7 @@ pub(super) struct Answerer {
     ledger: Arc<Ledger>,
     pool: Arc<Pool>,
     links: Links,
-    /// The block that the network last rolled back to.
+    /// The block to which the network was last rolled back.
     origin: Option<Rollback>,
     queue: Receiver<(ValidatorId, Question)>,
     waiting: Arc<Mutex<BTreeMap<ValidatorId, usize>>>,
@@ -81,13 +81,14 @@ impl Answerer {
             match self.answer(question) {
                 Ok(Some(message)) => self.links.send(Recipients::One(peer), &message),
                 Ok(None) => {}
-                // The peer will ask another node. The next reader of the damaged record will report it, too.
+                // Only log the error: the peer will ask another node, and the next reader of the damaged record will
+                // report it too.
                 Err(error) => tracing::error!(%peer, %error, "cannot answer a peer's request"),
             }
         }
     }
 
-    /// Reads the answer. `None` if this node does not have it.
+    /// Builds the response to a request. `None` if this node does not have the requested data.
     pub(super) fn answer(&self, question: Question) -> Result<Option<Message>, StoreError> {
         Ok(match question {
             Question::Entries { block, indices } => self.entries(block, &indices)?.map(Message::Entries),

@@ -7,14 +7,14 @@ use std::sync::Arc;
 use consensus::{Committee, Vote};
 use ledger_types::ValidatorId;
 
-/// How many views late a vote may be.
+/// The grace period, in views, before an absent vote counts as missed.
 const GRACE: u64 = 8;
 
 /// The votes received in recent views: at most one entry per validator and view.
 pub(super) struct Attendance {
     committee: Arc<Committee>,
     own: ValidatorId,
-    /// The voters in each view that this node has entered or that is close to its current view.
+    /// The voters by view, for views that this node has entered and views close to its current one.
     views: BTreeMap<u64, Heard>,
     newest: u64,
 }
@@ -40,8 +40,8 @@ impl Attendance {
         }
     }
 
-    /// Enters a view, and returns the validators that missed a vote in the views that are now over. Views
-    /// that this node skipped, or in which it did not hear a quorum, do not count.
+    /// Enters a view, and returns the validators that missed a vote in the views whose grace period has just ended. A
+    /// view does not count if this node skipped it or did not receive a quorum of votes in it.
     pub(super) fn entered(&mut self, view: u64) -> Vec<ValidatorId> {
         self.newest = self.newest.max(view);
         self.views.entry(view).or_default().was_entered = true;
@@ -95,10 +95,14 @@ mod tests {
         for view in 1..=20 {
             missed.extend(attendance.entered(view));
             attendance.voted(&notarize(validator(2), view));
-            // Late, but still in time.
+            // This vote is late, but within the grace period.
             attendance.voted(&notarize(validator(3), view.saturating_sub(GRACE - 1)));
         }
-        assert_eq!(missed, [validator(4); 11], "only views 1 to 11 count; 12 to 20 are not over");
+        assert_eq!(
+            missed,
+            [validator(4); 11],
+            "only views 1 to 11 count; 12 to 20 are in their grace period"
+        );
     }
 
     #[test]
@@ -109,7 +113,7 @@ mod tests {
             missed.extend(attendance.entered(view));
             attendance.voted(&notarize(validator(2), view));
         }
-        // Two of four are not a quorum: this node may have been cut off.
+        // Two voters out of four are not a quorum, so no vote counts as missed: this node may have been cut off.
         assert_eq!(missed, []);
         for other in 2..=3 {
             (1_000..1_010).for_each(|view| attendance.voted(&notarize(validator(other), view)));

@@ -1,5 +1,5 @@
-//! Backpressure from the disk on execution. Final blocks stay in memory until they are written, so without a
-//! limit, a node that is catching up would hold the whole chain in memory.
+//! Backpressure: pauses execution when the disk falls behind. Final blocks stay in memory until they are written, so
+//! without a limit, a node that is catching up would hold the whole chain in memory.
 
 use std::time::Duration;
 

@@ -1,7 +1,7 @@
 //! Adapts the size of this node's proposals to the time that blocks take to execute.
 //!
-//! The timers of a view have an upper limit. If a full block takes longer than that, as on overloaded machines, every
-//! view times out, and the next leader would propose the same batches again.
+//! A view's timeouts have an upper limit. If a full block takes longer than that to execute, as on overloaded machines,
+//! the view times out. Without this module, every later leader would propose the same batches and time out too.
 
 use std::time::Duration;
 
@@ -15,7 +15,7 @@ pub(super) struct BlockSizer {
 }
 
 impl BlockSizer {
-    /// How long executing a block should take at most. This fits into a view with the shortest default timers.
+    /// The target for a block's maximum execution time. It fits into a view even with the shortest default timeouts.
     pub(super) const BUDGET: Duration = Duration::from_millis(500);
 
     pub(super) fn new(budget: Duration) -> Self {
@@ -39,7 +39,8 @@ impl BlockSizer {
     fn adapt(&mut self, executed: usize, took: Duration) {
         let affordable = (executed as f64 * self.budget.div_duration_f64(took)) as usize;
         let affordable = affordable.clamp(1, MAX_TRANSACTIONS);
-        // Fixed costs dominate a small block, so one that kept to the budget never lowers the limit.
+        // Fixed costs make a small block look slow per transaction, so a block within the budget never lowers the
+        // limit.
         self.transactions = if took > self.budget { affordable } else { affordable.max(self.transactions) };
     }
 }

@@ -20,7 +20,7 @@ use crate::clock::Clock;
 use crate::fault::Fault;
 use crate::progress::Watch;
 
-/// The number of blocks between syncs. The vote store keeps their bodies until the sync.
+/// The number of blocks between syncs. The vote store keeps a block's body until the block is synced.
 const BLOCKS_PER_SYNC: u64 = 32;
 /// The idle time after which the files are synced.
 const QUIET: Duration = Duration::from_millis(200);
@@ -50,7 +50,7 @@ pub(super) struct Committer {
 
 impl Committer {
     pub(super) fn run(self, decided: &Receiver<Decided>) {
-        // The last writes of the previous process may not be synced yet. The vote store still has those blocks.
+        // Start at 0, because the previous process may not have synced its last blocks. The vote store still has them.
         let mut synced = 0;
         let mut watch = Watch::default();
         loop {
@@ -77,7 +77,7 @@ impl Committer {
         }
     }
 
-    /// Writes final blocks. Under load, several blocks share a transaction in each file.
+    /// Writes final blocks. Under load, several blocks are written in one LMDB transaction per file.
     fn commit(&self, decided: &[Decided]) -> Result<(), LedgerError> {
         let blocks: Vec<Arc<Executed>> = decided
             .iter()
@@ -90,13 +90,13 @@ impl Committer {
         self.backlog.remove(blocks.len());
         decided.iter().for_each(|decided| self.pipeline.stage(Stage::Commit, decided.at.elapsed()));
         blocks.iter().for_each(|executed| self.count(executed.block()));
-        // The pool drops the batches only when the block is readable, so that no client sees UNKNOWN in
-        // between.
+        // Remove the batches from the pool only after their block is readable. Otherwise a client could briefly see the
+        // status UNKNOWN.
         blocks.iter().for_each(|executed| self.pool.remove_decided(executed.block()));
         self.shown.send_replace(self.ledger.head().height);
         self.answer(EngineEvent::PoolChanged);
-        // An error here means that later blocks need a newer version of dgt. These blocks are already
-        // committed and readable.
+        // An error here means that later blocks need a newer version of dgt. The blocks just written are not affected:
+        // they are committed and readable.
         Ok(self.ledger.check_rules()?)
     }
 

@@ -1,5 +1,5 @@
-//! The consensus thread. Each turn feeds inputs to the core, performs its effects, and syncs its records in
-//! one transaction.
+//! The consensus thread. Each turn feeds inputs to the core, performs the resulting effects, and syncs the resulting
+//! records to the vote store in one transaction.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -28,7 +28,7 @@ use crate::quota::Permit;
 use crate::reason::reason;
 use crate::votes::LedgerVotes;
 
-/// Maximum number of inputs per turn, so that a flood cannot delay the sync that responses wait for.
+/// Maximum number of inputs per turn. Responses wait for the turn's sync, so a flood of inputs must not delay it.
 const INPUTS_PER_TURN: usize = 256;
 
 pub(super) struct Driver {
@@ -54,7 +54,7 @@ struct Turn {
     persists: Vec<PersistId>,
     changes: Vec<Change>,
     inputs: VecDeque<Input>,
-    /// The quota permits of this turn's peer messages.
+    /// The permits that count this turn's messages against their senders' quotas.
     permits: Vec<Permit>,
 }
 
@@ -141,7 +141,7 @@ impl Driver {
                 return Ok(());
             }
             let changes = std::mem::take(&mut turn.changes);
-            self.votes.write(&changes).context("the vote store")?;
+            self.votes.write(&changes).context("writing the vote store")?;
             turn.inputs.extend(turn.persists.drain(..).map(Input::Persisted));
         }
     }
@@ -177,7 +177,7 @@ impl Driver {
                     Ok(()) => anyhow::bail!("consensus halted: {reason}"),
                     Err(error) => anyhow::bail!(
                         "consensus halted: {reason}. Do not start this node again: the proof could not be \
-                         written, so the next start will not be refused: {error:#}"
+                         written, so nothing will block a restart: {error:#}"
                     ),
                 },
             }

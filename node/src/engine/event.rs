@@ -8,7 +8,7 @@ use crate::quota::Permit;
 pub(super) enum EngineEvent {
     Input(Box<Input>),
     Message {
-        /// The peer that sent the message over its link.
+        /// The peer on whose link the message arrived.
         from: ValidatorId,
         message: Box<VerifiedMessage>,
         /// Counts the message against the peer's quota until it is handled.

@@ -25,7 +25,8 @@ const CANDIDATES_PER_BLOCK: usize = 4_000;
 pub(super) enum Task {
     /// Build this node's proposal.
     Build { view: u64, parent: BlockId, time_ms: u64, allow_empty: bool },
-    /// Assemble and check another validator's proposal, with entries that a peer sent.
+    /// Assemble and check another validator's proposal. `refs` lists its entries (see `refs.rs`), and `entries`
+    /// contains any batches that a peer sent for it.
     Check { header: BlockHeader, refs: Bytes, entries: Bytes },
     /// Check a block whose body was stored before a restart.
     CheckStored { header: BlockHeader, body: Bytes },
@@ -140,8 +141,8 @@ impl ExecutionThread {
                 self.answer(Input::ProposalAssembled { block, body: executed.body().clone() });
                 true
             }
-            // The proposer may have signed the refs of another block. Other validators may have the right
-            // ones.
+            // The refs do not match the header: the proposer may have signed another block's refs. Other validators may
+            // have the correct refs.
             Err(LedgerError::OtherEntries) => {
                 self.answer(Input::ProposalMissing { block, missing: Vec::new() });
                 return Ok(());
@@ -160,7 +161,7 @@ impl ExecutionThread {
         Ok(())
     }
 
-    /// Finds the proposal's batches. `entries` are those that a peer sent.
+    /// Collects the proposal's batches. `entries` contains any batches that a peer sent for it.
     fn assemble(&self, header: &BlockHeader, refs: Bytes, entries: Bytes) -> Result<Assembled, LedgerError> {
         let Ok(refs) = refs::decode(refs, header.entry_count) else {
             return Ok(Assembled::Missing(Vec::new()));
@@ -183,8 +184,8 @@ impl ExecutionThread {
         Ok(Assembled::Whole(assembled))
     }
 
-    /// Executes a stored block. Its rejections are accepted as they are, because this node or a quorum has
-    /// checked the body before.
+    /// Executes a stored block. Its rejections are not checked again, because this node or a quorum has already checked
+    /// the body.
     fn check_stored(&self, header: &BlockHeader, body: Bytes) -> Result<(), LedgerError> {
         let block = header.id();
         let is_its_body = |stored: &Block| {
@@ -206,7 +207,7 @@ impl ExecutionThread {
         Ok(())
     }
 
-    /// Measures how long a block's execution took, and how long its batches had waited before.
+    /// Records how long a block took to execute, and how long its batches waited in the pool before that.
     fn measure(&mut self, stage: Stage, begun: Instant, block: &Block) {
         let took = begun.elapsed();
         self.sizer.record(block, took);

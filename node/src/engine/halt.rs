@@ -1,5 +1,5 @@
-//! Persists the proof of the fork that halted this node, in a file next to its keys. While the file exists,
-//! the node does not vote in the forked network, even after a restart.
+//! When a fork halts this node, the proof is saved in a file next to the keys. While the file exists, the node does not
+//! vote in the forked network, even after a restart.
 
 use std::path::{Path, PathBuf};
 
@@ -25,7 +25,7 @@ struct Proof {
     network_id: String,
     time: String,
     reason: String,
-    /// In hexadecimal, each encoded as in consensus/SPEC.md 3.4.
+    /// The certificates that prove the fork, in hexadecimal. consensus/SPEC.md 3.4 defines their encoding.
     certificates: Vec<String>,
 }
 
@@ -49,7 +49,7 @@ impl HaltFile {
         bail!(
             "this node halted at {}: {}. {path} has the certificates that prove it. Either the network is \
              forked or this node's files are wrong: compare the newest blocks of all nodes. If only this \
-             node differs, restore it or empty its data folder, and remove that file. Otherwise run \
+             node differs, restore it or empty its data folder, and remove halted.json. Otherwise run \
              `dgt rollback` on all nodes, to a block that all of them have",
             proof.time,
             proof.reason

@@ -42,14 +42,14 @@ impl Shown {
     }
 }
 
-/// Reports changes and faults to the engine, and reads its state.
+/// The handle through which other threads notify the engine and read its state.
 #[derive(Clone)]
 pub(crate) struct EngineHandle {
     pub(super) inputs: Sender<EngineEvent>,
     pub(super) committee: Arc<Committee>,
     pub(super) shown: Arc<Mutex<Shown>>,
     pub(super) going: Going,
-    /// Why the node could not vote when it started.
+    /// The reason why the node could not vote at startup, if any.
     pub(super) doubt: Option<String>,
     pub(super) fault: Arc<Fault>,
 }
@@ -86,7 +86,8 @@ impl EngineHandle {
         self.shown.lock().peers.clone()
     }
 
-    /// How many more of the voting validators may fail in the worst case. `None` if they do not form a quorum.
+    /// How many more voting validators can fail, in the worst case, without breaking the quorum. `None` if there is
+    /// already no quorum of voting validators.
     pub(crate) fn may_fail(&self) -> Option<usize> {
         let shown = self.shown.lock();
         let voting = shown.heard.iter().copied().filter(|id| !shown.doubtful.contains(id));
@@ -109,21 +110,21 @@ impl EngineHandle {
         let doubt = || {
             match self.status().duty {
             Duty::Observes | Duty::Forgot => {
-                let later = "peers have received votes of this node that pbft_consensus-01.lmdb does not \
+                let later = "peers have received votes from this node that pbft_consensus-01.lmdb does not \
                              contain, as after a restore";
                 Some(self.doubt.clone().unwrap_or_else(|| later.to_owned()))
             }
             Duty::Follows if self.committee.origin().is_none_or(|origin| origin.height <= self.status().decided_height) => Some(
-    "this node's blocks end in an earlier epoch than its votes: it is fetching the missing blocks".to_owned()),
+    "this node has votes from a later epoch than its newest block: it is fetching the missing blocks".to_owned()),
 Duty::Follows => Some(
-                "this node does not have the block yet that its network rolled back to (`dgt rollback`): it \
-                 is fetching the blocks up to there, and does not vote until then"
+                "this node still lacks the block to which its network rolled back (`dgt rollback`): it \
+                 is fetching the blocks up to that one, and does not vote until it has them"
                     .to_owned(),
             ),
             Duty::Votes | Duty::Asks | Duty::SilentUpTo(_) => None,
         }
         };
-        // A network of one has no peers to roll back with.
+        // Omit the advice to roll back in a network of one, which has no peers to roll back with.
         let with_peers =
             || self.committee.topology().validators().nth(1).and_then(|_| self.too_many_forgot());
         let doubt = || match (doubt()?, with_peers()) {
@@ -176,7 +177,7 @@ fn too_few_vote(doubtful: &[ValidatorId], committee: &Committee) -> String {
     format!(
         "Of {} validators, {} must vote (the quorum), but {} lost their vote history, so no block can become \
          final. Start any nodes that are down. \
-         If this lasts, too many were restored at once: stop all nodes and run `dgt rollback` on \
+         If this persists, too many nodes were restored at once: stop all nodes and run `dgt rollback` on \
          each, to a block that all of them have",
         committee.topology().validators().count(),
         committee.quorum().flat_quorum(),
@@ -184,8 +185,8 @@ fn too_few_vote(doubtful: &[ValidatorId], committee: &Committee) -> String {
     )
 }
 
-/// Reports how many validators are reachable and how many a quorum needs. With several clusters, also names
-/// those that are short of votes.
+/// Reports how many validators are reachable and how many a quorum needs. If there are several clusters, also names the
+/// clusters that are short of votes.
 pub(super) fn below_quorum(heard: &[ValidatorId], committee: &Committee) -> String {
     let quorum = committee.quorum();
     let topology = committee.topology();

@@ -61,11 +61,11 @@ pub(crate) struct Parts {
     pub(crate) links: Links,
     pub(crate) broadcast: Arc<Broadcast>,
     pub(crate) admission: Arc<Admission>,
-    /// The file beside the keys that identifies the last run of this node.
+    /// The file next to the keys that is used to detect a restored vote store (see `vote_store.rs`).
     pub(crate) vote_generation: PathBuf,
     pub(crate) occasion: Occasion,
     pub(crate) fault: Arc<Fault>,
-    /// Receives the height of each new readable block.
+    /// Publishes the height of each new readable block.
     pub(crate) head: watch::Sender<u64>,
     pub(crate) pipeline: Arc<Pipeline>,
 }
@@ -211,7 +211,7 @@ fn committed_head(ledger: &Ledger) -> Result<CommittedHead> {
     Ok(CommittedHead { height: head.height, block: head.id, header })
 }
 
-/// Starts a thread that reads `queue`. If it panics, the process stops.
+/// Starts a thread that reads `queue`. If the thread panics, the process stops.
 fn spawn<Q: Send + 'static>(
     name: &str,
     fault: &Arc<Fault>,

@@ -8,7 +8,7 @@ use ledger_types::{BatchId, Block, Entry, Rejection};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct EntryRef {
     pub(super) batch: BatchId,
-    /// `None` if the batch takes effect.
+    /// `None` unless the batch was rejected.
     pub(super) rejection: Option<Rejection>,
 }
 
@@ -54,7 +54,7 @@ mod tests {
 
     use super::{EntryRef, decode};
 
-    /// The expected encoding of a batch and a rejection, built without the encoder.
+    /// The expected encoding of a batch and a rejection, built without this module's `encode`.
     fn encoded() -> (Vec<u8>, Vec<EntryRef>) {
         let rejection = Rejection {
             batch: BatchId([2; 64]),
@@ -79,8 +79,8 @@ mod tests {
         for cut in 0..bytes.len() {
             assert!(decode(Bytes::copy_from_slice(&bytes[..cut]), 2).is_err(), "cut at {cut}");
         }
-        assert!(decode(Bytes::from(bytes.clone()), 1).is_err(), "bytes left over");
-        assert!(decode(Bytes::from(bytes.clone()), 3).is_err(), "one entry is missing");
-        assert!(decode(Bytes::from([&[2], &bytes[1..]].concat()), 2).is_err(), "unknown tag");
+        assert!(decode(Bytes::from(bytes.clone()), 1).is_err(), "trailing bytes must be refused");
+        assert!(decode(Bytes::from(bytes.clone()), 3).is_err(), "a missing entry must be refused");
+        assert!(decode(Bytes::from([&[2], &bytes[1..]].concat()), 2).is_err(), "tag 2 must be refused");
     }
 }

@@ -8,7 +8,7 @@ use consensus::{Change, Committee, Effect, Input, Message, Record};
 use ledger_types::certificate::{Certificate, Certified};
 use ledger_types::{BlockHeader, ValidatorId};
 
-/// How far a recorded view may be ahead of the current one. Votes for views far in the future must not evict real
+/// How many views ahead of the current one are recorded. The limit keeps votes for far-future views from evicting real
 /// records.
 const AHEAD: u64 = 2;
 
@@ -16,7 +16,8 @@ pub(super) struct ViewRecorder {
     pipeline: Arc<Pipeline>,
     committee: Arc<Committee>,
     current: u64,
-    /// The first view that this engine entered. Earlier views are not recorded, because it saw only their end.
+    /// The first view that this engine entered. Earlier views are not recorded, because the engine did not see them
+    /// start.
     first: u64,
 }
 
@@ -77,7 +78,7 @@ impl ViewRecorder {
     }
 
     fn certified(&self, certificate: &Certificate) {
-        // A peer's certificate may arrive before the votes in it.
+        // Record the signers' votes too, because a peer's certificate may arrive before the individual votes.
         self.voted(certificate.certified(), certificate.signers());
         self.update(certificate.view(), |record, now| match certificate.certified() {
             Certified::Notarization(candidate) | Certified::Finalization(candidate) => {

@@ -16,7 +16,7 @@ use crate::clusters;
 use crate::keys::write_line;
 use crate::votes::{LedgerVotes, LiveVotes, load};
 
-/// A stopped node's vote store that discards writes, for a dry run of the next start.
+/// A wrapper around a stopped node's vote store that discards writes, for a dry run of the next start.
 struct Untouched<'a>(&'a ConsensusFile);
 
 impl VoteStore for Untouched<'_> {
@@ -31,14 +31,14 @@ impl VoteStore for Untouched<'_> {
     }
 }
 
-/// Why a node starts a new incarnation.
+/// Why a node starts a new [`Incarnation`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Occasion {
-    /// The process starts, with the operator's statement about the vote store.
+    /// The process starts. The value is what the operator has declared about the vote store.
     Launch(Operator),
     /// The running process enters the next epoch.
     Boundary,
-    /// The running process has proof that no earlier process can have voted in a future epoch (SPEC 3.16 E5).
+    /// The running process has proof that no earlier process voted in the upcoming epoch (SPEC 3.16 E5).
     NoLostVotes,
 }
 
@@ -59,7 +59,7 @@ pub(crate) fn begin_incarnation(
         Occasion::Boundary => begin(&mut LiveVotes(ledger.clone()), &host, Operator::Silent),
         Occasion::NoLostVotes => begin(&mut LiveVotes(ledger.clone()), &host, Operator::Trusts),
     };
-    let (start, loaded) = begun.context("the vote store")?;
+    let (start, loaded) = begun.context("loading the vote store")?;
     let line = format!("{} {network_id}", HEXLOWER.encode(&start.current.to_bytes()));
     write_line(file, &line, 0o644)?;
     Ok((start, loaded))
@@ -75,10 +75,12 @@ pub(super) fn foresee(
     network_id: NetworkId,
     topology: &Topology,
 ) -> Result<Option<String>> {
-    // The epoch only matters for the records that this dry run discards.
+    // Any epoch will do: it only affects the records that this dry run discards.
     let host = host(votes, file, network_id, has_peers(topology), 0)?;
-    let (start, loaded) = begin(&mut Untouched(votes), &host, Operator::Silent).context("the vote store")?;
-    // A replica's folder triggers the rollback guard too. Do not report that: the node has never run as a validator.
+    let (start, loaded) =
+        begin(&mut Untouched(votes), &host, Operator::Silent).context("loading the vote store")?;
+    // A replica's folder also looks as if it had lost its vote history. Do not report that, because the node has never
+    // run as a validator.
     let is_replica = start.previous.is_none() && loaded.damaged.is_empty() && host.file.is_none();
     Ok(doubt(&start, &loaded, topology).filter(|_| !is_replica))
 }
@@ -93,7 +95,7 @@ fn host(
     let mut random = [0; 8];
     getrandom::fill(&mut random)
         .map_err(|error| anyhow::anyhow!("the system's random number generator failed: {error}"))?;
-    let store_id = votes.id().context("the vote store")?;
+    let store_id = votes.id().context("reading the vote store's id")?;
     Ok(Host { file: read(file, network_id)?, store_id, random, has_peers, epoch })
 }
 
@@ -111,7 +113,7 @@ pub(super) fn doubt(start: &Start, loaded: &LoadedRecords, topology: &Topology) 
             Some(format!(
                 "pbft_consensus-01.lmdb is damaged (record {}): this node does not vote. Start it with \
                  --restored to make it ask its peers for its last votes, or with --trust-vote-store if no \
-                 vote can be lost",
+                 vote can have been lost",
                 damaged.join(", ")
             ))
         }
@@ -120,13 +122,13 @@ pub(super) fn doubt(start: &Start, loaded: &LoadedRecords, topology: &Topology) 
             Some(match has_peers(topology) {
                 true if !clusters::has_spare(topology) => format!(
                     "{cause}: this node does not vote. Its peers cannot tell how far it may have voted, \
-                     since this network has no node to spare: run `dgt rollback` on all nodes, to a block \
-                     that all of them have. If no vote can be lost, `dgt start --trust-vote-store` makes \
+                     since the quorum needs every node: run `dgt rollback` on all nodes, to a block \
+                     that all of them have. If no vote can have been lost, `dgt start --trust-vote-store` makes \
                      this node vote again"
                 ),
                 false => format!(
                     "{cause}: start this node once with `dgt start --trust-vote-store`, and it continues \
-                     from its newest block. What was committed after the backup is lost, since no other node \
+                     from its newest block. Anything committed after the backup is lost, since no other node \
                      has it. But if other validators joined after the backup, that would fork the chain: catch up \
                      from one of them with `dgt start --follow URL` instead"
                 ),
@@ -134,8 +136,8 @@ pub(super) fn doubt(start: &Start, loaded: &LoadedRecords, topology: &Topology) 
                     "{cause}: this node does not vote until enough peers have told it how far it may have \
                      voted, and then votes again by itself. Start any nodes that are down. \
                      Do not restore another node before then. If too \
-                     many were restored at once, the peers cannot tell: run `dgt rollback` on all nodes, to \
-                     a block that all of them have. If no vote can be lost, `dgt start --trust-vote-store` \
+                     many were restored at once, this wait never ends: run `dgt rollback` on all nodes, to \
+                     a block that all of them have. If no vote can have been lost, `dgt start --trust-vote-store` \
                      makes this node vote again"
                 ),
             })

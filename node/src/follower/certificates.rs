@@ -1,5 +1,5 @@
-//! Maintains a replica's vote store like that of a validator that never voted, so that the replica can prove its blocks
-//! to others and can become a validator.
+//! Maintains a replica's vote store as if it belonged to a validator that never voted. This lets the replica prove its
+//! blocks to other nodes and later become a validator.
 
 use std::sync::Arc;
 
@@ -14,11 +14,11 @@ use crate::votes::{LiveVotes, finalization};
 
 pub(crate) struct CertificateWriter {
     votes: LiveVotes,
-    /// The block that the network last rolled back to.
+    /// The block to which the network was last rolled back.
     origin: Option<Rollback>,
     /// The floor's epoch and view.
     floor: (u64, u64),
-    /// The record of the finalization at the floor.
+    /// The key of the record that stores the floor's finalization.
     highest: Option<RecordKey>,
 }
 
@@ -47,8 +47,8 @@ impl CertificateWriter {
         let mut changes = Vec::new();
         if let Some((certificate, finalized)) = proof {
             for height in ledger.head().height + 1..=finalized.height {
-                // An earlier run may have proven more blocks than it had bodies for. Do not overwrite its certificate,
-                // because this node can serve a run only up to a block that has a finalization of its own.
+                // An earlier run may have proven more blocks than it had bodies for. Keep that run's certificate,
+                // because a run that this node serves must end at a block with its own finalization.
                 if finalization(ledger.consensus(), height)?.is_none() {
                     changes
                         .push(Change::Put(Record::FinalizedAt { height, certificate: certificate.clone() }));

@@ -16,10 +16,10 @@ use crate::reason::reason;
 use crate::runs::{ChainSource, RemoteNode, error_message};
 use crate::thread;
 
-/// How many submissions are forwarded at the same time. Further ones wait.
+/// Maximum number of submissions forwarded concurrently. Further submissions wait.
 const CONCURRENT: usize = 16;
 
-/// A source that is a node.
+/// A source that is a node rather than a folder.
 #[derive(Clone)]
 struct ForwardTarget {
     /// Its index among all sources.
@@ -53,7 +53,7 @@ impl Forwarder {
     async fn forward(&self, batches: Vec<Batch>) -> Result<(), IntakeError> {
         if self.targets.is_empty() {
             return Err(IntakeError::ReadOnly(
-                "this replica follows a folder, so it cannot forward them".to_owned(),
+                "this replica follows a folder, so it cannot forward batches".to_owned(),
             ));
         }
         if let Some(reason) = self.status.not_ready() {
@@ -66,10 +66,10 @@ impl Forwarder {
             self.targets.iter().filter(|it| self.status.is_working(it.index)).cloned().collect();
         let ids: Vec<BatchId> = batches.iter().map(|batch| batch.id).collect();
         let (answer, answered) = oneshot::channel();
-        // Use a detached thread, because a shutdown waits for tokio's blocking threads.
+        // Use a detached thread instead of one of tokio's blocking threads, which would delay a shutdown.
         let posting = thread::detach("forward", move || {
             let _slot = slot;
-            // The client may have disconnected.
+            // Fails only if the client is no longer waiting.
             let _ = answer.send(post(&targets, &batches));
         });
         posting.map_err(failed)?;

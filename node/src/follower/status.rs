@@ -39,7 +39,7 @@ struct FollowerState {
 
 struct SourceState {
     name: String,
-    /// The result of the last request: the height that the source claims, or why it failed.
+    /// The result of the last request: the height that the source claims, or the error.
     last: Option<Result<u64, String>>,
 }
 
@@ -56,7 +56,7 @@ impl FollowerStatus {
         Ok(Self { ledger, epochs, fault, state: Mutex::new(state) })
     }
 
-    /// Records the result of a request once its blocks are committed.
+    /// Records the result of a request. Call this after the fetched blocks are committed.
     pub(super) fn record(&self, Fetched { source, result }: &Fetched, received: Instant) {
         let state = &mut *self.state.lock();
         if let Ok(delivery) = result {
@@ -73,14 +73,14 @@ impl FollowerStatus {
         state.rate = state.watch.note(state.head.height, state.goal(), Instant::now());
     }
 
-    /// Whether the last request to a source showed that it has this chain.
+    /// Whether the last request to a source succeeded, which shows that the source has this chain.
     pub(super) fn is_working(&self, source: usize) -> bool {
         matches!(self.state.lock().sources[source].last, Some(Ok(_)))
     }
 }
 
 impl SourceState {
-    /// Logs changes only, since a failing source is asked several times a second.
+    /// Stores the result. Only changes are logged, because a failing source is polled several times a second.
     fn update(&mut self, result: Result<u64, String>) {
         match (&self.last, &result) {
             (None | Some(Err(_)), Ok(height)) => tracing::info!(source = self.name, height, "following"),
@@ -105,8 +105,8 @@ impl FollowerState {
         claims.fold(self.head.height, u64::max)
     }
 
-    /// An upper bound on the age of any block that this replica lacks. An idle network makes no blocks, so the age of
-    /// the head alone would overstate it.
+    /// An upper bound on the age of any block that this replica lacks. The age of the head alone would overstate the
+    /// lag, because an idle network produces no blocks.
     fn behind(&self) -> Duration {
         let head_age = Duration::from_millis(wall_ms().saturating_sub(self.head.time_ms));
         self.current_at.map_or(head_age, |at| at.elapsed().min(head_age))
@@ -114,7 +114,7 @@ impl FollowerState {
 
     fn not_ready(&self) -> Option<String> {
         if self.sources.iter().all(|source| source.last.is_none()) {
-            return Some("this replica has just started and is asking its sources".to_owned());
+            return Some("this replica has just started and is contacting its sources".to_owned());
         }
         let behind = Some(self.behind()).filter(|behind| *behind > READY_WITHIN)?;
         let lag = self.goal() - self.head.height;

@@ -31,7 +31,8 @@ pub(crate) fn audit_to(folder: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Moves lines that cannot be written to the ordinary log, so that a full disk does not lose them.
+/// The audit files. Lines that cannot be written go to the ordinary log instead, so that they are not lost when the
+/// disk is full.
 struct AuditFiles(RollingFileAppender);
 
 impl Write for AuditFiles {
@@ -49,7 +50,7 @@ impl Write for AuditFiles {
 }
 
 pub(crate) struct AuditLog {
-    /// Identifies this node where the logs of several are collected.
+    /// Identifies this node when the logs of several nodes are merged.
     pub(crate) node: String,
 }
 

@@ -36,7 +36,7 @@ struct Queue {
 struct Piece {
     bytes: Vec<u8>,
     lines: u64,
-    /// Lines that came after these and were dropped because the queue was full.
+    /// The number of later lines that were dropped because the queue was full.
     dropped: u64,
 }
 
@@ -45,7 +45,7 @@ impl LogQueue {
     pub(super) fn to(mut file: impl Write + Send + 'static) -> io::Result<Self> {
         let lines = Self::default();
         let shared = lines.0.clone();
-        // Restarted after a panic, because panics are reported in the log.
+        // Restart the writer after a panic, because the panic itself is reported through this log.
         let write = move || while catch_unwind(AssertUnwindSafe(|| shared.write_to(&mut file))).is_err() {};
         thread::detach("log", write)?;
         Ok(lines)
@@ -63,7 +63,7 @@ impl LogQueue {
         self.0.changed.notify_all();
     }
 
-    /// Waits until all lines are written, but at most [`PATIENCE`].
+    /// Waits until all lines are written, or until [`PATIENCE`] has elapsed.
     pub(super) fn flush(&self) {
         let is_busy = |queue: &mut Queue| queue.is_writing || !queue.waiting.is_empty();
         let deadline = Instant::now() + PATIENCE;
@@ -121,7 +121,7 @@ impl Piece {
     }
 
     fn put(&mut self, line: &[u8]) {
-        // After the first dropped line, all further ones are dropped, too: this leaves a single gap.
+        // Once a line is dropped, drop all further ones until the queue is drained, so that the log has a single gap.
         self.put_within(if self.dropped > 0 { 0 } else { WAITING_BYTES }, line);
     }
 

@@ -47,9 +47,12 @@ mod tests {
         assert!(!budget.try_take(1.0, now));
         assert_eq!(budget.take(5.0, now), Duration::from_millis(500));
         let later = now + Duration::from_secs(1);
-        assert!(budget.try_take(4.0, later), "five were left after the debt");
+        assert!(budget.try_take(4.0, later), "five tokens remain after the debt is repaid");
         assert!(!budget.try_take(4.0, later));
-        assert!(budget.try_take(20.0, later + Duration::from_secs(60)), "never more than the burst");
+        assert!(
+            budget.try_take(20.0, later + Duration::from_secs(60)),
+            "the bucket refills to exactly the burst size"
+        );
         assert!(!budget.try_take(0.5, later + Duration::from_secs(60)));
     }
 }

@@ -1,5 +1,6 @@
-//! Lets only one process use each key. Every process picks a random id at startup. While one process is linked, others
-//! with the same key are refused. SPEC 3.10 describes the remaining cases, which the rollback guard handles.
+//! Ensures that only one process at a time uses each key. Every process picks a random id at startup. While one process
+//! is linked, others with the same key are refused. The rollback guard handles the cases that this check misses (SPEC
+//! 3.10).
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -96,7 +97,7 @@ mod tests {
         assert!(!claims.claim(peer, [2; 16], c, begin));
         assert!(!claims.holds(peer, c));
         claims.release(peer, a);
-        assert!(!claims.claim(peer, [2; 16], c, begin), "one connection is left");
+        assert!(!claims.claim(peer, [2; 16], c, begin), "the first process still has a connection");
         claims.release(peer, b);
         assert!(claims.claim(peer, [2; 16], c, begin), "the first process has no connections left");
         let later = begin + SILENCE - moment;

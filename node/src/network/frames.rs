@@ -1,4 +1,4 @@
-//! Frames on a stream: a length of four bytes, big endian, then the content. An empty frame is a keep-alive.
+//! Framing on a stream: a 4-byte big-endian length, then the content. An empty frame is a keep-alive.
 
 use std::io;
 use std::time::Duration;
@@ -28,9 +28,9 @@ pub(super) enum StreamError {
     Io(#[from] io::Error),
     #[error("silent for {} s", SILENCE.as_secs())]
     Silent,
-    #[error("does not read what is sent to it")]
+    #[error("the peer has stopped reading from the stream")]
     Stuck,
-    #[error("a frame of {0} bytes, which is over the limit")]
+    #[error("a frame of {0} bytes exceeds the size limit")]
     TooLarge(usize),
     #[error("{0}")]
     Junk(String),
@@ -52,7 +52,7 @@ impl StreamError {
 pub(super) struct FrameReader<'a, S> {
     stream: S,
     meter: &'a RateLimiter,
-    /// The bytes received so far of the current length prefix or frame.
+    /// The part of the current length prefix or frame that has been received so far.
     buffer: BytesMut,
 }
 
@@ -167,7 +167,7 @@ mod tests {
         let mut reader = FrameReader::new(&length[..], &meter);
         let error = reader.next(|| {}).await.unwrap_err();
         assert!(matches!(error, StreamError::TooLarge(_)) && error.is_fault(), "{error}");
-        // The largest allowed length, without any data.
+        // A frame that declares the maximum length but has no data must not cause a large allocation.
         let length = u32::try_from(MESSAGE_BYTES).unwrap().to_be_bytes();
         let mut reader = FrameReader::new(&length[..], &meter);
         assert!(matches!(reader.next(|| {}).await.unwrap_err(), StreamError::Io(_)));
@@ -177,7 +177,7 @@ mod tests {
     #[tokio::test]
     async fn a_flood_is_read_at_the_limited_rate() {
         let meter = RateLimiter::new(StreamKind::Consensus);
-        // Two seconds' worth beyond the burst.
+        // The burst, plus two seconds' worth of frames.
         let count = 6 * 4_000;
         let flood: Vec<u8> = std::iter::repeat_n([0, 0, 0, 1, 9], count).flatten().collect();
         let mut reader = FrameReader::new(&flood[..], &meter);

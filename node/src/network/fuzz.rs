@@ -48,7 +48,7 @@ impl AsyncRead for Pieces {
     }
 }
 
-/// Collects what is written, and fails once it has a given number of bytes.
+/// Collects the bytes written to it. Writes fail once it holds a given number of bytes.
 struct Sink(Vec<u8>, usize);
 
 impl AsyncWrite for Sink {
@@ -117,7 +117,7 @@ proptest! {
         let _runtime = runtime.enter();
         let bytes = [written(&sent), rest].concat();
         let (frames, error, most) = read(bytes.chunks(step).map(<[u8]>::to_vec).collect());
-        prop_assert!(most <= bytes.len() + SLACK, "{most} bytes held of {}", bytes.len());
+        prop_assert!(most <= bytes.len() + SLACK, "allocated {most} bytes for {} bytes of input", bytes.len());
         // Re-encoding the frames reproduces the input, except for keep-alives.
         let spoken: Vec<Vec<u8>> = sent.into_iter().filter(|frame| !frame.is_empty()).collect();
         prop_assert!(frames.starts_with(&spoken), "{frames:?}");

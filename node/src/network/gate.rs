@@ -24,8 +24,8 @@ const STRANGERS: usize = 16;
 const STRANGERS_PER_ADDRESS: usize = 2;
 /// Limit on concurrent handshakes with each known peer address. These slots are reserved for that address.
 const PER_KNOWN_ADDRESS: usize = 64;
-/// Handshakes per second, for all unknown addresses together and for each known one. Up to [`BURST`] seconds'
-/// worth may come at once. Each handshake costs about a millisecond.
+/// The handshake rate limit, per second. All unknown addresses share one limit, and each known address has its own.
+/// Bursts of up to [`BURST`] seconds' worth are allowed. Each handshake costs about a millisecond.
 const HANDSHAKES: f64 = 20.0;
 const BURST: f64 = 4.0;
 /// How many addresses are remembered for each peer.
@@ -59,7 +59,7 @@ pub(super) enum Brought {
 pub(super) struct OpenStream {
     pub(super) connection: ConnectionId,
     pub(super) way: StreamKind,
-    /// Whether the peer opened the stream, to send on it.
+    /// Whether the peer opened the stream. Only the side that opens a stream sends frames on it.
     pub(super) is_inbound: bool,
     pub(super) stream: Stream,
 }

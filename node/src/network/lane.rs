@@ -74,7 +74,7 @@ impl Lane {
         self.filled.notify_one();
     }
 
-    /// Waits for frames, and takes at least one and not much more than [`TAKEN_BYTES`].
+    /// Waits until the lane has frames, then dequeues them until it is empty or [`TAKEN_BYTES`] is reached.
     pub(super) async fn take(&self) -> Vec<Bytes> {
         loop {
             let taken = self.frames.lock().take();

@@ -21,7 +21,7 @@ use super::streams::StreamKind;
 
 /// Receives frames from peers. A stalled future blocks only frames of the same kind from the same peer.
 pub(crate) trait Inbox: Send + Sync + 'static {
-    /// Takes a frame as the peer sent it. Frames of one kind arrive in order, one at a time.
+    /// Handles a frame, exactly as the peer sent it. Frames of one kind arrive in order, one at a time.
     ///
     /// # Errors
     /// If the frame violates the protocol. The link is then dropped.
@@ -32,8 +32,8 @@ pub(crate) trait Inbox: Send + Sync + 'static {
         frame: Bytes,
     ) -> impl Future<Output = Result<(), String>> + Send;
 
-    /// Reports that these peers are connected to another process with this node's keys. They cannot all be
-    /// faulty, so this process must stop.
+    /// Reports that the peers in `by` are connected to another process with this node's keys. There are too many of
+    /// them to all be faulty, so this process must stop.
     fn displaced(&self, by: &[ValidatorId]);
 }
 
@@ -74,10 +74,12 @@ impl<I> LinkContext<I> {
     }
 }
 
-/// Runs the task of a stream. If data from the peer makes it panic, that ends the link, not the node.
+/// Runs the task of a stream. If data from the peer causes a panic, only the link is closed and the node keeps running.
 pub(super) async fn guard<I>(shared: Arc<LinkContext<I>>, place: StreamId, work: impl Future<Output = ()>) {
     if AssertUnwindSafe(work).catch_unwind().await.is_err() {
-        shared.ended(place, StreamError::Junk("this node panicked while handling it".to_owned())).await;
+        shared
+            .ended(place, StreamError::Junk("this node panicked while handling the peer's data".to_owned()))
+            .await;
     }
 }
 
@@ -97,8 +99,8 @@ pub(super) async fn read<I: Inbox>(
     shared.ended(place, error).await;
 }
 
-/// Whether the process at the other end is accepted. It identifies itself on the consensus stream; the other streams
-/// wait for the outcome.
+/// Returns whether the peer's process is accepted. The process identifies itself on the consensus stream; the other
+/// streams wait for the outcome.
 async fn admit<I>(
     shared: &LinkContext<I>,
     place: StreamId,
@@ -121,7 +123,7 @@ async fn admit<I>(
     }
     if !is_welcome {
         tracing::warn!(peer = %shared.links.name(&place.peer), "two processes use this peer's key: refused the second one");
-        // The other side closes the connection after it has read the answer.
+        // Wait for the peer to read the answer and close the connection.
         let _ = timeout(SILENCE, stream.read_u8()).await;
     }
     Ok(is_welcome)

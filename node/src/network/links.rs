@@ -27,7 +27,7 @@ pub(crate) struct LinkState {
     pub(crate) trouble: Option<LinkProblem>,
 }
 
-/// The traffic of all links since the start.
+/// The total traffic on all links since startup.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Totals {
     pub(crate) sent_frames: u64,
@@ -85,7 +85,7 @@ impl Links {
         Self::new(Transport::Tcp)
     }
 
-    /// Links that report being up but have no connection.
+    /// Creates links that report being up but have no connection.
     #[cfg(test)]
     pub(crate) fn to(peers: impl IntoIterator<Item = ValidatorId>) -> Self {
         let config = |id: ValidatorId| PeerConfig {
@@ -137,7 +137,7 @@ impl Links {
         self.table.read().believed
     }
 
-    /// The handover of a former validator if it has ended, otherwise `None`.
+    /// Returns a former validator's handover period if that period has ended, otherwise `None`.
     pub(crate) fn ended_handover(&self, key: &NetKey) -> Option<Handover> {
         self.table.read().entries.get(key)?.config.handover.filter(|handover| handover.ends_ms < wall_ms())
     }
@@ -214,7 +214,7 @@ impl Links {
     }
 
     /// Records why there is no link to a peer, and logs the reason if it changed. A refused link does not recover by
-    /// itself, so if more validators refuse than can be faulty, this also logs one error that lists them all.
+    /// itself. If too many validators refuse for all of them to be faulty, this also logs one error that lists them.
     pub(super) fn note(&self, key: NetKey, trouble: LinkProblem) {
         let Some(entry) = self.table.read().entries.get(&key).cloned() else { return };
         let peer = entry.config.name;
@@ -238,14 +238,14 @@ impl Links {
         let refusing = named(LinkProblem::is_refusal);
         if elsewhere.len() > 1 && elsewhere == refusing {
             tracing::error!(
-                "other nodes answer at the addresses of {}: correct these addresses in network.peers, which \
-                 may be swapped",
+                "other nodes answer at the addresses of {}: correct these addresses in network.peers (they \
+                 may be swapped)",
                 elsewhere.join(", ")
             );
         } else if refusing.len() >= self.believed() {
             tracing::error!(
-                "{} of {} other validators refuse this node or show the wrong keys: {}. That is more than can \
-                 be faulty: most likely this node's network file, keys or rollback differ from theirs. \
+                "{} of {} other validators refuse this node or present the wrong keys: {}. They cannot all \
+                 be faulty: most likely this node's network file, keys or rollback history differ from theirs. \
                  Compare the network files with `dgt genesis show`. If the committee has changed, \
                  `dgt topology show` on another node tells whether this node is still in it",
                 refusing.len(),

@@ -28,7 +28,7 @@ use super::transport::Transport;
 use super::trouble::LinkProblem;
 use crate::thread;
 
-/// A connection and its tasks, which end when this is dropped.
+/// A connection and its tasks. Dropping it aborts the tasks.
 struct Connection {
     peer: NetKey,
     is_inbound: bool,
@@ -175,7 +175,7 @@ impl<I: Inbox> ConnectionManager<I> {
             options = options.allocate_new_port();
         }
         if let Err(error) = self.swarm.dial(options.build()) {
-            tracing::trace!(peer = %self.shared.links.name(&peer), %error, "not dialled");
+            tracing::trace!(peer = %self.shared.links.name(&peer), %error, "cannot start dialling a peer");
             remote.retry();
         }
     }
@@ -238,7 +238,7 @@ impl<I: Inbox> ConnectionManager<I> {
         self.choose(peer);
     }
 
-    /// Closes older connections of the same direction, which may be dead without this node knowing it.
+    /// Closes the peer's older connections in the same direction, which may have died unnoticed.
     fn on_heard(&mut self, peer: NetKey, connection: ConnectionId) {
         let direction = |id: &ConnectionId| self.connections.get(id).map(|held| held.is_inbound);
         let Some(remote) = self.remotes.get(&peer) else { return };
@@ -373,8 +373,8 @@ impl<I: Inbox> ConnectionManager<I> {
         stuck.into_iter().for_each(|id| self.close(id));
     }
 
-    /// Reports a second process with this node's keys, once more peers than can be faulty have answered
-    /// "busy" for long enough.
+    /// Reports a second process with this node's keys once enough peers have been answering "busy" for long enough.
+    /// Their number must exceed the number of validators that can be faulty.
     fn look_for_a_second_process(&self) {
         let busy = self.remotes.iter().filter(|(_, remote)| remote.is_long_busy());
         let mut busy: Vec<_> = busy.filter_map(|(peer, _)| self.entries.get(peer)?.config.place).collect();

@@ -22,7 +22,7 @@ const NEGOTIATING: usize = 8;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Config {
-    /// Part of the handshake, which therefore fails between nodes of different networks.
+    /// The network id is part of the handshake, so nodes of different networks cannot connect.
     pub(crate) network_id: NetworkId,
     pub(crate) net_key: PrivateKey,
     pub(crate) transport: Transport,
@@ -38,7 +38,7 @@ pub(crate) struct Network {
     stop: CancellationToken,
 }
 
-/// Binds the port. Nobody may connect until the links have a roster. Must be called within a tokio runtime.
+/// Binds the port. All connections are refused until a roster is set. Must be called within a tokio runtime.
 pub(crate) fn open(config: Config) -> Result<(Links, Network)> {
     let Config { network_id, net_key, transport, address } = config;
     let key = keypair(&net_key)?;
@@ -52,7 +52,7 @@ pub(crate) fn open(config: Config) -> Result<(Links, Network)> {
     Ok((links.clone(), Network { swarm, links, transport, stop }))
 }
 
-/// Binds the port. `[::]` means all addresses, including those of IPv4, as for the REST port.
+/// Binds the port. As with the REST port, `[::]` means all addresses, including IPv4 ones.
 fn listen(swarm: &mut Swarm<ConnectionGate>, transport: Transport, address: SocketAddr) -> Result<()> {
     transport.probe(address)?;
     swarm.listen_on(transport.multiaddress(address))?;

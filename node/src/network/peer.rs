@@ -110,7 +110,7 @@ impl Peer {
             && held.replace(trouble.clone()) != Some(trouble)
     }
 
-    /// Queues a frame. Without a link, the frame is lost, and the protocol resends what is needed.
+    /// Queues a frame. If the link is down, the frame is dropped; the protocol resends anything that is still needed.
     pub(super) fn push(&self, way: StreamKind, frame: &Bytes) {
         if self.is_up() {
             self.track(way).lane.push(frame.clone());

@@ -15,24 +15,24 @@ const RETRY_MOST: Duration = Duration::from_secs(2);
 /// The length of a ban after a protocol violation. It doubles each time, up to `BAN_MOST`.
 const BAN: Duration = Duration::from_secs(1);
 const BAN_MOST: Duration = Duration::from_secs(60);
-/// How long peers must report another process with this node's key before this node believes them. It exceeds
-/// the time that a dead process's claim takes to expire.
+/// How long peers must keep reporting another process with this node's key before this node believes them. This is
+/// longer than a dead process's claim takes to expire.
 const DISPLACED: Duration = Duration::from_secs(7);
-/// How long a link must be unchanged for its next change to be logged at level info.
+/// How long a link must have been stable for its next state change to be logged at info level.
 const TOLD: Duration = Duration::from_secs(1);
 /// Limit on the connections of one peer: one for each direction, their replacements, and those that are being
 /// closed.
 const CONNECTIONS: usize = 4;
-/// How many connections in a row a peer must close to count as refusing. If it closes only one, it may have
-/// just stopped.
+/// How many connections in a row a peer must close before it is considered to be refusing this node. A single close may
+/// only mean that the peer has shut down.
 const HANG_UPS: u32 = 3;
 
 pub(super) struct Remote {
     pub(super) id: PeerId,
     addresses: Vec<String>,
-    /// The number of dials, which selects the next address.
+    /// The number of dial attempts so far, used to rotate through the addresses.
     dials: usize,
-    /// Oldest first.
+    /// The open connections, oldest first.
     pub(super) connections: Vec<ConnectionId>,
     /// Connections that are being closed and still hold a socket.
     closing: BTreeSet<ConnectionId>,
@@ -49,7 +49,7 @@ pub(super) struct Remote {
     banned_until: Option<Instant>,
     /// When the last change of the link was logged.
     told: Option<Instant>,
-    /// Since when the peer has been linked to another process with this node's key.
+    /// When the peer first reported that it is linked to another process with this node's key.
     busy_since: Option<Instant>,
 }
 
@@ -112,7 +112,7 @@ impl Remote {
         is_due
     }
 
-    /// Whether a prepared dial is still wanted.
+    /// Whether a dial is still needed now that its address is resolved. If not, cancels the scheduled retry.
     pub(super) fn wants_dial(&mut self) -> bool {
         let is_wanted = self.connections.is_empty() && self.banned_until.is_none();
         if !is_wanted {
@@ -131,7 +131,8 @@ impl Remote {
         }
     }
 
-    /// Adds a new connection. If this returns false, there are too many and it has to be closed.
+    /// Adds a new connection. Returns `false` if the peer has too many, in which case the caller must close the new
+    /// one.
     pub(super) fn connected(&mut self, connection: ConnectionId) -> bool {
         if self.connections.len() + self.closing.len() >= CONNECTIONS {
             self.closing.insert(connection);
@@ -154,7 +155,8 @@ impl Remote {
         (self.failures, self.hang_ups, self.busy_since, self.up_by) = (0, 0, None, None);
     }
 
-    /// Records that the peer closed a connection. Returns whether it keeps doing so before the link is up.
+    /// Records that the peer closed a connection. Returns whether the peer keeps closing connections before the link
+    /// comes up.
     pub(super) fn hung_up(&mut self, connection: ConnectionId) -> bool {
         if self.sending == Some(connection) && self.up_by.is_some() {
             self.hang_ups = self.hang_ups.saturating_add(1);
@@ -256,7 +258,7 @@ mod tests {
         assert!(remote.forget(ids[0]), "this was the sending connection");
         assert_eq!(remote.choose(), Some(ids[1]));
         let next = ConnectionId::new_unchecked(99);
-        assert!(!remote.connected(next), "the closed one and the refused one hold their sockets");
+        assert!(!remote.connected(next), "connections that are being closed still count towards the limit");
         ids.iter().chain([&next]).for_each(|id| remote.closed(*id));
         assert!(remote.connected(next));
     }

@@ -12,7 +12,7 @@ pub(crate) struct Roster {
     /// The peers, by the net key that authenticates them. Unlike a place, the key distinguishes a machine from its
     /// replacement.
     pub(crate) peers: BTreeMap<NetKey, PeerConfig>,
-    /// The smallest number of validators that cannot all be faulty.
+    /// The number of validators that is guaranteed to include an honest one: one more than can be faulty.
     pub(crate) believed: usize,
 }
 
@@ -28,7 +28,7 @@ pub(crate) struct PeerConfig {
     pub(crate) handover: Option<Handover>,
 }
 
-/// The grace period after a boundary during which a removed validator may still read new blocks and pass on batches.
+/// The grace period after a boundary. During it, a removed validator may still read new blocks and forward batches.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Handover {
     /// The height of the boundary. Blocks up to this height stay available, so that the node can learn of its removal.

@@ -9,7 +9,7 @@ use tokio::time::{Instant, Sleep, sleep};
 
 use super::frames::SILENCE;
 
-/// Writing fails if it makes no progress for [`SILENCE`].
+/// A socket whose writes fail if they make no progress for [`SILENCE`].
 #[derive(Debug)]
 pub(super) struct PeerSocket<S> {
     inner: S,
@@ -22,7 +22,7 @@ impl<S> PeerSocket<S> {
         Self { inner, due: None }
     }
 
-    /// Passes on the result of a write, or fails if it has waited too long.
+    /// Returns the result of a write, or an error if the write has been blocked for too long.
     fn watch<T>(&mut self, context: &mut Context<'_>, outcome: Poll<io::Result<T>>) -> Poll<io::Result<T>> {
         if outcome.is_ready() {
             self.due = None;
@@ -32,7 +32,7 @@ impl<S> PeerSocket<S> {
         if due.deadline() > Instant::now() {
             ready!(due.as_mut().poll(context));
         }
-        Poll::Ready(Err(io::Error::new(io::ErrorKind::TimedOut, "the peer does not read")))
+        Poll::Ready(Err(io::Error::new(io::ErrorKind::TimedOut, "the peer has stopped reading")))
     }
 }
 

@@ -22,7 +22,7 @@ use libp2p::swarm::{
 pub(crate) enum StreamKind {
     /// Votes, certificates, proposals, requests and heartbeats.
     Consensus,
-    /// Entries and runs of blocks: answers of several megabytes.
+    /// Responses that carry entries or runs of blocks. They can be several megabytes long.
     Blocks,
     /// Batches from the sender's clients.
     Batches,
@@ -52,7 +52,8 @@ const MOST_WAITING: usize = 8;
 pub(super) struct Names(Arc<[(StreamKind, StreamProtocol)]>);
 
 impl Names {
-    /// `bound_to` adds a network's id to the names, for transports whose handshake does not check it.
+    /// If `bound_to` is set, that network id is appended to the names. This is for transports whose handshake does not
+    /// check the network id.
     pub(super) fn new(bound_to: Option<NetworkId>) -> Result<Self, InvalidProtocol> {
         let named = NAMES.map(|(way, name)| {
             let name = bound_to.map_or_else(|| name.to_owned(), |network| format!("{name}/{network}"));
@@ -81,7 +82,7 @@ pub(super) struct Streams {
     outcomes: VecDeque<StreamOutcome>,
 }
 
-/// Negotiates the kind of a stream: a given one, or whichever the peer wants.
+/// Negotiates the kind of a stream: `way` if it is set, otherwise whichever kind the peer requests.
 #[derive(Clone, Debug)]
 pub(super) struct Agree {
     names: Names,

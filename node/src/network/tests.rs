@@ -63,7 +63,7 @@ async fn frames_arrive_in_order_on_each_stream_in_both_directions(transport: Tra
         assert_eq!(b.next().await, Told::Frame(place(0), way, Bytes::from_static(b"second")));
         assert_eq!(a.next().await, Told::Frame(place(1), way, Bytes::from_static(b"back")));
     }
-    // As large as a block.
+    // Send a frame as large as a block.
     let large = Bytes::from(vec![9; 8 << 20]);
     a.links.put(Recipients::One(place(1)), StreamKind::Blocks, &large);
     b.hears(&Told::Frame(place(0), StreamKind::Blocks, large)).await;
@@ -119,7 +119,7 @@ async fn nodes_with_another_network_or_an_unknown_key_are_refused(transport: Tra
     let stranger = start(thief, town.roster(2)).await;
     a.links_to(1).await;
     b.links_to(0).await;
-    // The two outsiders initially redial every 250 ms, so they have had enough time to connect.
+    // The two outsiders dial as soon as they start, so they have had enough time to connect.
     for node in [0, 1] {
         let node = place(node);
         let is_up = |from: &Node| from.links.states().iter().any(|it| it.peer == node && it.is_up);
@@ -136,7 +136,7 @@ async fn nodes_with_another_network_or_an_unknown_key_are_refused(transport: Tra
     ] {
         node.is_told(peer, &trouble).await;
     }
-    // A node with the right key and network is linked at the same address.
+    // A node with the right key and network id can link from the address that `foreign` used.
     foreign.stop.cancel();
     drop(foreign);
     let right = town.start(2).await;
@@ -151,7 +151,7 @@ async fn the_reason_for_a_missing_link_is_reported(transport: Transport) {
     let mut roster = town.roster(0);
     let mut address =
         |node: u16, address: String| roster.peers.get_mut(&net_key(node)).unwrap().addresses = vec![address];
-    // Node 1 answers at the address of node 2, and nothing answers at that of node 3.
+    // Node 2's address points to node 1, and nothing listens at node 3's address.
     address(2, town.addresses[1].to_string());
     address(3, town.addresses[3].to_string());
     let a = start(config, roster).await;
@@ -169,7 +169,7 @@ async fn the_reason_for_a_missing_link_is_reported(transport: Transport) {
     assert!(told.1.starts_with("no node answers at its address: "), "{told:?}");
     a.links_to(1).await;
     assert_eq!(a.links.states()[0].trouble, None);
-    // A peer that dials this node is linked. Its address in the settings is still wrong.
+    // Node 2 dials this node, so the link comes up. The wrong address is still reported.
     let _c = town.start(2).await;
     a.links_to(2).await;
     let link = a.links.states().into_iter().find(|state| state.peer == place(2)).unwrap();
@@ -182,7 +182,7 @@ async fn a_protocol_violation_leads_to_a_short_ban(transport: Transport) {
     a.links_to(1).await;
     b.links_to(0).await;
     b.says(StreamKind::Batches, b"junk");
-    // Banned for a second, then linked again.
+    // The sender is banned for a second, and then the link comes back.
     b.links_again_to(0).await;
     b.says(StreamKind::Batches, b"good");
     a.hears(&Told::Frame(place(1), StreamKind::Batches, Bytes::from_static(b"good"))).await;
@@ -194,7 +194,7 @@ async fn a_frame_that_causes_a_panic_counts_as_a_protocol_violation(transport: T
     a.links_to(1).await;
     b.links_to(0).await;
     b.says(StreamKind::Batches, b"panic");
-    a.is_told(1, &LinkProblem::Banned("this node panicked while handling it".to_owned())).await;
+    a.is_told(1, &LinkProblem::Banned("this node panicked while handling the peer's data".to_owned())).await;
     b.links_again_to(0).await;
     b.says(StreamKind::Batches, b"good");
     a.hears(&Told::Frame(place(1), StreamKind::Batches, Bytes::from_static(b"good"))).await;
@@ -255,11 +255,11 @@ async fn an_oversized_frame_ends_the_link_before_it_is_read(transport: Transport
 async fn a_port_in_use_is_reported_at_once(transport: Transport) {
     let town = Town::over(transport, 2);
     let _taken = Held::bind(transport, &town.addresses[0].to_string());
-    let error = open(town.config(0)).err().expect("the port is taken");
+    let error = open(town.config(0)).err().expect("opening a port that is in use should fail");
     assert!(format!("{error:#}").contains(&town.addresses[0].to_string()), "{error:#}");
     // Two nodes cannot share a port either.
     let _other = town.start(1).await;
-    let error = open(town.config(1)).err().expect("another node has the port");
+    let error = open(town.config(1)).err().expect("opening another node's port should fail");
     let expected = format!("listening on {}: Address already in use", town.addresses[1]);
     assert!(format!("{error:#}").starts_with(&expected), "{error:#}");
 }
@@ -269,7 +269,7 @@ async fn the_unspecified_ipv6_address_includes_ipv4(transport: Transport) {
     let mut config = town.config(0);
     let mut roster = town.roster(0);
     config.address.set_ip(Ipv6Addr::UNSPECIFIED.into());
-    // Only the other node can dial, and it knows an IPv4 address.
+    // Only node 1 can dial successfully, and it uses node 0's IPv4 address.
     roster.peers.get_mut(&net_key(1)).unwrap().addresses = vec![free_port(transport).to_string()];
     let (a, b) = (start(config, roster).await, town.start(1).await);
     b.links_to(0).await;
@@ -305,5 +305,5 @@ async fn an_unknown_node_is_refused_before_a_stream_is_opened() {
             }
         }
     };
-    timeout(PATIENCE, ended).await.expect("the connection is closed");
+    timeout(PATIENCE, ended).await.expect("timed out waiting for the connection to close");
 }

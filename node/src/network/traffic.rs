@@ -11,11 +11,11 @@ use super::streams::StreamKind;
 
 /// How many seconds' worth of frames may arrive at once.
 const BURST: f64 = 4.0;
-/// The frame bytes that count as one unit of work, which is about one signature verification. This is the minimum size
-/// of a signature in a certificate.
+/// How many bytes of a frame count as one unit of work. A unit costs about one signature verification, and a signature
+/// in a certificate takes at least this many bytes.
 const UNIT_BYTES: usize = 72;
-/// Maximum units of work charged for a frame's length. A consensus frame beyond that size is a proposal, which consists
-/// of batch ids rather than signatures.
+/// Maximum units of work charged for a frame's length. Any larger consensus frame is a proposal, which consists of
+/// batch ids rather than signatures.
 const FRAME_UNITS: usize = 64;
 
 /// Limits what a peer may send on one kind of stream, over all of its connections.
@@ -26,8 +26,8 @@ pub(super) struct RateLimiter {
 }
 
 impl RateLimiter {
-    /// The consensus limit caps the cost of a peer's invalid messages at a fifth of a core. Frames of blocks
-    /// and batches are much larger, so on those streams the byte limit matters most.
+    /// The limit on the consensus stream caps the cost of a peer's invalid messages at a fifth of a CPU core. Frames of
+    /// blocks and batches are much larger, so on those streams the byte limit matters most.
     pub(super) fn new(way: StreamKind) -> Self {
         let (units, bytes) = match way {
             StreamKind::Consensus => (4_000.0, 16e6),
@@ -63,7 +63,7 @@ impl Traffic {
         self.bytes.fetch_add(bytes as u64, Relaxed);
     }
 
-    /// The number of frames, and their bytes.
+    /// Returns the number of frames and their total size in bytes.
     pub(super) fn read(&self) -> (u64, u64) {
         (self.frames.load(Relaxed), self.bytes.load(Relaxed))
     }

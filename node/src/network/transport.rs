@@ -17,15 +17,17 @@ use libp2p::{Multiaddr, PeerId, Transport as _, noise, tcp, yamux};
 use super::socket::PeerSocket;
 use super::streams::Names;
 
-/// Timeout for connecting and the handshake, and again for opening the streams and receiving the peer's welcome.
+/// Timeout for connecting and completing the handshake. The same timeout applies again to opening the streams and
+/// receiving the peer's welcome.
 pub(super) const HANDSHAKE: Duration = Duration::from_secs(3);
-/// Yamux divides a 1 GiB receive window among a connection's streams. Allowing this many streams pins each window at
-/// 256 KiB, whatever round-trip time the peer fakes. At 50 ms, that is 5 MB/s per stream.
+/// The stream limit of a connection. Yamux divides a 1 GiB receive window among the allowed streams, so this limit
+/// fixes each window at 256 KiB, even if the peer fakes its round-trip time. With a 50 ms round trip, that allows 5
+/// MB/s per stream.
 const STREAMS: usize = 4_096;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Transport {
-    /// TCP, Noise with the network's id as prologue, Yamux.
+    /// TCP with Noise and Yamux. The network id is the Noise prologue.
     #[default]
     Tcp,
     /// QUIC. Its handshake checks only keys, so the names of the streams contain the network's id.
@@ -54,8 +56,8 @@ impl Transport {
         }
     }
 
-    /// Checks that the port is free by binding and releasing it. libp2p enables TCP port reuse, so another
-    /// node on the same port would take half of this node's connections.
+    /// Checks that the port is free by binding and releasing it. libp2p enables TCP port reuse, so without this check
+    /// two nodes could share a port, and each would get half of the connections.
     pub(super) fn probe(self, address: SocketAddr) -> io::Result<()> {
         match self {
             Self::Tcp => TcpListener::bind(address).map(drop),
@@ -65,7 +67,7 @@ impl Transport {
 
     pub(super) fn names(self, network_id: NetworkId) -> Result<Names> {
         let bound_to = (self == Self::Quic).then_some(network_id);
-        Names::new(bound_to).context("naming the streams")
+        Names::new(bound_to).context("building the stream protocol names")
     }
 
     pub(super) fn connections(self, key: &Keypair, network_id: NetworkId) -> Result<Connections> {

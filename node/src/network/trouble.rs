@@ -10,13 +10,13 @@ use libp2p::{PeerId, TransportError, noise};
 pub(crate) enum LinkProblem {
     /// The peer's host name cannot be resolved.
     NoName(String),
-    /// Nothing answers at its address, or nothing that behaves like a node.
+    /// Nothing answers at the peer's address, or the program that answers is not a node.
     NotReached(String),
-    /// The handshake, or the names of the streams, belong to another network.
+    /// The handshake or the stream names show that the peer belongs to another network.
     Foreign,
-    /// A node with another key answers.
+    /// A node with a different key answers at the peer's address.
     OtherKey(PeerId),
-    /// This node itself answers.
+    /// This node itself answers at the peer's address.
     Own,
     /// The peer closes connections after the handshake.
     HangsUp,
@@ -27,7 +27,7 @@ pub(crate) enum LinkProblem {
 }
 
 impl LinkProblem {
-    /// The reason for a failed dial. `None` if this node itself cancelled it.
+    /// The reason for a failed dial. `None` if this node itself cancelled the dial.
     pub(super) fn of(error: &DialError) -> Option<Self> {
         match error {
             DialError::WrongPeerId { obtained, .. } => Some(Self::OtherKey(*obtained)),
@@ -46,7 +46,7 @@ impl LinkProblem {
         }
     }
 
-    /// Whether either node considers the other to be in a different network. Retrying does not fix that.
+    /// Whether the peer refuses this node, or the wrong node answers at the peer's address. Retrying does not help.
     pub(super) fn is_refusal(&self) -> bool {
         matches!(self, Self::Foreign | Self::HangsUp) || self.is_wrong_address()
     }
@@ -71,11 +71,12 @@ fn chain<'a>(error: &'a (dyn Error + 'static)) -> impl Iterator<Item = &'a (dyn 
     std::iter::successors(Some(error), |&error: &&'a (dyn Error + 'static)| error.source())
 }
 
-/// Whether the handshake failed because of its keys, which depend on the network's id.
+/// Whether the handshake failed cryptographically. Its keys depend on the network id, so this indicates a peer in
+/// another network.
 fn is_handshake(error: &(dyn Error + 'static)) -> bool {
     chain(error).any(|error| match error.downcast_ref() {
         Some(noise::Error::Noise(_)) => true,
-        // A failed decryption is reported as an error of the stream.
+        // A failed decryption is reported as an I/O error.
         Some(noise::Error::Io(error)) => error.kind() == std::io::ErrorKind::InvalidData,
         _ => false,
     })
@@ -98,7 +99,7 @@ impl fmt::Display for LinkProblem {
                 "the node at its address has another net key: correct the \
                  address in network.peers, or the keys of that node",
             ),
-            Self::Own => f.write_str("its address in network.peers is that of this node: correct it"),
+            Self::Own => f.write_str("its address in network.peers points to this node itself: correct the address"),
             Self::HangsUp => f.write_str(
                 "it closes the connection after the handshake: it does not know this node's net key (the network \
                  files differ, or this node is not in its committee), or it has banned this node after a protocol violation",

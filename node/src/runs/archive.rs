@@ -25,7 +25,7 @@ struct NextBlock {
     parent: BlockId,
     /// The network id when the file was written. It shows which rollbacks the archive has taken into account.
     network: NetworkId,
-    /// The epochs after the first. A rollback may return to any of them.
+    /// All epochs after the first. They are kept because a rollback may return to any of them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     epochs: Vec<Epoch>,
 }
@@ -42,14 +42,14 @@ pub(crate) struct Archive {
     lineage: Lineage,
     /// The last block appended.
     cursor: Cursor,
-    /// The epochs that have begun as of the cursor, except epoch 0.
+    /// The epochs that have begun up to the cursor, except epoch 0.
     epochs: Vec<Epoch>,
     unfinished: Option<UnfinishedFile>,
     _lock: FileLock,
 }
 
 impl Archive {
-    /// Creates the folder, or continues where the last finished file ended.
+    /// Opens the archive, creating its folder if needed. An existing archive resumes after its last finished file.
     pub(crate) fn open(folder: &Path, lineage: Lineage, block_0: BlockId) -> Result<Self> {
         std::fs::create_dir_all(folder).with_context(|| format!("creating {}", folder.display()))?;
         let lock = FileLock::take(&folder.join("archive.lock"))?;
@@ -65,12 +65,12 @@ impl Archive {
         self.cursor
     }
 
-    /// The epoch of the next block, unless that is the first epoch.
+    /// The epoch of the next block, or `None` if that block is in the first epoch.
     pub(crate) fn epoch(&self) -> Option<&Epoch> {
         self.epochs.last()
     }
 
-    /// Appends a run that continues the cursor. After an error the archive must be dropped.
+    /// Appends a run that starts right after the cursor. After an error, the archive must be dropped.
     pub(crate) fn append(&mut self, run: &VerifiedRun) -> Result<()> {
         let encoded = run.encoded().context("a run without receipts cannot be archived")?;
         let mut unfinished = self.unfinished.take().map_or_else(|| self.create_file(), Ok)?;
@@ -91,12 +91,12 @@ impl Archive {
         Ok(UnfinishedFile { file, path, bytes: 0, created: Instant::now() })
     }
 
-    /// Finishes the current file if it is full or has reached this age, and returns its path.
+    /// Finishes the current file if it is full or at least `age` old, and returns its path.
     pub(crate) fn finish_file(&mut self, age: Duration) -> Result<Option<PathBuf>> {
         let due = self.unfinished.take_if(|it| it.bytes >= FILE_BYTES || it.created.elapsed() >= age);
         let Some(UnfinishedFile { file, path, .. }) = due else { return Ok(None) };
-        // Publish the file before updating `next`: after a crash in between, the file's blocks are written again
-        // instead of skipped.
+        // Publish the file before updating `next`. If the process crashes between the two steps, the file's blocks are
+        // written again rather than skipped.
         file.publish().with_context(|| format!("writing {}", path.display()))?;
         let Cursor { height, block } = self.cursor;
         let next = NextBlock {
@@ -110,10 +110,11 @@ impl Archive {
     }
 }
 
-/// The cursor and epochs in the `next` file, rewound by any rollbacks since it was written.
+/// Parses the `next` file into a cursor and epochs, and rewinds both if the network has been rolled back since the file
+/// was written.
 fn resume(text: &str, lineage: &Lineage) -> Result<(Cursor, Vec<Epoch>)> {
     let NextBlock { height, parent, network, mut epochs } =
-        toml::from_str(text).context("damaged; delete it to archive from block 1 again")?;
+        toml::from_str(text).context("the file is damaged; delete it to restart the archive from block 1")?;
     let stored = Cursor { height: height.saturating_sub(1), block: parent };
     let cursor = stored.rewound(network, lineage).with_context(|| {
         format!(

@@ -16,8 +16,8 @@ use crate::votes::finalization;
 /// The size at which a file is full.
 const FILE_BYTES: usize = 64 << 20;
 
-/// Writes one file with the blocks above `after`, until it is full or has block `target`. Returns the file's name and
-/// its last height, or `None` if the node cannot prove any such block yet.
+/// Writes the blocks above `after` to one file, until the file is full or contains block `target`. Returns the file's
+/// name and its last height, or `None` if the node cannot yet prove that any block above `after` is final.
 pub(crate) fn export_runs(
     ledger: &Ledger,
     lineage: &Lineage,
@@ -35,8 +35,8 @@ pub(crate) fn export_runs(
         file.write_all(&run).with_context(writing)?;
         height = *RunPrefix::read(&mut &run[..])?.heights.end();
         bytes += run.len();
-        // Stop only at a block with its own finalization. Otherwise the certificate would tell a restored node of final
-        // blocks that it lacks.
+        // Stop only at a block that has its own finalization. Otherwise the run's certificate would be for a later
+        // block, and a restored node would learn of final blocks that it does not have.
         if (height >= target || bytes >= FILE_BYTES) && has_own_finalization(ledger, height)? {
             break;
         }

@@ -1,4 +1,4 @@
-//! A file of runs: its name, and the blocks that it claims to have.
+//! A file of runs: its name, and the blocks that it claims to contain.
 
 use std::fmt;
 use std::fs::File;
@@ -9,7 +9,7 @@ use anyhow::{Error, Result, ensure};
 
 use super::format::{EncodedRun, RunPrefix, truncated};
 
-/// `000000000001.run`, or `000000000121-2.run` after the network's second rollback.
+/// The name of a run file, such as `000000000001.run`, or `000000000121-2.run` after the network's second rollback.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct RunFileName {
     /// How many rollbacks preceded the file.
@@ -40,12 +40,13 @@ pub(super) struct RunFile {
     pub(super) name: RunFileName,
     /// The first height that cannot be read from this file.
     pub(super) readable_end: u64,
-    /// The first height that the file does not claim to have. It differs from `readable_end` only after damage.
+    /// The height after the last block that the file claims to contain. It differs from `readable_end` only if the file
+    /// is damaged.
     pub(super) claimed_end: u64,
-    /// What is wrong at `readable_end`.
+    /// The error that occurred at `readable_end`, if any.
     pub(super) damage: Option<Error>,
     path: PathBuf,
-    /// Where the search for the next block begins.
+    /// The file offset at which the search for the next block begins.
     offset: u64,
 }
 
@@ -89,7 +90,7 @@ impl RunFile {
         (self.name.first_height..self.readable_end).contains(&height)
     }
 
-    /// Reads the run with this block. The height must not decrease from one call to the next.
+    /// Reads the run that contains the block at `height`. The height must not decrease from one call to the next.
     pub(super) fn read(&mut self, height: u64) -> Result<EncodedRun> {
         let mut input = BufReader::new(File::open(&self.path)?);
         input.seek(SeekFrom::Start(self.offset))?;
@@ -103,7 +104,7 @@ impl RunFile {
         }
     }
 
-    /// Ignores the blocks from a height on, and any damage among them.
+    /// Ignores the blocks at or above height `end`, and any damage among them.
     pub(super) fn cut_at(&mut self, end: u64) {
         self.damage.take_if(|_| self.readable_end >= end);
         self.readable_end = self.readable_end.min(end);

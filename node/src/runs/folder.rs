@@ -34,10 +34,10 @@ impl RunFolder {
         Self { path, files: BTreeMap::new() }
     }
 
-    /// The run that continues the cursor, or `None` if the folder has nothing newer.
+    /// Returns the run that follows the cursor, or `None` if the folder has nothing newer.
     ///
     /// # Errors
-    /// Names the files above the cursor that are damaged or missing.
+    /// If files with blocks above the cursor are damaged or missing. The error names them.
     pub(super) fn next(&mut self, verifier: &RunVerifier, cursor: Cursor) -> Result<Option<VerifiedRun>> {
         if let Some(run) = self.read(verifier, cursor) {
             return Ok(Some(run));
@@ -54,7 +54,7 @@ impl RunFolder {
         }
     }
 
-    /// The highest block that a file claims to have.
+    /// The height of the highest block that any file claims to contain.
     pub(super) fn height(&self) -> Option<u64> {
         self.files.values().map(|file| file.claimed_end.saturating_sub(1)).max()
     }
@@ -87,7 +87,8 @@ impl RunFolder {
         Ok(())
     }
 
-    /// Lists all problems that a reader would hit from height `next` on, so that the operator can fix them in one go.
+    /// Lists all problems that a reader would hit at or above height `next`, so that the operator can fix them all at
+    /// once.
     fn problems(&self, lineage: &Lineage, next: u64) -> Vec<String> {
         let mut names = self.files.values().map(|file| file.name);
         if let Some(name) = names.find(|name| name.rollbacks > lineage.rollbacks().len()) {

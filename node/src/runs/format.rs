@@ -17,7 +17,7 @@ const HEADER_BYTES: usize = 1024;
 pub(super) struct EncodedRun {
     /// A RUN message (SPEC 3.4).
     pub(super) message: Bytes,
-    /// For each body in the message, a count and that many receipts.
+    /// For each block body in the message: the number of its receipts, followed by the receipts.
     pub(super) receipts: Bytes,
 }
 
@@ -41,7 +41,7 @@ impl EncodedRun {
 
 /// The unverified beginning of a run in a file: enough to find a block without reading any bodies.
 pub(super) struct RunPrefix {
-    /// The blocks whose bodies the run claims to have.
+    /// The heights of the blocks whose bodies the run claims to contain.
     pub(super) heights: RangeInclusive<u64>,
     unread_message_bytes: u64,
 }

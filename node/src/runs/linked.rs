@@ -1,4 +1,5 @@
-//! The validators as a source, for a node that has links but is not in the committee (SPEC 3.16 E8).
+//! A source that fetches runs from the validators, for a node that has links but is not in the committee (SPEC 3.16
+//! E8).
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -16,16 +17,16 @@ use crate::network::{Links, StreamKind};
 const ANSWER: Duration = Duration::from_secs(10);
 /// How often a waiting request checks that its link is still up.
 const LINK_CHECK: Duration = Duration::from_millis(100);
-/// How long the other validators are preferred to one that did not answer.
+/// How long a validator that did not answer stays at the back of the queue.
 const PENALTY: Duration = Duration::from_secs(60);
 
-/// Unsigned frames on the consensus stream. Their first byte is a tag whose values are above those of the version byte
-/// that begins a consensus message, so the two cannot be confused.
+/// Unsigned frames on the consensus stream. Their first byte is a tag. A consensus message begins with a version byte
+/// instead, and every tag is greater than any version, so the two cannot be confused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum FollowerFrame {
-    /// Asks for a RUN.
+    /// Requests a RUN message that starts at `from_height`.
     Fetch { from_height: u64 },
-    /// The answer of a node that has no such run.
+    /// The reply of a node that does not have the requested run.
     NoRun { head_height: u64 },
 }
 
@@ -51,14 +52,14 @@ impl FollowerFrame {
 }
 
 pub(crate) enum LinkAnswer {
-    /// Not verified yet.
+    /// A run that has not been verified yet.
     Run(Box<BlockRange>),
     NoRun {
         head_height: u64,
     },
 }
 
-/// Asks the validators of one epoch in turn, one request at a time.
+/// Requests runs from the validators of one epoch, round-robin and one request at a time.
 pub(crate) struct LinkedSource {
     links: Links,
     state: Mutex<LinkedState>,
@@ -69,9 +70,9 @@ pub(crate) struct LinkedSource {
 struct LinkedState {
     awaited: Option<NetKey>,
     answer: Option<LinkAnswer>,
-    /// The validator with the earliest time is asked next.
+    /// When each validator was last asked, plus any penalty. The validator with the earliest time is asked next.
     turns: BTreeMap<ValidatorId, Instant>,
-    /// The height that each validator claimed when it last had no run.
+    /// The head height that each validator reported in its last `NoRun` reply.
     heights: BTreeMap<ValidatorId, u64>,
 }
 

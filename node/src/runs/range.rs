@@ -9,9 +9,12 @@ use ledger_types::{BlockHeader, Rollback};
 
 use crate::votes::finalization;
 
-/// Reads a run of committed blocks from a height on. A run must end at a block that is proven final, by its own
-/// finalization or by a rollback to it. This picks the last proven block whose body still fits into the message. If
-/// there is none, it picks the first proven block beyond, and includes only headers for the blocks that do not fit.
+/// Reads a run of committed blocks that starts at `from_height`.
+///
+/// A run must end at a block that is proven final, either by its own finalization or by a rollback to it. This function
+/// picks the last proven block whose body still fits into the message. If there is none, it picks the first proven
+/// block past the size limit, and includes only the headers of the blocks that do not fit.
+///
 /// `origin` is the block that the network last rolled back to.
 pub(crate) fn read(
     ledger: &Ledger,
@@ -44,7 +47,7 @@ pub(crate) fn read(
         let is_boundary = header.is_boundary();
         headers.push(header);
         end = proof.map(|proof| (headers.len(), proof)).or(end);
-        // The next block is proven by another committee (SPEC 3.16 E7).
+        // A run ends at a boundary, because a different committee finalizes the next block (SPEC 3.16 E7).
         if is_boundary {
             break;
         }
@@ -55,7 +58,7 @@ pub(crate) fn read(
     Ok(Some(BlockRange { headers, bodies: bodies.list, certificate }))
 }
 
-/// The bodies of a run: at least one, whatever its size.
+/// The block bodies of a run. The first body is always accepted, whatever its size.
 #[derive(Default)]
 pub(crate) struct Bodies {
     pub(crate) list: Vec<Bytes>,

@@ -13,11 +13,12 @@ use super::source::ChainSource;
 use super::verify::{Cursor, RunVerifier, VerifiedRun};
 use crate::reason::reason;
 
-/// How long a source is used before the next one gets its turn. Otherwise a slow one could hold the reader back.
+/// How long a source is used before the next one gets its turn. Without this limit, a slow source could hold the reader
+/// back.
 const TURN: Duration = Duration::from_secs(10);
-/// How long a failed source is skipped while another node works.
+/// How long a failed source is skipped, provided that another node is available.
 const REST: Duration = Duration::from_secs(30);
-/// Minimum interval between the starts of two requests to a source, if the first returned no blocks.
+/// After a request that returns no blocks, the minimum time from its start to the next request to the same source.
 const RETRY: Duration = Duration::from_millis(250);
 
 /// The result of one request to one source.
@@ -33,7 +34,7 @@ pub(crate) struct Delivery {
     pub(crate) run: Option<VerifiedRun>,
     /// The height that the source claims to have.
     pub(crate) height: Option<u64>,
-    /// How long ago that height was last known to be the network's newest, if the source knows.
+    /// How far the source is behind the network, if it knows: the time since it was last known to be up to date.
     pub(crate) behind: Option<Duration>,
 }
 
@@ -70,8 +71,8 @@ impl RunReader {
         Self::with_links(sources, None, verifier, cursor)
     }
 
-    /// Creates a reader with `links` as its last source. Runs that come over links lack the receipts that name the next
-    /// committee, so such a reader must be replaced at a boundary.
+    /// Creates a reader with `links` as its last source. Runs that arrive over links have no receipts, so the reader
+    /// cannot learn the next committee from them. It must therefore be replaced at each boundary.
     pub(crate) fn with_links(
         sources: &[ChainSource],
         links: Option<Arc<LinkedSource>>,
@@ -89,8 +90,8 @@ impl RunReader {
         Ok(Self { verifier, cursor, sources, current: 0, turn_began: now })
     }
 
-    /// Asks one source for the next blocks, and advances the cursor past them. A node waits up to `wait` for a new
-    /// block.
+    /// Asks one source for the next blocks, and advances the cursor past them. If the source is a node, it waits up to
+    /// `wait` for a new block.
     pub(crate) fn fetch(&mut self, wait: Duration) -> Fetched {
         let source = self.current;
         std::thread::sleep(self.sources[source].next_request.saturating_duration_since(Instant::now()));
@@ -120,8 +121,8 @@ impl RunReader {
         let TrackedSource { open, health, .. } = &mut self.sources[self.current];
         match open {
             OpenSource::Node(node) => {
-                // Do not long-poll until the source is known to work, because batches are forwarded only to working
-                // sources.
+                // Do not long-poll until the source is known to work. Batches are forwarded only to working sources, so
+                // a slow first response would delay them.
                 let wait = if *health == SourceHealth::Working { wait } else { Duration::ZERO };
                 check_answer(node.run(self.cursor.height + 1, wait, limit)?, &self.verifier, self.cursor)
             }
@@ -139,13 +140,15 @@ impl RunReader {
             OpenSource::Folder(folder) => {
                 let run = folder.next(&self.verifier, self.cursor)?;
                 let height = folder.height().max(Some(self.cursor.height));
-                // A folder cannot tell how far the network is, so it counts as up to date only if no node can be asked.
+                // A folder does not know the network's height, so it counts as up to date only if none of the sources
+                // is a node.
                 Ok(Delivery { run, height, behind: (!has_node).then_some(Duration::ZERO) })
             }
         }
     }
 
-    /// Whether a node that has not failed can replace this source. A folder cannot, since it may stay empty.
+    /// Whether another node source that has not failed can replace the source at `index`. Folders do not count, since
+    /// they may stay empty.
     fn has_other_node(&self, index: usize) -> bool {
         let mut others = self.sources[..index].iter().chain(&self.sources[index + 1..]);
         others.any(|it| {

@@ -1,4 +1,4 @@
-//! Another node as a source. Nothing that it says is trusted.
+//! An HTTP client for a node that acts as a source. None of its responses are trusted.
 
 use std::io::Read as _;
 use std::str::FromStr;
@@ -15,7 +15,7 @@ use super::verify::Cursor;
 use crate::http;
 
 const CONNECT: Duration = Duration::from_secs(3);
-/// How long a source may stay silent.
+/// How long to wait for a source that has stopped responding.
 const SILENCE: Duration = Duration::from_secs(10);
 /// How long a whole request may take: enough for a run of 16 MiB at 1 Mbit/s.
 const REQUEST: Duration = Duration::from_secs(150);
@@ -49,8 +49,8 @@ impl RemoteNode {
         Self { url: url.to_owned(), agent: config.build().into() }
     }
 
-    /// Requests the run from a height on. The source waits up to `wait` for that block. `limit` shortens the
-    /// time that the whole request may take.
+    /// Requests the run that starts at `height`. The source waits up to `wait` for that block. If `limit` is set, it
+    /// replaces the default timeout for the whole request.
     pub(super) fn run(&self, height: u64, wait: Duration, limit: Option<Duration>) -> Result<RunAnswer> {
         let url = format!("{}/runs/{height}?wait={}", self.url, wait.as_secs());
         let mut response = self
@@ -65,7 +65,7 @@ impl RemoteNode {
             StatusCode::OK => {
                 let mut body = response.body_mut().as_reader();
                 let run = EncodedRun::read(&mut body)?;
-                ensure!(body.read(&mut [0])? == 0, "invalid run: bytes follow its end");
+                ensure!(body.read(&mut [0])? == 0, "invalid run: unexpected trailing bytes");
                 Some(run)
             }
             StatusCode::NO_CONTENT => None,
@@ -90,7 +90,7 @@ fn header<T: FromStr>(response: &Response<Body>, name: &str) -> Option<T> {
     response.headers().get(name)?.to_str().ok()?.parse().ok()
 }
 
-/// The message in an error response, without control characters, or else its status.
+/// Returns the message in an error response, without control characters. Falls back to the HTTP status.
 pub(crate) fn error_message(mut response: Response<Body>) -> String {
     let body = response.body_mut().with_config().limit(ERROR_BYTES).read_to_vec().unwrap_or_default();
     let document: Value = serde_json::from_slice(&body).unwrap_or_default();

@@ -1,4 +1,4 @@
-//! The thread that prepares the answers of `GET /runs/{height}`.
+//! The thread that prepares the responses to `GET /runs/{height}`.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,9 +17,10 @@ use super::format::{EncodedRun, RECEIPTS_BYTES};
 use super::range;
 use crate::thread::Joined;
 
-/// The thread's `nice` increment. With it, the thread gets about a tenth of a core that other threads keep busy.
+/// The thread's `nice` increment. At this priority, the thread gets about a tenth of a busy core.
 const NICENESS: i32 = 10;
-/// How long a request waits for its turn. Requests come in bursts, because each new block wakes all followers at once.
+/// How long a request may wait for room in the queue. Requests come in bursts, because each new block wakes all
+/// followers at once.
 const TURN: Duration = Duration::from_secs(2);
 
 struct RunRequest {
@@ -27,7 +28,8 @@ struct RunRequest {
     answer: oneshot::Sender<Result<Option<Bytes>, RunError>>,
 }
 
-/// Accepts two requests at a time and works at low priority, so that followers cannot slow down voting.
+/// Prepares runs at low priority, so that followers cannot slow down voting. It accepts two requests at a time: one in
+/// progress and one queued.
 pub(crate) struct RunServer {
     // Dropped first, which ends the thread.
     requests: mpsc::Sender<RunRequest>,
@@ -66,8 +68,8 @@ impl RunSource for RunServer {
     }
 }
 
-/// Encodes the run that a validator would get, plus the receipts of its bodies. If the receipts are large, fewer bodies
-/// are included.
+/// Encodes the same run that a validator would be sent, plus the receipts for each block body. If the receipts are
+/// large, fewer bodies are included.
 pub(super) fn prepare(
     ledger: &Ledger,
     origin: Option<Rollback>,

@@ -8,9 +8,9 @@ use ureq::http::Uri;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum ChainSource {
-    /// The URL of a REST interface, without a slash at the end.
+    /// The URL of a REST interface, without a trailing slash.
     Node(String),
-    /// A folder with the files of `dgt archive`.
+    /// A folder of files written by `dgt archive`.
     Folder(PathBuf),
 }
 
@@ -23,8 +23,8 @@ impl FromStr for ChainSource {
         let url = match text.trim_end_matches('/') {
             "" => return Err("expected a URL or a folder".to_owned()),
             url if url.rsplit_once(':').is_some_and(is_endpoint) => format!("http://{url}"),
-            // A mistyped URL must not be taken for a folder name, which would be logged in full, including any
-            // password.
+            // Do not treat a mistyped URL as a folder name: folder names are logged in full, which could reveal a
+            // password in the URL.
             url if text.contains(":/") => url.to_owned(),
             _ => return Ok(Self::Folder(text.into())),
         };

@@ -14,7 +14,7 @@ use super::{ChainSource, Cursor, RunVerifier, VerifiedRun, server};
 use crate::reason::reason;
 use crate::testing::{self, batch, rejected_batch};
 
-/// The chain of a single validator. Every second block has a rejection.
+/// A chain with a single validator. Every second block contains a rejected batch.
 struct Chain {
     network: Genesis,
     ledger: Arc<Ledger>,
@@ -63,7 +63,7 @@ impl Chain {
         self.network.lineage = self.network.lineage.clone().then(Rollback { height, block });
     }
 
-    /// Reads a folder as far as possible. Returns the height reached and what stopped the reader.
+    /// Reads runs from a folder as far as possible. Returns the height reached and the error that stopped it, if any.
     fn read(&self, path: &Path) -> (u64, Option<String>) {
         let mut folder = RunFolder::new(path.to_owned());
         let mut cursor = self.at(0);
@@ -85,7 +85,7 @@ fn heights(run: Result<VerifiedRun>) -> Vec<u64> {
 }
 
 fn refusal(run: Result<VerifiedRun>) -> String {
-    reason(&run.err().expect("the run is refused"))
+    reason(&run.err().expect("the run should be refused"))
 }
 
 #[test]
@@ -141,7 +141,10 @@ fn of_an_old_run_only_the_blocks_that_rollbacks_kept_are_taken() {
     assert_eq!(heights(verify(&chain, &run, 0)), [1, 2]);
     assert!(refusal(verify(&chain, &chain.run_from(3), 2)).starts_with("another history: block 3 belongs"));
     let fork = Chain::new().grow(11..=15);
-    assert!(refusal(verify(&chain, &fork, 0)).starts_with("invalid run"), "the fork lacks the agreed block");
+    assert!(
+        refusal(verify(&chain, &fork, 0)).starts_with("invalid run"),
+        "the fork lacks the rollback target"
+    );
 }
 
 #[test]

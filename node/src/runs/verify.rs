@@ -1,4 +1,4 @@
-//! Verifies a run with nothing but the network file: this requires neither state nor trust in the source.
+//! Verifies a run using only the network file. Verification needs no ledger state and does not trust the source.
 
 use anyhow::{Context as _, Result, bail, ensure};
 use bytes::Bytes;
@@ -21,8 +21,8 @@ pub(crate) struct Cursor {
 }
 
 impl Cursor {
-    /// Applies the rollbacks that happened after the cursor was stored under `network`. Returns `None` if the lineage does
-    /// not include that network.
+    /// Rewinds the cursor by any rollbacks since it was stored. `network` is the network id at the time it was stored.
+    /// Returns `None` if the lineage does not include that id.
     pub(crate) fn rewound(mut self, network: NetworkId, lineage: &Lineage) -> Option<Self> {
         let known =
             (0..=lineage.rollbacks().len()).find(|count| lineage.up_to(*count).current() == network)?;
@@ -34,7 +34,7 @@ impl Cursor {
         Some(self)
     }
 
-    /// Fails if a source has a different block at this height.
+    /// Fails if `theirs`, the source's block at the cursor's height, is not the cursor's block.
     pub(super) fn check_same(&self, theirs: BlockId) -> Result<()> {
         let Self { height, block } = self;
         ensure!(
@@ -46,13 +46,13 @@ impl Cursor {
     }
 }
 
-/// Final blocks that continue a cursor. Only a [`RunVerifier`] creates one.
+/// Final blocks that directly follow a cursor. Only a [`RunVerifier`] can create this type.
 pub(crate) struct VerifiedRun {
     /// Never empty.
     blocks: Vec<Block>,
     receipts: Vec<Vec<Bytes>>,
     certificate: Option<Certificate>,
-    /// `None` if the run came over a link, and so without receipts.
+    /// `None` if the run arrived over a peer link. Such runs have no receipts.
     encoded: Option<EncodedRun>,
     next_epoch: Option<Epoch>,
 }
@@ -76,7 +76,7 @@ impl VerifiedRun {
         &self.blocks.last().expect("invariant: a verified run has a block").header
     }
 
-    /// Drops the blocks up to the cursor, and checks that the rest continues it.
+    /// Drops the blocks at or below the cursor, and checks that the remaining blocks directly follow it.
     fn above(mut self, cursor: Cursor) -> Result<Self> {
         self.blocks.retain(|block| block.header.height > cursor.height);
         self.receipts.drain(..self.receipts.len().saturating_sub(self.blocks.len()));
@@ -96,7 +96,7 @@ impl VerifiedRun {
         self.encoded.as_ref()
     }
 
-    /// The epoch that follows, if the run ends at a boundary and has receipts.
+    /// The next epoch, if the run ends at a boundary and has receipts.
     pub(crate) fn next_epoch(&self) -> Option<&Epoch> {
         self.next_epoch.as_ref()
     }
@@ -104,7 +104,7 @@ impl VerifiedRun {
 
 /// Verifies the runs of one epoch.
 pub(crate) struct RunVerifier {
-    /// The committee as of each rollback: the index is the number of rollbacks. Never empty.
+    /// Entry `n` is the committee after `n` rollbacks. Never empty.
     committees: Vec<Committee>,
 }
 
@@ -115,13 +115,13 @@ impl RunVerifier {
     }
 
     pub(super) fn committee(&self) -> &Committee {
-        self.committees.last().expect("invariant: there is a committee before any rollback")
+        self.committees.last().expect("invariant: the list of committees is never empty")
     }
 
     /// Checks the whole run, and returns its blocks above the cursor.
     pub(super) fn verify(&self, encoded: EncodedRun, cursor: Cursor) -> Result<VerifiedRun> {
         let Message::Run(range) = Message::decode(encoded.message.clone()).context("invalid run")? else {
-            bail!("invalid run: it is another kind of message");
+            bail!("invalid run: wrong message type");
         };
         let mut run = self.verify_blocks(&range)?;
         let mut receipts = Decoder::new(encoded.receipts.clone());
@@ -144,7 +144,7 @@ impl RunVerifier {
     }
 
     fn verify_blocks(&self, range: &BlockRange) -> Result<VerifiedRun> {
-        // Check finality first, so that nobody without a quorum's signatures can make this node decode bodies.
+        // Check finality first, so that bodies are decoded only if a quorum has signed for them.
         let BlockRange { headers, bodies, certificate } = self.final_part(range)?;
         let blocks = headers.iter().zip(bodies).map(|(header, body)| {
             check_body(header, body).with_context(|| format!("invalid run: block {}", header.height))
@@ -158,8 +158,8 @@ impl RunVerifier {
         })
     }
 
-    /// The part of a range that is proven final. That is all of it, unless it was archived before a rollback
-    /// undid its last blocks.
+    /// Returns the part of a range that is proven final. This is the whole range, unless the range was archived and a
+    /// later rollback undid its last blocks.
     fn final_part(&self, range: &BlockRange) -> Result<BlockRange> {
         let lineage = self.committee().lineage();
         let mut part = range.clone();
@@ -205,7 +205,8 @@ fn check_receipts(header: &BlockHeader, input: &mut Decoder) -> Result<Vec<Bytes
     Ok(receipts)
 }
 
-/// The epoch after a boundary. One of its receipts has the next committee, so no state is needed.
+/// Returns the next epoch if the block is a boundary. One of the block's receipts contains the next committee, so no
+/// state is needed.
 fn epoch_after(header: &BlockHeader, receipts: &[Bytes]) -> Result<Option<Epoch>> {
     if !header.is_boundary() {
         return Ok(None);

@@ -1,7 +1,7 @@
 //! SQL on a running node. A thread keeps the SQL file up to date, and worker processes answer queries from it.
 //!
-//! Anyone who reaches the REST port can send SQL. In a process of its own, a query can be killed at its deadline, and it
-//! shares neither memory nor locks with consensus.
+//! Anyone who can reach the REST port can send SQL. Queries therefore run in separate processes, which can be killed at
+//! the deadline and share neither memory nor locks with consensus.
 
 mod process;
 mod settings;
@@ -46,7 +46,8 @@ impl SqlService {
         })
     }
 
-    /// Tries the query whenever the file has changed, until it is answered or `query.wait_ms` is over.
+    /// Runs the query once the SQL file has reached `height`. Retries whenever the file changes, until the query is
+    /// answered or `query.wait_ms` has elapsed.
     async fn select_at(&self, job: SqlJob, height: u64) -> Result<SqlAnswer, SqlError> {
         let deadline = Instant::now() + self.settings.wait;
         let mut progress = self.writer.progress();

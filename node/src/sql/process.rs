@@ -14,7 +14,7 @@ use tokio::net::UnixStream;
 use super::worker::{COMMAND, JobOutcome, SqlJob};
 use crate::thread;
 
-/// Dropping it kills the process.
+/// A running worker process. Dropping this handle kills it.
 pub(super) struct WorkerProcess {
     /// `None` only during the drop.
     child: Option<Child>,

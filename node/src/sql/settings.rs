@@ -1,6 +1,6 @@
 use std::time::Duration;
 
-/// The settings `query.*`.
+/// The `query.*` settings.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct SqlSettings {
     pub(crate) enabled: bool,

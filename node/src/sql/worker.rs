@@ -38,7 +38,7 @@ pub(crate) fn serve(file: &Path, out: &mut dyn Write) -> Result<()> {
         let _ = stdin().lock().lines().map_while(Result::ok).try_for_each(|line| lines.send(line));
         std::process::exit(0);
     })?;
-    // The node comes first when CPU or memory is short. Queries also work if these calls fail.
+    // Give the node priority when CPU or memory is scarce. Queries still work if these calls fail.
     use_idle_cpu_only();
     let _ = std::fs::write("/proc/self/oom_score_adj", "1000");
     for line in jobs {

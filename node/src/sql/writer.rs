@@ -13,11 +13,11 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 
 use crate::thread::Joined;
 
-/// While no query waits, blocks are collected for this long and applied together.
+/// While no query is waiting, blocks are collected for this long and then applied together.
 const COLLECT: Duration = Duration::from_millis(200);
 const RETRY: Duration = Duration::from_secs(1);
 
-/// The height of the file, or why it cannot be used.
+/// The height of the SQL file, or the reason why the file cannot be used.
 pub(super) type SqlProgress = Result<u64, String>;
 
 enum WriterTask {
@@ -147,7 +147,7 @@ impl WriterState {
     }
 }
 
-/// Returns `None` if no more blocks will come.
+/// Waits for a new block, then for [`COLLECT`] so that more can accumulate. Returns `None` if no more blocks will come.
 async fn collect_blocks(head: &mut watch::Receiver<u64>) -> Option<()> {
     head.changed().await.ok()?;
     sleep(COLLECT).await;

@@ -1,4 +1,4 @@
-//! Declares this node ready for the agreed changes that need it.
+//! Sends this node's READY declarations for the agreed changes whose committee includes it.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -17,7 +17,7 @@ use super::term::{Activity, CurrentTerm, Term};
 use crate::clock::wall_ms;
 use crate::vote_keys::{StoredVoteKey, VoteKeys};
 
-/// How long a declaration is valid, and so how long a node that has died can still count as ready.
+/// How long a declaration is valid. A node that has died can still count as ready for this long.
 const VALID_MS: u64 = 60_000;
 /// Minimum interval between two declarations for one change.
 const RETRY: Duration = Duration::from_secs(1);
@@ -47,7 +47,7 @@ struct Prospect<'a> {
 }
 
 impl Declarer {
-    /// Whether a declaration sent by this process is committed.
+    /// Whether any declaration sent by this process has been committed.
     pub(super) fn has_committed(&self, context: &ValidatorContext) -> Result<bool, StoreError> {
         let reader = context.role.ledger.reader();
         self.sent
@@ -55,7 +55,7 @@ impl Declarer {
             .try_fold(false, |found, sent| Ok(found || reader.batch_place(&sent.batch)?.is_some()))
     }
 
-    /// Sends the declarations that are due. Returns the progress of the oldest change that needs this node.
+    /// Sends the declarations that are due. Returns the progress of the oldest change that includes this node.
     pub(super) fn declare(
         &mut self,
         context: &ValidatorContext,
@@ -100,7 +100,7 @@ impl Declarer {
                 return Ok(failure);
             }
         }
-        // With a random nonce, no earlier process can have signed the same batch.
+        // The random nonce ensures that no earlier process has signed the same batch.
         let nonce = getrandom::u64()
             .map_err(|error| anyhow!("the system's random number generator failed: {error}"))?;
         let ready = Declaration::Ready { change: agreed.id.clone(), until_ms: wall_ms() + VALID_MS };
@@ -116,7 +116,9 @@ impl Prospect<'_> {
     /// Why this node cannot declare itself ready now.
     fn obstacle(&self, context: &ValidatorContext, term: &Term) -> Option<String> {
         if context.settings.network.is_none() && self.next.validators().count() > 1 {
-            return Some("this node cannot link to others: set network.address and restart it".to_owned());
+            return Some(
+                "this node cannot connect to other nodes: set network.address and restart it".to_owned(),
+            );
         }
         if self.next.find_by_net_key(&context.net_key) != Some(self.own) {
             return Some(format!("the agreed change does not list this node's net key, {}", context.net_key));
@@ -141,14 +143,14 @@ impl Prospect<'_> {
                     .or_else(|| {
                         is_stale.then(|| "no source confirms that this node is up to date".to_owned())
                     })
-                    // The declaration travels over these links.
+                    // A follower sends its declaration over its links to the current committee.
                     .or_else(|| missing_links(context, term.committee.topology(), "current"))
             }
         };
         of_activity.or_else(|| missing_links(context, &self.next, "next"))
     }
 
-    /// Lists the given nodes that are not ready yet, or returns `None` if all are.
+    /// Names those of `nodes` that are not ready yet. Returns `None` if all are ready.
     fn waiting_for<'v>(&self, nodes: impl Iterator<Item = (ValidatorId, &'v Validator)>) -> Option<String> {
         let missing = nodes.filter(|(_, node)| !self.agreed.is_ready(&node.vote_key, wall_ms()));
         let names: Vec<&str> = missing.map(|(_, node)| node.name.as_str()).collect();
@@ -156,7 +158,7 @@ impl Prospect<'_> {
     }
 }
 
-/// Lists the missing links, unless this node and its linked peers form a quorum of the committee.
+/// Describes the missing links. Returns `None` if this node and its linked peers form a quorum of the committee.
 fn missing_links(context: &ValidatorContext, committee: &Topology, which: &str) -> Option<String> {
     let is_linked = |node: &Validator| node.net_key == context.net_key || context.links.is_up(&node.net_key);
     let (linked, missing): (Vec<_>, Vec<_>) = committee.validators().partition(|(_, node)| is_linked(node));

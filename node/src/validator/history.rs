@@ -17,7 +17,7 @@ use crate::role::RoleContext;
 use crate::runs::{FollowerFrame, range};
 use crate::votes::finalization;
 
-/// Minimum interval between two answers of one kind to one peer.
+/// Minimum interval between two responses of the same kind to the same peer.
 const PACE: Duration = Duration::from_millis(20);
 
 /// How many bytes of blocks a peer may request within [`PACE`].
@@ -53,7 +53,7 @@ impl HistoryServer {
         sleep_until(began + PACE * (1 + u32::try_from(bytes).unwrap_or(u32::MAX) / PACE_BYTES)).await;
     }
 
-    /// Sends the finalization of the last block of an epoch that has ended here.
+    /// Sends the finalization of an epoch's last block, if this node has finished that epoch.
     pub(super) async fn send_boundary(&self, peer: NetKey, epoch: u64) {
         let read = move |role: &RoleContext| {
             finalization(role.ledger.consensus(), role.epochs.get(epoch + 1)?.height)
@@ -75,7 +75,7 @@ impl HistoryServer {
         is_due
     }
 
-    /// Reads on a blocking thread. After an error, the peer will ask another node.
+    /// Runs `read` on a blocking thread. On an error, logs it and returns `None`; the peer will then try another node.
     async fn read<T: Send + 'static>(
         &self,
         read: impl FnOnce(&RoleContext) -> Result<Option<T>, StoreError> + Send + 'static,

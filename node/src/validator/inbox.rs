@@ -21,7 +21,7 @@ use crate::quota::PeerQuotas;
 use crate::role::RoleContext;
 use crate::runs::{FollowerFrame, LinkAnswer};
 
-/// How long a peer's first frame of the next epoch waits for this node to enter that epoch.
+/// How long to hold a peer's first frame of the next epoch while waiting for this node to enter that epoch.
 const EARLY: Duration = Duration::from_millis(500);
 /// Per-peer limits on the number and total size of messages queued for the driver.
 pub(crate) const WAITING_MESSAGES: usize = 256;
@@ -35,7 +35,7 @@ pub(crate) struct PeerInbox {
     batches: PeerIntake,
     history: HistoryServer,
     links: Links,
-    /// For each peer, the last epoch that one of its frames waited for.
+    /// For each peer, the last epoch for which one of its frames was held. Only one frame per peer and epoch is held.
     awaited: Mutex<BTreeMap<NetKey, u64>>,
 }
 
@@ -66,7 +66,7 @@ impl PeerInbox {
         let len = bytes.len();
         let frame = Frame::decode(bytes).map_err(|error| format!("invalid message: {error}"))?;
         if way != StreamKind::of(&frame.message) {
-            return Err(format!("a message on the wrong stream: {way:?}"));
+            return Err(format!("received a message on the wrong stream: {way:?}"));
         }
         let term = self.term_for(from, &frame).await;
         if let Activity::Follows { source, .. } = &term.activity
@@ -104,7 +104,8 @@ impl PeerInbox {
         self.term.get()
     }
 
-    /// Verifies a message, on a blocking thread if it carries certificates. `None` when the node stops.
+    /// Verifies a message, on a blocking thread if it carries certificates. Returns `None` if the node is shutting
+    /// down.
     async fn verify(term: Arc<Term>, message: Message) -> Result<Option<VerifiedMessage>, String> {
         let is_cheap = match message {
             Message::Vote(_)

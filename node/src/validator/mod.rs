@@ -1,8 +1,8 @@
 //! A node with keys: a validator, or a node that is joining or has left the committee.
 //!
-//! Links, pool and admission last as long as the process. The component that adds blocks lasts for one epoch, a
-//! [`Term`]: the engine if the committee lists one of this node's vote keys, otherwise a follower. The [`Supervisor`]
-//! replaces it at each boundary.
+//! The links, the pool and admission last as long as the process. The component that adds blocks lasts for only one
+//! epoch (a [`Term`]), and the [`Supervisor`] replaces it at each boundary. That component is the engine if the
+//! committee lists one of this node's vote keys, and a follower otherwise.
 
 mod declarer;
 mod history;
@@ -43,7 +43,7 @@ use term::Term;
 
 pub(crate) struct RunningValidator {
     recovered_height: u64,
-    /// Shuts down the links. `None` without a network port.
+    /// Cancelling this token shuts down the links. `None` if the node has no network port.
     network: Option<CancellationToken>,
     wake: SyncSender<Wakeup>,
     _supervisor: Joined,
@@ -97,7 +97,7 @@ impl RunningValidator {
         let on_commit = wake.clone();
         let report_commits = async move {
             while head.changed().await.is_ok() {
-                // If the queue is full, the supervisor is about to look at the head anyway.
+                // If the queue is full, the supervisor is about to check the head anyway.
                 let _ = on_commit.try_send(Wakeup::Committed);
             }
         };

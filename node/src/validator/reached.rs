@@ -1,7 +1,8 @@
-//! The newest epoch that this node has entered. It is kept with the keys, so it survives a restore of the data.
+//! Records the newest epoch that this node has entered. The record is kept with the keys, so it survives a restore of
+//! the data.
 //!
-//! The node takes no seat in an earlier epoch. That matters most for an epoch in which it was the only validator: no
-//! peer could tell it that the epoch is over, so it would continue alone and fork the chain.
+//! The node never takes a seat in an epoch older than the recorded one. This matters most if it was the only validator
+//! in the older epoch: no peer could tell it that the epoch is over, so it would continue alone and fork the chain.
 
 use anyhow::{Context as _, Result};
 use ledger_types::NetworkId;

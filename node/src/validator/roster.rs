@@ -1,4 +1,4 @@
-//! Who may have a link with this node (SPEC 3.16 E8), and where to reach them.
+//! Determines which peers may have a link with this node (SPEC 3.16 E8), and their addresses.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,8 @@ use crate::config::Settings;
 use crate::names;
 use crate::network::{Handover, PeerConfig, Roster};
 
-/// The validators of this epoch and the previous one, and the new nodes of agreed changes. May include this node.
+/// Builds the roster from the validators of this epoch and the previous one, plus the newcomers of agreed changes. The
+/// result may include this node.
 pub(super) fn of(
     epoch: &Epoch,
     previous: &Topology,

@@ -48,7 +48,7 @@ impl Departure {
         let (stage, advice) = match has_begun {
             true if context.pool.pending_since_ms().is_some() => (
                 TransitionStage::Serves,
-                "send its clients to other nodes, and let its pending batches be decided",
+                "point its clients at other nodes, and wait until its pending batches are decided",
             ),
             true => (TransitionStage::Done, "it may be switched off"),
             false => (
@@ -63,7 +63,7 @@ impl Departure {
     }
 }
 
-/// The status of a node whose blocks end before an epoch that it had already entered.
+/// The status of a node whose chain ends before an epoch that the node had already entered, as after a restore.
 pub(super) fn of_restored(epoch: &Epoch, reached: u64) -> SeatStatus {
     let detail = format!(
         "this node had reached epoch {reached}, but its blocks end in epoch {}, so it is catching up. If it has no \
@@ -90,7 +90,7 @@ pub(super) fn of_outsider(
     ) {
         (Some(votes), ..) => votes,
         (None, Some(place), _) => format!(
-            "the vote key of {place} in epoch {} is not in {}. If this is still so when the node has caught up, put \
+            "the vote key of {place} in epoch {} is not in {}. If it is still missing once the node has caught up, put \
              the key back, or have the members replace it with `dgt topology replace`",
             epoch.number,
             context.home.keys().display()
@@ -111,7 +111,7 @@ pub(super) fn of_outsider(
     })
 }
 
-/// The votes on the open proposal that admits this node, if there is one.
+/// Describes the vote count on the open proposal to admit this node, if there is such a proposal.
 fn votes_on_admission(context: &ValidatorContext) -> Result<Option<String>> {
     let admits = |candidate: &SettingCandidate| {
         let proposal = candidate.proposal.as_ref().filter(|proposal| proposal.setting == setting::TOPOLOGY);

@@ -1,4 +1,4 @@
-//! What the REST interface gets from a validator, whether it votes or follows in the current epoch.
+//! The services that a validator provides to the REST interface, whether it votes or follows in the current epoch.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -20,8 +20,8 @@ use crate::engine::EngineHandle;
 use crate::network::LinkState;
 use crate::status::{catching_up, disk_free_bytes, files, quorum};
 
-/// Adds client batches to the pool and broadcasts them. A node without a seat forwards them to a source instead if it
-/// lacks links to a quorum or its handover has ended.
+/// Adds client batches to the pool and broadcasts them. A node without a seat does this only while it has links to a
+/// quorum and its handover, if any, has not ended. Otherwise it forwards the batches to a source.
 pub(super) struct ValidatorIntake {
     pub(super) context: Arc<ValidatorContext>,
     pub(super) term: CurrentTerm,
@@ -40,8 +40,7 @@ impl ValidatorIntake {
                 self.pool.submit(batches).await
             }
             Activity::Follows { .. } if self.context.settings.join.is_empty() => Err(IntakeError::NotReady(
-                "this node is not in the committee and cannot pass batches on to it: use another node"
-                    .to_owned(),
+                "this node is not in the committee and cannot forward batches: use another node".to_owned(),
             )),
             Activity::Follows { services, .. } => services.intake.submit(batches).await,
         }

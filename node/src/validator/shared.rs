@@ -1,4 +1,4 @@
-//! The parts of a validator that outlast epochs.
+//! The parts of a validator that persist across epochs.
 
 use std::sync::Arc;
 
@@ -21,7 +21,7 @@ use crate::home::Home;
 use crate::network::{Handover, Links};
 use crate::role::RoleContext;
 
-/// The length of a [`Handover`].
+/// The duration of a [`Handover`].
 const HANDOVER_MS: u64 = 3_600_000;
 
 pub(super) struct ValidatorContext {
@@ -71,9 +71,10 @@ impl ValidatorContext {
         }
     }
 
-    /// The handover of the validators that left when this epoch began.
+    /// The handover period for the validators that left the committee when this epoch began.
     pub(super) fn handover(&self, epoch: &Epoch) -> Result<Handover> {
-        let boundary = self.role.ledger.reader().header(epoch.height)?.context("a boundary is missing")?;
+        let boundary =
+            self.role.ledger.reader().header(epoch.height)?.context("a boundary block is missing")?;
         Ok(Handover { height: epoch.height, ends_ms: boundary.time_ms.saturating_add(HANDOVER_MS) })
     }
 

@@ -8,7 +8,7 @@ use ledger_types::hash::sha512_256;
 use ledger_types::{Hash, Signature, VoteKey};
 use parking_lot::Mutex;
 
-/// Minimum cache capacity per signer. An honest signer produces fewer signatures in the open views.
+/// Minimum cache capacity per signer. An honest signer produces fewer signatures than this in all open views combined.
 const REMEMBERED: usize = 256;
 
 /// A verifier that caches valid signatures. Each signer has its own cache, so a faulty one that signs a lot
@@ -18,7 +18,7 @@ pub(super) struct Remembering<V> {
     good: BTreeMap<VoteKey, Mutex<Good>>,
 }
 
-/// The newest valid signatures of a signer. When `newer` is full, the older half is dropped.
+/// A signer's most recent valid signatures. When `newer` is full, it replaces `older`.
 #[derive(Default)]
 struct Good {
     newer: HashSet<Hash>,
@@ -135,8 +135,8 @@ mod tests {
         assert!(held.newer.len() <= REMEMBERED && held.older.len() <= REMEMBERED);
         drop(held);
         let checks = remembering.verifier.0.load(Relaxed);
-        assert_eq!(say(2, 0), checks, "still remembered");
-        assert_eq!(say(1, 2 * REMEMBERED), checks, "the newest are remembered");
-        assert_eq!(say(1, 0), checks + 1, "the oldest are evicted");
+        assert_eq!(say(2, 0), checks, "the other signer's signature should still be cached");
+        assert_eq!(say(1, 2 * REMEMBERED), checks, "the newest signatures should still be cached");
+        assert_eq!(say(1, 0), checks + 1, "the oldest signatures should have been evicted");
     }
 }

@@ -1,5 +1,5 @@
 //! The `epochs` thread: applies committed membership and timing changes to this node. At a boundary it restarts the
-//! engine on the ledger's head, as a start after a crash would (SPEC 3.16 E4).
+//! engine from the ledger's head, just as after a crash (SPEC 3.16 E4).
 
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
@@ -54,7 +54,7 @@ struct EpochState {
     reached: u64,
     keys: VoteKeys,
     membership: Membership,
-    /// The state value from which `membership` was read, to notice a change without decoding it.
+    /// The encoded form of `membership`, kept so that a change can be detected without decoding.
     stored_membership: Bytes,
     timing: Timing,
     departure: Option<Departure>,
@@ -135,9 +135,9 @@ impl Supervisor {
         self.report(progress)
     }
 
-    /// Clears the rollback guard once a declaration sent by this process is committed. That proves that no later epoch
-    /// had begun when the process started, so no earlier process can have voted in such an epoch, whatever happened to
-    /// the vote store (SPEC 3.16 E5).
+    /// Clears the rollback guard once a declaration sent by this process is committed. The commit proves that no later
+    /// epoch had begun when this process started. So no earlier process can have voted in a later epoch, whatever
+    /// happened to the vote store (SPEC 3.16 E5).
     fn clear_guard_if_proven(&mut self) -> Result<()> {
         if !self.has_seat()
             && !self.state.is_guard_cleared
@@ -177,7 +177,7 @@ impl Supervisor {
         Ok(())
     }
 
-    /// Publishes this node's seat for `/status`, and logs when it reaches another stage.
+    /// Publishes this node's seat status for `/status`, and logs each new stage of joining or leaving.
     fn report(&self, progress: Option<Transition>) -> Result<()> {
         let EpochState { epoch, keys, departure, .. } = &self.state;
         let status = match (&self.term().get().activity, progress) {
@@ -206,7 +206,7 @@ impl Supervisor {
 }
 
 impl EpochState {
-    /// Reads the epoch of the ledger's head. Nothing may commit meanwhile.
+    /// Reads the state for the epoch at the ledger's head. No block may be committed during the call.
     fn read(context: &ValidatorContext, previous: Option<&Self>) -> Result<Self> {
         let epoch = context.role.epochs.current();
         let keys = VoteKeys::read(&context.home)?;
@@ -233,8 +233,8 @@ impl EpochState {
     fn begin(&self, context: &ValidatorContext, occasion: Occasion) -> Result<(EpochWorker, Arc<Term>)> {
         let ValidatorContext { role, home, .. } = context;
         let Epoch { number, topology, .. } = &*self.epoch;
-        // Record the epoch before renaming the keys: without that record, the next start would refuse a key that the
-        // network file does not list.
+        // Record the epoch before renaming the keys. Without the record, the node would refuse to start with a key that
+        // the network file does not list.
         if *number > self.reached {
             reached::write(home, role.lineage.current(), *number)?;
         }
@@ -299,8 +299,9 @@ impl EpochState {
             &context.settings,
         );
         let is_listed = roster.peers.remove(&context.net_key).is_some();
-        // Peers refuse a node that is not in the roster, so such a node does not dial them. But a later epoch may list
-        // it, so it still dials if it knows that a later epoch exists, or if links are its only way to find out.
+        // Peers refuse a node that is not in the roster, so an unlisted node normally does not dial them. A later epoch
+        // may list the node, though. It therefore still dials if it knows that a later epoch exists, or if the links
+        // are its only way to learn of one.
         if !is_listed && !self.is_past() && (self.departure.is_some() || !context.settings.join.is_empty()) {
             roster.peers.clear();
         }

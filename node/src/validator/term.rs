@@ -1,4 +1,4 @@
-//! What a node does in one epoch, as the threads that outlast the epoch see it.
+//! A node's activity in one epoch, as seen by the threads that run across epochs.
 
 use std::sync::Arc;
 
@@ -75,7 +75,7 @@ impl CurrentTerm {
     /// Shuts the process down gracefully after a fatal error.
     pub(super) fn fail(&self, reason: String) {
         self.fault.set_fatal(reason);
-        // Wakes the driver, which then looks for faults.
+        // This wakes the driver, which then checks for faults.
         self.pool_changed();
     }
 

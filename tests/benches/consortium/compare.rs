@@ -1,5 +1,5 @@
-//! Compares two builds. Short runs of both alternate, each on a new network, so that other load on the machine affects
-//! both.
+//! Compares two builds. It alternates short runs of the two, each on a new network, so that background load on the
+//! machine affects both builds alike.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -19,9 +19,9 @@ const ACCOUNTS: u32 = 20_000;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Compare {
-    /// Measure two binaries in turn and print the ratios of their figures
+    /// Measure two binaries alternately and print the ratios of their figures
     Compare {
-        /// Binary to compare with
+        /// Baseline binary
         #[arg(long, value_name = "DGT")]
         base: PathBuf,
         /// Binary to evaluate
@@ -30,13 +30,13 @@ pub(crate) enum Compare {
         /// Network, as CLUSTERSxNODES
         #[arg(long, default_value = "1x4")]
         shape: Shape,
-        /// Curve of all signatures
+        /// Curve to use for all signatures
         #[arg(long, value_enum, default_value = "ed25519")]
         curve: CurveName,
         /// Transactions in each batch
         #[arg(long, default_value_t = 100)]
         batch_size: u32,
-        /// Measure the latency of an open loop at this rate instead of the peak
+        /// Measure latency at this fixed rate (open loop) instead of peak throughput
         #[arg(long, value_name = "TX_PER_S")]
         rate: Option<u32>,
         /// Append the figures to this file, as lines of JSON
@@ -83,8 +83,8 @@ impl Compare {
 /// Runs a binary once, in a separate process and on a new network.
 fn measure(binary: &Path, words: &str) -> Figures {
     let binary = binary.canonicalize().unwrap_or_else(|error| panic!("{}: {error}", binary.display()));
-    let file = tempfile::NamedTempFile::new().expect("a temporary file");
-    let mut command = Command::new(std::env::current_exe().expect("the path of this benchmark"));
+    let file = tempfile::NamedTempFile::new().expect("creating a temporary file");
+    let mut command = Command::new(std::env::current_exe().expect("finding this benchmark's executable"));
     command.args(words.split(' ')).arg("--json").arg(file.path());
     command.env("DGT_BINARY", binary).env("DGT_BENCH_RUNS", "1");
     for (name, default) in [("DGT_BENCH_SECONDS", SECONDS), ("DGT_BENCH_ACCOUNTS", ACCOUNTS)] {
@@ -99,7 +99,7 @@ fn measure(binary: &Path, words: &str) -> Figures {
     figures
 }
 
-/// Divides the figures of one run by those of the other. Figures that are zero in either run are left out.
+/// Divides each figure of `with` by the same figure of `base`. Figures that are zero in either run are left out.
 fn ratios(base: &Figures, with: &Figures) -> Figures {
     let mut ratios = Figures::default();
     for (name, value) in with.iter() {
@@ -111,14 +111,14 @@ fn ratios(base: &Figures, with: &Figures) -> Figures {
 }
 
 /// Prints the ratios of the medians, with the range of the ratios over all pairs of runs. A difference counts as
-/// significant if all pairs are on the same side of 1.
+/// significant if the ratio is above 1 in every pair, or below 1 in every pair.
 fn print_ratios(base: &Summary, with: &Summary, pairs: &Summary) {
     println!("  {:<34} {:>10} {:>10}   with / base", "medians", "base", "with");
     for (name, spread) in pairs.whole() {
         let (base, with) = (base.median(name), with.median(name));
         let verdict = match (spread.min > 1.0, spread.max < 1.0) {
-            (true, _) => "more in all pairs",
-            (_, true) => "less in all pairs",
+            (true, _) => "higher in all pairs",
+            (_, true) => "lower in all pairs",
             _ => "",
         };
         let (least, most) = (spread.min, spread.max);

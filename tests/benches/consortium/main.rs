@@ -21,10 +21,10 @@ const RUNS: u32 = 3;
 const ACCOUNTS: u32 = 200_000;
 /// The percentage of transactions that change the same account.
 const HOT_SHARE: u32 = 5;
-/// The number of transactions in flight when measuring the peak, as (minimum batch size, transactions). The `window`
-/// part doubles the number, to show that a larger window does not raise the throughput.
+/// The number of transactions in flight when measuring peak throughput. Each entry is (minimum batch size,
+/// transactions). [`Part::Window`] doubles the number, to show that a larger window does not raise the throughput.
 const IN_FLIGHT: [(u32, u32); 2] = [(100, 6_400), (1, 1_024)];
-/// Transactions per second in the `lone` part: slow enough that each is decided long before the next is sent.
+/// Transactions per second for [`Part::Lone`]: slow enough that each is decided long before the next is sent.
 const LONE: u32 = 5;
 /// An upper bound on the transactions per second of a client that waits for each commit.
 const ONE_BY_ONE: f64 = 400.0;
@@ -45,20 +45,20 @@ struct Full {
     /// Networks, as CLUSTERSxNODES
     #[arg(default_values = ["1x4", "2x4"])]
     shapes: Vec<Shape>,
-    /// Curve of all signatures
+    /// Curve to use for all signatures
     #[arg(long = "curve", value_enum, default_values = ["ed25519", "secp256k1"])]
     curves: Vec<CurveName>,
     /// Transactions in each batch
     #[arg(long = "batch-size", default_values_t = [100, 1])]
     batch_sizes: Vec<u32>,
-    /// Parts to measure
+    /// Parts of the benchmark to run
     #[arg(long = "only", value_enum,
           default_values = ["peak", "window", "open", "lone", "pruned"])]
     parts: Vec<Part>,
-    /// Measure an open loop at this rate instead of the peak
+    /// Measure at this fixed rate (open loop) instead of at peak throughput
     #[arg(long, value_name = "TX_PER_S")]
     rate: Option<u32>,
-    /// Verifications per second on all cores; replaces the calibration
+    /// Signature verifications per second across all cores; skips the calibration
     #[arg(long, hide = true)]
     verifications: Option<f64>,
     /// Append every set of figures to this file, as a line of JSON
@@ -68,15 +68,15 @@ struct Full {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum Part {
-    /// Throughput in a closed window
+    /// Peak throughput, with a fixed window of batches in flight
     Peak,
-    /// The same with twice the window, once
+    /// One run of the peak measurement with twice the window
     Window,
-    /// Latency at a quarter and at half of the peak
+    /// Latency at 25% and 50% of peak throughput
     Open,
     /// Single transactions on an idle network
     Lone,
-    /// Peak of a network that keeps only the newest states
+    /// Peak throughput of a network that keeps only the newest states
     Pruned,
 }
 
@@ -122,7 +122,7 @@ impl Full {
         self.parts.contains(&part)
     }
 
-    /// Measures the peak of a network, and the latency below the peak.
+    /// Measures a network's peak throughput, and its latency at lower rates.
     fn measure(&self, kind: Kind, stand: &mut Stand, output: &mut Output) {
         if ![Part::Peak, Part::Window, Part::Open].iter().any(|part| self.has(*part)) {
             return;
@@ -133,7 +133,7 @@ impl Full {
         if self.has(Part::Window) {
             let twice = kind.show(&kind.window(2), stand, output, 1, ceiling);
             let ratio = twice.median("committed_per_second") / peak;
-            println!("    twice the window commits {ratio:.2} times the median peak\n");
+            println!("    with twice the window, throughput is {ratio:.2} times the median peak\n");
         }
         if self.has(Part::Open) {
             for share in [0.25, 0.5] {
@@ -161,7 +161,7 @@ impl Full {
 }
 
 impl Kind {
-    /// The arguments for a closed-loop run whose window is that of the peak measurement multiplied by `times`.
+    /// The arguments for a closed-loop run with `times` times the window of the peak measurement.
     fn window(self, times: u32) -> String {
         let (_, in_flight) = IN_FLIGHT
             .into_iter()
@@ -212,8 +212,9 @@ impl Kind {
     }
 }
 
-/// Measures single transactions, with the time of a disk sync for comparison: first at intervals, so that the network
-/// is idle when each arrives, then each as soon as all nodes have decided the previous one.
+/// Measures the latency of single transactions in two ways. First they are sent at intervals, so that the network is
+/// idle when each arrives. Then each is sent as soon as all nodes have decided the previous one. The time of a disk
+/// sync is shown for comparison.
 fn lone(shape: Shape, stand: &mut Stand, output: &mut Output) {
     let calibration = show_calibration(output);
     for (pace, words) in [

@@ -1,4 +1,5 @@
-//! Loading and aggregating. Both systems are durable, and get 1,000 rows per transaction as text from their own client.
+//! Bulk loading and aggregate queries in dgt and PostgreSQL. Both write durably, and each receives its rows as text
+//! from its own client, 1,000 rows per transaction.
 
 use std::time::Instant;
 
@@ -41,7 +42,8 @@ pub(crate) fn postgres(rows: u32) -> (f64, [f64; 2]) {
     (rate, times)
 }
 
-/// Rows per second, from the start of `dgt container import` until every node's SQL file has them.
+/// Returns the rows imported per second, timed from the start of `dgt container import` until every node's SQL file has
+/// all rows.
 pub(crate) fn import(network: &Testnet, rows: u32) -> f64 {
     let line = |(ms, meter, value)| format!("{},{meter},{value}\n", timestamp::format(ms));
     let lines: String = (0..rows).map(reading).map(line).collect();

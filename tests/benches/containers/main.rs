@@ -1,4 +1,4 @@
-//! Containers beside PostgreSQL on the same machine: `cargo bench -p tests --bench containers`.
+//! Compares containers with PostgreSQL on the same machine: `cargo bench -p tests --bench containers`.
 #![allow(clippy::print_stdout, clippy::unwrap_used, reason = "a benchmark prints and fails by panicking")]
 
 mod bulk;
@@ -12,10 +12,10 @@ use tests::measure::{calibrate, words};
 
 #[derive(Parser)]
 struct Arguments {
-    /// Rows for PostgreSQL and the network of one. Four nodes get a quarter as many.
+    /// Rows to load into PostgreSQL and the single-node network. The four-node network gets a quarter as many.
     #[arg(long, default_value_t = 1_000_000)]
     rows: u32,
-    /// The duration of each steady load.
+    /// The duration of each steady load, in seconds.
     #[arg(long, default_value_t = 12)]
     seconds: u64,
 }
@@ -43,21 +43,21 @@ fn main() {
     let rate_of_four = bulk::import(&four, rows / 4);
 
     println!("results");
+    report("put rate, one node, relative to PostgreSQL", rate_of_one / postgres_rate, &Goal::AtLeast(0.35));
+    report("put rate, 1x4, relative to PostgreSQL", rate_of_four / postgres_rate, &Goal::AtLeast(0.12));
     report(
-        "puts, network of one, as share of PostgreSQL's rate",
-        rate_of_one / postgres_rate,
-        &Goal::AtLeast(0.35),
-    );
-    report("puts, 1x4, as share of PostgreSQL's rate", rate_of_four / postgres_rate, &Goal::AtLeast(0.12));
-    report(
-        "aggregate, as multiple of PostgreSQL's time",
+        "aggregate query time, relative to PostgreSQL",
         aggregate_ms[0] / postgres_ms[0],
         &Goal::AtMost(2.0),
     );
-    report("the same with GROUP BY", aggregate_ms[1] / postgres_ms[1], &Goal::AtMost(2.0));
+    report(
+        "GROUP BY query time, relative to PostgreSQL",
+        aggregate_ms[1] / postgres_ms[1],
+        &Goal::AtMost(2.0),
+    );
     report("SQL thread, us per row", thread_us, &Goal::AtMost(5.0));
     report("SQL thread, longest delay in s", behind_s, &Goal::AtMost(1.0));
-    report("commit p99 with two endless queries, as multiple", slowdown, &Goal::AtMost(1.5));
+    report("commit p99, with two endless queries / without", slowdown, &Goal::AtMost(1.5));
 }
 
 fn report(figure: &str, value: f64, goal: &Goal) {

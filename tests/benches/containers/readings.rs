@@ -20,7 +20,7 @@ pub(crate) fn reading(number: u32) -> (i64, String, f64) {
     )
 }
 
-/// A running network with the empty container.
+/// Starts a network and creates the empty `readings` container.
 pub(crate) fn network(nodes: u16) -> Testnet {
     let network = Testnet::start(1, nodes);
     let columns = "ts TIMESTAMP, meter STRING, value DOUBLE, PRIMARY KEY (ts, meter)";
@@ -39,14 +39,14 @@ pub(crate) fn put(numbers: Range<u32>) -> proto::Batch {
     sign_batch(&key(Curve::Ed25519, "meters"), &[payload.transaction()])
 }
 
-/// The node's answer, which may be an error.
+/// Runs a query and returns the node's response, which may be an error.
 pub(crate) fn query(node: &Client, sql: &str) -> Json {
     let request =
         ureq::post(format!("{}/query", node.url())).config().proxy(None).http_status_as_error(false).build();
     serde_json::from_reader(request.send(sql).unwrap().into_body().into_reader()).unwrap()
 }
 
-/// The newest block in the node's SQL file.
+/// The height of the node's SQL file.
 pub(crate) fn sql_height(node: &Client) -> u64 {
     let metrics = node.try_get("/metrics").unwrap().text;
     metrics.lines().find_map(|line| line.strip_prefix("dgt_query_height ")).unwrap().parse().unwrap()

@@ -1,4 +1,4 @@
-//! Steady loads: how the SQL thread keeps up, and what endless queries do to commits.
+//! Steady loads: how well the SQL thread keeps up, and how endless queries affect commit latency.
 
 use std::collections::VecDeque;
 use std::thread::{scope, sleep};
@@ -79,7 +79,7 @@ pub(crate) fn slowdown_by_queries(network: &Testnet, span: Duration) -> f64 {
     percentile(&busy, 99) / percentile(&quiet, 99)
 }
 
-/// Milliseconds from POST to COMMITTED, for one batch after another.
+/// Submits batches one at a time, and returns the milliseconds from POST to COMMITTED for each.
 fn commit_times(network: &Testnet, phase: &str, span: Duration) -> Vec<f64> {
     let (signer, mut times) = (key(Curve::Ed25519, "client"), Vec::new());
     let (before, start) = (CpuTimes::of_all(&network.pids()), Instant::now());

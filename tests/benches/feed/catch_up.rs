@@ -1,4 +1,5 @@
-//! Compares a new feed with binary COPY of the same rows from files, into the same tables and indexes.
+//! Compares a new feed's catch-up rate with that of a binary COPY, which loads the same rows from files into identical
+//! tables and indexes.
 
 use std::time::Instant;
 

@@ -1,4 +1,5 @@
-//! The time from a block's commit on the source, when its batches become COMMITTED, until a query sees its rows.
+//! Measures the time from a block's commit on the source (when its batches become COMMITTED) until a query on the
+//! mirror sees its rows.
 
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
 use std::time::{Duration, Instant};
@@ -10,7 +11,7 @@ use tests::testnet::PATIENCE;
 /// How often the source's height is read.
 const POLL: Duration = Duration::from_millis(2);
 
-/// Takes samples while `load` runs, and returns them sorted.
+/// Samples the delay while `load` runs, and returns the samples in ascending order.
 pub(crate) fn sample(source: &Client, database: &str, load: impl FnOnce()) -> Vec<Duration> {
     let (stop, stopped) = mpsc::channel();
     let (commits, committed) = mpsc::channel();
@@ -24,8 +25,8 @@ pub(crate) fn sample(source: &Client, database: &str, load: impl FnOnce()) -> Ve
     })
 }
 
-/// Reports each new height. Its timestamp is the start of the last poll that did not see it yet, so delays are never
-/// underestimated.
+/// Reports each new height with a timestamp: the start of the last poll that still saw a lower height. Delays are
+/// therefore never underestimated.
 fn watch_source(source: &Client, stop: &Receiver<()>, commits: &mpsc::Sender<(i64, Instant)>) {
     let look = || {
         let asked = Instant::now();
@@ -35,7 +36,8 @@ fn watch_source(source: &Client, stop: &Receiver<()>, commits: &mpsc::Sender<(i6
     let (mut known, mut known_at) = look();
     while stop.recv_timeout(POLL) == Err(RecvTimeoutError::Timeout) {
         let (height, asked) = look();
-        (known + 1..=height).for_each(|new| commits.send((new, known_at)).expect("the mirror is watched"));
+        (known + 1..=height)
+            .for_each(|new| commits.send((new, known_at)).expect("the mirror watcher is running"));
         (known, known_at) = (height, asked);
     }
 }

@@ -1,4 +1,4 @@
-//! The mirror in PostgreSQL: `cargo bench -p tests --bench feed`. `docs/benchmark.md` explains the figures.
+//! Benchmarks the PostgreSQL mirror: `cargo bench -p tests --bench feed`. `docs/benchmark.md` explains the figures.
 #![allow(clippy::print_stdout, clippy::panic, reason = "a benchmark prints and fails by panicking")]
 
 mod catch_up;
@@ -62,12 +62,14 @@ fn main() {
         (&in_step, "delay_p50_ms", "at most 100", 0.0..=100.0),
     ] {
         let value = summary.median(name);
-        let verdict = if met.contains(&value) { "met" } else { "MISSED; cpu_us_per_tx above is the profile" };
+        let verdict =
+            if met.contains(&value) { "met" } else { "MISSED; see the cpu_us_per_tx profile above" };
         println!("{name} {value:.2}, goal {goal}: {verdict}");
     }
 }
 
-/// Runs a load without a feed, with one, and once more to sample the delay, since sampling burdens the node.
+/// Runs a load three times: without a feed, with a feed, and again with the feed to sample the delay. Sampling needs
+/// its own run because it puts extra load on the node.
 fn in_step(postgres: &Postgres, stand: &mut Stand, load: &str) -> Figures {
     let without = stand.measure(load, 0.0);
     let source = stand.network().client(0).clone();

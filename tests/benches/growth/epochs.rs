@@ -16,7 +16,7 @@ use txfamilies::topology::ChangeStep;
 use crate::{Growth, LOAD, filled};
 
 const BOUNDARIES: usize = 100;
-/// The time between two boundaries, in which the network returns to its normal pace.
+/// The pause after each boundary, which lets the network return to its normal pace.
 const SPACING: Duration = Duration::from_millis(200);
 
 pub(crate) fn measure(growth: &mut Growth) {
@@ -66,8 +66,8 @@ fn under_load(
     figures
 }
 
-/// Crosses `BOUNDARIES` boundaries and measures the pause at each: the time between the proposals of the boundary and
-/// of the next block, according to their headers.
+/// Crosses `BOUNDARIES` boundaries and measures the pause at each one. The pause is the difference between the header
+/// timestamps of the boundary and the next block.
 fn pauses(network: &Testnet) -> Figures {
     for (epoch, delegate) in (1..).zip([true, false].into_iter().cycle()).take(BOUNDARIES) {
         let step = ChangeStep::Delegate { name: network.name(3), delegate };
@@ -97,7 +97,8 @@ fn pause_ms(network: &Testnet, epoch: &Value) -> u64 {
     time_ms.unwrap_or_else(|| panic!("no time in {next}")) - boundary.time_ms
 }
 
-/// The time from posting the deciding vote until a finalization has the new node's signature.
+/// Admits a new node. Measures the time from posting the deciding vote until a finalization contains the new node's
+/// signature.
 fn admit(network: &Testnet, step: ChangeStep) -> Figures {
     let began = Instant::now();
     network.client(0).commit(&network.proposal(vec![step], false));

@@ -1,4 +1,4 @@
-//! Measures one node with the resource limits of a Compose project, from an empty chain to a long one.
+//! Measures one node while its chain grows from empty to long, under the resource limits of a Docker Compose project.
 
 use tests::control_group::{ControlGroup, Limits};
 use tests::measure::{Shape, Stand, number_from_env};
@@ -7,7 +7,7 @@ use crate::{Growth, LOAD, accounts};
 
 /// The defaults of `DGT_MEMORY` and `DGT_CPUS` in a Compose project.
 const LIMITS: Limits = Limits { memory_bytes: 4 << 30, processors: Some(1) };
-/// The default length of the chain. `DGT_BENCH_TRANSACTIONS` overrides it.
+/// The default length of the chain, in transactions. `DGT_BENCH_TRANSACTIONS` overrides it.
 const TRANSACTIONS: u64 = 3_000_000;
 
 /// Repeats the same load until the chain is long enough, then measures once more.

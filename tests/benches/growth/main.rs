@@ -17,7 +17,7 @@ use tests::measure::{Calibration, Figures, Output, Shape, Stand, at_most, ceilin
 const ACCOUNTS: u32 = 20_000;
 /// The numbers of accounts for the part `accounts`.
 const SIZES: [u32; 2] = [100_000, 1_000_000];
-/// The number of accounts that `--large` also measures. That run takes hours and about 50 GB.
+/// The additional number of accounts to measure with `--large`. That run takes hours and about 50 GB.
 const LARGE: u32 = 10_000_000;
 /// The networks for the part `nodes`. The last two have the same number of nodes.
 const SHAPES: [(u16, u16); 5] = [(1, 1), (1, 2), (1, 4), (1, 8), (2, 4)];
@@ -49,17 +49,18 @@ struct Arguments {
 enum Part {
     /// Cost of a transaction with a growing number of accounts
     Accounts,
-    /// The same with a growing number of nodes
+    /// Cost of a transaction with a growing number of nodes
     Nodes,
-    /// The same with larger payloads
+    /// Cost of a transaction with a growing payload size
     Payloads,
-    /// Sync of a wiped node, and start on a long chain
+    /// Sync rate of a wiped node, and startup time with a long chain
     Sync,
     /// Catch-up rate of a new replica, and commit latency with and without a replica
     Replica,
     /// Pause at a boundary, admission of a node, and rotation of all keys
     Epochs,
-    /// Growth of a long chain on one node under container limits; takes half an hour and is not run by default
+    /// Commit rate of one node under Docker resource limits as its chain grows; takes half an hour and is not run by
+    /// default
     History,
 }
 
@@ -85,7 +86,7 @@ fn main() {
 /// The state shared by all parts.
 struct Growth {
     output: Output,
-    /// Verifications of ed25519 signatures per second on all cores.
+    /// The number of ed25519 signatures that all CPU cores together verify per second.
     verifications: f64,
 }
 

@@ -1,4 +1,4 @@
-//! Measures how fast a new replica copies a chain, and how much a replica that keeps up delays commits.
+//! Measures how fast a new replica copies a chain, and how much an up-to-date replica adds to the commit latency.
 
 use std::time::Instant;
 

@@ -1,4 +1,4 @@
-//! Measures how fast an empty node fetches and executes an existing chain, and how fast a node starts with it.
+//! Measures how fast an empty node fetches and executes an existing chain, and how fast the node restarts afterwards.
 
 use std::time::{Duration, Instant};
 
@@ -8,7 +8,7 @@ use tests::testnet::Testnet;
 
 use crate::{Growth, LOAD, filled};
 
-/// A few clients that wait for each answer, which leads to many small blocks.
+/// A load that produces many small blocks: a few clients, each waiting for one batch to commit before sending the next.
 const SMALL_BLOCKS: &str = "--batch-size 1 --window 4";
 /// How often the height of the syncing node is checked.
 const LOOK_EVERY: Duration = Duration::from_millis(20);
@@ -26,7 +26,7 @@ pub(crate) fn measure(growth: &mut Growth) {
     }
 }
 
-/// Wipes the last node and measures its sync. Then measures its start after a clean stop and after a kill.
+/// Wipes the last node and measures its sync. Then measures its startup time after a clean stop and after a kill.
 fn fetch_and_start(stand: &mut Stand, made: &Figures) -> Figures {
     let transactions = stand.transactions() as f64;
     let network = stand.network();
@@ -58,7 +58,7 @@ fn fetch_and_start(stand: &mut Stand, made: &Figures) -> Figures {
     figures
 }
 
-/// Adds the times until a node serves requests and until it is ready.
+/// Starts a node, and adds two times to `figures`: until it serves requests, and until it is ready.
 fn add_start(figures: &mut Figures, network: &mut Testnet, index: usize, name: &str) {
     let start = Instant::now();
     network.start_node(index);
@@ -67,7 +67,7 @@ fn add_start(figures: &mut Figures, network: &mut Testnet, index: usize, name: &
     figures.add(format!("{name}_ready_seconds"), start.elapsed().as_secs_f64());
 }
 
-/// Starts a node and returns the time until `until` returns.
+/// Starts a node and measures how long it takes for the callback `until` to return.
 fn timed(network: &mut Testnet, index: usize, until: impl FnOnce(&Testnet)) -> Duration {
     let start = Instant::now();
     network.start_node(index);

@@ -35,7 +35,7 @@ fn main() {
     for (name, text) in files {
         let text = if name == "lib.rs" { patch::without_inner_lines(&text) } else { text };
         let path = target.join(name);
-        fs::create_dir_all(path.parent().expect("below the target"))
+        fs::create_dir_all(path.parent().expect("the file has a parent folder"))
             .expect("the output directory is writable");
         fs::write(path, text).expect("the output directory is writable");
     }
@@ -44,7 +44,7 @@ fn main() {
 /// Gives the copy its own module `quorum`, so that mutants can patch it.
 fn add_quorum(path: &Path, files: &mut BTreeMap<String, String>) {
     println!("cargo::rerun-if-changed={}", path.display());
-    let quorum = fs::read_to_string(path).expect("source is text");
+    let quorum = fs::read_to_string(path).expect("reading quorum.rs");
     files.insert("quorum.rs".to_owned(), quorum.replace("use crate::", "use ledger_types::"));
     let root = files.get_mut("lib.rs").expect("the crate has a root");
     *root = root.replace("pub use ledger_types::quorum;", "pub mod quorum;");
@@ -52,13 +52,17 @@ fn add_quorum(path: &Path, files: &mut BTreeMap<String, String>) {
 
 /// Reads all source files below `folder`, keyed by their path relative to `root`, with `/` as separator.
 fn read(root: &Path, folder: &Path, files: &mut BTreeMap<String, String>) {
-    for entry in fs::read_dir(folder).expect("the consensus crate's source is here") {
+    for entry in fs::read_dir(folder).expect("listing the consensus crate's source files") {
         let path = entry.expect("readable").path();
         if path.is_dir() {
             read(root, &path, files);
         } else if path.extension().is_some_and(|extension| extension == "rs") {
-            let name = path.strip_prefix(root).expect("below the root").to_string_lossy().replace('\\', "/");
-            files.insert(name, fs::read_to_string(&path).expect("source is text"));
+            let name = path
+                .strip_prefix(root)
+                .expect("the path is under `root`")
+                .to_string_lossy()
+                .replace('\\', "/");
+            files.insert(name, fs::read_to_string(&path).expect("reading a source file"));
         }
     }
 }

@@ -15,14 +15,14 @@ pub enum Sign {
     Violation,
     /// The chain forks, in a scenario beyond the fault bounds.
     Fork,
-    /// A fork at which no node halts, in a scenario beyond the fault bounds.
+    /// The chain forks and no node halts, in a scenario beyond the fault bounds.
     NoHalt,
 }
 
 /// How to attack a mutant.
 #[derive(Clone, Copy, Debug)]
 pub struct Plan {
-    /// The attacks, which are tried in turn.
+    /// The attacks, which are tried round-robin.
     pub attacks: &'static [Attack],
     pub sign: Sign,
 }
@@ -36,7 +36,7 @@ pub struct Kill {
     pub seen: String,
 }
 
-/// Plays up to `seeds` seeds of each attack in the plan, in turn, until one of them detects the mutant.
+/// Plays up to `seeds` seeds of each attack in the plan, round-robin, until one of them detects the mutant.
 pub fn try_to_kill(name: &'static str, plan: &Plan, seeds: u64) -> Option<Kill> {
     let mut played = 0;
     for seed in 0..seeds {
@@ -51,7 +51,7 @@ pub fn try_to_kill(name: &'static str, plan: &Plan, seeds: u64) -> Option<Kill> 
     None
 }
 
-/// Runs the first `scenarios` of Twins against a mutant, or against the unmutated crate.
+/// Runs the first `scenarios` Twins scenarios against a mutant, or against the unmutated crate if `name` is `None`.
 pub fn twins_against(name: Option<&'static str>, scenarios: u64) -> twins::Report {
     mutant::set(name);
     let report = twins::run(0..scenarios, 1);
@@ -66,7 +66,7 @@ fn sign_of(name: &'static str, sign: Sign, scenario: &Scenario) -> Option<String
             Sign::Violation => broken.violation.map(|it| it.text),
             Sign::Fork => broken.has_forked.then(|| "two histories".into()),
             Sign::NoHalt => {
-                (broken.has_forked && broken.halted == 0).then(|| "a fork at which no node halted".into())
+                (broken.has_forked && broken.halted == 0).then(|| "a fork, but no node halted".into())
             }
         },
     };

@@ -26,7 +26,7 @@ fn each_mutant_fails_its_test() {
         mutant::set(Some(name));
         let outcome = catch_unwind(test);
         mutant::set(None);
-        assert!(outcome.is_err(), "{name} is not noticed");
+        assert!(outcome.is_err(), "the test does not detect {name}");
         test();
     }
 }

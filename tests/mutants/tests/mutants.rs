@@ -1,7 +1,7 @@
 //! The simulator detects every mutant of the consensus crate, and reports nothing for the unmutated crate.
 //!
-//! `DGT_MUTANTS=text` tries only the mutants whose name contains the text. `DGT_MUTANT_SEEDS=n` limits the seeds of
-//! each attack to `n`.
+//! `DGT_MUTANTS=text` tries only the mutants whose name contains `text`. `DGT_MUTANT_SEEDS=n` limits each attack to `n`
+//! seeds.
 
 use std::collections::BTreeMap;
 use std::sync::Mutex;
@@ -12,8 +12,8 @@ use mutants::attack::Attack;
 use mutants::plan::plan;
 use mutants::trial::{Kill, Plan, play, try_to_kill};
 
-/// Prints to stdout directly, because the test runner hides the output of passing tests and these counts are the
-/// result.
+/// Prints to stdout directly. The test runner would hide `println!` output from a passing test, but the report should
+/// always be visible.
 macro_rules! say {
     ($($text:tt)*) => {
         _ = std::io::Write::write_fmt(&mut std::io::stdout(), format_args!("{}\n", format_args!($($text)*)))
@@ -22,7 +22,7 @@ macro_rules! say {
 
 /// The default limit of seeds for each attack.
 const SEEDS: u64 = 400;
-/// Seeds of each attack played against the unmutated crate.
+/// The number of seeds with which each attack is played against the unmutated crate.
 const CONTROL_SEEDS: u64 = 12;
 /// The number of worker threads. The active mutant is a thread-local setting.
 const JOBS: usize = 2;
@@ -31,7 +31,7 @@ const JOBS: usize = 2;
 fn on_all_threads<T: Sync, R: Send>(items: &[T], work: impl Fn(&T) -> R + Sync) -> Vec<R> {
     let (next, done) = (Mutex::new(0), Mutex::new(BTreeMap::new()));
     let take = || {
-        let mut next = next.lock().expect("no thread panics under this lock");
+        let mut next = next.lock().expect("the lock is not poisoned");
         *next += 1;
         items.get(*next - 1).map(|item| (*next, item))
     };
@@ -40,7 +40,7 @@ fn on_all_threads<T: Sync, R: Send>(items: &[T], work: impl Fn(&T) -> R + Sync) 
             scope.spawn(|| {
                 while let Some((place, item)) = take() {
                     let result = work(item);
-                    done.lock().expect("no thread panics under this lock").insert(place, result);
+                    done.lock().expect("the lock is not poisoned").insert(place, result);
                 }
             });
         }
@@ -57,7 +57,7 @@ fn every_mutant_is_detected() {
     let seeds = std::env::var("DGT_MUTANT_SEEDS").map_or(SEEDS, |text| text.parse().unwrap());
     let mutants: Vec<&Mutant> = table::mutants().filter(|mutant| is_wanted(mutant.name)).collect();
     let verdicts = on_all_threads(&mutants, |mutant| {
-        let plan = plan(mutant.name).unwrap_or_else(|| panic!("no plan against {}", mutant.name));
+        let plan = plan(mutant.name).unwrap_or_else(|| panic!("no attack plan for {}", mutant.name));
         let start = Instant::now();
         let kill = try_to_kill(mutant.name, &plan, seeds);
         say!(

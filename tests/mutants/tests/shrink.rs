@@ -3,12 +3,12 @@
 use consensus::mutant;
 use mutants::sim::{Family, Scenario, Verbosity, run, shrink};
 
-/// Mutants that seeds of `sim run` soon expose: a broken restart, a broken quorum, and a network that stops.
+/// Mutants that `sim run` exposes within a few seeds: a broken restart, a broken quorum, and a stalled network.
 const MUTANTS: [&str; 3] = ["restart-forgets-nullify", "quorum-2f-plus-1", "timers-off"];
-/// At least one of this many seeds must expose each mutant.
+/// The number of seeds to try. Each mutant must be exposed by at least one of them.
 const SEEDS: u64 = 50;
 
-/// The number of nodes and of planned faults.
+/// The number of nodes, node faults, network cuts and faulty validators.
 fn size(scenario: &Scenario) -> [usize; 4] {
     [scenario.size(), scenario.mishaps.len(), scenario.network.cuts.len(), scenario.cast.len()]
 }
@@ -23,7 +23,7 @@ fn a_shrunk_scenario_is_smaller_and_violates_the_same_invariant_again() {
         };
         let (scenario, violation) = (0..SEEDS).find_map(exposing).expect(name);
         let shrunk = shrink(&scenario).expect(name);
-        let replayed = shrunk.scenario.to_text().parse().expect("the text that `sim replay` takes");
+        let replayed = shrunk.scenario.to_text().parse().expect("the scenario's text can be parsed");
         let again = run(&replayed, Verbosity::Figures).violation.expect(name);
         mutant::set(None);
         assert_eq!((again.at_ms, &again.text), (shrunk.violation.at_ms, &shrunk.violation.text), "{name}");
@@ -32,7 +32,7 @@ fn a_shrunk_scenario_is_smaller_and_violates_the_same_invariant_again() {
         assert!(before.iter().zip(after).all(|(before, after)| after <= *before), "{name}: {shrunk}");
         assert!(2 * after.iter().sum::<usize>() <= before.iter().sum(), "{name}: {shrunk}");
         let unmutated = run(&replayed, Verbosity::Figures).violation;
-        assert!(unmutated.is_none(), "{name}: the unmutated crate violates it too: {unmutated:?}\n{shrunk}");
+        assert!(unmutated.is_none(), "{name}: the unmutated crate fails too: {unmutated:?}\n{shrunk}");
     }
 }
 

@@ -2,8 +2,8 @@
 
 use mutants::trial::twins_against;
 
-/// Prints to stdout directly, because the test runner hides the output of passing tests and these counts are the
-/// result.
+/// Prints to stdout directly. The test runner would hide `println!` output from a passing test, but the report should
+/// always be visible.
 macro_rules! say {
     ($($text:tt)*) => {
         _ = std::io::Write::write_fmt(&mut std::io::stdout(), format_args!("{}\n", format_args!($($text)*)))

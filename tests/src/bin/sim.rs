@@ -26,8 +26,8 @@ struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Run many seeds and print totals; exits with 1 if a seed breaks an invariant, and shrinks the first such seeds to
-    /// short scenarios
+    /// Run many seeds and print totals; if any seed breaks an invariant, shrink the first failing seeds to short
+    /// scenarios and exit with status 1
     Run {
         /// Number of seeds
         #[arg(long, default_value_t = 1_000)]
@@ -38,7 +38,7 @@ enum Command {
         /// Number of threads
         #[arg(long, default_value_t = 2)]
         jobs: usize,
-        /// File that stores the progress; the same command resumes from it
+        /// File in which to save progress; running the same command again resumes from it
         #[arg(long)]
         state: Option<PathBuf>,
         #[command(flatten)]
@@ -47,7 +47,7 @@ enum Command {
     /// Run the Twins scenarios: one of four validators runs as two processes, under every network partition in each of
     /// the first four views
     Twins {
-        /// Number of scenarios, at most 262,144; their order makes any number of them a fair sample
+        /// Number of scenarios, at most 262,144; they are ordered so that a partial run is a fair sample
         #[arg(long, default_value_t = twins::SCENARIOS)]
         scenarios: u64,
         /// Number of threads
@@ -56,7 +56,7 @@ enum Command {
     },
     /// Run one seed and print its events; if it breaks an invariant, also shrink it to a short scenario
     Replay {
-        /// Seed to run, or a scenario as text: what was printed for a violation, as it is or edited
+        /// Seed to run, or the scenario text that was printed for a violation (you may edit it)
         #[arg(value_name = "SEED|SCENARIO")]
         subject: Subject,
         /// Print only the scenario and the outcome
@@ -100,7 +100,7 @@ struct FamilyArgs {
     /// Number of faulty validators
     #[arg(long)]
     liars: Option<usize>,
-    /// Characters of the faulty validators to choose from, as in `silent,late`
+    /// Behaviours (characters) from which those of the faulty validators are chosen, as in `silent,late`
     #[arg(long, value_delimiter = ',')]
     casting: Option<Vec<String>>,
     /// Faults to exclude: losses, partitions, crashes, disks, clocks, restores, rollbacks, drills or all
@@ -141,7 +141,7 @@ impl FamilyArgs {
         }
         ensure!(
             !family.changes || family.model != Some(Model::Beyond),
-            "the committee can change only within the fault bounds"
+            "committee changes require a model that stays within the fault bounds"
         );
         Ok(family)
     }
@@ -191,7 +191,7 @@ fn main() -> Result<ExitCode> {
                 Subject::Scenario(scenario) => {
                     ensure!(
                         family == Family::default(),
-                        "options restrict what a seed decides, not a scenario"
+                        "options that restrict scenarios apply only to a seed, not to a scenario text"
                     );
                     Scenario::clone(scenario)
                 }
@@ -275,7 +275,7 @@ fn save(
 fn load(path: &Path, seeds: &std::ops::Range<u64>, family: &Family) -> Result<(u64, Summary)> {
     let mut value: Value = serde_json::from_slice(&std::fs::read(path)?)?;
     if value["from"] != seeds.start {
-        bail!("{}: belongs to a run with another first seed", path.display());
+        bail!("{}: belongs to a run with a different first seed", path.display());
     }
     if value["family"] != format!("{family:?}") {
         bail!("{}: belongs to a run with other options", path.display());

@@ -1,8 +1,9 @@
 //! Proposes two blocks in one view, and times their certificates so that both can become final.
 //!
-//! Honest nodes forward notarizations, so if one half notarizes its block first, the other block has no chance. The
-//! faulty validators therefore withhold their own NOTARIZE votes until they have enough honest votes for both blocks.
-//! Then they send each half its notarization together with their FINALIZE votes.
+//! The honest nodes are split into two halves, and each half receives one block. Honest nodes forward notarizations, so
+//! if one half notarizes its block first, the other block has no chance. The faulty validators therefore withhold their
+//! own NOTARIZE votes until they have enough honest votes for both blocks. Then they send each half the notarization of
+//! its block, together with their own FINALIZE votes.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +16,7 @@ use super::ballots::paste;
 use super::gang::{rival, support};
 use super::plot::Halves;
 
-/// After this many deltas the ambush ends, and the withheld votes are sent to both halves.
+/// The ambush's timeout, in multiples of `delta_ms`. When it expires, the withheld votes are sent to both halves.
 const PATIENCE_DELTAS: u64 = 6;
 /// How many copies of each notarization are sent. Each copy gets a random delay, and the fastest one must reach its
 /// half before the other half's messages do.
@@ -30,8 +31,9 @@ pub(super) struct Ambush {
 }
 
 impl Ambush {
-    /// Sends each half its block, with just enough votes to make honest nodes vote. Returns the second block, which the
-    /// caller must make known to the faces that follow that half.
+    /// Sends each half its block, with only the votes that honest nodes need to see before they vote. Also returns the
+    /// second proposal. The caller must pass it to the faces (the faulty validators' honest cores) that follow the
+    /// second half.
     pub(super) fn lay(stage: &mut Stage<'_>, halves: Halves, propose: &Propose) -> (Self, Propose) {
         let second = rival(stage, propose);
         let both = [propose.candidate(), second.candidate()];
@@ -69,7 +71,7 @@ impl Ambush {
         is_ready
     }
 
-    /// Returns `true` if the ambush is given up.
+    /// Abandons the ambush if it has timed out, and returns `true` in that case.
     pub(super) fn on_time(&mut self, stage: &mut Stage<'_>) -> bool {
         let is_over = stage.now_ms >= self.due_ms;
         if is_over {
@@ -77,7 +79,7 @@ impl Ambush {
                 let voters = stage.liars;
                 support(stage, self.halves.half(half), candidate, voters);
             }
-            stage.act("gave an ambush up");
+            stage.act("abandoned an ambush");
         }
         is_over
     }

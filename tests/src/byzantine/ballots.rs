@@ -11,7 +11,7 @@ use super::Stage;
 /// The number of statements for which votes are kept.
 const KEPT: usize = 48;
 
-/// Votes by the statement that they would certify.
+/// Votes, grouped by the statement that they would certify.
 #[derive(Debug, Default)]
 pub(super) struct Ballots(BTreeMap<(u64, Certified), BTreeMap<ValidatorId, CertificateVote>>);
 
@@ -28,7 +28,7 @@ impl Ballots {
         is_new
     }
 
-    /// The votes for a statement, together with those that the faulty validators can sign.
+    /// The received votes for a statement, plus a vote from each faulty validator.
     pub(super) fn with_liars(
         &self,
         stage: &Stage<'_>,
@@ -59,8 +59,8 @@ pub(super) fn paste(
     Certificate::new(stage.committee.epoch(), certified, votes)
 }
 
-/// Changes a notarization into a finalization of the same block and vice versa, to misuse votes of one kind as the
-/// other.
+/// Turns a notarization into a finalization of the same block, and vice versa. Used to pass off votes of one kind as
+/// votes of the other kind.
 pub(super) fn relabelled(certified: Certified) -> Option<Certified> {
     let candidate = certified.candidate()?;
     Some(match certified {

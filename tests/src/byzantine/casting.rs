@@ -1,4 +1,4 @@
-//! The list of characters.
+//! The list of characters: the behaviours that a faulty validator can have in the simulator.
 
 use serde::{Deserialize, Serialize};
 
@@ -21,10 +21,10 @@ use super::twist::Twisted;
 use super::wrong_root::WrongRoot;
 use crate::random::Random;
 
-/// The characters. The module of each describes its behaviour and the rules that it attacks.
+/// The characters. Each has its own module, which describes its behaviour and the rules that it attacks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Casting {
-    /// Proposes two blocks in its views.
+    /// Proposes two blocks in each view that it leads.
     EquivocatingLeader,
     /// Withholds all or some of its messages.
     Silent,
@@ -72,8 +72,8 @@ impl Casting {
         Self::SplitBrain,
     ];
 
-    /// The characters that fork the chain if there are more of them than the fault bounds allow, or if quorums are too
-    /// small. All faulty validators of a run should have the same one.
+    /// The characters that fork the chain if there are more faulty validators than the fault bounds allow, or if
+    /// quorums are too small. All faulty validators in a run should play the same character.
     pub const FORKING: [Self; 2] = [Self::LyingCluster, Self::SplitBrain];
 
     /// The character's name, as used in the simulator's reports and on its command line. Equals [`Character::name`].
@@ -101,8 +101,8 @@ impl Casting {
     }
 }
 
-/// Creates a character for one validator and one run. All faulty validators of a run get clones of the same random
-/// stream, from which they derive their common plot.
+/// Creates a character for one validator and one run. All faulty validators in a run get clones of the same random
+/// stream, from which they derive their shared plan, the `Plot`.
 pub fn cast(casting: Casting, plot: &Random) -> Box<dyn Character> {
     let plot = || Plot::new(plot);
     match casting {

@@ -1,9 +1,9 @@
 //! Sends conflicting votes. Attacks V1, V3 and V4 (SPEC 3.5) and the lemmas that rely on them: a view notarizes at most
 //! one block (Lemma 2), and a finalized view is never nullified (Lemma 3).
 //!
-//! One half of the honest nodes receives the votes of an honest voter. The other half receives the opposite: NOTARIZE
-//! for another block, NULLIFY instead of FINALIZE, FINALIZE instead of NULLIFY. Sometimes one node receives both. Each
-//! NULLIFY range is shortened to one view, so that nullifications cover as few views as possible.
+//! Half of the honest nodes receive the votes that an honest validator would send. The other half receive the opposite:
+//! NOTARIZE for another block, NULLIFY instead of FINALIZE, FINALIZE instead of NULLIFY. Sometimes one node receives
+//! both votes. Each NULLIFY range is shortened to one view, so that nullifications cover as few views as possible.
 
 use consensus::Message;
 use ledger_types::ValidatorId;
@@ -25,7 +25,7 @@ impl DoubleVoter {
         Self { plot, proposals: Proposals::default() }
     }
 
-    /// A conflicting statement, and the name of the equivocation.
+    /// A statement that conflicts with `statement`, and a label for this kind of equivocation.
     fn opposite(&self, statement: Statement) -> Option<(Statement, &'static str)> {
         match statement {
             Statement::Notarize(candidate) => {
@@ -70,7 +70,7 @@ impl Twist for DoubleVoter {
             && let Some(witness) = stage.pick(halves.half(0))
         {
             stage.send(&[witness], &opposite);
-            stage.act("showed somebody both votes");
+            stage.act("sent both votes to one node");
         }
     }
 

@@ -15,34 +15,34 @@ use ledger_types::{BlockHeader, BlockId, Signature, ValidatorId, VoteKey};
 use super::Stage;
 use crate::sim::execution::{self, Order};
 
-/// Headers of executed blocks are kept up to this distance below the head.
+/// A header is dropped once its block is this many heights below the head.
 const KEPT_HEIGHTS: u64 = 16;
 /// The number of final blocks kept to answer requests.
 const KEPT_DECIDED: usize = 32;
 
-/// An outgoing message or answer of the core.
+/// A message that the core wants to send, or a request that it wants answered.
 #[derive(Clone, Debug)]
 pub(super) enum Word {
     Say(Recipients, Message),
     /// Answers a request for entries of a block.
     Entries(ValidatorId, BlockId, Vec<u32>),
-    /// Answers a request for final blocks from a height on.
+    /// Answers a request for the final blocks starting at the given height.
     Run(ValidatorId, u64),
 }
 
-/// How a face dates its blocks. Two faces of one validator need different clocks to propose different blocks.
+/// How a face timestamps its blocks. Two faces of one validator need different clocks to propose different blocks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Clock {
-    /// As early as the rules allow.
+    /// Uses the earliest time that the rules allow.
     Behind,
-    /// With an estimate of the honest nodes' current time.
+    /// Uses an estimate of the honest nodes' current time.
     Right,
 }
 
-/// A core with a minimal shell.
+/// An honest core with a minimal shell.
 pub(super) struct Face {
     core: Core,
-    /// The effects of creating the core, performed with its first input.
+    /// The effects returned when the core was created. They are performed just before its first input is handled.
     opening: Vec<Effect>,
     clock: Clock,
     headers: BTreeMap<BlockId, BlockHeader>,
@@ -103,7 +103,7 @@ impl Face {
         self.decided.iter()
     }
 
-    /// Final blocks from a height on, if they are still kept.
+    /// The final blocks starting at `from_height`, if they are still kept.
     pub(super) fn run(&self, from_height: u64) -> Option<BlockRange> {
         let begin = self.decided.iter().position(|(header, _)| header.height == from_height)?;
         let blocks = || self.decided.iter().skip(begin);
@@ -161,7 +161,8 @@ impl Face {
             }
             Effect::CheckProposal { header, refs, .. } => {
                 let block = header.id();
-                // A simulated batch consists of its number only, so the refs are enough and no entries are requested.
+                // A simulated batch is just a number, so the body can be rebuilt from the refs without requesting
+                // entries.
                 let body = execution::body(&execution::read_refs(&refs).unwrap_or_default());
                 self.learn(&header, &body);
                 inputs.push_back(Input::ProposalAssembled { block, body });
@@ -222,7 +223,7 @@ fn born(stage: &Stage<'_>, head: &BlockHeader) -> (Core, Vec<Effect>) {
         own: stage.own,
         // Accept proposals with any future time.
         timing: Timing { drift_ms: u64::MAX / 2, ..stage.timing },
-        // The character sends votes that this core does not know. The rollback guard must not react to them.
+        // The character sends votes that this core is unaware of. The rollback guard must not react to those votes.
         start: Start { previous: None, current, standing: Standing::Trusted },
     };
     let signer = (stage.signer)(stage.own).unwrap_or_else(|| Box::new(Keyless));

@@ -1,7 +1,7 @@
-//! Sends too many messages. Attacks SPEC 3.8: bounds on views, stored votes and answered requests must limit memory and
-//! work, and honest nodes must still be served.
+//! Sends too many messages. Attacks SPEC 3.8: the limits on views, stored votes and answered requests must bound a
+//! node's memory and work, and requests from honest nodes must still be served.
 //!
-//! It sends in bursts of at most [`BURST`] messages per tick, which keeps runs fast.
+//! It sends in bursts of at most [`BURST`] messages per tick, so that simulations stay fast.
 
 use bytes::Bytes;
 use consensus::message::GuardRequest;
@@ -14,9 +14,9 @@ use super::face::{Face, Word};
 use super::twist::{Twist, say};
 use super::wrong_root::garbage;
 
-/// The largest number of messages in one tick, each to one validator.
+/// The maximum number of messages per tick. Each message goes to a single validator.
 const BURST: u64 = 12;
-/// The size of oversized refs, which only one message in a few dozen carries.
+/// The size of oversized refs. Only one message in a few dozen carries them.
 const HUGE_REFS: usize = 32 * 1024;
 
 pub(super) struct Flooder {
@@ -32,13 +32,13 @@ impl Flooder {
     fn send_one(stage: &mut Stage<'_>, face: &Face, to: ValidatorId) {
         let view = face.view();
         let (message, act) = match stage.random.below(0..8) {
-            0 | 1 => (Self::far_vote(stage, view), "voted for far views"),
+            0 | 1 => (Self::far_vote(stage, view), "voted in a far-future view"),
             2 => match Self::far_proposal(stage, face.head(), view) {
-                Some(propose) => (propose, "proposed ahead"),
-                None => (Self::far_vote(stage, view), "voted for far views"),
+                Some(propose) => (propose, "proposed for a future view"),
+                None => (Self::far_vote(stage, view), "voted in a far-future view"),
             },
-            3..6 => (Self::question(stage, face), "asked at a high rate"),
-            6 => (Self::guard_question(stage), "asked as a starting node at a high rate"),
+            3..6 => (Self::question(stage, face), "sent requests at a high rate"),
+            6 => (Self::guard_question(stage), "sent guard requests at a high rate"),
             _ => {
                 let mut bytes = garbage(stage, 400).to_vec();
                 // Half of the garbage messages begin with a valid version and tag.
@@ -70,7 +70,7 @@ impl Flooder {
         Message::Vote(stage.vote(stage.own, statement))
     }
 
-    /// A proposal on the head for a later view that this validator leads.
+    /// A proposal derived from the head, for a future view that this validator leads.
     fn far_proposal(stage: &mut Stage<'_>, head: &BlockHeader, view: u64) -> Option<Message> {
         let ahead = view.saturating_add(stage.random.below(1..40));
         let led =

@@ -1,9 +1,9 @@
-//! Sends messages in the name of others, and proposes out of turn. Attacks SPEC 3.4: every message needs the signature
-//! of its sender, and only the view's leader may propose.
+//! Impersonates other validators and proposes out of turn. Attacks SPEC 3.4: every message needs the signature of its
+//! sender, and only the view's leader may propose.
 //!
-//! For each proposed block it sends votes of all honest validators, signed with zeros, with its own key, or with a
-//! signature copied from another vote. It also proposes in views that others lead, and forges proposals, requests,
-//! heartbeats and guard messages of others.
+//! For each proposed block it forges a vote from every honest validator. The signature is all zeros, made with the
+//! forger's own key, or copied from another vote. It also proposes in views that others lead, and forges other
+//! validators' proposals, requests, heartbeats and guard messages.
 
 use consensus::guard::Incarnation;
 use consensus::message::{GuardRequest, Heartbeat, RUN_BODIES};
@@ -18,7 +18,7 @@ use super::twist::{Twist, say};
 use crate::sim::execution::{self, Order};
 
 pub(super) struct Forger {
-    /// A valid signature of another message.
+    /// The signature of the last vote received, reused in forged votes.
     found: Signature,
 }
 
@@ -45,7 +45,7 @@ impl Forger {
             };
             stage.send(&honest, &Message::Vote(Vote { signer: *signer, statement, signature }));
         }
-        stage.act("voted in others' names");
+        stage.act("forged other validators' votes");
     }
 
     fn forge_proposal(stage: &mut Stage<'_>, propose: &Propose) {
@@ -53,7 +53,7 @@ impl Forger {
         let forged = rival(stage, propose);
         let honest = stage.honest();
         stage.send(&honest, &Message::Propose(Box::new(forged)));
-        stage.act("proposed in the leader's name");
+        stage.act("forged the leader's proposal");
     }
 
     /// Proposes a child of the newest proposal for the next view, if another validator leads that view.
@@ -72,7 +72,7 @@ impl Forger {
         let (honest, voters, candidate) = (stage.honest(), stage.liars, usurping.candidate());
         stage.send(&honest, &Message::Propose(Box::new(usurping)));
         support(stage, &honest, candidate, voters);
-        stage.act("proposed in a view that another leads");
+        stage.act("proposed in another leader's view");
     }
 
     fn forge_rest(stage: &mut Stage<'_>, head: &BlockHeader) {
@@ -106,7 +106,7 @@ impl Forger {
             }
         };
         stage.send(&honest, &forged);
-        stage.act("spoke in others' names");
+        stage.act("forged other validators' messages");
     }
 }
 

@@ -1,10 +1,12 @@
 //! Builds blocks that bypass the newest notarized one. Attacks V2 (SPEC 3.5), on which the safety proof relies: a
 //! parent must be notarized, and nullifications must cover every view between it and its child.
 //!
-//! The leader builds on the parent of the newest notarized block or on an older one, with missing or unsuitable
-//! certificates. All faulty validators vote NOTARIZE and FINALIZE for the new block at once, and also send NULLIFYs
-//! with the longest possible ranges. Two of them that lead successive views cooperate: the first proposes a block dated
-//! a day ahead, which honest nodes can execute but must not vote for, and the second builds on it.
+//! The leader builds on the parent of the newest notarized block, or on an older block, with missing or unsuitable
+//! certificates. All faulty validators immediately vote NOTARIZE and FINALIZE for the new block, and also send NULLIFYs
+//! with the longest possible ranges.
+//!
+//! Two faulty leaders of successive views cooperate. The first proposes a block dated a day ahead, which honest nodes
+//! can execute but must not vote for. The second builds on that block.
 
 use consensus::{Message, Propose, Recipients};
 use ledger_types::certificate::Statement;
@@ -18,9 +20,9 @@ use super::proposals::Proposals;
 use super::twist::{Twist, say};
 use crate::sim::execution::{self, Order};
 
-/// How far ahead of its parent a block is dated to prevent honest votes.
+/// How far into the future a block is dated so that honest nodes do not vote for it.
 const TOMORROW_MS: u64 = 86_400_000;
-/// The largest number of steps back from the correct parent.
+/// A fork starts at most this many blocks before the correct parent.
 const STEPS: u64 = 3;
 
 pub(super) struct ForkingLeader {
@@ -48,9 +50,9 @@ impl ForkingLeader {
             let time_ms = right.header.time_ms.saturating_add(TOMORROW_MS);
             let header = BlockHeader { time_ms, ..right.header.clone() };
             let bait = stage.propose(Propose { header, ..right.clone() });
-            (bait, "proposed what nobody may vote for yet")
+            (bait, "proposed a block dated a day ahead")
         } else if let Some(parent) = older(face, right, steps) {
-            (on_parent(stage, face, right, &parent), "built beside a notarized block")
+            (on_parent(stage, face, right, &parent), "bypassed a notarized block")
         } else {
             let word = Word::Say(Recipients::Others, Message::Propose(Box::new(right.clone())));
             return say(stage, face, &word);
@@ -65,7 +67,7 @@ impl ForkingLeader {
         stage.act(act);
     }
 
-    /// Sends a NULLIFY for all views since the head, including those finalized by this validator.
+    /// Sends a NULLIFY for all views since the head, even those in which this validator voted FINALIZE.
     fn nullify(&mut self, stage: &mut Stage<'_>, face: &Face, view: u64) {
         let from_view = face.head().view.saturating_add(1).min(view);
         let vote = stage.vote(stage.own, Statement::Nullify { from_view, view });
@@ -107,8 +109,8 @@ impl Twist for ForkingLeader {
     }
 }
 
-/// Proposes a child of a boundary in the boundary's own epoch, in violation of E3, if this validator leads the next
-/// view.
+/// If this validator leads the view after a boundary, proposes a child of the boundary in the same epoch. This violates
+/// rule E3 of the SPEC.
 fn extend_boundary(stage: &mut Stage<'_>, boundary: &BlockHeader) {
     let view = boundary.view.saturating_add(1);
     if stage.handover.is_none() || stage.committee.leader(view) != stage.own {
@@ -128,7 +130,7 @@ fn extend_boundary(stage: &mut Stage<'_>, boundary: &BlockHeader) {
     stage.act("built on a boundary");
 }
 
-/// The block some steps before the parent of a proposal.
+/// The ancestor `steps` blocks before the proposal's parent, or the oldest one known. `None` if none is known.
 fn older(face: &Face, right: &Propose, steps: u64) -> Option<BlockHeader> {
     let mut parent = face.header(&right.header.parent)?;
     for _ in 0..steps {
@@ -147,6 +149,6 @@ fn on_parent(stage: &Stage<'_>, face: &Face, right: &Propose, parent: &BlockHead
     let certificate = held
         .map(|(_, certificate)| certificate.clone())
         .filter(|certificate| certificate.certified().candidate().is_some_and(|it| it.block == id));
-    // The nullifications of the correct proposal are valid, but do not cover the views that this one skips.
+    // Reuse the correct proposal's nullifications. They are valid, but do not cover all views that the fork skips.
     stage.propose(Propose { header, refs: execution::refs(&[]), parent: certificate, ..right.clone() })
 }

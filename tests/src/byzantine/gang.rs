@@ -1,4 +1,4 @@
-//! Votes and proposals with which several faulty validators support two histories at once.
+//! Helpers that let several faulty validators propose and vote for two histories at once.
 
 use consensus::{Message, Propose};
 use ledger_types::certificate::{Candidate, Statement};
@@ -7,15 +7,15 @@ use ledger_types::{BlockHeader, ValidatorId};
 use super::Stage;
 use super::plot::Halves;
 
-/// A different block that is equally valid: the same one, a millisecond later.
+/// Builds a different but equally valid proposal: the same block, dated one millisecond later.
 pub(super) fn rival(stage: &Stage<'_>, propose: &Propose) -> Propose {
     let time_ms = propose.header.time_ms.saturating_add(1);
     let header = BlockHeader { time_ms, ..propose.header.clone() };
     stage.propose(Propose { header, ..propose.clone() })
 }
 
-/// Sends each half its own block, with NOTARIZE and FINALIZE votes of all `voters`. The FINALIZE votes come before any
-/// notarization.
+/// Sends a different block to each half of the honest nodes, with NOTARIZE and FINALIZE votes from all `voters`. The
+/// FINALIZE votes are sent without waiting for a notarization.
 pub(super) fn propose_twice(
     stage: &mut Stage<'_>,
     halves: &Halves,

@@ -1,5 +1,6 @@
-//! Sends correct messages late, with a different delay for each peer. Attacks the timers. V3 and V4 (SPEC 3.5) matter
-//! most in views that some nodes have given up while others finalize, and late votes must not count twice.
+//! Sends correct messages late, with a different delay for each peer. Attacks the timers, by provoking views that some
+//! nodes give up on while others finalize them. V3 and V4 (SPEC 3.5) matter most in those views. Late votes must also
+//! not be counted twice.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +12,7 @@ use super::face::{Face, Word};
 use super::twist::{Twist, say};
 
 pub(super) struct Late {
-    /// Delayed messages, by due time and a sequence number.
+    /// Delayed messages, keyed by due time and sequence number.
     waiting: BTreeMap<(u64, u64), (ValidatorId, Bytes)>,
     count: u64,
     lateness_ms: BTreeMap<ValidatorId, u64>,
@@ -68,7 +69,7 @@ impl Twist for Late {
         let later = self.waiting.split_off(&(stage.now_ms.saturating_add(1), 0));
         for (id, bytes) in std::mem::replace(&mut self.waiting, later).into_values() {
             stage.send_bytes(&[id], &bytes);
-            stage.act("said something late");
+            stage.act("sent a message late");
         }
     }
 }

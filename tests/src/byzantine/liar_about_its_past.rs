@@ -1,8 +1,9 @@
 //! Gives false answers to the rollback guard (SPEC 3.10). A node with lost vote history must not vote too early, and a
 //! node with complete history must not be kept from voting for ever.
 //!
-//! It answers GUARD_REQUESTs with marks that are too high or too low, arbitrary standings, and old certificates and
-//! votes. The same node gets different answers. Its heartbeats contain false views, heights and times.
+//! It answers GUARD_REQUESTs with marks (the highest view signed in) that are too high or too low, arbitrary standings,
+//! and old certificates and votes. A node that asks again gets a different answer. The liar's heartbeats contain false
+//! views, heights and times.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +16,7 @@ use super::Stage;
 use super::face::{Face, Word};
 use super::twist::{Twist, say};
 
-/// The oldest and newest messages of a validator. The oldest are the most misleading.
+/// The first and last vote and guard request received from a validator. The first ones are the most misleading.
 #[derive(Clone, Copy, Debug, Default)]
 struct Seen {
     first_vote: Option<Vote>,
@@ -39,17 +40,17 @@ impl LiarAboutItsPast {
         let (oldest, newest) = self.certificates.clone().unzip();
         let view = face.view();
         let (mark, proof, act) = match stage.random.below(0..6) {
-            0 => (u64::MAX, None, "answered with an endless mark, unproven"),
-            1 => (view.saturating_add(100), newest, "answered with a mark too high"),
+            0 => (u64::MAX, None, "answered with the maximum mark and no proof"),
+            1 => (view.saturating_add(100), newest, "answered with too high a mark"),
             2 => {
                 let proven = newest.as_ref().map_or(0, Certificate::view);
-                (proven.saturating_add(2), newest, "answered with the highest mark that counts")
+                (proven.saturating_add(2), newest, "answered with the highest provable mark")
             }
             3 => (0, None, "answered that it never voted"),
             4 => (view, oldest, "answered with an old certificate"),
             _ => {
                 let low = oldest.as_ref().map_or(0, Certificate::view);
-                (low, oldest, "answered with a mark too low")
+                (low, oldest, "answered with too low a mark")
             }
         };
         let standings = [AnswerStanding::Voting, AnswerStanding::Guarded, AnswerStanding::Asking];
@@ -94,7 +95,7 @@ impl LiarAboutItsPast {
                 stage.send(&[to], &message);
             }
         }
-        stage.act("made a heartbeat up");
+        stage.act("falsified a heartbeat");
     }
 
     fn note_certificate(&mut self, certificate: &Certificate) {
@@ -113,7 +114,7 @@ impl Twist for LiarAboutItsPast {
 
     fn on_word(&mut self, stage: &mut Stage<'_>, face: &Face, word: Word) {
         match &word {
-            // Answered in `on_heard`.
+            // Drop the core's answer, because `on_heard` answers guard requests.
             Word::Say(_, Message::GuardAnswer(_)) => {}
             Word::Say(_, Message::Heartbeat(heartbeat)) => Self::heartbeat(stage, *heartbeat),
             _ => say(stage, face, &word),

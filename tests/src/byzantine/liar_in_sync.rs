@@ -1,9 +1,11 @@
-//! Gives false answers to requests. Attacks catching up (SPEC 3.11): a node executes nothing without a finalization,
-//! and a bad answer costs it only another request to the next peer.
+//! Gives false answers to requests. Attacks catch-up (SPEC 3.11): a node executes nothing without a finalization, and
+//! after a bad answer it only has to repeat the request to the next peer.
 //!
-//! It answers requests for blocks with wrong bodies, wrong heights, unconnected headers or invalid certificates,
-//! requests for proposals with other proposals, requests for entries with garbage, and requests for views with NULLIFYs
-//! that do not cover them. It also ignores some requests.
+//! It ignores some requests and answers the rest as follows:
+//! - for blocks: wrong bodies, wrong heights, headers that do not form a chain, or invalid certificates
+//! - for a proposal: a different proposal
+//! - for entries: garbage
+//! - for a range of views: a NULLIFY whose range may not match
 
 use bytes::Bytes;
 use consensus::{Message, Wanted};
@@ -36,7 +38,7 @@ impl LiarInSync {
             (Some(right), 0) => {
                 let mut wrong = right.clone();
                 wrong.refs = Bytes::from_static(b"no refs of this block");
-                stage.act("answered with other refs");
+                stage.act("answered with wrong refs");
                 Some(stage.propose(wrong))
             }
             (Some(right), 1) => {
@@ -61,7 +63,7 @@ impl LiarInSync {
         };
         let vote = stage.vote(stage.own, statement);
         stage.send(&[to], &Message::Vote(vote));
-        stage.act("answered with a NULLIFY of its own choice");
+        stage.act("answered with an arbitrary NULLIFY");
     }
 }
 
@@ -85,13 +87,13 @@ impl Twist for LiarInSync {
             Message::Propose(propose) => {
                 self.proposals.note(propose);
             }
-            Message::Request(_) if stage.random.once_in(4) => stage.act("left a question unanswered"),
+            Message::Request(_) if stage.random.once_in(4) => stage.act("ignored a request"),
             Message::Request(request) => match &request.wanted {
                 Wanted::Proposal { block } => self.answer_proposal(stage, from, block),
                 Wanted::Range { from_view, to_view } => {
                     Self::answer_range(stage, from, *from_view, *to_view);
                 }
-                // Answered in `on_word`.
+                // These requests are answered in `on_word`.
                 Wanted::Entries { .. } | Wanted::Blocks { .. } => {}
             },
             _ => {}
@@ -99,7 +101,7 @@ impl Twist for LiarInSync {
     }
 
     fn on_time(&mut self, stage: &mut Stage<'_>, face: &Face) {
-        // An answer may arrive before its request, or without one.
+        // Send unsolicited answers: a node must cope with an answer that precedes its request or has none.
         let honest = stage.honest();
         if stage.random.once_in(VOLUNTEERS_ONCE_IN)
             && let Some(to) = stage.pick(&honest)
@@ -123,13 +125,13 @@ fn answer_run(stage: &mut Stage<'_>, face: &Face, to: ValidatorId, from_height: 
         }
         2 => {
             run.bodies.truncate(1);
-            "answered with a run of few bodies"
+            "answered with a run that lacks bodies"
         }
         3 => {
             if let Some(header) = run.headers.first_mut() {
                 header.time_ms = header.time_ms.wrapping_add(1);
             }
-            "answered with a run of other headers"
+            "answered with a run with an altered header"
         }
         4 => {
             run.certificate = run.certificate.and_then(|certificate| {
@@ -137,7 +139,7 @@ fn answer_run(stage: &mut Stage<'_>, face: &Face, to: ValidatorId, from_height: 
                 let signers: Vec<_> = certificate.signers().map(|signer| (signer, nothing)).collect();
                 paste(stage, certificate.certified(), signers)
             });
-            "answered with a run under a forged certificate"
+            "answered with a run with a forged certificate"
         }
         5 => match face.run(from_height.saturating_sub(1)) {
             Some(earlier) => {
@@ -148,7 +150,7 @@ fn answer_run(stage: &mut Stage<'_>, face: &Face, to: ValidatorId, from_height: 
         },
         _ => match face.decided().next_back() {
             Some((newest, certificate)) => {
-                // Valid and final, but not requested: the blocks in between are missing.
+                // The newest block is valid and final, but the blocks from the requested height up to it are missing.
                 (run.headers, run.certificate) = (vec![newest.clone()], Some(certificate.clone()));
                 run.bodies.truncate(1);
                 "answered with the newest block only"

@@ -1,8 +1,8 @@
-//! Forges and withholds certificates. Attacks SPEC 3.3 and 3.4: a certificate is valid by its signatures alone, whoever
-//! sends it.
+//! Forges and withholds certificates. Attacks SPEC 3.3 and 3.4: a certificate's validity depends only on its
+//! signatures, not on its sender.
 //!
-//! It assembles certificates from received votes: with one signer too few, with votes for another statement, with
-//! unknown signers, with a signer twice, or with invalid signatures. It completes valid certificates early by adding
+//! It assembles invalid certificates from received votes: with one signer too few, with votes for another statement,
+//! with unknown or duplicate signers, or with invalid signatures. It also completes valid certificates early by adding
 //! the votes of all faulty validators, and sends them to only one half of the honest nodes.
 
 use bytes::Bytes;
@@ -16,14 +16,14 @@ use super::face::{Face, Word};
 use super::plot::Plot;
 use super::twist::{Twist, say};
 
-/// The position of the section count in an encoded CERT: after the message's version and tag, and the certificate's
-/// version, epoch, kind, view, height and block.
+/// The offset of the section count in an encoded CERT message. The count follows the message's version and tag, and the
+/// certificate's version, epoch, kind, view, height and block.
 const SECTION_COUNT_AT: usize = 2 + 1 + 8 + 1 + 8 + 8 + 64;
 
 pub(super) struct LyingArbitrator {
     plot: Plot,
     ballots: Ballots,
-    /// Certificates withheld from one half, to be sent later.
+    /// Certificates withheld from one half of the honest nodes, to be sent later.
     kept: Vec<Certificate>,
 }
 
@@ -50,7 +50,7 @@ impl LyingArbitrator {
             let Some(certificate) = paste(stage, certified, votes) else { return };
             let halves = self.plot.halves_of_view(stage, certified.view());
             stage.send(halves.half(0), &Message::Certificate(certificate.clone()));
-            stage.act("showed a true certificate to one half");
+            stage.act("sent a valid certificate to one half only");
             self.kept.push(certificate);
         }
     }
@@ -70,7 +70,7 @@ impl LyingArbitrator {
                     votes.entry(id).or_insert(vote);
                 }
                 let certificate = paste(stage, certified, votes);
-                Self::show(stage, certificate, "certified with signatures made up");
+                Self::show(stage, certificate, "certified with forged signatures");
             }
             1 => {
                 let foreign = everybody.into_iter().map(|(id, vote)| {
@@ -90,7 +90,7 @@ impl LyingArbitrator {
         }
     }
 
-    /// Uses votes for one statement as votes for another.
+    /// Builds a certificate for one statement from votes that were cast for another.
     fn relabel(&mut self, stage: &mut Stage<'_>) {
         let Some(heard) = self.ballots.outcomes().next_back() else { return };
         let Some(other) = relabelled(heard) else { return };
@@ -109,7 +109,7 @@ impl Twist for LyingArbitrator {
         let Word::Say(_, Message::Certificate(certificate)) = &word else { return say(stage, face, &word) };
         let halves = self.plot.halves_of_view(stage, certificate.view());
         stage.send(halves.half(0), &Message::Certificate(certificate.clone()));
-        stage.act("held a certificate back from one half");
+        stage.act("withheld a certificate from one half");
         self.kept.push(certificate.clone());
     }
 
@@ -132,7 +132,7 @@ impl Twist for LyingArbitrator {
             let count = self.kept.len() as u64;
             let index = usize::try_from(stage.random.below(0..count)).unwrap_or(0);
             let certificate = self.kept.swap_remove(index);
-            Self::show(stage, Some(certificate), "showed a certificate late");
+            Self::show(stage, Some(certificate), "sent a certificate late");
             self.kept.truncate(64);
         }
     }

@@ -1,10 +1,12 @@
 //! All faulty validators act together, as a wholly corrupt cluster would. Attacks the cluster rule and the overlap of
 //! quorums (SPEC 3.3 and Lemma 1).
 //!
-//! When one of them leads, it proposes different blocks to two halves of the honest nodes, as an [`Ambush`]. The halves
-//! are chosen so that the faulty validators can complete a quorum with each, if that is possible at all. The faulty
-//! members of the leader's cluster vote NOTARIZE for both blocks; a wholly faulty cluster thus creates two cluster
-//! certificates in one view. When an honest validator leads, they send FINALIZE to one half and NULLIFY to the other.
+//! When a faulty validator leads, it proposes different blocks to two halves of the honest nodes (see [`Ambush`]). If
+//! possible, the halves are chosen so that each forms a quorum together with the faulty validators. The faulty members
+//! of the leader's cluster vote NOTARIZE for both blocks, so a wholly faulty cluster creates two cluster certificates
+//! in one view.
+//!
+//! When an honest validator leads, the faulty validators send FINALIZE to one half and NULLIFY to the other.
 
 use consensus::{Message, Recipients};
 use ledger_types::ValidatorId;
@@ -54,21 +56,21 @@ impl Twist for LyingCluster {
             {
                 let halves = self.plot.halves_of_view(stage, propose.header.view);
                 if halves.can_both_decide(stage) {
-                    stage.act("found two halves that can both decide");
+                    stage.act("found two halves that can both reach a quorum");
                 }
                 self.ambush = Some(Ambush::lay(stage, halves, propose).0);
                 stage.send(&accomplices, &Message::Propose(propose.clone()));
             }
-            // The faulty leader sends the honest nodes the votes of all faulty validators, so this vote goes only to
-            // accomplices.
+            // The faulty leader already sends every faulty validator's vote to the honest nodes, so this vote goes only
+            // to the other faulty validators.
             Word::Say(_, Message::Vote(vote))
                 if stage.is_liar(stage.committee.leader(vote.statement.view()))
                     && vote.statement.kind() != VoteKind::Nullify =>
             {
                 stage.send(&accomplices, &Message::Vote(*vote));
             }
-            // The cores of faulty validators know only the first block, and often see its notarization first. The
-            // second half must not receive that notarization from them.
+            // The faulty validators' cores know only the first block, and are often the first to see it notarized. They
+            // must not forward that notarization to the second half.
             Word::Say(_, Message::Certificate(certificate))
                 if certificate.certified().candidate().is_some()
                     && stage.is_liar(stage.committee.leader(certificate.view())) =>
@@ -78,8 +80,7 @@ impl Twist for LyingCluster {
                 stage.send(halves.half(0), &certificate);
                 stage.send(&accomplices, &certificate);
             }
-            // Of the honest nodes, only the first half should get this FINALIZE vote, and `waver` has already sent it
-            // to them.
+            // `waver` has already sent this FINALIZE vote to the first half, and the second half must not receive it.
             Word::Say(_, Message::Vote(vote)) if vote.statement.kind() == VoteKind::Finalize => {
                 stage.send(&accomplices, &Message::Vote(*vote));
             }

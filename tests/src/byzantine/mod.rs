@@ -1,6 +1,6 @@
-//! Byzantine characters for the simulator, one per file. A character takes the place of a validator: it has that
-//! validator's key, receives its messages, and sends anything it likes. It cannot sign for honest validators, and it
-//! cannot read, delay or drop messages between others; network faults belong to the simulator.
+//! Byzantine characters (attack strategies) for the simulator, one per file. A character replaces a validator: it has
+//! that validator's key, receives its messages, and sends anything it likes. It cannot sign for honest validators, and
+//! it cannot read, delay or drop messages between others. Network faults are injected by the simulator itself.
 //!
 //! Most characters contain a *face*: an honest core whose outgoing messages the character changes. That keeps their
 //! messages relevant to the current view. Faulty validators that act together follow a common *plot*.
@@ -43,26 +43,27 @@ pub use casting::{Casting, cast};
 use crate::random::Random;
 use crate::sim::execution::Handover;
 
-/// What a character can see and do in one turn.
+/// What a character can see and do while it handles one message or tick (a *turn*).
 pub struct Stage<'a> {
     pub committee: &'a Arc<Committee>,
-    /// The newest block that was final at this node when it became faulty. Genesis if it never was honest.
+    /// The block from which the character starts: the newest block that was final at this node when it became faulty,
+    /// or the genesis block if the node was never honest.
     pub genesis: &'a BlockHeader,
-    /// The change of the committee that a leader may propose now.
+    /// The committee change that a leader may currently propose.
     pub handover: Option<Handover>,
     /// The timing of honest nodes.
     pub timing: Timing,
     /// The validator that the character replaces.
     pub own: ValidatorId,
-    /// All faulty validators of this run in order, including this one. They may act together.
+    /// All faulty validators of this simulation, in order, including this one. They may collude.
     pub liars: &'a [ValidatorId],
     /// Virtual time.
     pub now_ms: u64,
     pub random: &'a mut Random,
     /// Returns the signer of a faulty validator, and `None` for an honest one.
     pub signer: &'a dyn Fn(ValidatorId) -> Option<Box<dyn Signer>>,
-    /// Signs a statement as any validator, even an honest one, for the committee of *another* network or epoch in which
-    /// that validator has the same key. Never called with this run's committee.
+    /// Signs a statement as any validator, even an honest one, but for a committee of *another* network or epoch in
+    /// which that validator has the same key. Never called with this simulation's own committee.
     pub elsewhere: &'a dyn Fn(ValidatorId, &Committee, &Statement) -> Signature,
     /// Encoded messages to send this turn, including those to other faulty validators.
     pub outbox: &'a mut Vec<(ValidatorId, Bytes)>,

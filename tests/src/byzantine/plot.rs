@@ -1,5 +1,5 @@
-//! The common plan of a run's faulty validators: which half of the honest nodes sees which of two histories. All of
-//! them derive it from the same random stream, without messages.
+//! The plan shared by the faulty validators of a simulation: which half of the honest nodes sees which of two
+//! histories. Each faulty validator derives the plan from the same random stream, so they need not communicate.
 
 use std::collections::BTreeMap;
 
@@ -23,7 +23,7 @@ impl Halves {
         &self.0[index & 1]
     }
 
-    /// The half of an honest node. `None` for a faulty one.
+    /// The index of the half that contains an honest node. `None` for a faulty node.
     pub(super) fn of(&self, id: ValidatorId) -> Option<usize> {
         self.0.iter().position(|half| half.contains(&id))
     }
@@ -39,7 +39,7 @@ impl Halves {
         self.0.iter().all(|half| quorum.is_met_by(half.iter().chain(stage.liars).copied()))
     }
 
-    /// Whether each half with the faulty validators can form a cluster certificate for a block of this leader.
+    /// Whether each half, together with the faulty validators, can form a cluster certificate in `leader`'s cluster.
     fn can_both_open(&self, stage: &Stage<'_>, leader: ValidatorId) -> bool {
         let least = stage.committee.quorum().node_quorum(leader.cluster).unwrap_or(usize::MAX);
         let members = |half: &Vec<ValidatorId>| {
@@ -48,8 +48,8 @@ impl Halves {
         self.0.iter().all(|half| members(half) >= least)
     }
 
-    /// Rates a split: 0 if the halves cannot both reach a quorum, otherwise 1 plus the number of leaders for which both
-    /// can form a cluster certificate.
+    /// Scores a split: 0 unless both halves can reach a quorum. Otherwise 1, plus 1 for each leader in whose cluster
+    /// both halves can form a cluster certificate.
     fn worth(&self, stage: &Stage<'_>, leaders: &[ValidatorId]) -> usize {
         if !self.can_both_decide(stage) {
             return 0;
@@ -66,7 +66,7 @@ pub(super) struct Plot {
 }
 
 impl Plot {
-    /// Clones of one stream give the same plan.
+    /// Creates a plan. Plans created from clones of the same stream are identical.
     pub(super) fn new(stream: &Random) -> Self {
         Self { seed: stream.clone().draw(), known: BTreeMap::new() }
     }
@@ -83,7 +83,8 @@ impl Plot {
         self.halves(stage, view, &[leader])
     }
 
-    /// The halves for a turn, chosen to suit as many faulty leaders as possible.
+    /// The halves for a turn. They are chosen to maximise the number of faulty leaders for which both halves can form a
+    /// cluster certificate.
     pub(super) fn halves_of_turn(&mut self, stage: &Stage<'_>, turn: u64) -> Halves {
         self.halves(stage, turn, stage.liars)
     }

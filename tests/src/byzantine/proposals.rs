@@ -15,14 +15,14 @@ const KEPT_PER_VIEW: usize = 4;
 pub(super) struct Proposals(BTreeMap<u64, Vec<Propose>>);
 
 impl Proposals {
-    /// Adds a proposal and returns whether it is new.
+    /// Adds a proposal, unless it is already known or its view is at the limit. Returns whether it was added.
     pub(super) fn note(&mut self, propose: &Propose) -> bool {
         let seen = self.0.entry(propose.header.view).or_default();
         let is_new = seen.len() < KEPT_PER_VIEW && !seen.iter().any(|known| known.header == propose.header);
         if is_new {
             seen.push(propose.clone());
         }
-        // Evict the lowest view. It is not always the first one received, because proposals may be for views far ahead.
+        // Evict the lowest view, which need not be the first one received: proposals may be for far-future views.
         if self.0.len() > KEPT_VIEWS {
             self.0.pop_first();
         }
@@ -43,7 +43,8 @@ impl Proposals {
         self.0.values().flatten()
     }
 
-    /// Another block of the same view: one that was proposed, or else an invented one.
+    /// A different block for the same view as `candidate`: one that was proposed if there is any, otherwise a made-up
+    /// one.
     pub(super) fn other_than(&self, candidate: Candidate) -> Candidate {
         let seen = self.0.get(&candidate.view).into_iter().flatten().map(Propose::candidate);
         let made_up = || {

@@ -1,5 +1,5 @@
 //! Replays messages: later, to other recipients, in another order, and from other networks. Attacks SPEC 3.4, which
-//! binds every signature to one network, epoch and committee, and all code that must recognise old messages.
+//! binds every signature to one network, epoch and committee. Also attacks all code that must recognise old messages.
 
 use bytes::Bytes;
 use consensus::{Committee, Message, Vote};
@@ -14,13 +14,14 @@ use super::twist::{Twist, say};
 
 /// The number of messages that are remembered.
 const KEPT: usize = 512;
-/// Each tick replays fewer messages than this.
+/// The exclusive upper bound on the number of messages replayed per tick.
 const REPEATS: u64 = 6;
 
 pub(super) struct Replayer {
     heard: Vec<Bytes>,
     proposals: Proposals,
-    /// Other committees with the same validators: of another network, of another epoch, and with renamed clusters.
+    /// Other committees with the same validators: one of another network, one of another epoch, and one with renamed
+    /// clusters.
     elsewhere: Vec<(Committee, &'static str)>,
 }
 
@@ -36,12 +37,13 @@ impl Replayer {
         } else if let Ok(index) = usize::try_from(stage.random.below(0..2 * KEPT as u64))
             && let Some(place) = self.heard.get_mut(index)
         {
-            // Half of the new messages are dropped, so that old ones are kept longer.
+            // Once the buffer is full, only half of the new messages replace an old one, so old ones last longer.
             *place = bytes;
         }
     }
 
-    /// Sends votes or a certificate that all validators signed for this block on another network, epoch or committee.
+    /// Sends votes from all validators for this block, singly or as a certificate. They are signed for another network,
+    /// epoch or committee.
     fn show_elsewhere(&mut self, stage: &mut Stage<'_>, candidate: Candidate) {
         if self.elsewhere.is_empty() {
             self.elsewhere = committees(stage);
@@ -106,13 +108,13 @@ impl Twist for Replayer {
             let index = usize::try_from(stage.random.below(0..count.max(1))).unwrap_or(0);
             let (Some(bytes), Some(to)) = (self.heard.get(index), stage.pick(&honest)) else { return };
             stage.send_bytes(&[to], bytes);
-            stage.act("repeated an old message");
+            stage.act("replayed an old message");
         }
     }
 }
 
-/// Committees that the same keys could belong to. Each differs from this one in a single property that signatures must
-/// cover.
+/// Other committees with the same keys. Each differs from the current committee in exactly one property that signatures
+/// must cover.
 fn committees(stage: &Stage<'_>) -> Vec<(Committee, &'static str)> {
     let here = stage.committee;
     let (network, epoch) = (here.network_id(), here.epoch());
@@ -125,11 +127,11 @@ fn committees(stage: &Stage<'_>) -> Vec<(Committee, &'static str)> {
     }
     let renamed = Topology::new(clusters).unwrap_or_else(|_| topology.clone());
     let mut committees = vec![
-        (Committee::new(other_network, epoch, topology.clone(), &first), "votes of another network"),
-        (Committee::new(network, epoch.wrapping_add(1), topology, &first), "votes of another epoch"),
+        (Committee::new(other_network, epoch, topology.clone(), &first), "sent another network's votes"),
+        (Committee::new(network, epoch.wrapping_add(1), topology, &first), "sent another epoch's votes"),
     ];
     if renamed.cfg_hash() != here.cfg_hash() {
-        committees.push((Committee::new(network, epoch, renamed, &first), "votes of another committee"));
+        committees.push((Committee::new(network, epoch, renamed, &first), "sent another committee's votes"));
     }
     committees
 }

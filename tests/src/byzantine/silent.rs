@@ -1,6 +1,6 @@
 //! Withholds all messages, some kinds of messages, or messages to some peers. Attacks liveness: quorums, leader changes
-//! and answers must work with any `f` validators missing, and certificates that reached only some nodes must reach all
-//! (SPEC 3.5).
+//! and requests must work with any `f` validators missing, and a certificate that reached only some nodes must
+//! eventually reach all of them (SPEC 3.5).
 
 use std::collections::BTreeSet;
 
@@ -56,19 +56,21 @@ impl Twist for Silent {
 
     fn on_word(&mut self, stage: &mut Stage<'_>, _face: &Face, word: Word) {
         let Word::Say(to, message) = word else {
-            stage.act("left a question unanswered");
+            stage.act("ignored a request");
             return;
         };
         let mut audience = stage.audience(to);
         let act = match (&self.silence, &message) {
             (Silence::Complete, _) => "said nothing",
-            (Silence::Proposals, Message::Propose(_)) => "kept its proposal",
-            (Silence::Votes(kind), Message::Vote(vote)) if vote.statement.kind() == *kind => "kept its vote",
-            (Silence::Certificates, Message::Certificate(_)) => "kept a certificate",
+            (Silence::Proposals, Message::Propose(_)) => "withheld its proposal",
+            (Silence::Votes(kind), Message::Vote(vote)) if vote.statement.kind() == *kind => {
+                "withheld a vote"
+            }
+            (Silence::Certificates, Message::Certificate(_)) => "withheld a certificate",
             (Silence::Towards(deprived), _) => {
                 audience.retain(|id| !deprived.contains(id));
                 stage.send(&audience, &message);
-                "said something to some only"
+                "withheld a message from some peers"
             }
             _ => return stage.send(&audience, &message),
         };

@@ -1,11 +1,12 @@
-//! Shows a different history to each half of the honest nodes. This is the classical attack on quorums that are too
-//! small, and on fault bounds that are exceeded (SPEC 3.3 and Lemma 1).
+//! Shows a different history to each half of the honest nodes. This is the classic attack when quorums are too small or
+//! the fault bound is exceeded (SPEC 3.3 and Lemma 1).
 //!
-//! Each faulty validator runs two honest cores, its faces. Each face communicates with one half of the honest nodes
-//! and with the corresponding faces of the other faulty validators, and accepts certificates only from there. So each
-//! half sees a network of honest nodes in which the others are silent. A leading face proposes one block to its own
-//! half and a rival block to the other half, as an [`Ambush`], because honest nodes of the two halves still hear each
-//! other.
+//! Each faulty validator runs two honest cores, its faces. Each face communicates with one half of the honest nodes and
+//! with the corresponding faces of the other faulty validators, and accepts certificates only from those peers. Each
+//! half thus sees the faulty validators behave like honest nodes that cannot hear the other half.
+//!
+//! Honest nodes in different halves can still hear each other, so a face that leads a view uses an [`Ambush`]: it
+//! proposes one block to its own half and a rival block to the other half.
 
 use bytes::Bytes;
 use consensus::{Message, Propose, Recipients};
@@ -22,14 +23,14 @@ use super::{Character, Stage};
 /// Prefixes for messages between faces, one for each half. No regular message begins with these bytes.
 const MARKS: [u8; 2] = [0xa0, 0xb0];
 
-/// How often the halves are redrawn. Each new split is another chance to cause a fork.
+/// The interval at which the halves are chosen anew. Each new split is another chance to cause a fork.
 const TURN_MS: u64 = 8_000;
 
 pub(super) struct SplitBrain {
     plot: Plot,
     faces: Option<[Face; 2]>,
     ambush: Option<Ambush>,
-    /// The highest view for which both faces have a common proposal.
+    /// The highest view in which one face proposed on behalf of both.
     proposed: u64,
 }
 
@@ -61,7 +62,7 @@ impl SplitBrain {
                 {
                     self.propose(stage, faces, face, propose);
                 }
-                // The faulty leader sends the votes of all faulty validators.
+                // The faulty leader already sends every faulty validator's vote to the honest nodes.
                 Message::Vote(vote)
                     if leader_lies(vote.statement.view()) && vote.statement.kind() != VoteKind::Nullify =>
                 {
@@ -76,9 +77,9 @@ impl SplitBrain {
                         .retain(|id| !stage.is_liar(*id) && (is_question || halves.of(*id) == Some(face)));
                     stage.send(&audience, &message);
                     stage.act(match message {
-                        Message::Vote(_) => "voted to one half",
-                        Message::Certificate(_) => "showed a certificate to one half",
-                        _ => "spoke to one half",
+                        Message::Vote(_) => "sent a vote to one half",
+                        Message::Certificate(_) => "sent a certificate to one half",
+                        _ => "sent a message to one half",
                     });
                 }
             }
@@ -112,12 +113,12 @@ impl SplitBrain {
         self.ambush = Some(ambush);
         let second = Message::Propose(Box::new(second));
         tell_accomplices(stage, other, Recipients::Others, &second);
-        // The other face's reaction can be ignored, because a faulty validator leads this view.
+        // The other face's output can be discarded, because the faulty leader of this view sends the votes for it.
         faces[other].hear(stage, stage.own, second);
     }
 }
 
-/// Sends a message to the other faulty validators' faces of the same half.
+/// Sends a message from one face to the corresponding face of each faulty validator among the recipients.
 fn tell_accomplices(stage: &mut Stage<'_>, face: usize, to: Recipients, message: &Message) {
     let mut marked = vec![MARKS[face & 1]];
     marked.extend(message.encode());

@@ -10,7 +10,7 @@ use ledger_types::{Hash, Signature, ValidatorId};
 
 use super::Stage;
 
-/// The position of the kind byte in signed bytes, after `FBFT1`.
+/// The offset of the kind byte in the bytes that are signed. It follows the prefix `FBFT1`.
 const KIND_AT: usize = 5;
 /// The kind bytes of the signed messages other than votes (SPEC 3.4).
 const PROPOSE_KIND: u8 = 4;
@@ -40,7 +40,7 @@ impl Stage<'_> {
         self.liars.iter().copied().filter(|id| *id != self.own).collect()
     }
 
-    /// The recipients that an honest validator would send such a message to.
+    /// Expands `to` into the validators that an honest sender would address.
     pub(super) fn audience(&self, to: Recipients) -> Vec<ValidatorId> {
         let others = || self.committee.topology().validators().map(|(id, _)| id).filter(|id| *id != self.own);
         match to {
@@ -69,7 +69,7 @@ impl Stage<'_> {
         self.acts.push(name);
     }
 
-    /// Signs with the key of a faulty validator. The signature is zero for an honest one.
+    /// Signs with the key of a faulty validator. Returns an all-zero signature if `signer` is honest.
     pub(super) fn sign(&self, signer: ValidatorId, bytes: &[u8]) -> Signature {
         (self.signer)(signer).map_or(Signature::ZERO, |signer| signer.sign(bytes))
     }
@@ -89,7 +89,7 @@ impl Stage<'_> {
         propose
     }
 
-    /// Builds a signed REQUEST of this validator.
+    /// Builds a REQUEST signed by this validator.
     pub(super) fn request(&self, wanted: Wanted) -> Message {
         let mut request = Request { signer: self.own, wanted, signature: Signature::ZERO };
         let fields = unsigned(&Message::Request(request.clone()));
@@ -132,8 +132,8 @@ impl Stage<'_> {
         self.sign(signer, &bytes)
     }
 
-    /// The common prefix of signed bytes. It is taken from the encoding of a vote, so that it also matches mutants
-    /// whose signatures cover fewer fields.
+    /// The prefix that the signed bytes of all messages share. It is cut from the signed bytes of a vote, so that it
+    /// stays correct under mutation tests in which signatures cover fewer fields.
     fn signed_bytes(&self, kind: u8) -> Vec<u8> {
         let statement = Statement::Nullify { from_view: 0, view: 0 };
         let mut fields = Encoder::new();

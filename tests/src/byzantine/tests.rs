@@ -21,7 +21,7 @@ use crate::sim::mixing;
 
 const SECONDS: u64 = 1_000;
 
-/// Signs with a hash keyed by the public key. Anyone could forge that, but the characters do not.
+/// A toy signer: the signature is a hash keyed by the public key. Anyone could forge it, but the characters never do.
 #[derive(Clone)]
 struct Toy(VoteKey);
 
@@ -65,7 +65,7 @@ fn committee(shape: &[usize]) -> (Arc<Committee>, BlockHeader) {
     (Arc::new(Committee::new(genesis.network_id, 0, topology, &genesis.id())), genesis)
 }
 
-/// An event of one validator: a message with its sender, or a tick.
+/// An event for one validator: a message with its sender, or `None` for a tick.
 type Event = (ValidatorId, Option<(ValidatorId, Bytes)>);
 
 enum Player {
@@ -217,15 +217,15 @@ fn every_character_acts_and_one_of_four_neither_stops_nor_forks_the_chain() {
             theatre.run(3 * SECONDS);
             println!("{:20} seed {seed}: height {:4} {:?}", casting.name(), theatre.height(), theatre.acts);
             assert!(!theatre.has_forked(), "{casting:?} forked seed {seed}");
-            // These honest nodes accept every block as valid, so their progress under `WrongRoot` is meaningless.
+            // Honest nodes here do not validate blocks, so their progress against `WrongRoot` means nothing.
             let is_measured = casting != Casting::WrongRoot;
             assert!(
                 !is_measured || theatre.height() >= 5,
-                "{casting:?} stopped the chain in seed {seed}: {}",
+                "{casting:?} stopped the chain with seed {seed} at height {}",
                 theatre.height()
             );
             let is_seldom = matches!(casting, Casting::LiarInSync | Casting::Flooder);
-            assert!(is_seldom || !theatre.acts.is_empty(), "{casting:?} did nothing in seed {seed}");
+            assert!(is_seldom || !theatre.acts.is_empty(), "{casting:?} did nothing with seed {seed}");
         }
     }
 }
@@ -254,7 +254,7 @@ fn six_of_sixteen_in_four_clusters_fork_the_chain_but_five_do_not() {
             theatre.has_forked()
         };
         let count = (0..4).filter(|seed| forked(&six, *seed)).count();
-        println!("{}: {count} of 4 runs with six faulty validators forked", casting.name());
+        println!("{}: with six faulty validators, {count} of 4 runs forked", casting.name());
         assert!(count >= 1, "{casting:?} forked only {count} of 4 runs");
         assert_eq!(
             (0..2).filter(|seed| forked(&six[..5], *seed)).count(),

@@ -11,7 +11,7 @@ use super::{Character, Stage};
 pub(super) trait Twist {
     fn name(&self) -> &'static str;
 
-    /// Decides what to send instead of a message of the core.
+    /// Decides what to send in place of one of the core's outgoing messages.
     fn on_word(&mut self, stage: &mut Stage<'_>, face: &Face, word: Word);
 
     /// Handles a received message, after the core has handled it.
@@ -21,7 +21,7 @@ pub(super) trait Twist {
     fn on_time(&mut self, _stage: &mut Stage<'_>, _face: &Face) {}
 }
 
-/// A twist with its core, which starts at the first message or tick.
+/// A character made of a [`Twist`] and an honest core. The core is created at the first message or tick.
 pub(super) struct Twisted<T> {
     twist: T,
     face: Option<Face>,

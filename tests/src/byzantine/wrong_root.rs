@@ -1,9 +1,9 @@
 //! Proposes invalid blocks. Attacks V2 (SPEC 3.5): honest nodes check every root, height, time and entry before they
 //! vote.
 //!
-//! Each proposal has one defect and a valid signature; some nodes get the correct block. Alternatively the block is
-//! valid but some nodes get wrong refs, so that they must fetch its entries from others once it is certified. Requests
-//! for entries are answered with garbage.
+//! Each proposal is validly signed and has one defect, though some nodes may receive the correct block instead. In a
+//! second variant the block is valid, but some nodes receive wrong refs and must fetch its entries from other nodes
+//! once it is certified. Requests for entries are answered with garbage.
 
 use bytes::Bytes;
 use consensus::message::Entries;
@@ -17,7 +17,7 @@ use super::plot::Plot;
 use super::twist::{Twist, say};
 use crate::sim::execution;
 
-/// A defect: the name of the action, and the change to the header.
+/// A defect: its name in the statistics, and the function that applies it to a header.
 type Way = (&'static str, fn(&mut BlockHeader));
 
 const WAYS: [Way; 11] = [
@@ -27,16 +27,16 @@ const WAYS: [Way; 11] = [
     ("wrong entry count", |header| header.entry_count = u32::MAX),
     ("wrong receipt count", |header| header.receipt_count = 1),
     ("wrong height", |header| header.height = header.height.saturating_add(1)),
-    ("time of the genesis block", |header| header.time_ms = 0),
-    ("time of tomorrow", |header| header.time_ms = header.time_ms.saturating_add(86_400_000)),
-    ("time without end", |header| header.time_ms = u64::MAX),
+    ("time zero", |header| header.time_ms = 0),
+    ("time a day ahead", |header| header.time_ms = header.time_ms.saturating_add(86_400_000)),
+    ("maximum time", |header| header.time_ms = u64::MAX),
     ("unknown parent", |header| header.parent = BlockId(header.parent.0.map(|byte| !byte))),
     ("next committee", |header| header.next_cfg_hash = Some(ConfigHash([9; 32]))),
 ];
 
 pub(super) struct WrongRoot {
     plot: Plot,
-    /// The newest block that was proposed with wrong refs, sent again on request.
+    /// The newest proposal that was sent with wrong refs. It is sent again on request.
     with_wrong_refs: Option<Propose>,
 }
 
@@ -53,8 +53,8 @@ impl WrongRoot {
         let is_one_block = wrong.header == right.header;
         let candidate = wrong.candidate();
         let wrong = Message::Propose(Box::new(wrong));
-        // A block that is valid for some nodes may become certified. The others must still obtain it, although the
-        // leader misleads them.
+        // If one half receives the correct proposal, its block may become certified. The other half must then obtain
+        // that block even though the leader sent it a wrong proposal.
         if is_one_block || stage.random.once_in(4) {
             stage.send(halves.half(0), &Message::Propose(Box::new(right.clone())));
             stage.send(halves.half(1), &wrong);
@@ -65,13 +65,13 @@ impl WrongRoot {
         support(stage, &honest, candidate, voters);
     }
 
-    /// Proposes the correct header with garbage refs or with refs to unknown batches.
+    /// Builds a proposal with the correct header, but with garbage refs or refs to unknown batches.
     fn misname(&mut self, stage: &mut Stage<'_>, right: &Propose) -> Propose {
         let count = stage.random.below(1..9);
         let numbers: Vec<u64> = (0..count).map(|_| stage.random.draw()).collect();
         let is_garbage = stage.random.once_in(2);
         let refs = if is_garbage { garbage(stage, 200) } else { execution::refs(&numbers) };
-        stage.act(if is_garbage { "proposed garbage refs" } else { "named batches that nobody has" });
+        stage.act(if is_garbage { "proposed garbage refs" } else { "proposed unknown batches" });
         let wrong = stage.propose(Propose { refs, ..right.clone() });
         self.with_wrong_refs = Some(wrong.clone());
         wrong
@@ -123,7 +123,7 @@ pub(super) fn answer_with_garbage(stage: &mut Stage<'_>, to: ValidatorId, block:
     stage.act("answered with garbage entries");
 }
 
-/// Random bytes, fewer than `below`.
+/// Random bytes, with a random length less than `below`.
 pub(super) fn garbage(stage: &mut Stage<'_>, below: u64) -> Bytes {
     let length = stage.random.below(0..below);
     (0..length).map(|_| stage.random.draw().to_be_bytes()[0]).collect::<Vec<u8>>().into()

@@ -19,7 +19,7 @@ pub fn try_docker(words: &[&str]) -> Ran {
     run(Command::new("docker").args(words).stdin(Stdio::null()))
 }
 
-/// Docker Compose for a project: v2 if Docker has it, otherwise Debian's `docker-compose`.
+/// Builds a Compose command for a project. Uses Compose v2 if available, otherwise Debian's `docker-compose`.
 pub(super) fn compose(project: &str, files: &[PathBuf]) -> Command {
     static IS_V2: OnceLock<bool> = OnceLock::new();
     let is_v2 = *IS_V2.get_or_init(|| {
@@ -41,7 +41,7 @@ pub(super) fn compose(project: &str, files: &[PathBuf]) -> Command {
         .and_then(|file| file.parent())
         .into_iter()
         .for_each(|folder| _ = command.current_dir(folder));
-    // The caller's environment may describe other networks.
+    // Do not inherit these variables: the caller may have set them for a different network.
     for variable in ["DGT_MEMORY", "DGT_CPUS", "COMPOSE_FILE", "COMPOSE_PROJECT_NAME"] {
         command.env_remove(variable);
     }
@@ -49,7 +49,7 @@ pub(super) fn compose(project: &str, files: &[PathBuf]) -> Command {
     command
 }
 
-/// The commands that list and remove each kind of Docker object in a project. Dependents come first.
+/// The commands that list and remove each kind of Docker object. Containers come first, because they use the others.
 const KINDS: [[&[&str]; 2]; 3] = [
     [&["ps", "--all", "--quiet"], &["rm", "--force", "--volumes"]],
     [&["network", "ls", "--quiet"], &["network", "rm"]],
@@ -70,7 +70,7 @@ pub(super) fn remove(project: &str) {
     }
 }
 
-/// Lists the projects on this machine by prefix, including those of which only volumes are left.
+/// Lists the Compose projects whose names start with `prefix`, including projects that have only volumes left.
 pub(super) fn projects(prefix: &str) -> Vec<String> {
     let (has_project, format) = (format!("label={PROJECT}"), format!("{{{{.Label \"{PROJECT}\"}}}}"));
     let list = |words: &[&str]| {

@@ -1,5 +1,5 @@
-//! The Docker image for tests: `docker/Dockerfile` with the binary that all tests run and the libraries it needs. A
-//! static binary would require a second build of all crates.
+//! The Docker image for tests. It is built from `docker/Dockerfile` with the binary that all tests run, plus that
+//! binary's shared libraries. A static binary would require a second build of all crates.
 
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::path::{Path, PathBuf};
@@ -15,7 +15,7 @@ use crate::{node, workspace};
 pub enum Release {
     /// The image with which networks start.
     This,
-    /// The image to which they are upgraded. Docker treats it as a different image.
+    /// The image to which networks are upgraded. It has the same binary, but Docker treats it as a different image.
     Next,
 }
 
@@ -39,7 +39,7 @@ fn build() -> [String; 2] {
     run(Command::new("strip").arg("--strip-debug").arg(&program)).ok();
     libraries(binary::dgt()).iter().for_each(|library| copy(library, &within(&root, library)));
     std::fs::create_dir(context.path().join("volume")).expect("creating a folder");
-    // Other clones of the sources on this machine get their own images.
+    // Derive the tag from the target folder, so that each checkout on this machine has its own images.
     let mut place = DefaultHasher::new();
     workspace::target_dir().hash(&mut place);
     ["this", "next"].map(|release| {
@@ -66,7 +66,7 @@ fn build() -> [String; 2] {
     })
 }
 
-/// The shared libraries of a program, as listed by `ldd`. None for a static one.
+/// The shared libraries of a program, as listed by `ldd`. Empty if the program is statically linked.
 fn libraries(program: &Path) -> Vec<PathBuf> {
     let listed = run(Command::new("ldd").arg(program)).stdout;
     let words = listed.split_whitespace();

@@ -1,9 +1,9 @@
 //! Simulates what a disk may contain after a power loss.
 //!
-//! Synced data always survives. Of the data written to a file since its last sync, any part may be there: whole
-//! writes, pages or single sectors, in any combination. A write through a descriptor with `O_DSYNC` is durable by
-//! itself, but does not make other writes durable. A file that grew may have its old length, its new length filled
-//! with zeros, or any length between. A rename is durable when its folder is synced.
+//! Synced data always survives. Of the data written to a file since its last sync, any part may survive: whole writes,
+//! pages or single sectors, in any combination. A write through a descriptor with `O_DSYNC` is durable by itself, but
+//! does not make other writes durable. A file that grew may have its old length, its new length (padded with zeros), or
+//! any length in between. A rename is durable once its folder is synced.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -48,11 +48,11 @@ impl Image {
 #[derive(Clone, Debug)]
 pub struct Disk {
     files: BTreeMap<Place, Image>,
-    /// The LMDB files that have their final name, and whether the name is durable.
+    /// The LMDB files that have been renamed to their final name, each with whether that rename is durable.
     names: BTreeMap<FileName, bool>,
     /// The synced content of `vote-generation`.
     generation: Vec<u8>,
-    /// Its new content after a rename that is not durable yet.
+    /// The new content of `vote-generation`, while the rename that installs it is not yet durable.
     renamed: Option<Vec<u8>>,
 }
 
@@ -75,8 +75,8 @@ pub enum Kept {
 }
 
 impl Kept {
-    /// Chooses what survives in trial `number` at a crash point: nothing in trial 0, everything in trial 1, and random
-    /// pieces in the others.
+    /// Chooses what survives a crash. `number` counts the trials for one crash point: nothing survives in trial 0,
+    /// everything in trial 1, and random pieces in later trials.
     pub fn choose(number: usize, random: &mut Random) -> Self {
         match number {
             0 => Self::Nothing,
@@ -87,7 +87,7 @@ impl Kept {
 }
 
 impl Disk {
-    /// Reads the folder of a stopped node. All of it is durable.
+    /// Reads the folder of a stopped node, and treats all of its content as durable.
     pub fn of(home: &Path) -> Self {
         let read =
             |path: &Path| std::fs::read(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
@@ -127,7 +127,7 @@ impl Disk {
         }
     }
 
-    /// The files after a power loss during an event, which may be a write or a sync that has not returned.
+    /// The files that remain if power is lost during `event`, such as a write or sync that has not returned yet.
     pub fn after_loss_during(&self, event: &Event, kept: Kept, random: &mut Random) -> Found {
         let mut disk = self.clone();
         if let Event::Write { place, offset, bytes, .. } = event {
@@ -145,7 +145,7 @@ impl Disk {
         Found { files: files.collect(), generation }
     }
 
-    /// The files if nothing is lost.
+    /// The files as they would be if all unsynced data survived.
     pub fn everything(&self) -> Found {
         self.after_loss_during(&Event::Committed(Vec::new()), Kept::Everything, &mut Random::new(0))
     }
@@ -161,7 +161,7 @@ fn found(image: &Image, kept: Kept, random: &mut Random) -> Vec<u8> {
         };
         let mut start = 0;
         while start < written.len() {
-            // Pieces are aligned to their size in the file.
+            // Piece boundaries are at file offsets that are multiples of the piece size.
             let end = match piece {
                 usize::MAX => written.len(),
                 piece => (start + piece - (offset + start) % piece).min(written.len()),
@@ -224,13 +224,13 @@ mod tests {
         disk.apply(&write(0, &[1; 8], false));
         disk.apply(&write(4, &[2; 8], true));
         assert_eq!(block(&disk, Kept::Nothing, &mut random), [0, 0, 0, 0, 2, 2, 2, 2, 2, 2, 2, 2]);
-        // The older write does not replace the durable one.
+        // Where the two writes overlap, the older, unsynced write does not overwrite the durable one.
         assert_eq!(block(&disk, Kept::Everything, &mut random), [1, 1, 1, 1, 2, 2, 2, 2, 2, 2, 2, 2]);
         disk.apply(&Event::Sync(Place::File(FileName::first(FileKind::Merkle))));
         assert_eq!(
             block(&disk, Kept::Nothing, &mut random)[0],
             0,
-            "syncing another file does not sync this one"
+            "syncing another file must not sync the block file"
         );
         disk.apply(&Event::Sync(Place::File(BLOCK)));
         assert_eq!(block(&disk, Kept::Nothing, &mut random), [1, 1, 1, 1, 2, 2, 2, 2, 2, 2, 2, 2]);
@@ -242,7 +242,7 @@ mod tests {
         disk.apply(&write(256, &[1; 1_024], false));
         let found: Vec<Vec<u8>> = (0..200).map(|_| block(&disk, Kept::Pieces(512, 4), &mut random)).collect();
         let has = |bytes: &Vec<u8>, at: usize| bytes.get(at) == Some(&1);
-        // Sectors end at 512, 1,024 and 1,280.
+        // The write spans three sectors, with the byte ranges 256..512, 512..1024 and 1024..1280.
         for kept in 0..8 {
             let wanted = |bytes: &&Vec<u8>| {
                 (0..3).all(|sector| has(bytes, [256, 512, 1_024][sector]) == (kept & (1 << sector) != 0))
@@ -270,6 +270,6 @@ mod tests {
         assert_eq!(generation(&disk, Kept::Nothing), b"new");
         let mut disk = unsynced;
         disk.apply(&Event::Renamed(place));
-        assert_eq!(generation(&disk, Kept::Everything), b"", "renamed before it was synced");
+        assert_eq!(generation(&disk, Kept::Everything), b"", "a file renamed before its sync must be empty");
     }
 }

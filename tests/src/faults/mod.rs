@@ -30,8 +30,8 @@ pub enum Operation {
     Map,
     /// A write that becomes durable with a later sync.
     Write,
-    /// A write through a descriptor with `O_DSYNC`, which returns when the data is on the disk. LMDB writes the meta
-    /// page, which commits a transaction, this way.
+    /// A write through a descriptor with `O_DSYNC`, which returns once the data is on disk. LMDB commits a transaction
+    /// by writing its meta page this way.
     Through,
     /// `fdatasync` or `fsync`.
     Sync,
@@ -50,7 +50,7 @@ pub enum Action {
     Short,
     /// The process is killed before the operation.
     Kill,
-    /// Mapped pages are unreadable, starting at the page number given by the rule's `skip`.
+    /// Mapped pages cannot be read. The rule's `skip` gives the number of the first unreadable page.
     Unreadable,
 }
 
@@ -65,7 +65,7 @@ pub struct Rule {
 }
 
 impl Rule {
-    /// Every such operation fails from now on.
+    /// Creates a rule that makes `operation` on `file` fail every time.
     pub fn new(file: &'static str, operation: Operation, action: Action) -> Self {
         Self { file, operation, action, skip: 0, count: 0 }
     }
@@ -80,7 +80,7 @@ impl Rule {
         Self { skip, ..self }
     }
 
-    /// Only one operation fails.
+    /// Makes the operation fail only once.
     #[must_use]
     pub fn once(self) -> Self {
         Self { count: 1, ..self }
@@ -115,7 +115,7 @@ pub struct Faults {
 }
 
 impl Faults {
-    /// Starts without faults.
+    /// Creates the rules file for a node, initially without any faults.
     pub fn of(home: &Home) -> Self {
         let faults = Self { rules: home.scratch("fault-rules") };
         faults.set(&[]);
@@ -125,10 +125,10 @@ impl Faults {
     /// Replaces all rules.
     pub fn set(&self, rules: &[Rule]) {
         let text: String = rules.iter().map(|rule| format!("{rule}\n")).collect();
-        // The shim detects changed rules by the new inode.
+        // Replace the file instead of rewriting it: the shim reloads the rules when the inode changes.
         let new = self.rules.with_extension("new");
         std::fs::write(&new, text).expect("writing the rules");
-        std::fs::rename(&new, &self.rules).expect("putting the rules in place");
+        std::fs::rename(&new, &self.rules).expect("renaming the new rules file");
     }
 
     /// The command line that runs a program with these faults.
@@ -137,7 +137,7 @@ impl Faults {
     }
 }
 
-/// The command line that runs a program and records its writes to a file.
+/// The command line that runs a program and records its writes in the file `log`.
 pub fn recorder(log: &Path) -> Vec<OsString> {
     wrapper("DGT_FAULT_LOG", log)
 }
@@ -165,8 +165,8 @@ fn shim() -> &'static Path {
             .arg(&new)
             .arg(source);
         run(&mut cc).ok();
-        // Renamed into place, because another process may be using the old library.
-        std::fs::rename(&new, &library).expect("putting the shim in place");
+        // Replace the library by a rename, because another process may be using the old one.
+        std::fs::rename(&new, &library).expect("renaming the new shim library");
         library
     })
 }

@@ -12,7 +12,7 @@ use crate::binary::run;
 pub struct Mount(PathBuf);
 
 impl Mount {
-    /// A disk of 96 MiB. Returns `None` and prints a notice if the system does not allow mounting.
+    /// Mounts a 96 MiB tmpfs. Returns `None` and prints a notice if the system does not allow mounting.
     pub fn small_disk(folder: &Path) -> Option<Self> {
         Self::over(folder, &["-t", "tmpfs", "-o", "size=96m", "dgt-test"])
     }
@@ -24,9 +24,9 @@ impl Mount {
         Some(mount)
     }
 
-    #[allow(clippy::print_stderr, reason = "a test that could not run must be seen")]
+    #[allow(clippy::print_stderr, reason = "a skipped test must be visible")]
     fn over(folder: &Path, arguments: &[&str]) -> Option<Self> {
-        std::fs::create_dir_all(folder).expect("creating a folder to mount over");
+        std::fs::create_dir_all(folder).expect("creating the mount point");
         let mounted = run(Command::new("mount").args(arguments).arg(folder));
         if mounted.code == Some(0) {
             return Some(Self(folder.to_owned()));
@@ -58,7 +58,8 @@ impl Mount {
 
     /// Removes the file that fills the disk.
     pub fn make_room(&self) {
-        // Truncated first, because a process that another test is starting may still have it open.
+        // Truncate first. A process that another test is spawning may still have the file open, and then removing it
+        // would not free the space.
         File::create(self.filler()).expect("truncating the filler file");
         std::fs::remove_file(self.filler()).expect("removing the filler file");
     }

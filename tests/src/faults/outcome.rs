@@ -1,4 +1,4 @@
-//! Checks whether a node can recover from a power loss, by opening its files with the ledger as at startup.
+//! Checks whether a node can recover from a power loss, by opening its ledger the way the node does at startup.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -18,7 +18,7 @@ use ledger_types::{BatchId, Block, BlockId};
 /// Large enough for the data of any test.
 const MAP_BYTES: usize = 1 << 30;
 
-/// The network of a node, as needed to verify its files.
+/// The genesis and committee of a node's network, which are needed to verify the node's files.
 pub struct Network {
     genesis: Genesis,
     committee: Certificates,
@@ -41,12 +41,12 @@ impl Network {
         GenesisBlock { lineage, cfg_hash: *cfg_hash, time_ms: *time_ms, batches }
     }
 
-    /// Checks a data folder after a power loss. It must open without manual repair and contain all votes and all
-    /// batches reported as committed. Any final blocks missing from the block store must commit successfully, and the
-    /// chain must verify. Returns the height reached.
+    /// Checks a data folder after a power loss. The folder must open without manual repair, and must contain all votes
+    /// and every batch that was reported as committed. Any final blocks missing from the block store must commit
+    /// successfully, and the chain must verify. Returns the resulting height.
     ///
     /// # Errors
-    /// Describes the first problem.
+    /// Returns a description of the first problem found.
     pub fn check(&self, data: &Path, generation: &[u8], committed: &[BatchId]) -> Result<u64, String> {
         let ledger = Ledger::open(&OpenOptions {
             directory: data.to_owned(),
@@ -57,7 +57,7 @@ impl Network {
             genesis: self.genesis_block(),
             registry: Arc::new(txfamilies::registry()),
         });
-        let ledger = ledger.map_err(|error| format!("the ledger does not open: {error}"))?;
+        let ledger = ledger.map_err(|error| format!("cannot open the ledger: {error}"))?;
         let records = votes(&ledger, generation)?;
         finish(&ledger, &records)?;
         let reader = ledger.reader();
@@ -65,7 +65,7 @@ impl Network {
             if reader.batch_place(batch).map_err(|error| error.to_string())?.is_none() {
                 let all = committed.len();
                 return Err(format!(
-                    "batch {batch}, number {number} of {all} reported as committed, is lost"
+                    "batch {batch} was reported as committed but is lost (number {number} of {all})"
                 ));
             }
         }
@@ -80,12 +80,13 @@ impl Network {
             },
             &mut |_, _, _| {},
         );
-        verified.map_err(|error| format!("the files do not verify: {error}"))?;
+        verified.map_err(|error| format!("verification of the files failed: {error}"))?;
         Ok(height)
     }
 }
 
-/// Returns the live records of the vote store. None may be damaged, and the store must match the vote generation.
+/// Returns the live records of the vote store. Fails if a record is damaged or if the store does not match
+/// `generation`, the content of the `vote-generation` file.
 fn votes(ledger: &Ledger, generation: &[u8]) -> Result<Vec<Record>, String> {
     let stored = ledger.consensus().records_below(ARCHIVE_TAG).map_err(|error| error.to_string())?;
     if let Some(key) = stored.damaged.first() {
@@ -93,7 +94,7 @@ fn votes(ledger: &Ledger, generation: &[u8]) -> Result<Vec<Record>, String> {
     }
     let decoded = stored.sound.into_iter().map(|(key, value)| Record::decode(&key, value));
     let records: Vec<Record> = decoded.collect::<Result<_, _>>().map_err(|error| error.to_string())?;
-    // The file contains the incarnation and, after a space, the network id.
+    // `vote-generation` contains the incarnation, a space and the network id.
     let life = generation.split(|byte| *byte == b' ').next().unwrap_or_default();
     let generation = HEXLOWER.decode(life).map_err(|error| error.to_string())?;
     let file = Incarnation::from_bytes(generation.into()).map_err(|error| error.to_string())?;
@@ -101,12 +102,14 @@ fn votes(ledger: &Ledger, generation: &[u8]) -> Result<Vec<Record>, String> {
         Record::Incarnation(incarnation) => Some(*incarnation),
         _ => None,
     });
-    // Treat these copies as the original files of the machine that lost power.
+    // Reuse the recorded store id, so that these copies pass as the original files of the machine that lost power.
     let store_id = stored.map_or([0; 8], |life| std::array::from_fn(|index| life.nonce[8 + index]));
     let host = Host { file: Some(file), store_id, random: [0; 8], has_peers: true, epoch: 0 };
     match Start::new(stored, true, &host).standing {
         Standing::Current | Standing::Unproven => Ok(records),
-        doubtful => Err(format!("the vote store is {doubtful:?}: {stored:?} beside {file:?}")),
+        doubtful => {
+            Err(format!("the vote store is {doubtful:?}: it has {stored:?}, vote-generation has {file:?}"))
+        }
     }
 }
 
@@ -137,7 +140,8 @@ fn finish(ledger: &Ledger, records: &[Record]) -> Result<(), String> {
     };
     let chain: Vec<Bytes> = finalized.iter().filter_map(chain_to).max_by_key(Vec::len).unwrap_or_default();
     for body in chain {
-        let block = Block::decode(body).map_err(|error| format!("a finalized body: {error}"))?;
+        let block =
+            Block::decode(body).map_err(|error| format!("cannot decode a finalized block: {error}"))?;
         let executed = ledger.replay(&block).map_err(|error| error.to_string())?;
         ledger.commit(&[executed]).map_err(|error| error.to_string())?;
     }
@@ -153,7 +157,7 @@ impl CertificateCheck for Certificates {
         let Record::FinalizedAt { height, certificate } = record else { return Ok(None) };
         certificates::check(&certificate, &self.0, &Ed25519Verifier).map_err(|error| error.to_string())?;
         let Certified::Finalization(candidate) = certificate.certified() else {
-            return Err("the certificate finalizes nothing".to_owned());
+            return Err("the certificate is not a finalization".to_owned());
         };
         Ok(Some(Finalized { height, block_height: candidate.height, block: candidate.block }))
     }

@@ -19,7 +19,7 @@ pub enum Place {
 }
 
 impl Place {
-    /// `index` is a position in `NAMES` of `shim.c`.
+    /// `index` is an index into the `NAMES` array in `shim.c`.
     fn of(index: usize, number: u16) -> Self {
         match FileKind::ALL.get(index) {
             Some(&kind) => Self::File(FileName { kind, number }),
@@ -39,9 +39,9 @@ pub enum Event {
     },
     /// A file's data, or a folder's entries, became durable.
     Sync(Place),
-    /// A new file got its final name.
+    /// A new file was renamed to its final name.
     Renamed(Place),
-    /// A client is told that these batches are committed.
+    /// A client was told that these batches are committed.
     Committed(Vec<String>),
 }
 
@@ -64,7 +64,7 @@ pub fn read(path: &Path) -> Vec<Event> {
     let mut rest = &log[..];
     while let Some((head, behind)) = rest.split_first_chunk::<HEAD_LEN>() {
         let [kind, place, number_0, number_1, len @ .., _, _, _, _, _, _, _, _] = *head;
-        let offset = u64::from_ne_bytes(*head.last_chunk().expect("invariant: the head has 16 bytes"));
+        let offset = u64::from_ne_bytes(*head.last_chunk().expect("invariant: a record header has 16 bytes"));
         let len = u32::from_ne_bytes(len) as usize;
         let (bytes, behind) = behind.split_at_checked(len).expect("the record is complete");
         let place = || Place::of(place.into(), u16::from_ne_bytes([number_0, number_1]));
@@ -90,7 +90,7 @@ pub fn read(path: &Path) -> Vec<Event> {
 fn committed(answer: &[u8]) -> Vec<String> {
     let body = answer.iter().position(|byte| *byte == b'{').expect("a JSON body");
     let mut documents = serde_json::Deserializer::from_slice(&answer[body..]).into_iter::<Value>();
-    let answer = documents.next().expect("a document").expect("the response is in a single record");
+    let answer = documents.next().expect("a JSON document").expect("the response is in a single record");
     let statuses = answer["data"].as_array().expect("a list of statuses").iter();
     let committed = statuses.filter(|status| status["status"] == "COMMITTED");
     committed.map(|status| status["id"].as_str().expect("an id").to_owned()).collect()

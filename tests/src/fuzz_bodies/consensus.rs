@@ -7,7 +7,7 @@ use ledger_types::codec::{Decoder, Encoder};
 
 use super::{has_one_encoding, seeds};
 
-/// The statement of a vote.
+/// Decodes the statement of a vote.
 pub fn statement(input: &[u8]) -> bool {
     let mut reader = Decoder::new(Bytes::copy_from_slice(input));
     let statement = Statement::decode(&mut reader).ok().filter(|_| reader.finish().is_ok());
@@ -19,7 +19,7 @@ pub fn statement(input: &[u8]) -> bool {
     })
 }
 
-/// A certificate, which is also verified for a committee of four.
+/// Decodes a certificate and verifies it against a committee of four validators.
 pub fn certificate(input: &[u8]) -> bool {
     let certificate = Certificate::from_bytes(Bytes::copy_from_slice(input)).ok();
     has_one_encoding(input, certificate, |certificate| {
@@ -29,7 +29,7 @@ pub fn certificate(input: &[u8]) -> bool {
     })
 }
 
-/// A frame, which is also routed and verified for a committee of four.
+/// Decodes a message frame, then routes it and verifies it against a committee of four validators.
 pub fn consensus_message(input: &[u8]) -> bool {
     let frame = Frame::decode(Bytes::copy_from_slice(input)).ok();
     has_one_encoding(input, frame, |frame| {
@@ -40,7 +40,7 @@ pub fn consensus_message(input: &[u8]) -> bool {
     })
 }
 
-/// A record, encoded as the key's length in one byte, the key and the value.
+/// Decodes a vote store record. The input is the key's length (one byte), then the key, then the value.
 pub fn consensus_record(input: &[u8]) -> bool {
     let Some((len, rest)) = input.split_first() else { return false };
     let Some((key, value)) = rest.split_at_checked((*len).into()) else { return false };

@@ -1,4 +1,4 @@
-//! The fuzz bodies for payloads and state values of the family container.
+//! The fuzz bodies for payloads and state values of the `container` family.
 
 use std::sync::LazyLock;
 
@@ -12,7 +12,7 @@ use txfamilies::{MemoryContext, registry, settings};
 
 use super::families::transaction;
 
-/// The container `t` with one row, and the dropped container `u`.
+/// A state in which container `t` has one row and container `u` has been dropped.
 static STATE: LazyLock<MemoryContext> = LazyLock::new(|| {
     let mut state = MemoryContext::new(1_000);
     for (key, value) in [(AUTHORIZED_KEYS, signer().to_string().as_str()), (PROTOCOL, "2")] {
@@ -39,7 +39,7 @@ pub fn container_payload(input: &[u8]) -> bool {
         assert!(applied.is_err());
         return false;
     };
-    // Encodings are compared, because a NaN does not equal itself.
+    // Compare the encodings instead of the values, because NaN does not equal itself.
     assert_eq!(Payload::decode(&payload.encode()).map(|again| again.encode()), Ok(payload.encode()));
     if applied.is_ok() {
         check_container(&state, &payload.name);
@@ -103,7 +103,7 @@ pub(super) fn valid_values() -> Vec<Vec<u8>> {
     STATE.state().iter().filter(|&(address, _)| is_own(address)).map(|(_, value)| value.to_vec()).collect()
 }
 
-/// One column of each type, named after it.
+/// Creates a container with one column of each type. Each column is named after its type.
 fn create() -> Verb {
     let columns = ColumnType::ALL.map(|kind| Column::new(name(kind.name()), kind));
     let schema =

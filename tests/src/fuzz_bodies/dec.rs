@@ -1,4 +1,4 @@
-//! The fuzz body for payloads of the family dec.
+//! The fuzz body for payloads of the `dec` family.
 
 use std::sync::LazyLock;
 
@@ -18,7 +18,7 @@ use crate::money::{Payer, emission, pay, payout};
 
 static SIGNER: LazyLock<Payer> = LazyLock::new(|| Payer::of(key(Curve::Ed25519, "fuzz")));
 
-/// The state after all [`commands`].
+/// The state after all [`commands`] have been applied.
 static STATE: LazyLock<MemoryContext> = LazyLock::new(|| {
     let mut state = MemoryContext::new(0);
     let voter = SIGNER.key.public_key().to_string();

@@ -49,13 +49,13 @@ pub fn bgt_wallets(input: &[u8]) -> bool {
     bgt::decode_wallets(input).is_ok()
 }
 
-/// The open proposals, in the format of their setting.
+/// The input is the value of the setting that stores the open proposals.
 pub fn settings_proposals(input: &[u8]) -> bool {
     std::str::from_utf8(input).is_ok_and(|text| settings::decode_candidates(text).is_ok())
 }
 
-/// A setting in the form `key=value`. Tests its address, the validation of its value, and decoding the value from
-/// state.
+/// The input is a setting in the form `key=value`. Tests deriving its address, validating its value, and decoding the
+/// value from state.
 pub fn setting_value(input: &[u8]) -> bool {
     let Some((key, value)) = std::str::from_utf8(input).ok().and_then(|text| text.split_once('=')) else {
         return false;
@@ -69,7 +69,7 @@ pub fn setting_value(input: &[u8]) -> bool {
             true
         }
         Err(reason) => {
-            assert!(!reason.is_empty(), "rejected without a reason");
+            assert!(!reason.is_empty(), "the value was rejected without a reason");
             false
         }
     }
@@ -86,8 +86,7 @@ fn accepted_later<T: PartialEq + std::fmt::Debug>(
     later
 }
 
-/// A payload that cannot be decoded must be rejected by the family with the same error. Every error must have a
-/// message.
+/// If decoding a payload fails, applying it must fail with the same error. Every error must have a message.
 pub(super) fn accepted_or_refused<T>(
     decoded: Result<T, ApplyError>,
     applied: &Result<(), ApplyError>,
@@ -96,7 +95,7 @@ pub(super) fn accepted_or_refused<T>(
         assert_eq!(applied.as_ref(), Err(error));
     }
     if let Err(error) = applied {
-        assert!(!error.to_string().is_empty(), "rejected without a reason");
+        assert!(!error.to_string().is_empty(), "the payload was rejected without a reason");
     }
     decoded
 }

@@ -5,7 +5,7 @@ use std::io::Cursor;
 use import::{CsvOptions, CsvTable, GridDbTable, TimeOptions};
 use txfamilies::container::{Column, ColumnType, Row, TableSchema, Value};
 
-/// The rows of a file must survive being written and read again.
+/// Writing the parsed rows back as CSV and parsing them again must yield the same rows.
 pub fn csv_file(input: &[u8]) -> bool {
     let columns = ColumnType::ALL.map(|kind| Column::new(kind.name().parse().expect("a valid name"), kind));
     let schema =
@@ -27,7 +27,7 @@ fn good_rows(input: &[u8], schema: &TableSchema) -> Option<Vec<Row>> {
     let times = TimeOptions { zone: "Europe/Berlin".parse().ok(), ..TimeOptions::default() };
     let (options, mut file) = (CsvOptions { times, ..CsvOptions::default() }, Cursor::new(input));
     let table = CsvTable::survey(&mut file, schema, &options).ok()?;
-    let rows = table.rows(&mut file).ok()?.map(|row| row.expect("the survey has read every record"));
+    let rows = table.rows(&mut file).ok()?.map(|row| row.expect("`survey` already read every record"));
     Some(rows.filter_map(|row| row.values.ok()).collect())
 }
 

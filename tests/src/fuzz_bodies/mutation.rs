@@ -8,7 +8,7 @@ const INPUT_BYTES: usize = 64 * 1024;
 const EDGES: [u64; 10] =
     [0, 1, 0x7f, 0x80, 0xff, 0xffff, 0x7fff_ffff, 0xffff_ffff, 0x7fff_ffff_ffff_ffff, u64::MAX];
 
-/// Changes an input in one to four places. Some changes copy parts of `others`, which must not be empty.
+/// Applies one to four random mutations to an input. Some of them copy bytes from `others`, which must not be empty.
 pub fn mutate(input: &mut Vec<u8>, others: &[Vec<u8>], random: &mut Random) {
     for _ in 0..random.below(1..5) {
         mutate_once(input, others, random);

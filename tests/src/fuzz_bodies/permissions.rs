@@ -1,4 +1,4 @@
-//! Fuzz bodies for the families identity and xcert.
+//! Fuzz bodies for the identity and xcert families.
 
 use std::sync::LazyLock;
 
@@ -46,7 +46,7 @@ pub fn xcert_payload(input: &[u8]) -> bool {
     true
 }
 
-/// A state value, read as a list of policies and as a list of roles.
+/// The input is a state value. It is decoded both as a list of policies and as a list of roles.
 pub fn identity_state(input: &[u8]) -> bool {
     describe_state(&identity::policy_address("a"), input);
     describe_state(&identity::role_address("a"), input);

@@ -98,7 +98,7 @@ pub(super) fn batch_list() -> Vec<Vec<u8>> {
     batches().into_iter().map(|batch| vec![batch]).chain([batches()]).map(list).collect()
 }
 
-/// Headers with keys of both curves.
+/// One transaction header for each curve.
 pub(super) fn transaction_header() -> Vec<Vec<u8>> {
     let header = |curve, dependencies| proto::TransactionHeader {
         batcher_public_key: key(curve, "alice").public_key().to_string(),
@@ -172,7 +172,7 @@ pub(super) fn block() -> Vec<Vec<u8>> {
     vec![block(vec![]), block(entries())]
 }
 
-/// An empty receipt and one with all parts.
+/// An empty receipt, and one with state changes, events and data.
 pub(super) fn receipt() -> Vec<Vec<u8>> {
     let change = |value| StateChange { address: Address([9; 35]), value };
     let attribute = ("updated".to_owned(), "a".to_owned());
@@ -225,7 +225,7 @@ pub(super) fn bgt_wallets() -> Vec<Vec<u8>> {
     let mut state = MemoryContext::new(0);
     for transaction in batch.transactions {
         let transaction = Transaction::from_proto(transaction).expect("a valid seed");
-        state.apply(&registry(), &transaction).expect("a new wallet");
+        state.apply(&registry(), &transaction).expect("creating a wallet");
     }
     state.state().values().map(|value| value.to_vec()).collect()
 }
@@ -274,14 +274,14 @@ pub(super) fn setting_value() -> Vec<Vec<u8>> {
     settings.map(|(key, value)| format!("{key}={value}").into_bytes()).into()
 }
 
-/// Creates a tree with this number of values, in version 0.
+/// Creates version 0 of a tree with the given number of values.
 fn update(values: u8) -> TreeUpdate {
     let change = |number: u8| (Address([number; 35]), Some(Bytes::from(vec![number])));
     let changes: BTreeMap<_, _> = (0..values).map(change).collect();
-    tree::update(&BTreeMap::new(), 0, &changes).expect("a new tree")
+    tree::update(&BTreeMap::new(), 0, &changes).expect("building a new tree")
 }
 
-/// The root nodes of an empty tree, of a single leaf and of a larger tree.
+/// The root nodes of three trees: an empty one, one with a single leaf, and a larger one.
 pub(super) fn state_node() -> Vec<Vec<u8>> {
     let root = |values| update(values).nodes().next().map(|(_, node)| node.to_vec());
     [0, 1, 40].map(|values| root(values).expect("every version has a root")).into()
@@ -292,7 +292,7 @@ pub(super) fn state_node_key() -> Vec<Vec<u8>> {
     update(40).records().map(|(key, _)| key).take(8).chain([deep]).collect()
 }
 
-/// An inclusion proof and two exclusion proofs: one for an empty position, one for a position held by another leaf.
+/// Inclusion proofs, and exclusion proofs of both kinds: the position is empty, or another leaf occupies it.
 pub(super) fn state_proof() -> Vec<Vec<u8>> {
     let prove = |values, address: u8| {
         let nodes: BTreeMap<Vec<u8>, Bytes> = update(values).records().collect();
@@ -301,14 +301,14 @@ pub(super) fn state_proof() -> Vec<Vec<u8>> {
     vec![prove(0, 0), prove(1, 0), prove(1, 1), prove(40, 7), prove(40, 200), prove(40, 201)]
 }
 
-/// Records of an address with a value and of one without.
+/// Two presence records: one for an address that has a value, and one for an address that has none.
 pub(super) fn presence_record() -> Vec<Vec<u8>> {
     let record =
         |is_present| [&presence::key(&Address([9; 35]), 3)[..], &presence::encode(is_present)].concat();
     [true, false].map(record).into()
 }
 
-/// Ids of each length, a prefix, and a key of each curve.
+/// A batch id, an address, an address prefix, and a public key for each curve.
 pub(super) fn ids() -> Vec<Vec<u8>> {
     let keys = [Curve::Ed25519, Curve::Secp256k1].map(|curve| key(curve, "alice").public_key().to_string());
     let texts = [BatchId([0xab; 64]).to_string(), Address([0x1c; 35]).to_string(), "1cf126".to_owned()];
@@ -339,14 +339,14 @@ pub(super) fn network_file() -> Vec<Vec<u8>> {
     [small, large, &full].map(|text| text.as_bytes().to_vec()).into()
 }
 
-/// LMDB files: an empty one, one with a few records, and one with branches, large values and free pages.
+/// Three LMDB files: an empty one, one with a few records, and one with branch pages, a large value and free pages.
 pub(super) fn pages() -> Vec<Vec<u8>> {
     let folder = tempfile::tempdir().expect("a folder");
     let made = |commits: u32| {
         let path = folder.path().join(format!("{commits}.lmdb"));
         let options =
             FileOptions { durability: Durability::UntilSync, map_bytes: 1 << 20, must_exist: false };
-        let file = File::open(&path, options).expect("a new file");
+        let file = File::open(&path, options).expect("creating the LMDB file");
         for commit in 0..commits {
             let mut writer = file.write().expect("starting a write transaction");
             for record in 0..20 * commit {

@@ -26,7 +26,7 @@ pub fn state_node_key(input: &[u8]) -> bool {
     has_one_encoding(input, NodeKey::decode(input), |key| key.encode().to_vec())
 }
 
-/// A tree node. The mock store returns it for every key, including the root's.
+/// The input is a tree node. The mock store returns it for every key, including the root's key.
 pub fn state_node(input: &[u8]) -> bool {
     let source = Everywhere(input);
     let changes =
@@ -55,7 +55,7 @@ impl NodeSource for Everywhere<'_> {
     }
 }
 
-/// A presence record, preceded by its key of 43 bytes.
+/// The input is a 43-byte key followed by a presence record.
 pub fn presence_record(input: &[u8]) -> bool {
     let (key, record) = input.split_at(input.len().min(presence::KEY_BYTES));
     let parsed = presence::parse_key(key).ok().zip(presence::decode(key, record).ok());

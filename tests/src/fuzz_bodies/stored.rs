@@ -1,4 +1,4 @@
-//! Fuzz bodies for blocks and their parts as stored.
+//! Fuzz bodies for the stored encodings of blocks and their parts.
 
 use bytes::Bytes;
 use ledger::store::pages::Pages;
@@ -21,7 +21,7 @@ pub fn batch(input: &[u8]) -> bool {
     })
 }
 
-/// The batches in a frame between nodes.
+/// The input is a frame of batches, as one node sends it to another.
 pub fn batch_frame(input: &[u8]) -> bool {
     let batches = batch_list::decode(Bytes::copy_from_slice(input)).ok();
     has_one_encoding(input, batches, |batches| {
@@ -70,7 +70,7 @@ pub fn pages(input: &[u8]) -> bool {
     };
     let walked = Pages::of("file", &bytes, None).and_then(|pages| pages.walk(visit));
     let Ok(count) = walked else { return false };
-    assert!(keys.is_sorted_by(|a, b| a < b), "keys are in order");
+    assert!(keys.is_sorted_by(|a, b| a < b), "the keys must be in ascending order");
     assert_eq!(count.entries, keys.len() as u64);
     assert_eq!(count.all, 2 + count.records + count.free_list + count.free);
     true

@@ -37,10 +37,11 @@ pub fn ids(input: &[u8]) -> bool {
     accepted.contains(&true)
 }
 
-/// Parses a text. Each value must have only one text form.
+/// Returns whether `text` parses. If it does, formatting the value must reproduce `text`: each value has only one text
+/// form.
 fn reads_back<T: FromStr + Display>(text: &str) -> bool {
     let Ok(value) = text.parse::<T>() else { return false };
-    assert_eq!(value.to_string(), text, "a second spelling is accepted");
+    assert_eq!(value.to_string(), text, "a non-canonical spelling was accepted");
     true
 }
 
@@ -48,13 +49,13 @@ pub fn network_file(input: &[u8]) -> bool {
     let Ok(text) = std::str::from_utf8(input) else { return false };
     match NetworkFile::parse(text) {
         Ok(network) => {
-            let again = NetworkFile::parse(&network.to_toml()).expect("a written file is accepted");
+            let again = NetworkFile::parse(&network.to_toml()).expect("parsing the output of `to_toml`");
             assert_eq!(again, network);
             assert_eq!(again.network_id(), network.network_id());
             true
         }
         Err(error) => {
-            assert!(!error.to_string().is_empty(), "refused without a reason");
+            assert!(!error.to_string().is_empty(), "the file was refused without a reason");
             false
         }
     }

@@ -1,4 +1,4 @@
-//! Fuzz bodies for changes of the committee, and their valid inputs.
+//! Fuzz bodies for committee changes, and valid inputs for those bodies.
 
 use std::sync::LazyLock;
 
@@ -13,7 +13,8 @@ use crate::load::key;
 
 const WAITING: &str = r#"{"changes": [{"do": "remove", "name": "b"}]}"#;
 
-/// Two validators and a pending committee change. The signer of all fuzzed transactions is a member and a validator.
+/// A state with two validators and a pending committee change. The key that signs all fuzzed transactions is both a
+/// member's key and a validator's vote key.
 static STATE: LazyLock<MemoryContext> = LazyLock::new(|| {
     let validators = ["fuzz", "b"].map(|name| {
         json!({"name": name, "vote_key": public(name), "net_key": public(&format!("{name} net")), "delegate": true})
@@ -56,7 +57,7 @@ pub fn topology_change(input: &[u8]) -> bool {
 fn check_state(state: &MemoryContext) {
     let stored = &state.state()[&setting::address(setting::TOPOLOGY)];
     let membership = Membership::decode(stored).expect("the state must stay readable");
-    assert_eq!(membership.prospects().count(), membership.agreed.len(), "a waiting change is invalid");
+    assert_eq!(membership.prospects().count(), membership.agreed.len(), "a pending change cannot be applied");
 }
 
 pub(super) fn valid_payloads() -> Vec<Vec<u8>> {

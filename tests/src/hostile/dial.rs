@@ -14,23 +14,25 @@ use tokio_util::compat::{Compat, TokioAsyncReadCompatExt as _};
 /// The first line of every protocol negotiation.
 const MULTISTREAM: &str = "/multistream/1.0.0";
 const NOISE: &str = "/noise";
-/// Longer lines need a two-byte length prefix. No protocol name here needs that.
+/// The maximum length of a negotiation line. Longer lines need a two-byte length prefix, but no protocol name here is
+/// that long.
 const LONGEST_LINE: usize = 127;
 
 /// An encrypted connection without a multiplexer.
 pub type Secured = noise::Output<Compat<TcpStream>>;
 
-/// Maps a number to a loopback address. It avoids 127.0.0.1, which the honest nodes use, and network and broadcast
-/// addresses.
+/// Maps a number to a loopback address. It avoids network addresses, broadcast addresses and 127.0.0.1, which the
+/// honest nodes use.
 pub fn source(number: u64) -> Ipv4Addr {
     let [.., third, last] = (number % 60_000).to_be_bytes();
     Ipv4Addr::new(127, 1, third, last.clamp(1, 254))
 }
 
-/// Connects from an address. Closing resets the connection, so that ports do not run out.
+/// Connects from the source address `from`. Closing the stream resets the connection, so that local ports do not run
+/// out.
 ///
 /// # Errors
-/// If the node refuses.
+/// If the node refuses the connection.
 pub async fn connect(from: Ipv4Addr, to: SocketAddr) -> io::Result<TcpStream> {
     let socket = TcpSocket::new_v4()?;
     socket.bind(SocketAddr::new(IpAddr::V4(from), 0))?;
@@ -43,7 +45,7 @@ pub async fn connect(from: Ipv4Addr, to: SocketAddr) -> io::Result<TcpStream> {
 /// Negotiates a protocol as the initiator.
 ///
 /// # Errors
-/// If the other side refuses it or closes the connection.
+/// If the other side refuses the protocol or closes the connection.
 pub async fn propose<S: AsyncRead + AsyncWrite + Unpin>(stream: &mut S, name: &str) -> io::Result<()> {
     stream.write_all(&proposal(name)).await?;
     stream.flush().await?;
@@ -59,7 +61,7 @@ pub async fn propose<S: AsyncRead + AsyncWrite + Unpin>(stream: &mut S, name: &s
 /// Accepts any protocol that the other side proposes, and returns its name.
 ///
 /// # Errors
-/// If the other side violates the negotiation or closes the connection.
+/// If the other side breaks the negotiation protocol or closes the connection.
 pub async fn accept<S: AsyncRead + AsyncWrite + Unpin>(stream: &mut S) -> io::Result<String> {
     read_line(stream).await?;
     stream.write_all(&line(MULTISTREAM)).await?;
@@ -83,7 +85,7 @@ fn line(name: &str) -> Vec<u8> {
 async fn read_line<S: AsyncRead + Unpin>(stream: &mut S) -> io::Result<String> {
     let length = usize::from(stream.read_u8().await?);
     if length == 0 || length > LONGEST_LINE {
-        return Err(io::Error::other("a line of invalid length"));
+        return Err(io::Error::other("the negotiation line has an invalid length"));
     }
     let mut line = vec![0; length];
     stream.read_exact(&mut line).await?;
@@ -94,7 +96,7 @@ async fn read_line<S: AsyncRead + Unpin>(stream: &mut S) -> io::Result<String> {
 /// Performs the Noise handshake, which authenticates both sides.
 ///
 /// # Errors
-/// If either side refuses.
+/// If either side aborts the handshake.
 pub async fn secure(mut stream: TcpStream, network: NetworkId, key: &Keypair) -> io::Result<Secured> {
     propose(&mut stream, NOISE).await?;
     let noise = noise::Config::new(key).map_err(io::Error::other)?.with_prologue(network.0.to_vec());

@@ -35,14 +35,14 @@ const LIFE: Duration = Duration::from_secs(1);
 const RETRY: Duration = Duration::from_millis(50);
 /// The capacity of the inbound message queue and of each outbound one.
 const WAITING: usize = 4_096;
-/// The maximum size of a store in the ledger that creates block 0.
+/// The maximum store size for the temporary ledger that creates block 0.
 const MAP_BYTES: usize = 1 << 28;
 
 /// A node under attack.
 #[derive(Clone, Copy, Debug)]
 pub struct Door {
     pub validator: ValidatorId,
-    /// The address on which it accepts links.
+    /// The address on which the node accepts links.
     pub address: SocketAddr,
 }
 
@@ -69,19 +69,19 @@ pub fn doors(network: &Testnet) -> Vec<Door> {
         let text = std::fs::read_to_string(&path).expect("reading the node's settings");
         let settings = text.lines().skip_while(|line| *line != "[network]");
         let address = settings.filter_map(|line| line.strip_prefix("address = ")).next();
-        let address = address.expect("a network address").trim_matches('"').parse();
+        let address = address.expect("an address in [network]").trim_matches('"').parse();
         Door { validator, address: address.expect("an address") }
     };
     file.topology().validators().enumerate().map(door).collect()
 }
 
 pub fn network_file(network: &Testnet) -> NetworkFile {
-    let text = std::fs::read_to_string(network.path().join("network.toml")).expect("the network file");
-    NetworkFile::parse(&text).expect("a network file")
+    let text = std::fs::read_to_string(network.path().join("network.toml")).expect("reading network.toml");
+    NetworkFile::parse(&text).expect("parsing network.toml")
 }
 
 impl Liar {
-    /// Impersonates a node, which must be stopped.
+    /// Impersonates the node at `index`. That node must not be running.
     pub fn instead_of(network: &Testnet, index: usize) -> Self {
         let file = network_file(network);
         let genesis = genesis_header(&file);
@@ -93,14 +93,14 @@ impl Liar {
             let secret = HEXLOWER.decode(text.trim().as_bytes()).expect("the key is valid hex");
             <[u8; 32]>::try_from(secret).expect("the key has 32 bytes")
         };
-        let secret = ed25519::SecretKey::try_from_bytes(&mut read("net.priv")).expect("a net key");
+        let secret = ed25519::SecretKey::try_from_bytes(&mut read("net.priv")).expect("a valid net key");
         Self {
             network: file.network_id(),
             key: ed25519::Keypair::from(secret).into(),
             process: [7; 16],
             own: doors[index].validator,
             doors: doors.into_iter().enumerate().filter(|(at, _)| *at != index).map(|(_, it)| it).collect(),
-            vote_key: PrivateKey::from_bytes(Curve::Ed25519, read("vote.priv")).expect("a vote key"),
+            vote_key: PrivateKey::from_bytes(Curve::Ed25519, read("vote.priv")).expect("a valid vote key"),
             committee: Arc::new(Committee::new(file.network_id(), 0, topology, &genesis.id())),
             genesis,
         }
@@ -109,7 +109,7 @@ impl Liar {
     /// Opens a link and its three streams. The node accepts this process as the validator.
     ///
     /// # Errors
-    /// If the node refuses.
+    /// If the node refuses the link.
     pub async fn link(&self, door: Door, ears: Ears) -> io::Result<(Link, Ways)> {
         let link = self.dial(door, ears).await?;
         let ways = link.introduce(self.process).await?;
@@ -119,7 +119,7 @@ impl Liar {
     /// Opens a connection without any streams.
     ///
     /// # Errors
-    /// If the node refuses.
+    /// If the node refuses the connection.
     pub async fn dial(&self, door: Door, ears: Ears) -> io::Result<Link> {
         Link::dial((HOME, door.address), self.network, &self.key, ears).await
     }
@@ -181,8 +181,8 @@ impl Liar {
         words.into_iter().find(is_heartbeat).expect("useless messages include a heartbeat")
     }
 
-    /// Runs a strategy against all nodes indefinitely. Every message sent also counts in `acts`, because some
-    /// strategies rarely report an action of their own.
+    /// Runs a strategy against all nodes indefinitely. `acts` counts the actions that the strategy reports and also
+    /// every message sent, because some strategies rarely report an action.
     pub async fn play(self: Arc<Self>, casting: Casting, acts: Acts) {
         let (tell, told) = sync_channel(WAITING);
         let (mut carriers, mut outs) = (JoinSet::new(), Vec::new());
@@ -286,7 +286,7 @@ struct Turn {
 /// The header of block 0, which every node creates independently.
 fn genesis_header(file: &NetworkFile) -> BlockHeader {
     let folder = tempfile::tempdir().expect("a temporary folder");
-    let made = file.genesis().expect("the genesis batches");
+    let made = file.genesis().expect("creating the genesis batches");
     let ledger = Ledger::open(&OpenOptions {
         directory: folder.path().to_owned(),
         map_bytes: MAP_BYTES,
@@ -301,6 +301,6 @@ fn genesis_header(file: &NetworkFile) -> BlockHeader {
         },
         registry: Arc::new(txfamilies::registry()),
     });
-    let ledger = ledger.expect("the genesis block");
-    ledger.reader().header(0).expect("a readable block store").expect("block 0")
+    let ledger = ledger.expect("opening a new ledger");
+    ledger.reader().header(0).expect("a readable block store").expect("block 0 exists")
 }

@@ -43,7 +43,7 @@ pub struct Link {
     _tasks: JoinSet<()>,
 }
 
-/// Whether the node's messages are read.
+/// Whether this side reads the messages that the node sends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ears {
     Open,
@@ -62,7 +62,7 @@ pub struct Ways {
 
 impl Link {
     /// # Errors
-    /// If the node refuses.
+    /// If the node refuses the connection.
     pub async fn dial(
         (from, to): (Ipv4Addr, SocketAddr),
         network: NetworkId,
@@ -96,7 +96,7 @@ impl Link {
     /// Opens a stream for a protocol.
     ///
     /// # Errors
-    /// If the node refuses.
+    /// If the node refuses the stream.
     pub async fn open_way(&self, name: &str) -> io::Result<Stream> {
         let mut stream = self.open().await?;
         dial::propose(&mut stream, name).await?;
@@ -106,14 +106,14 @@ impl Link {
     /// Opens all three streams and identifies this process.
     ///
     /// # Errors
-    /// If the node refuses, for example because it is linked to another process with this key.
+    /// If the node refuses the link, for example because it already has a link to another process with this key.
     pub async fn introduce(&self, process: [u8; 16]) -> io::Result<Ways> {
         let mut consensus = self.open_way(CONSENSUS).await?;
         consensus.write_all(&process).await?;
         consensus.flush().await?;
         let answer = consensus.read_u8().await?;
         if answer != WELCOME {
-            return Err(io::Error::other(format!("the node refuses this process: {answer}")));
+            return Err(io::Error::other(format!("the node refused this process with code {answer}")));
         }
         let (blocks, batches) = (self.open_way(BLOCKS).await?, self.open_way(BATCHES).await?);
         Ok(Ways { consensus, blocks, batches })
@@ -157,7 +157,7 @@ async fn drive(
     .await;
 }
 
-/// Makes all progress that is possible without waiting. Returns whether there was any.
+/// Polls the multiplexer once without blocking. Returns whether it made progress.
 fn step(
     muxer: &mut Muxer,
     wanted: &mut VecDeque<oneshot::Sender<yamux::Stream>>,
@@ -191,7 +191,7 @@ async fn listen(mut opened: mpsc::Receiver<yamux::Stream>, tell: mpsc::Sender<By
     }
 }
 
-/// Reads a stream of the node until it ends.
+/// Reads a stream opened by the node until the stream ends.
 async fn read(mut stream: Stream, tell: mpsc::Sender<Bytes>, ears: Ears) -> io::Result<()> {
     if dial::accept(&mut stream).await? == CONSENSUS {
         stream.read_exact(&mut [0; 16]).await?;

@@ -1,5 +1,5 @@
-//! Attacks with the keys of a validator, on connections, streams, frames and limits rather than with consensus
-//! messages. Each attack continues until it is dropped.
+//! Attacks that use a validator's keys. They target connections, streams, frames and limits rather than the consensus
+//! protocol. Each attack continues until its future is dropped.
 
 use std::io;
 use std::sync::Arc;
@@ -33,19 +33,20 @@ const HALF_OPEN: usize = 200;
 const USELESS: usize = 2_000;
 /// The number of batches in a frame.
 const BATCHES_PER_FRAME: u64 = 100;
-/// The number of frames with new batches on one link. All valid batches must eventually be committed.
+/// The number of frames of new batches that are sent over one link. The network must eventually commit every valid
+/// batch.
 const FRAMES: u64 = 4;
 /// How many times each of these frames is sent.
 const COPIES: usize = 20;
-/// The size of the unrequested entries.
+/// The size of the `Entries` messages that are sent without a request.
 const LARGE: usize = 8 << 20;
 /// The number of pings in one write.
 const PINGS: u32 = 200;
-/// A write that blocks for longer than this means that the socket's buffers are full.
+/// If a write blocks for longer than this, the socket's buffers are considered full.
 const STUCK: Duration = Duration::from_secs(1);
-/// The number of connections with full buffers held open at a time. It is below the open file limit.
+/// The maximum number of stalled connections to keep open at a time. It is below the limit on open files.
 const FULL: usize = 400;
-/// The delay of pongs, which simulates a long round trip.
+/// How long to delay each pong, to simulate a long round-trip time.
 const LATE: Duration = Duration::from_secs(1);
 /// The stream ids of a raw connection.
 const FIRST: u32 = 1;
@@ -54,7 +55,7 @@ const SECOND: u32 = 3;
 /// The attacks of a faulty validator. Each is repeated continuously.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Member {
-    /// Sends only keep-alives. This is the harmless control case.
+    /// Sends only heartbeats and keep-alives. This is the harmless control case.
     Passive,
     /// Opens streams and negotiates no protocol, an unknown one, or the same one again.
     OpensStreams,
@@ -62,13 +63,13 @@ pub enum Member {
     BreaksFrames,
     /// Sends useless signed messages as fast as possible.
     SaysUseless,
-    /// Sends requests without reading the answers.
+    /// Sends requests without reading the responses.
     IsDeaf,
     /// Sends new, repeated and invalid batches.
     SendsBatches,
     /// Reconnects continuously, each time with a different process identifier.
     IsRestless,
-    /// Fills the node's sockets, so that they cannot be closed cleanly.
+    /// Fills the buffers of the node's sockets, so that the node cannot close the sockets cleanly.
     FillsSockets,
     /// Answers pings late, so that the node grants large stream windows, and then fills those windows.
     SeemsFarAway,
@@ -150,7 +151,7 @@ impl Attacker {
                 0 => stream.write_all(b"\x13/multistream").await?,
                 1 => stream.write_all(&proposal("/dgt/unknown/1")).await?,
                 2 => stream.write_all(&proposal(CONSENSUS)).await?,
-                // As many bytes as a stream accepts before it is read.
+                // Nearly fills the stream's initial window, which limits how much can be sent before the node reads.
                 _ => stream.write_all(&[&proposal(BLOCKS)[..], &[0; 200 << 10]].concat()).await?,
             }
             stream.flush().await?;
@@ -182,7 +183,7 @@ impl Attacker {
             _ => say(&mut ways.batches, &[0xff; 1_000]).await?,
         }
         ways.blocks.flush().await?;
-        // Waits until the node closes the connection.
+        // Keeps the connection open until the caller's timeout expires.
         std::future::pending().await
     }
 

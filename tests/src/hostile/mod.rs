@@ -1,9 +1,10 @@
-//! Attacks real nodes from a separate process over TCP, Noise and Yamux, as a stranger or as a faulty validator. The
-//! nodes are always those of the test's own network.
+//! Attacks real nodes from a separate process over TCP, Noise and Yamux, as an outsider or as a faulty validator. The
+//! targets are always nodes of the test's own network.
 //!
-//! [`dial`] connects and performs the handshake up to any point, [`link`] keeps a link as a node does, [`raw`] writes
-//! Yamux frames that no correct library writes, and [`liar`] runs the simulator's Byzantine strategies with the keys
-//! of a validator. The attacks are in [`strangers`] and [`members`]. [`siege`] measures their effect on a network.
+//! [`dial`] connects and performs all or part of the handshake. [`link`] maintains a link as a node does. [`raw`]
+//! writes Yamux frames that no correct library would write. [`liar`] runs the simulator's Byzantine strategies with the
+//! keys of a validator. The attacks are in [`strangers`] and [`members`], and [`siege`] measures their effect on a
+//! network.
 
 pub mod dial;
 pub mod liar;

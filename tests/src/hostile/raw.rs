@@ -23,7 +23,7 @@ const HEAD: usize = 12;
 /// The initial window of a stream: how many bytes may be sent before the receiver extends it.
 pub const CREDIT: u32 = 256 << 10;
 
-/// The writing half of a connection with handwritten Yamux frames.
+/// The writing half of a connection whose Yamux frames are built without the library.
 pub struct Raw(WriteHalf<Compat<Secured>>);
 
 /// The reading half.
@@ -32,7 +32,7 @@ pub struct Ears(ReadHalf<Compat<Secured>>);
 /// A frame received from the node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Said {
-    /// A ping that expects an answer.
+    /// A ping that expects a pong.
     Ping(u32),
     /// Extends the window of a stream by a number of bytes.
     Window(u32, u32),
@@ -42,7 +42,7 @@ pub enum Said {
 
 impl Raw {
     /// # Errors
-    /// If the node refuses.
+    /// If the node refuses the connection.
     pub async fn dial(
         from: Ipv4Addr,
         to: SocketAddr,

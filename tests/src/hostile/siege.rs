@@ -1,4 +1,4 @@
-//! Measures a network under attack: a light load continues while commit times and the nodes' resources are measured.
+//! Measures commit latency and the nodes' resource usage while a network under light load is attacked.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -17,7 +17,7 @@ use crate::load::{key, set};
 use crate::memory;
 use crate::testnet::Testnet;
 
-/// How often resources are measured, and the pause before a refused batch is submitted again.
+/// The interval between resource samples. Also the pause before a refused batch is resubmitted.
 const LOOK_EVERY: Duration = Duration::from_millis(20);
 /// The default length of each phase. `DGT_ATTACK_SECONDS` overrides it.
 const SECONDS: u64 = 2;
@@ -51,11 +51,11 @@ pub struct Held {
 /// The effects of an attack.
 #[derive(Debug)]
 pub struct Outcomes {
-    /// The number of actions of the attack.
+    /// The number of actions that the attack performed.
     pub acts: u64,
     /// Commit latencies during the attack.
     pub latency: Latency,
-    /// The largest increase in any honest node's resource usage since before the attack.
+    /// The largest increase in resource usage on any honest node, relative to the baseline before the attack.
     pub grown: Held,
 }
 
@@ -92,7 +92,8 @@ impl fmt::Display for Latency {
 
 impl Held {
     fn of(pid: i32) -> Self {
-        let files = std::fs::read_dir(format!("/proc/{pid}/fd")).expect("the node is running").count();
+        let files =
+            std::fs::read_dir(format!("/proc/{pid}/fd")).expect("listing the node's open files").count();
         Self { anonymous: memory::of(pid).anonymous, files: files as u64 }
     }
 
@@ -110,12 +111,14 @@ impl Held {
 /// The length of a phase.
 pub fn phase() -> Duration {
     let text = std::env::var("DGT_ATTACK_SECONDS").ok();
-    Duration::from_secs(text.map_or(SECONDS, |text| text.parse().expect("DGT_ATTACK_SECONDS is a number")))
+    Duration::from_secs(
+        text.map_or(SECONDS, |text| text.parse().expect("DGT_ATTACK_SECONDS must be a number")),
+    )
 }
 
 impl Siege {
-    /// Uses the running nodes of a network as the honest ones. First measures a baseline without an attack,
-    /// with the future `company` running in the background.
+    /// Treats the network's running nodes as the honest nodes, and measures a baseline without an attack. The future
+    /// `company` runs in the background during that measurement.
     pub fn of(network: Testnet, company: impl Future<Output = ()> + Send + 'static) -> Self {
         let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build();
         let runtime = runtime.expect("a runtime");
@@ -123,7 +126,7 @@ impl Siege {
         let (peace, memory) = (Latency::default(), BTreeMap::new());
         let mut siege = Self { network, honest, runtime, peace, memory, batches: 0 };
         let company = siege.runtime.spawn(company);
-        // Resources that are allocated on first use must not count as an increase later.
+        // Warm up first, so that resources allocated on first use do not count as an increase later.
         siege.commit_for(Duration::from_secs(1));
         siege.peace = siege.commit_for(phase());
         siege.memory = siege.held();
@@ -136,7 +139,7 @@ impl Siege {
         &self.peace
     }
 
-    /// Runs an attack for a while. Asserts that commits continue and the nodes stay alive.
+    /// Runs an attack for `time`. Asserts that commits continue and the nodes stay alive.
     pub fn under<F: Future<Output = ()> + Send + 'static>(
         &mut self,
         time: Duration,
@@ -156,7 +159,7 @@ impl Siege {
         Outcomes { acts: acts.count(), latency, grown: grown.fold(Held::default(), Held::most) }
     }
 
-    /// Commits batches one after the other, at each honest node in turn.
+    /// Commits batches one at a time, submitting them to the honest nodes round-robin.
     fn commit_for(&mut self, time: Duration) -> Latency {
         let alice = key(Curve::Ed25519, "alice");
         let (begin, mut latency) = (Instant::now(), Latency::default());
@@ -190,8 +193,8 @@ impl Siege {
     fn pids(&self) -> BTreeMap<usize, i32> {
         let pid = |index: &usize| {
             let path = self.network.home(*index).data().join("node.lock");
-            let text = std::fs::read_to_string(path).expect("a running node's lock file");
-            (*index, text.trim().parse().expect("a process id"))
+            let text = std::fs::read_to_string(path).expect("reading the node's lock file");
+            (*index, text.trim().parse().expect("the lock file contains a process id"))
         };
         self.honest.iter().map(pid).collect()
     }
@@ -200,8 +203,8 @@ impl Siege {
         self.pids().into_iter().map(|(index, pid)| (index, Held::of(pid))).collect()
     }
 
-    /// Ends the attack. Asserts that the honest nodes reach the same head, stop cleanly, and have equal stores with a
-    /// valid chain. Returns their logs.
+    /// Asserts that the honest nodes reach the same head, stop cleanly, and have identical stores with a valid chain.
+    /// Returns their logs.
     pub fn end(mut self) -> Vec<String> {
         let head = self.network.wait_same_head();
         assert!(head.height > 0, "{head:?}");
@@ -215,14 +218,14 @@ impl Siege {
         };
         let first = digests(&self.honest[0]);
         for index in &self.honest {
-            assert_eq!(digests(index), first, "{} has different records", self.network.name(*index));
+            assert_eq!(digests(index), first, "the stores of {} differ", self.network.name(*index));
         }
         self.network.check_chain(self.honest[0]);
         logs
     }
 }
 
-/// The peak resource usage of each process.
+/// Samples each process until `is_over` is set, and returns its peak resource usage.
 fn watch(pids: &BTreeMap<usize, i32>, is_over: &AtomicBool) -> BTreeMap<usize, Held> {
     let mut most: BTreeMap<usize, Held> = BTreeMap::new();
     while !is_over.load(Relaxed) {

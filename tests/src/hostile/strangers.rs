@@ -1,4 +1,4 @@
-//! Attacks by an outsider who has none of the network's keys. Each runs until it is dropped.
+//! Attacks by an outsider who has none of the network's keys. Each attack continues until its future is dropped.
 
 use std::io;
 use std::sync::Arc;
@@ -28,7 +28,7 @@ const PATIENCE: Duration = Duration::from_secs(2);
 pub enum Stranger {
     /// Connects and disconnects.
     Floods,
-    /// Connects and sends nothing, a part of the handshake, or garbage.
+    /// Connects and then sends either nothing, an incomplete handshake, or garbage.
     StopsHalfway,
     /// Performs the handshake with an unknown key.
     HasNoKey,

@@ -1,4 +1,4 @@
-//! Creates the accounts that a load changes.
+//! Creates the accounts that the generated transactions update.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -17,15 +17,16 @@ use super::workload::{Prepared, Workload};
 
 /// The number of batches in flight while accounts are created.
 const WINDOW: usize = 16;
-/// The number of accounts signed while the previous ones are being created.
+/// The number of accounts per chunk. The next chunk is signed while the current one is being committed.
 const SIGNED_AHEAD: u32 = 50_000;
-/// Longer than any run.
+/// A timeout that no run reaches.
 const A_WEEK: Duration = Duration::from_secs(7 * 24 * 3_600);
 
-/// Creates accounts for runs with `--accounts-of`. It signs them in chunks, so millions of accounts fit into memory.
+/// Creates accounts for later runs that use `--accounts-of`. The batches are signed in chunks, so that even millions of
+/// accounts do not exhaust memory.
 ///
 /// # Errors
-/// If a node does not answer, or if the accounts cannot be created.
+/// If a node does not respond, or if the accounts cannot be created.
 pub async fn make_accounts(options: &Options, seed: u64, accounts: Range<u32>) -> Result<()> {
     let nodes = options.urls.iter().map(|url| Node::new(url)).collect::<Result<Vec<_>>>()?;
     let routes = Routes::new(&nodes, Counters::new());
@@ -44,7 +45,7 @@ pub async fn make_accounts(options: &Options, seed: u64, accounts: Range<u32>) -
     Ok(())
 }
 
-/// Commits the accounts and returns their transactions.
+/// Commits the batches that create the accounts, and returns the ids of their transactions.
 pub(super) async fn make(routes: Arc<Routes>, accounts: Vec<Prepared>) -> Result<Vec<TransactionId>> {
     let batches = accounts.len();
     let mut driver = Driver::new(routes, accounts);
@@ -54,6 +55,6 @@ pub(super) async fn make(routes: Arc<Routes>, accounts: Vec<Prepared>) -> Result
     if let Some(reason) = driver.carried().iter().find_map(|carried| carried.rejection.as_ref()) {
         bail!("the accounts cannot be created: {reason} (each seed works only once per chain)");
     }
-    ensure!(driver.carried().len() == batches, "the accounts are not committed after {PATIENCE:?}");
+    ensure!(driver.carried().len() == batches, "the accounts were not committed within {PATIENCE:?}");
     Ok(driver.posted().iter().flat_map(|batch| batch.transactions.iter().copied()).collect())
 }

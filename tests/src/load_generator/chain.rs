@@ -1,4 +1,4 @@
-//! Counts the transactions of a run on the chain.
+//! Counts how many of a run's transactions are on the chain.
 
 use std::collections::BTreeSet;
 
@@ -12,9 +12,9 @@ pub(super) struct Walk(Vec<Counted>);
 
 struct Counted {
     id: BlockId,
-    /// Transactions of this run.
+    /// The number of transactions that belong to this run.
     own: u64,
-    /// All other transactions.
+    /// The number of other transactions.
     foreign: u64,
 }
 
@@ -25,10 +25,10 @@ pub(super) struct Count {
     pub(super) foreign: u64,
 }
 
-/// Reads the blocks after `from` up to `to`, and checks that they form a chain.
+/// Reads the blocks from `from` (exclusive) to `to` (inclusive), and checks that they form a chain.
 ///
 /// # Errors
-/// If a node does not answer, or if `from` is not an ancestor of `to`.
+/// If the node does not respond, or if `from` is not an ancestor of `to`.
 pub(super) async fn walk(
     node: &Node,
     from: &BlockId,
@@ -71,8 +71,8 @@ impl Walk {
         sum(&self.0)
     }
 
-    /// Counts the blocks after `from` up to `to`. Both must be in this walk, except that `from` may be the parent of
-    /// its oldest block.
+    /// Sums the counts of the blocks from `from` (exclusive) to `to` (inclusive). Both must be in this walk, except
+    /// that `from` may be the parent of the walk's oldest block.
     pub(super) fn between(&self, from: &BlockId, to: &BlockId) -> Count {
         let older_than = |id: &BlockId| self.0.iter().position(|it| it.id == *id).unwrap_or(self.0.len());
         sum(self.0.get(older_than(to)..older_than(from)).unwrap_or_default())

@@ -28,14 +28,14 @@ pub(super) enum Pace {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Stopped {
     Time,
-    /// All batches are posted.
+    /// All pre-signed batches have been posted.
     Supply,
 }
 
 /// The outcome of one batch.
 #[derive(Clone, Debug)]
 pub(super) struct Carried {
-    /// The index of the batch in the supply.
+    /// The index of the batch in the driver's `supply`.
     pub(super) batch: usize,
     /// When the batch was scheduled to be sent. Its latency is measured from here.
     pub(super) due: Instant,
@@ -47,7 +47,7 @@ pub(super) struct Carried {
     pub(super) refusals: u64,
 }
 
-/// Posts a supply of batches in order.
+/// Posts pre-signed batches (the supply) in order.
 pub(super) struct Driver {
     routes: Arc<Routes>,
     supply: Arc<[Prepared]>,
@@ -80,8 +80,8 @@ impl Routes {
             sleep(BUSY_PAUSE).await;
         }
         let mut carried = Carried { batch, due, decided: due, rejection: None, refusals };
-        // Ask all observers before awaiting any answer. Each answer carries its arrival time, so awaiting them in
-        // sequence does not distort the latency.
+        // Register the batch with all observers before awaiting any of them. Each decision records when it arrived, so
+        // awaiting the decisions one by one does not distort the latency.
         let answers: Vec<_> = self.nodes.iter().map(|(_, observer)| observer.ask(prepared.id)).collect();
         for answer in answers {
             let decision = answer.wait().await?;
@@ -134,8 +134,8 @@ impl Driver {
         Ok(Stopped::Time)
     }
 
-    /// Posts every batch that is due before the end, even if this process is behind schedule, so that no latency
-    /// sample is omitted.
+    /// Posts every batch that is due before `until`, even if this process is behind schedule, so that no latency sample
+    /// is omitted.
     async fn keep_time(
         &mut self,
         rate: u32,
@@ -201,7 +201,7 @@ impl Driver {
     }
 }
 
-/// The due time of a batch, without accumulating rounding errors.
+/// The time from the start until batch `number` is due. Rounding errors do not accumulate.
 fn due_after(number: u64, rate: u32, batch_size: u32) -> Duration {
     let (transactions, rate) = (number * u64::from(batch_size), u64::from(rate));
     let (seconds, rest) = (transactions / rate, transactions % rate);

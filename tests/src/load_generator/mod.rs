@@ -1,14 +1,14 @@
 //! A load generator for the public REST interface of one or more nodes. It counts only durable commits.
 //!
-//! - All batches are signed before the measurement starts (`workload`). During it the generator only posts bytes, over
-//!   connections that stay open.
-//! - A *closed window* keeps a fixed number of batches in flight and measures the peak throughput. An *open loop* posts
-//!   at a fixed rate, whatever the nodes answer, and measures the latency at that rate. Each batch's latency counts
-//!   from the moment at which it was due, so a slow node cannot hide its queue in the generator (`driver`).
-//! - Batches go to the nodes in turn. A batch counts as committed when **every** node has answered COMMITTED
+//! - All batches are signed before the measurement starts (`workload`). During the measurement, the generator only
+//!   posts bytes over persistent connections.
+//! - A *closed window* keeps a fixed number of batches in flight and measures peak throughput. An *open loop* posts at
+//!   a fixed rate, regardless of the responses, and measures the latency at that rate. Latency is measured from the
+//!   time a batch was due, so it includes any time that a slow node makes the batch wait in the generator (`driver`).
+//! - Batches are sent to the nodes round-robin. A batch counts as committed when **every** node has reported COMMITTED
 //!   (`observer`).
-//! - Throughput is counted from the chain, not from answers: the generator reads the blocks between the heads at the
-//!   start and at the end of the measurement, and counts its own transactions in them (`chain`).
+//! - Throughput is computed from the chain, not from responses. The generator records the head at the start and at the
+//!   end of the measurement, and counts its own transactions in the blocks in between (`chain`).
 //! - The report includes the generator's own CPU time, because the generator shares the machine with the nodes.
 #![allow(clippy::print_stderr, reason = "prints a progress line")]
 

@@ -1,4 +1,4 @@
-//! A client of one node's REST interface for hundreds of concurrent requests.
+//! A REST client for one node that supports hundreds of concurrent requests.
 
 use std::sync::Arc;
 
@@ -17,9 +17,9 @@ use tokio::sync::Semaphore;
 
 /// The number of concurrent requests that post batches. Each needs a connection, and a node accepts a limited number.
 const POSTS: usize = 192;
-/// How long a node may delay its answer while batches are pending.
+/// How long a node may delay a status response while batches are pending.
 const WAIT_SECONDS: u32 = 10;
-/// The maximum number of blocks in one answer.
+/// The maximum number of blocks in one response.
 const BLOCKS_PER_PAGE: u32 = 200;
 
 pub(super) struct Node {
@@ -30,7 +30,7 @@ pub(super) struct Node {
     posts: Semaphore,
 }
 
-/// The answer to a posted batch.
+/// The node's response to a posted batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Posted {
     Accepted,
@@ -137,7 +137,7 @@ impl Node {
     /// Posts an encoded list of batches.
     ///
     /// # Errors
-    /// If the node does not answer, or gives an answer that it should never give to a valid batch.
+    /// If the node does not respond, or returns a status that a valid batch should never cause.
     pub(super) async fn post(&self, list: Bytes) -> Result<Posted> {
         let _turn = self.posts.acquire().await?;
         let request = Request::post(&self.batches).header(CONTENT_TYPE, "application/octet-stream");
@@ -148,10 +148,10 @@ impl Node {
         }
     }
 
-    /// Requests the status of batches. The node answers when none of them is pending, or after [`WAIT_SECONDS`].
+    /// Requests the status of batches. The node responds once none of them is pending, or after [`WAIT_SECONDS`].
     ///
     /// # Errors
-    /// If there is no answer, or if it concerns other batches.
+    /// If the node does not respond, or if the response lists different batches.
     pub(super) async fn statuses(&self, ids: &[BatchId]) -> Result<Vec<Status>> {
         #[derive(Deserialize)]
         struct Statuses {
@@ -161,7 +161,7 @@ impl Node {
         let request = request.body(Full::new(serde_json::to_vec(ids)?.into()))?;
         let statuses = self.json::<Statuses>(request).await?.data;
         if !statuses.iter().map(|status| &status.id).eq(ids) {
-            bail!("{}: the response concerns other batches", self.statuses);
+            bail!("{}: the response does not list the requested batches", self.statuses);
         }
         Ok(statuses)
     }
@@ -177,7 +177,8 @@ impl Node {
         Ok(self.get::<Listed>(&nothing).await?.head)
     }
 
-    /// A page of `head` and its ancestors, newest first. It begins at `start`, or at `head` if `start` is `None`.
+    /// Fetches one page of the chain that ends at `head`, newest block first. The page begins at `start`, or at `head`
+    /// if `start` is `None`.
     pub(super) async fn blocks(&self, head: &BlockId, start: Option<&str>) -> Result<Blocks> {
         let start = start.map(|start| format!("&start={start}")).unwrap_or_default();
         self.get(&format!("/blocks?head={head}&limit={BLOCKS_PER_PAGE}{start}")).await

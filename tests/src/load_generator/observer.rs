@@ -1,8 +1,8 @@
-//! Waits for the decisions of one node on many batches with few requests.
+//! Waits for one node to decide many batches, using few status requests.
 //!
-//! Each request includes all batches added since the previous one, and the node answers when none of them is pending.
-//! Under light load each batch has its own request; under heavy load one request covers the batches of a block. The
-//! answer for a batch may therefore come later than its decision, never earlier, so latencies are upper bounds.
+//! Each request includes all batches added since the previous request, and the node responds once none of them is
+//! pending. Under light load each batch has its own request; under heavy load one request covers the batches of a
+//! block. A decision may therefore be observed late but never early, so the measured latencies are upper bounds.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,13 +18,13 @@ use super::node::{Node, Word};
 const QUESTIONS: usize = 16;
 /// The number of batches per request: the maximum that a node allows.
 const IDS_PER_QUESTION: usize = 1_000;
-/// The pause before a node is asked again about batches that it does not know yet.
+/// The pause before polling again for batches that the node does not know yet.
 const UNKNOWN_PAUSE: Duration = Duration::from_millis(2);
 
-/// The decision of a node on a batch.
+/// A node's decision on a batch.
 #[derive(Clone, Debug)]
 pub(super) struct Decision {
-    /// When the answer arrived.
+    /// When the response arrived.
     pub(super) at: Instant,
     /// The rejection reason, if any.
     pub(super) rejection: Option<String>,
@@ -61,7 +61,7 @@ pub(super) struct Answer(oneshot::Receiver<Result<Decision, String>>);
 
 impl Answer {
     /// # Errors
-    /// If the node does not answer.
+    /// If the node does not respond.
     pub(super) async fn wait(self) -> Result<Decision> {
         self.0.await?.map_err(|error| anyhow!(error))
     }
@@ -84,7 +84,7 @@ async fn observe(node: Arc<Node>, mut awaited: mpsc::UnboundedReceiver<Awaited>)
     }
 }
 
-/// Asks until every batch of the group is decided or its receiver is gone.
+/// Polls the node until every batch in the group is decided or has no receiver left.
 async fn ask_until_decided(node: &Node, mut group: Vec<Awaited>) {
     while !group.is_empty() {
         let ids: Vec<BatchId> = group.iter().map(|awaited| awaited.id).collect();

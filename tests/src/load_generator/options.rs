@@ -7,57 +7,57 @@ use serde::{Deserialize, Serialize};
 
 /// The default number of batches in flight.
 const WINDOW: u32 = 64;
-/// The default number of transactions to sign in advance per second of a closed-loop run.
+/// By default, a closed-window run pre-signs this many transactions for each second of its duration.
 const SUPPLY_PER_SECOND: u64 = 6_000;
 
 /// Post signed batches to nodes and measure what they commit
 #[derive(Clone, Debug, Parser, Serialize)]
 #[command(name = "load", max_term_width = 110)]
 pub struct Options {
-    /// REST interface of a node; repeat the option for several nodes, which get batches in turn
+    /// URL of a node's REST interface; repeat the option to send batches to several nodes round-robin
     #[arg(long = "url", value_name = "URL", default_value = "http://127.0.0.1:8108")]
     pub urls: Vec<String>,
     /// Closed window: keep this many batches in flight [default: 64]
     #[arg(long, value_name = "BATCHES", conflicts_with = "rate",
           value_parser = clap::value_parser!(u32).range(1..=100_000))]
     pub window: Option<u32>,
-    /// Open loop instead: post this many transactions per second, whatever the nodes answer
+    /// Open loop: post this many transactions per second, regardless of the responses
     #[arg(long, value_name = "TX_PER_S", value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     pub rate: Option<u32>,
     /// Transactions in each batch
     #[arg(long, value_name = "N", default_value_t = 1,
           value_parser = clap::value_parser!(u32).range(1..=TRANSACTIONS_PER_BATCH as i64))]
     pub batch_size: u32,
-    /// Curve of all signatures; each batch has one signature, and each transaction has one
+    /// Curve used for all signatures (one per batch and one per transaction)
     #[arg(long, value_enum, default_value_t = CurveName::Ed25519)]
     pub curve: CurveName,
     /// Transaction family
     #[arg(long, value_enum, default_value_t = FamilyName::Intkey)]
     pub family: FamilyName,
-    /// Length of the measurement
+    /// Duration of the measurement
     #[arg(long, value_name = "S", default_value_t = 30, value_parser = clap::value_parser!(u32).range(1..=86_400))]
     pub seconds: u32,
-    /// Time to post before the measurement
+    /// Duration of the warm-up, during which batches are posted but not measured
     #[arg(long, value_name = "S", default_value_t = 3, value_parser = clap::value_parser!(u32).range(0..=3_600))]
     pub warm_up: u32,
     /// Accounts to create before the warm-up; each transaction changes one of them
     #[arg(long, value_name = "N", default_value_t = 1_000,
           value_parser = clap::value_parser!(u32).range(1..=99_999_999))]
     pub accounts: u32,
-    /// Use the accounts of an earlier run with this seed, which created at least as many; accounts of bgt also need the
-    /// same curve
+    /// Reuse the accounts of the earlier run that had this seed. That run must have created at least --accounts
+    /// accounts and, for bgt, used the same curve
     #[arg(long, value_name = "SEED")]
     pub accounts_of: Option<u64>,
-    /// Percentage of transactions that all change the same account
+    /// Percentage of transactions that change a single hot account
     #[arg(long, value_name = "PERCENT", default_value_t = 0, value_parser = clap::value_parser!(u8).range(0..=100))]
     pub hot_share: u8,
-    /// Size of each payload that changes an account, reached by an additional entry that the family ignores [default:
-    /// no padding, some 40 bytes]
+    /// Pad each payload that changes an account to this size, with an extra entry that the family ignores [default: no
+    /// padding, about 40 bytes]
     #[arg(long, value_name = "BYTES",
           value_parser = clap::value_parser!(u32).range(1..=PAYLOAD_BYTES as i64))]
     pub payload_bytes: Option<u32>,
-    /// Transactions to sign ahead; the run ends when they are used up [default: enough for the rate of the open loop,
-    /// or 6000 per second for the closed window]
+    /// Transactions to sign in advance; the run ends when they are used up [default: enough for --rate, or 6000 per
+    /// second with a closed window]
     #[arg(long, value_name = "N")]
     pub transactions: Option<u64>,
     /// Determines keys, accounts and random choices; each seed works only once per chain [default: random]
@@ -74,12 +74,12 @@ impl Options {
         self.window.unwrap_or(WINDOW)
     }
 
-    /// The number of batches to sign ahead, at least one.
+    /// The number of batches to sign in advance. It is at least one.
     pub(super) fn supply(&self) -> u64 {
         let seconds = u64::from(self.warm_up + self.seconds);
         let per_second = self.rate.map_or(SUPPLY_PER_SECOND, u64::from);
         let transactions = self.transactions.unwrap_or(seconds * per_second);
-        // Warm-up and measurement each begin with a batch, so rounding may require one more.
+        // The warm-up and the measurement each round up to whole batches, so one extra batch may be needed.
         transactions.div_ceil(u64::from(self.batch_size)).max(1) + u64::from(self.transactions.is_none())
     }
 }
@@ -109,7 +109,7 @@ impl From<CurveName> for Curve {
 pub enum FamilyName {
     /// Named integers, the usual benchmark of Sawtooth networks
     Intkey,
-    /// Token wallets; their owners sign
+    /// Token wallets; each transaction is signed by the wallet's owner
     Bgt,
 }
 

@@ -38,7 +38,7 @@ impl Counters {
     }
 }
 
-/// Shows the line until it is dropped. Does nothing if standard error is not a terminal.
+/// Shows the progress line until this value is dropped. Does nothing if standard error is not a terminal.
 pub(super) struct Progress(Option<JoinHandle<()>>);
 
 impl Progress {

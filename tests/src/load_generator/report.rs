@@ -20,8 +20,7 @@ pub struct Report {
     pub generator: Generator,
 }
 
-/// The results between the heads at the start and at the end of the measurement. Only this run's transactions in those
-/// blocks are counted.
+/// The results for the blocks that were committed during the measurement. Only this run's transactions are counted.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Measured {
     pub ended_by: Ended,
@@ -32,8 +31,8 @@ pub struct Measured {
     pub posted_bytes_per_transaction: f64,
     pub blocks: u64,
     pub blocks_per_second: f64,
-    /// From POST, or in the open loop from the due time, to COMMITTED on the last node. Covers the batches that were
-    /// due during the measurement and committed. `None` if there were none.
+    /// The time from posting a batch (in an open loop, from its due time) until the last node reports COMMITTED. Covers
+    /// the committed batches that were due during the measurement. `None` if there were none.
     pub latency: Option<Latency>,
     /// How many times a busy node refused a batch.
     pub refusals: u64,
@@ -44,11 +43,11 @@ pub struct Measured {
 #[serde(rename_all = "lowercase")]
 pub enum Ended {
     Time,
-    /// All transactions signed ahead were posted.
+    /// All pre-signed transactions were posted.
     Supply,
 }
 
-/// The distribution of the latency of batches.
+/// The distribution of batch latencies.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Latency {
     /// The number of batches.
@@ -85,12 +84,12 @@ pub struct Generator {
     pub cpu_us_per_transaction: f64,
     /// The furthest that any batch fell behind schedule in an open-loop run.
     pub lag_ms_max: f64,
-    /// The time to sign all batches, before the run.
+    /// The time spent signing all batches before the run.
     pub signing_seconds: f64,
 }
 
 impl Latency {
-    /// Returns `None` if there are no times.
+    /// Returns `None` if `times` is empty.
     pub(super) fn of(mut times: Vec<Duration>) -> Option<Self> {
         times.sort_unstable();
         let max_ms = times.last()?.as_secs_f64() * 1e3;
@@ -130,13 +129,13 @@ impl Display for Report {
             "  whole run      {posted} posted, {committed} on the chain, {rejected} rejected, {undecided} undecided"
         )?;
         if measured.refusals > 0 {
-            writeln!(f, "  refused        {} times, because the pool was full", measured.refusals)?;
+            writeln!(f, "  refused        {} times, because a node was busy", measured.refusals)?;
         }
         if let Some(reason) = &whole_run.first_rejection {
             writeln!(f, "  first rejected {reason}")?;
         }
         if options.rate.is_some() {
-            writeln!(f, "  lag            {:.1} ms behind the clock at most", generator.lag_ms_max)?;
+            writeln!(f, "  lag            at most {:.1} ms behind schedule", generator.lag_ms_max)?;
         }
         if measured.ended_by == Ended::Supply {
             writeln!(f, "  cut short      all signed transactions were posted; increase --transactions")?;

@@ -21,7 +21,7 @@ use super::workload::{Prepared, Workload};
 /// How long to wait for the decisions on the last batches.
 pub(super) const PATIENCE: Duration = Duration::from_secs(60);
 
-/// A snapshot of the chain, of the generator's CPU time and of the caller's own measurement.
+/// A sample taken at one moment: the head, the generator's CPU time, and the result of the caller's `look` function.
 struct Mark<S> {
     at: Instant,
     head: BlockId,
@@ -29,9 +29,9 @@ struct Mark<S> {
     seen: S,
 }
 
-/// The snapshots around the measurement.
+/// The samples taken at the start and at the end of the measurement.
 struct Span<S> {
-    /// When the first batch was due.
+    /// When the first batch of the measurement was due.
     begin: Instant,
     from: Mark<S>,
     to: Mark<S>,
@@ -41,8 +41,8 @@ struct Span<S> {
 /// Runs a workload to completion.
 ///
 /// # Errors
-/// If a node does not answer, if the accounts cannot be created, if the batches run out before the measurement begins,
-/// or if the chain contradicts the answers.
+/// If a node does not respond, if the accounts cannot be created, if the batches run out before the measurement begins,
+/// or if the chain contradicts the batch statuses that the nodes reported.
 pub async fn run(options: Options) -> Result<Report> {
     Ok(run_watched(options, || ()).await?.0)
 }
@@ -54,7 +54,7 @@ pub async fn run_watched<S: Send + 'static>(
 ) -> Result<(Report, [S; 2])> {
     let look = Arc::new(look);
     let nodes = options.urls.iter().map(|url| Node::new(url)).collect::<Result<Vec<_>>>()?;
-    let first = Arc::clone(nodes.first().context("no node given")?);
+    let first = Arc::clone(nodes.first().context("no node URL was given")?);
     let seed = options.seed.map_or_else(random_seed, Ok)?;
     let counters = Counters::new();
     let _progress = Progress::start(Arc::clone(&counters));
@@ -168,7 +168,7 @@ fn bytes_per_transaction(posted: &[Prepared]) -> f64 {
 }
 
 /// # Errors
-/// If the number of transactions on the chain contradicts the answers.
+/// If the number of transactions on the chain contradicts the batch statuses that the nodes reported.
 fn whole_run(walk: &Walk, driver: &Driver, posted: u64, accounts: u64) -> Result<WholeRun> {
     let count = walk.whole();
     let transactions = |carried: &Carried| driver.posted()[carried.batch].transactions.len() as u64;
@@ -197,6 +197,6 @@ fn whole_run(walk: &Walk, driver: &Driver, posted: u64, accounts: u64) -> Result
 
 fn random_seed() -> Result<u64> {
     let mut bytes = [0; 4];
-    getrandom::fill(&mut bytes).map_err(|error| anyhow!("randomness of the operating system: {error}"))?;
+    getrandom::fill(&mut bytes).map_err(|error| anyhow!("cannot get random bytes from the OS: {error}"))?;
     Ok(u32::from_le_bytes(bytes).into())
 }

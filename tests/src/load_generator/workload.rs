@@ -13,10 +13,10 @@ use super::options::{FamilyName, Options};
 use crate::load::key;
 use crate::random::Random;
 
-/// The number of keys that own the accounts and sign in turn. With many keys, a node gains nothing by caching the last
-/// signer.
+/// The number of keys that own the accounts and take turns signing. With many keys, a node gains nothing by caching the
+/// last signer.
 const SIGNERS: u32 = 64;
-/// Batches that create accounts have the largest size allowed, to create many accounts quickly.
+/// Batches that create accounts are as large as allowed, so that setup is fast.
 const ACCOUNTS_PER_BATCH: u32 = TRANSACTIONS_PER_BATCH as u32;
 /// The initial balance of an account.
 const FIRST_VALUE: u32 = 1_000_000;
@@ -26,11 +26,11 @@ const FIRST_VALUE: u32 = 1_000_000;
 pub(super) struct Prepared {
     pub(super) id: BatchId,
     pub(super) transactions: Vec<TransactionId>,
-    /// The encoded batch list with this one batch.
+    /// An encoded batch list that contains only this batch.
     pub(super) body: Bytes,
 }
 
-/// The accounts, keys and choices of one run.
+/// The accounts, keys and parameters of one run.
 pub(super) struct Workload {
     signers: Vec<PrivateKey>,
     family: FamilyName,
@@ -40,7 +40,8 @@ pub(super) struct Workload {
     payload_bytes: usize,
     /// Determines the random choices.
     seed: u64,
-    /// Determines the accounts' names and keys. It is `seed`, or the seed of the run that created the accounts.
+    /// Determines the accounts' names and keys. Equals `seed` unless the accounts were created by an earlier run, in
+    /// which case it is that run's seed.
     accounts_seed: u64,
 }
 
@@ -115,7 +116,7 @@ impl Workload {
         change
     }
 
-    /// Signs each transaction with the key of its account's owner, and the batches with all keys in turn.
+    /// Signs each transaction with the key of its account's owner. The batch's own signing key is chosen round-robin.
     fn sign(&self, batch: u64, transactions: &[(u32, UnsignedTransaction)]) -> Prepared {
         let signer = |number: u64| &self.signers[(number % u64::from(SIGNERS)) as usize];
         let batcher = signer(batch);
@@ -135,8 +136,8 @@ impl Prepared {
     }
 }
 
-/// Adds an entry to a family's CBOR map to make it exactly `bytes` long. A map that is already longer, or too close to
-/// that length for another entry, stays as it is.
+/// Pads a payload, which is a CBOR map, to exactly `bytes` bytes by adding an entry. Returns the map unchanged if even
+/// an empty entry would make it too long.
 fn padded(map: Bytes, bytes: usize) -> Bytes {
     /// The key `Pad` and the header of a byte string with a four-byte length field.
     const ENTRY: [u8; 5] = [0x63, b'P', b'a', b'd', 0x5a];
@@ -155,7 +156,8 @@ fn in_parallel(count: u64, make: impl Fn(u64) -> Prepared + Sync) -> Vec<Prepare
     let share = count.div_ceil(threads).max(1);
     std::thread::scope(|scope| {
         let make = &make;
-        let parts = (0..count).step_by(usize::try_from(share).expect("invariant: a share fits in usize"));
+        let parts =
+            (0..count).step_by(usize::try_from(share).expect("invariant: the chunk size fits in usize"));
         let parts = parts
             .map(|from| scope.spawn(move || (from..count.min(from + share)).map(make).collect::<Vec<_>>()));
         let parts: Vec<_> = parts.collect();
@@ -234,7 +236,7 @@ mod tests {
         };
         let (none, third) =
             ("--batch-size 50 --accounts 1000", "--batch-size 50 --accounts 1000 --hot-share 33");
-        assert!(most(payloads(none)) < 20, "no account is hot");
-        assert!((250..420).contains(&most(payloads(third))), "about a third of 1,000");
+        assert!(most(payloads(none)) < 20, "no account should be hot");
+        assert!((250..420).contains(&most(payloads(third))), "the hot account should get about a third");
     }
 }

@@ -35,7 +35,7 @@ pub(super) struct Contents {
 /// The ids under which a batch and its transactions are indexed.
 pub(super) struct BatchIds {
     pub(super) id: BatchId,
-    /// Ids and content hashes.
+    /// The id and the content hash of each transaction.
     pub(super) transactions: Vec<(TransactionId, Hash)>,
 }
 
@@ -59,7 +59,7 @@ pub(super) struct BlockMaker {
 
 impl BlockMaker {
     pub(super) fn new(changes: &Changes, blocks: u64) -> Self {
-        // The signing nonce determines the first half of a signature, and so of an id. Use enough nonces to spread new
+        // An id is a signature, and the signing nonce determines its first half. Use enough nonces to spread the new
         // ids over all index pages.
         let signer = CheapSigner::new((blocks * TRANSACTIONS_PER_BLOCK / 8).min(1 << 21) as usize);
         let transaction = inc(NAME, 0);

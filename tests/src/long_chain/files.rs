@@ -1,4 +1,5 @@
-//! Writes generated blocks. The index of a pair is collected in memory, so that all records are appended in key order.
+//! Writes generated blocks. Each file pair's index records are collected in memory first, so that all records can be
+//! appended in key order.
 
 use std::path::{Path, PathBuf};
 
@@ -24,7 +25,7 @@ pub(super) struct ChainFiles {
     receipts: File,
     merkle: File,
     head: BlockHeader,
-    /// The state changes of every block.
+    /// The state changes, which are the same for every block.
     changes: Changes,
     block_ids: Table<3, 64, 8>,
     batch_ids: Table<4, 64, 12>,
@@ -33,7 +34,7 @@ pub(super) struct ChainFiles {
 }
 
 impl ChainFiles {
-    /// Opens the files of a node whose chain consists of `blocks`, to append generated blocks.
+    /// Opens a node's files for appending generated blocks. The node's chain must consist of exactly `blocks`.
     pub(super) fn open(directory: &Path, blocks: &[Block; 2], changes: Changes) -> Result<Self> {
         let mut files = Self {
             directory: directory.to_owned(),
@@ -99,7 +100,8 @@ impl ChainFiles {
         self.block.change(|writer| append(writer, BLOCK_TAG, &height.to_be_bytes(), &[&id.0, body].concat()))
     }
 
-    /// Closes the current pair and opens the next. Moves the closed receipts file to `spill` if there is room.
+    /// Closes the current pair and opens the next. Moves the closed receipts file to the folder `spill` if that folder
+    /// has enough free space.
     pub(super) fn begin_next_pair(&mut self, spill: Option<&Path>) -> Result<()> {
         self.complete_pair(CLOSED_FORMAT)?;
         let closed = self.receipts.path();
@@ -117,7 +119,7 @@ impl ChainFiles {
         Ok(())
     }
 
-    /// Returns the header of the last block.
+    /// Completes the open files and returns the header of the last block.
     pub(super) fn finish(mut self) -> Result<BlockHeader, StoreError> {
         self.complete_pair(OPEN_FORMAT)?;
         self.complete(&self.merkle, FileKind::Merkle, OPEN_FORMAT)?;
@@ -125,7 +127,7 @@ impl ChainFiles {
     }
 
     fn complete_pair(&mut self, format: u32) -> Result<(), StoreError> {
-        // Unlike the other index records, a node writes block ids without delay, so all of them are due.
+        // A node delays the other index records, but writes block ids immediately. So write all block ids now.
         self.block_ids.write_due(&self.block, u64::MAX)?;
         self.batch_ids.write_due(&self.block, self.head.height)?;
         self.transaction_ids.write_due(&self.block, self.head.height)?;
@@ -149,13 +151,14 @@ impl ChainFiles {
     }
 }
 
-/// A table's pending index records. Each maps an id of `ID` bytes to the first `VALUE` bytes of its position in the
-/// chain.
+/// The index records of one table that are not yet written. Each maps an id of `ID` bytes to its position in the chain,
+/// truncated to `VALUE` bytes.
 #[derive(Default)]
 struct Table<const TAG: u8, const ID: usize, const VALUE: usize>(Vec<([u8; ID], [u8; 16])>);
 
 impl<const TAG: u8, const ID: usize, const VALUE: usize> Table<TAG, ID, VALUE> {
-    /// Writes the records that a node would have written by height `head`. Each block flushes one of 64 id ranges.
+    /// Writes the records that a node would have written by height `head`. A node divides the ids into 64 ranges and
+    /// flushes one range with each block.
     fn write_due(&mut self, file: &File, head: u64) -> Result<(), StoreError> {
         let is_due = |(id, place): &([u8; ID], [u8; 16])| {
             let height = (u128::from_be_bytes(*place) >> 64) as u64;

@@ -1,7 +1,7 @@
-//! Makes long chains far faster than a node can, by writing their files directly as `ledger/FORMAT.md` describes.
+//! Builds long chains far faster than a node can, by writing the files directly in the format of `ledger/FORMAT.md`.
 //!
-//! Every transaction adds 0 to the same intkey name, so all blocks have the same state root and nothing needs to be
-//! executed. The blocks have no finalizations. Apart from that, the files are those that a node would write.
+//! Every transaction adds 0 to the same intkey entry, so all blocks have the same state root and nothing needs to be
+//! executed. The blocks have no finalizations. Otherwise the files are the same as a node would write.
 
 mod contents;
 mod files;
@@ -27,16 +27,17 @@ use crate::node::Home;
 
 pub use contents::{BATCH_SIZE, TRANSACTIONS_PER_BLOCK};
 
-/// Creates a single-node network with `blocks` generated blocks in `pairs` pairs of equal size. Returns the id of one
-/// transaction of each batch. Closed receipts files go to the absolute path `spill` while it has room.
+/// Creates a single-node network with `blocks` generated blocks, divided evenly among `pairs` file pairs. Returns one
+/// transaction id from each batch. Closed receipts files are moved to the folder `spill` (an absolute path) as long as
+/// it has free space.
 pub fn generate(home: &Home, blocks: u64, pairs: u64, spill: Option<&Path>) -> Result<Vec<TransactionId>> {
-    ensure!((1..=blocks.min(256)).contains(&pairs), "{blocks} blocks cannot fill {pairs} pairs");
+    ensure!((1..=blocks.min(256)).contains(&pairs), "cannot divide {blocks} blocks among {pairs} pairs");
     let node = home.start();
     node.client().commit(&sign_batch(&key(Curve::Ed25519, "alice"), &[set(NAME, 0)]));
     node.stop();
     let reader = open(home)?.reader();
     let first_blocks = [reader.block(0)?.context("block 0")?, reader.block(1)?.context("block 1")?];
-    ensure!(reader.head().height == 1, "the folder must be new");
+    ensure!(reader.head().height == 1, "the node's folder already contains a chain");
     let address = intkey::address(NAME);
     let changes = BTreeMap::from([(address, reader.state(&address, 1)?)]);
     drop(reader);
@@ -46,7 +47,7 @@ pub fn generate(home: &Home, blocks: u64, pairs: u64, spill: Option<&Path>) -> R
     let (head, sample) = write_blocks(files, &maker, blocks, pairs, spill)?;
 
     let ledger = open(home)?;
-    // Raise the floor to the head's view. Otherwise the node would take its vote store for an outdated copy.
+    // Raise the floor to the head's view. Otherwise the node would mistake its vote store for an outdated copy.
     let floor = Record::Floor { epoch: 0, view: head.view };
     ledger.consensus().write(&[(floor.key().encode(), Some(floor.value()))])?;
     ledger.store_filters(&|| true)?;

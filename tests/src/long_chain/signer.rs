@@ -1,5 +1,5 @@
-//! Valid Ed25519 signatures for the price of one hash. Nonces are known and reused, which reveals the private key: this
-//! is for generated test data only.
+//! Creates valid Ed25519 signatures at the cost of one hash each. The nonces are known and reused, which reveals the
+//! private key, so use this only for generated test data.
 
 use curve25519_dalek::constants::ED25519_BASEPOINT_POINT as BASE;
 use curve25519_dalek::{EdwardsPoint, Scalar};
@@ -9,8 +9,8 @@ const TEST_KEY: u64 = 0x7e57;
 
 pub(super) struct CheapSigner {
     pub(super) public_key: [u8; 32],
-    /// The first half of the signature (R) for the nonces 1, 2, and so on. An id is a signature, so different nonces
-    /// spread the ids over the index.
+    /// The first half of the signature (R) for the nonces 1, 2, and so on. Signatures also serve as ids, so varying the
+    /// nonce spreads the ids across the store's index.
     commitments: Vec<[u8; 32]>,
 }
 

@@ -27,7 +27,7 @@ pub struct Calibration {
     pub fdatasync_ms: f64,
 }
 
-/// Verifications of signatures per second.
+/// Signature verifications per second.
 #[derive(Clone, Copy, Debug)]
 struct Verifying {
     curve: Curve,
@@ -35,7 +35,7 @@ struct Verifying {
     one_core: f64,
     /// With the third-party crypto crates called directly, on all cores together.
     all_cores: f64,
-    /// With the node's own code for the signatures of a batch, on one core.
+    /// With the node's own code for verifying a batch's signatures, on one core.
     ours: f64,
 }
 
@@ -53,7 +53,7 @@ pub fn calibrate() -> Calibration {
 }
 
 impl Calibration {
-    /// Measures both curves, and the disk that holds the temporary folder.
+    /// Measures the verification speed of both curves, and the speed of the disk that holds the temporary folder.
     ///
     /// # Panics
     /// If the disk cannot be written.
@@ -73,7 +73,7 @@ impl Calibration {
     /// # Panics
     /// If the curve was not measured.
     pub fn verifications(&self, curve: Curve) -> f64 {
-        self.curves.iter().find(|it| it.curve == curve).expect("a curve that was measured").all_cores
+        self.curves.iter().find(|it| it.curve == curve).expect("the curve was measured").all_cores
     }
 
     pub fn figures(&self) -> Figures {
@@ -95,8 +95,8 @@ impl Display for Calibration {
         for Verifying { curve, one_core, all_cores, ours } in &self.curves {
             writeln!(
                 f,
-                "  {curve} verifications, one core {one_core:>9.0} /s, all at once {all_cores:.0} /s, one core as \
-                 dgt does it {ours:.0} /s"
+                "  {curve} verifications, one core {one_core:>9.0} /s, all cores {all_cores:.0} /s, one core with \
+                 dgt's code {ours:.0} /s"
             )?;
         }
         let Self { synced_commits, fdatasync_ms, .. } = self;
@@ -140,7 +140,7 @@ fn on_all_cores(work: &(dyn Fn() + Sync)) -> f64 {
 
 fn synced_commits(folder: &Path) -> f64 {
     let options = FileOptions { durability: Durability::EveryCommit, map_bytes: 16 << 30, must_exist: false };
-    let file = File::open(&folder.join("calibration.lmdb"), options).expect("a new file");
+    let file = File::open(&folder.join("calibration.lmdb"), options).expect("creating the LMDB file");
     let mut number = 0u64;
     per_second(SPAN, || {
         number += 1;
@@ -151,7 +151,7 @@ fn synced_commits(folder: &Path) -> f64 {
 }
 
 fn fdatasync_ms(folder: &Path) -> f64 {
-    let mut file = std::fs::File::create(folder.join("calibration")).expect("a new file");
+    let mut file = std::fs::File::create(folder.join("calibration")).expect("creating the file");
     let mut sync = || {
         file.write_all(&[1; 4_096]).expect("writing test data");
         let start = Instant::now();
@@ -161,8 +161,8 @@ fn fdatasync_ms(folder: &Path) -> f64 {
     Spread::of((0..SYNCS).map(|_| sync()).collect()).expect("invariant: SYNCS is not zero").median
 }
 
-/// The highest possible throughput of a network whose nodes share the cores of this machine and verify every signature:
-/// one for each transaction and one for each batch.
+/// The highest possible throughput of a network whose nodes share this machine's cores. Each node verifies one
+/// signature per transaction and one per batch.
 pub fn ceiling(verifications: f64, nodes: usize, batch_size: u32) -> f64 {
     let signatures = 1.0 + 1.0 / f64::from(batch_size);
     verifications / signatures / nodes as f64
@@ -171,7 +171,7 @@ pub fn ceiling(verifications: f64, nodes: usize, batch_size: u32) -> f64 {
 /// An upper bound for the throughput, used to sign enough transactions in advance. It holds even if the machine was
 /// busy when the ceiling was measured.
 pub fn at_most(ceiling: f64, nodes: usize, batch_size: u32) -> f64 {
-    /// Verifications per second that two idle cores reach.
+    /// The number of verifications per second on two otherwise idle cores.
     const QUIET: f64 = 40_000.0;
     /// The fraction of CPU time left for verification, since all other work uses the same cores.
     const SHARE: f64 = 0.9;

@@ -74,12 +74,12 @@ impl CpuTimes {
     }
 }
 
-/// Parses the name and CPU time in a `stat` file of `/proc`. The name may contain brackets and spaces.
+/// Parses the name and CPU time from a `stat` file in `/proc`. The name may contain parentheses and spaces.
 fn name_and_seconds(stat: &str) -> (&str, f64) {
-    let (front, back) = stat.rsplit_once(')').expect("a name in brackets");
-    let name = front.split_once('(').expect("a name in brackets").1;
+    let (front, back) = stat.rsplit_once(')').expect("a name in parentheses");
+    let name = front.split_once('(').expect("a name in parentheses").1;
     let mut fields = back.split_whitespace().skip(11);
-    let mut ticks = || fields.next().and_then(|text| text.parse::<f64>().ok()).expect("a number");
+    let mut ticks = || fields.next().and_then(|text| text.parse::<f64>().ok()).expect("a tick count");
     let seconds = (ticks() + ticks()) / TICKS_PER_SECOND;
     (name.trim_end_matches(|c: char| c.is_ascii_digit() || c == '-'), seconds)
 }

@@ -83,13 +83,13 @@ impl Summary {
         Self { setting, figures, order }
     }
 
-    /// The figures in order, excluding those that are parts of another figure (`NAME/PART`).
+    /// The figures in output order, excluding the components of other figures (named `NAME/PART`).
     pub fn whole(&self) -> impl Iterator<Item = (&str, &Spread)> {
         let names = self.order.iter().filter(|name| !name.contains('/'));
         names.filter_map(|name| Some((name.as_str(), self.figures.get(name)?)))
     }
 
-    /// The figures that are parts of another one, as name, part and values.
+    /// The components of other figures, each as (`NAME`, `PART`, values).
     fn parts(&self) -> impl Iterator<Item = (&str, &str, &Spread)> {
         self.figures.iter().filter_map(|(name, spread)| {
             let (whole, part) = name.split_once('/')?;
@@ -104,7 +104,7 @@ impl Summary {
     }
 }
 
-/// Prints one line per figure. The parts of a figure (`NAME/PART`) follow at the end on one line.
+/// Prints one line per figure, followed by one line for each figure's components (`NAME/PART`).
 impl Display for Summary {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         for (name, spread) in self.whole() {
@@ -171,7 +171,7 @@ mod tests {
         let lines: Vec<Vec<&str>> = printed.lines().map(|line| line.split_whitespace().collect()).collect();
         let expected =
             [vec!["tx", "3.00", "1.00", "to", "200"], vec!["late", "5.00"], vec!["cpu:", "net", "20.0"]];
-        assert_eq!(lines, expected, "in the order of the runs");
+        assert_eq!(lines, expected, "figures must be printed in order of first appearance");
         let line = serde_json::to_string(&summary).unwrap();
         let read: Summary = serde_json::from_str(&line).unwrap();
         assert_eq!((read.setting, read.figures), (summary.setting, summary.figures));

@@ -22,11 +22,11 @@ pub fn number_from_env<T: FromStr>(name: &str, default: T) -> T {
         .map_or(default, |text| text.parse().unwrap_or_else(|_| panic!("{name}={text}: not a number")))
 }
 
-/// Prints summaries. With a file, also appends each as a line of JSON.
+/// Prints summaries. If a file is given, also appends each summary to it as a line of JSON.
 #[derive(Debug)]
 pub struct Output {
     file: Option<(PathBuf, File)>,
-    /// The name of the benchmark, part of every line.
+    /// The name of the benchmark, which is included in every JSON line.
     bench: &'static str,
 }
 

@@ -22,11 +22,11 @@ use crate::testnet::Testnet;
 const SECONDS: u32 = 30;
 /// The default length of the warm-up. `DGT_BENCH_WARM_UP` overrides it.
 const WARM_UP: u32 = 5;
-/// The seed of the accounts. The seeds of the runs count from 1.
+/// The seed from which the accounts are derived. Runs use the seeds 1, 2, and so on.
 const ACCOUNTS: u64 = 1_000_000;
 /// The memory limit for transactions signed in advance.
 const SIGNED_BYTES: f64 = 3e9;
-/// The approximate size of a signed transaction with a small payload, including its batch.
+/// The approximate size in bytes of a signed transaction with a small payload, including batch overhead.
 const SIGNED_TRANSACTION: u32 = 1_300;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -92,7 +92,7 @@ impl Stand {
         self.transactions
     }
 
-    /// Creates accounts up to this number and prints how long it took.
+    /// Creates accounts until there are `accounts` in total, and prints how long it took.
     pub fn fill(&mut self, accounts: u32) {
         let (start, new) = (Instant::now(), self.accounts..accounts);
         let options = self.options(&format!("--accounts {accounts}"));
@@ -110,7 +110,7 @@ impl Stand {
         self.network.stop_all();
         let aside = self.aside();
         if aside.exists() {
-            remove_dir_all(&aside).expect("removing a copy");
+            remove_dir_all(&aside).expect("removing the previous copy");
         }
         copy_folder(&self.network.path(), &aside);
     }
@@ -138,8 +138,8 @@ impl Stand {
         Options::parse_from(["load"].into_iter().chain(urls).chain(words.split_whitespace()))
     }
 
-    /// Runs a load on the network. `words` are arguments of `load`; the environment determines the duration.
-    /// For a closed-loop run (no `--rate`), `per_second` transactions are signed in advance for each second.
+    /// Runs the load generator against the network. `words` are arguments for `load`; environment variables set the
+    /// duration. A closed-loop run (no `--rate`) signs `per_second` transactions in advance for each second of the run.
     ///
     /// # Panics
     /// If a batch is rejected or stays undecided, or if a node fails.
@@ -181,8 +181,8 @@ impl Stand {
     }
 }
 
-/// The number of transactions to sign for a closed-loop run: those committed during the run and those in
-/// flight at its end, within the memory limit.
+/// The number of transactions to sign for a closed-loop run: enough for those committed during the run plus those in
+/// flight at its end, capped by the memory limit.
 fn supply(options: &Options, per_second: f64) -> u64 {
     let in_flight = f64::from(options.window.unwrap_or(1)) * f64::from(options.batch_size);
     let needed = per_second * f64::from(options.warm_up + options.seconds) + in_flight;
@@ -190,7 +190,7 @@ fn supply(options: &Options, per_second: f64) -> u64 {
     needed.min(SIGNED_BYTES / each) as u64
 }
 
-/// The figures of a run. Bytes are the average of all nodes, CPU time is their sum.
+/// The figures of a run. Storage figures are averaged over the nodes; CPU time and network traffic are summed.
 fn figures(report: &Report, used: &Usage, nodes: usize) -> Figures {
     let measured = &report.measured;
     let transactions = measured.committed.max(1) as f64;
@@ -233,9 +233,9 @@ fn figures(report: &Report, used: &Usage, nodes: usize) -> Figures {
 fn keep(network: &Testnet, versions: u64) {
     let homes = (0..network.len()).map(|index| network.home(index).path().join("etc/network.toml"));
     for path in homes.chain([network.path().join("network.toml")]) {
-        let text = read_to_string(&path).expect("a network file");
+        let text = read_to_string(&path).expect("reading network.toml");
         let text = text.replacen("[settings]\n", &format!("[settings]\nkeep_versions = {versions}\n"), 1);
-        write(&path, text).expect("a network file");
+        write(&path, text).expect("writing network.toml");
     }
 }
 

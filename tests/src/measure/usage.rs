@@ -37,7 +37,7 @@ pub struct Usage {
 }
 
 impl Gauge {
-    /// Measures the running nodes of a network.
+    /// Creates a gauge for the running nodes of a network.
     pub fn on(network: &Testnet) -> Self {
         let files = |index: usize| FILES.map(|name| network.home(index).file(name));
         let running = network.running();
@@ -50,10 +50,10 @@ impl Gauge {
     }
 
     /// # Panics
-    /// If a node has ended or does not answer.
+    /// If a node has exited or does not respond.
     pub fn look(&self) -> Usage {
         let size = |path: &PathBuf| std::fs::metadata(path).expect("a node's file").len() as f64;
-        // The figures that change fastest come first, because the nodes take a while to return their metrics.
+        // Read the fastest-changing figures first, because the nodes take a while to return their metrics.
         let cpu = CpuTimes::of_all(&self.pids);
         let dirtied = self.pids.iter().map(|pid| dirtied(*pid)).sum();
         let written = written(&self.disk).unwrap_or_default();

@@ -1,4 +1,4 @@
-//! Certificates for servers and clients, made by OpenSSL.
+//! Certificates for servers and clients, generated with OpenSSL.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -20,8 +20,8 @@ impl Certificate {
         made
     }
 
-    /// Issues a certificate with extensions such as `subjectAltName=IP:127.0.0.1`. Without any, OpenSSL 3.0
-    /// makes an X.509 version 1 certificate.
+    /// Issues a certificate with extensions such as `subjectAltName=IP:127.0.0.1`. If there are no extensions, OpenSSL
+    /// 3.0 creates an X.509 version 1 certificate.
     pub fn issue(&self, path: &Path, common_name: &str, extensions: &[&str]) -> Self {
         let (made, mut request) = Self::request(path, common_name);
         let request_file = path.with_extension("csr");

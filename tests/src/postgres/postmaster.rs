@@ -9,7 +9,8 @@ use rustix::process::{Pid, Signal, geteuid, kill_process};
 
 use crate::binary::run;
 
-/// PostgreSQL refuses to run as root, so root runs it as this user, which Debian's package creates.
+/// PostgreSQL refuses to run as root, so tests running as root start it as this user. Debian's package creates the
+/// user.
 const SYSTEM_USER: &str = "postgres";
 
 /// A command that runs as the server's user, and gets SIGQUIT when the thread that spawned it ends.
@@ -32,8 +33,8 @@ pub(super) fn give_to_server(path: &Path) {
 /// A running server process. Dropping this value shuts the server down immediately.
 pub(super) struct Postmaster {
     pid: Pid,
-    /// The thread that spawned the process and waits for it. The server gets SIGQUIT when its spawning thread ends, so
-    /// a dedicated thread lets it outlive the caller's.
+    /// The thread that spawns the server and waits for it. The server receives SIGQUIT when its spawning thread ends,
+    /// so a dedicated thread is needed for the server to outlive the caller's thread.
     parent: Option<JoinHandle<()>>,
 }
 
@@ -55,7 +56,7 @@ impl Postmaster {
         self.parent.as_ref().is_some_and(|parent| !parent.is_finished())
     }
 
-    /// Kills the process and its children, each of which has its own process group.
+    /// Kills the postmaster and its children. They are killed one by one, because each has its own process group.
     pub(super) fn kill(mut self) {
         // Suspend the postmaster first, so that it can neither respawn its children nor reap them and free their ids.
         kill_process(self.pid, Signal::STOP).expect("stopping the server");

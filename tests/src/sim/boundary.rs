@@ -36,7 +36,7 @@ impl Common {
 }
 
 impl Shell {
-    /// Stops the core, and starts the next one on the head once the block store is synced.
+    /// Stops the core. Once the block store is synced, the next epoch's core starts from the head.
     pub(super) fn cross(&mut self, common: &mut Common) {
         self.write_in_flight();
         self.stop_core();

@@ -15,7 +15,7 @@ pub struct ClockPlan {
     pub rate_ppm: i64,
     /// The wall clock's error at the beginning.
     pub skew_ms: i64,
-    /// Jumps of the wall clock: the time of the jump, and the error from then on.
+    /// Jumps of the wall clock. Each is a pair of the time of the jump and the clock's error afterwards.
     pub jumps: Vec<(u64, i64)>,
 }
 

@@ -19,7 +19,7 @@ use super::roster::Roster;
 use super::scenario::{Drill, Model, Scenario};
 use crate::random::Random;
 
-/// The first commit of a batch submitted after the faults ended.
+/// The first commit of a batch that was submitted after the faults ended.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Progress {
     pub(super) height: u64,
@@ -32,7 +32,7 @@ pub(super) struct Era {
     pub(super) committee: Arc<Committee>,
     /// Genesis, or the boundary that ended the previous epoch.
     pub(super) first: BlockHeader,
-    /// The block on which voting begins: `first`, or the origin after a rollback.
+    /// The block on which the epoch's voting builds: `first`, or the origin after a rollback.
     pub(super) base: BlockHeader,
     /// The planned change that ends the epoch.
     pub(super) handover: Option<Handover>,
@@ -66,7 +66,7 @@ pub(super) struct Common {
     pub(super) recorder: Recorder,
     /// The nodes that are faulty now, one bit per node.
     pub(super) lying: u64,
-    /// The first batch submitted after the faults ended. `None` while they last.
+    /// The first batch submitted after the faults ended. `None` until they end.
     pub(super) late_batch: Option<u64>,
     pub(super) progress: Option<Progress>,
 }
@@ -152,7 +152,7 @@ impl Common {
         &self.rosters[epoch as usize]
     }
 
-    /// The height of the last rollback, or 0.
+    /// The height to which the network was last rolled back, or 0 if there was no rollback.
     pub(super) fn origin(&self) -> u64 {
         self.lineage.origin().map_or(0, |origin| origin.height)
     }
@@ -172,8 +172,8 @@ impl Common {
         Now { monotonic_ms: clock.monotonic_ms(self.now_ms), wall_ms: clock.wall_ms(self.now_ms) }
     }
 
-    /// The oldest block time that any honest node may accept now (SPEC 3.5, V2). Known only in a backdating drill:
-    /// elsewhere clocks jump, and long delays can make a node distrust its clock.
+    /// The oldest block time that any honest node may accept now (SPEC 3.5, V2). Returns `None` except in a backdating
+    /// drill, because in other scenarios clocks can jump and long delays can make a node distrust its clock.
     pub(super) fn oldest_block_ms(&self) -> Option<u64> {
         const TRANSIT_MS: u64 = 10_000;
         if self.scenario.drill != Some(Drill::Backdating) {

@@ -1,5 +1,6 @@
-//! Keys and signatures. Some seeds use real ed25519; all others use a fast keyed hash of the same size. The hash key is
-//! public, but simulated validators sign only through the signers they are given.
+//! Keys and signatures. Some seeds use real ed25519; all others use a fast keyed hash of the same size as a signature.
+//! The hash key is public, but nothing is forged, because simulated validators sign only through the signers they are
+//! given.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -93,7 +94,7 @@ fn simulated(key: &VoteKey, message: &[u8]) -> Signature {
     Signature(mixing::digest(mixing::hash(0, &key.0), message))
 }
 
-/// The messages that an honest node's key has signed since the oracle last took them, in order.
+/// The messages signed with an honest node's key since the oracle last drained this list, in order.
 pub(super) type Signed = Arc<Mutex<Vec<Vec<u8>>>>;
 
 /// A signer that records every message it signs, so that the oracle can check them.

@@ -52,12 +52,13 @@ impl Store {
         self.write(&[Change::Put(record)]).expect("writing into memory cannot fail");
     }
 
-    /// Counts the live records, without the archive.
+    /// Counts the live records, excluding archived ones.
     pub(super) fn live(&self) -> u64 {
         self.records.range(..vec![ARCHIVE_TAG]).count() as u64
     }
 
-    /// Flips a random bit of a random record. Returns the first byte of its key, or `None` if the store is empty.
+    /// Flips a random bit of a random record. Returns the first byte of the record's key, or `None` if the store is
+    /// empty.
     pub(super) fn flip(&mut self, random: &mut Random) -> Option<u8> {
         let count = self.records.len() as u64;
         let place = usize::try_from(random.below(0..count.max(1))).ok()?;
@@ -110,7 +111,8 @@ impl VoteStore for Store {
     }
 }
 
-/// How a copy of a node's files is put back, which decides whether the next start can detect that it is old.
+/// How a copy of a node's files is restored. This determines whether the node can detect at startup that the copy is
+/// old.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Return {
     /// On the same machine, where the current `vote-generation` shows that the copy is old.
@@ -133,7 +135,7 @@ pub(super) struct Disk {
     pub(super) file: Option<Incarnation>,
     /// Distinguishes the vote store from its copies.
     pub(super) store_id: u64,
-    /// Whether a bit of the vote store flipped since the operator last started the node as restored.
+    /// Whether a bit of the vote store has flipped since the operator last started the node with `--restored`.
     pub(super) has_new_damage: bool,
     /// The block store, beginning with genesis.
     pub(super) chain: Vec<Arc<Committed>>,
@@ -177,7 +179,7 @@ impl Disk {
         lost
     }
 
-    /// Copies all files except `vote-generation`.
+    /// Copies all files. The copy includes the unsynced blocks, and counts them as synced.
     pub(super) fn copy(&self) -> Self {
         Self { synced: self.chain.len(), ..self.clone() }
     }
@@ -195,7 +197,7 @@ impl Disk {
         };
     }
 
-    /// Does what `dgt rollback` does. A chain that ends below `origin` is not truncated.
+    /// Simulates `dgt rollback`. A chain that ends below `origin` is not truncated.
     pub(super) fn roll_back(&mut self, origin: u64) {
         self.chain.truncate(origin as usize + 1);
         let mut store = Store::default();
@@ -219,7 +221,8 @@ impl Disk {
         self.chain[self.synced - 1].header.next_epoch()
     }
 
-    /// The finalization that proves a height, and the height of the block that it names.
+    /// Looks up the finalization that proves the block at `height` final. Returns the height of the block that it
+    /// certifies, along with the finalization.
     fn finalization(&self, height: u64) -> Option<(u64, Certificate)> {
         let Record::FinalizedAt { certificate, .. } = self.store.record(RecordKey::FinalizedAt { height })?
         else {
@@ -234,8 +237,8 @@ impl Disk {
         Some(self.finalization(boundary.header.height)?.1)
     }
 
-    /// The committed blocks from `from_height` up to the block that proves them final: one with a finalization, or the
-    /// origin.
+    /// The committed blocks from `from_height` up to the block that proves them final. That last block either has a
+    /// finalization or is the origin.
     pub(super) fn run(&self, from_height: u64, origin: u64) -> Option<BlockRange> {
         let (last, certificate) =
             self.finalization(from_height).filter(|(last, _)| self.at(*last).is_some()).unzip();

@@ -50,7 +50,7 @@ pub fn batches(body: &[u8]) -> Option<Vec<u64>> {
     entries.map(batch).collect()
 }
 
-/// The refs of a proposal: the numbers of its batches.
+/// Encodes a proposal's refs (batch references), which here are the batch numbers.
 pub fn refs(batches: &[u64]) -> Bytes {
     batches.iter().flat_map(|batch| batch.to_be_bytes()).collect::<Vec<u8>>().into()
 }
@@ -79,8 +79,8 @@ pub struct Order {
     pub time_ms: u64,
 }
 
-/// Builds a block for a committee, even if the parent is the boundary that ends its epoch. Rejecting such a block is
-/// left to the core.
+/// Builds a block for a committee, even if the parent is the boundary that ended the committee's epoch. Rejecting a
+/// block with such a parent is left to the core.
 pub fn build(
     committee: &Committee,
     handover: Option<Handover>,

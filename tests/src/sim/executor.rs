@@ -11,7 +11,7 @@ use super::pool::{Assembled, Pool};
 use super::queue::Event;
 use super::shell::Shell;
 
-/// The number of bodies in one RUN. It is small so that longer runs need several requests.
+/// The maximum number of bodies in one RUN message. It is small so that longer runs need several requests.
 const RUN_BODIES: usize = 4;
 
 /// A task of the execution thread.

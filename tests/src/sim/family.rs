@@ -1,4 +1,4 @@
-//! Draws a scenario from a seed, within the limits of a family.
+//! Draws a random scenario from a seed, within the limits of a scenario family ([`Family`]).
 
 mod changes;
 mod clocks;
@@ -28,7 +28,7 @@ pub enum Share {
 }
 
 impl Share {
-    /// Decides for one scenario. [`Share::Drawn`] includes the fault in one of `one_in` scenarios.
+    /// Decides whether a scenario includes the fault. For [`Share::Drawn`], the probability is `1 / one_in`.
     fn draw(self, random: &mut Random, one_in: u64) -> bool {
         let is_drawn = random.once_in(one_in);
         match self {
@@ -42,12 +42,12 @@ impl Share {
 /// Restricts the scenarios that are drawn. The default allows all of them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Family {
-    /// Fixed cluster sizes. They must suit the model.
+    /// Fixed cluster sizes. They must be compatible with the fault model.
     pub shape: Option<Vec<usize>>,
     pub model: Option<Model>,
     /// The exact number of faulty validators. By default the model determines it.
     pub liars: Option<usize>,
-    /// The characters of faulty validators to choose from. By default all.
+    /// The characters (behaviours) that faulty validators may be given. By default, all are allowed.
     pub castings: Option<Vec<Casting>>,
     /// Lost messages and long delays.
     pub losses: Share,
@@ -58,9 +58,9 @@ pub struct Family {
     pub disks: Share,
     /// Clocks with large errors.
     pub clocks: Share,
-    /// Restored old files that the next start can detect.
+    /// Restores of old files, which the node can detect at its next start.
     pub restores: Share,
-    /// Whole machines rolled back, which a node cannot detect at startup. Such a node counts as faulty.
+    /// Rollbacks of a whole machine, which the node cannot detect at startup. Such a node counts as faulty.
     pub rollbacks: Share,
     /// Fixed sequences of faults in an idle network: see [`super::Drill`].
     pub drills: Share,
@@ -89,7 +89,8 @@ impl Family {
     }
 }
 
-/// Shapes with their weights. Small networks run faster and expose most defects.
+/// Network shapes (cluster sizes) with their weights. Small networks are favoured because they run faster and expose
+/// most defects.
 const SHAPES: [(u64, &[usize]); 21] = [
     (10, &[1]),
     (8, &[2]),
@@ -160,8 +161,8 @@ impl Scenario {
         scenario
     }
 
-    /// Draws when faults begin. If they may stop the network for good, they begin late enough for some blocks to be
-    /// committed first.
+    /// Draws the time at which faults begin. If the faults could stall the network permanently, they begin late enough
+    /// for some blocks to be committed first.
     fn draw_beginning(&mut self, random: &mut Random) {
         let calm_ms = match self.must_progress() {
             true if random.once_in(2) => 0,
@@ -283,7 +284,8 @@ fn draw_cast(model: Model, shape: &[usize], family: &Family, random: &mut Random
     nodes.into_iter().map(|node| Role { node, casting: casting(), begin_ms: 0 }).collect()
 }
 
-/// Draws as many wholly faulty clusters as M2 allows, and some faulty nodes in the others; at least one node.
+/// Draws faulty nodes within the limits of M2: some entirely faulty clusters, plus some nodes in the other clusters.
+/// Returns at least one node.
 fn draw_m2(shape: &[usize], random: &mut Random) -> Vec<usize> {
     let is_full = random.once_in(2);
     let upto = |most: usize, random: &mut Random| if is_full { most } else { index(random, 0, most + 1) };

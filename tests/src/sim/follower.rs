@@ -10,7 +10,7 @@ use super::disk::Disk;
 use super::shell::Shell;
 
 impl Shell {
-    /// Copies the blocks of another node, up to the next boundary at most.
+    /// Copies blocks from another node, stopping at the next boundary at the latest.
     pub(super) fn follow(&mut self, common: &mut Common, from: usize, source: &Disk) {
         let had_core = self.core.take().is_some();
         while self.disk.epoch() == self.epoch
@@ -48,8 +48,8 @@ impl Shell {
     /// votes (E5).
     fn raise_floor(&mut self, run: &BlockRange, origin: u64) {
         let Some(last) = run.headers.last() else { return };
-        // A finalization from before a rollback serves only to prove old blocks. Do not store it, because a core must
-        // never send it.
+        // A finalization from before a rollback serves only to prove old blocks. Do not store it as a
+        // `Record::Certificate`, because a core must never send it.
         let finalization = run.certificate.as_ref().filter(|_| last.height > origin);
         let new = (last.epoch, finalization.map_or(last.view, Certificate::view));
         let store = &mut self.disk.store;
@@ -63,8 +63,8 @@ impl Shell {
         }
     }
 
-    /// Marks the vote store as trusted. This process's own READY is committed, so no earlier process can have voted in
-    /// the coming epoch (E5).
+    /// Marks the vote store as trusted. This is safe because the READY that this process sent is committed, so no
+    /// earlier process of the node can have voted in the coming epoch (E5).
     fn trust_store(&mut self, common: &mut Common) {
         let host = self.host(common);
         match begin(&mut self.disk.store, &host, Operator::Trusts) {

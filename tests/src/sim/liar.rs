@@ -22,14 +22,14 @@ pub(super) struct Liar {
     casting: Casting,
     /// The node's committed head when it became faulty. `None` after a rollback.
     head: Option<BlockHeader>,
-    /// One character for each epoch in which the node has a seat. The characters of earlier epochs keep answering
+    /// One character for each epoch in which the node has a seat. The characters of earlier epochs keep responding to
     /// lagging nodes.
     characters: BTreeMap<u64, Box<dyn Character>>,
     random: Random,
 }
 
 impl Liar {
-    /// Takes over a node with its committed head.
+    /// Takes over a node whose newest committed block is `head`.
     pub(super) fn new(role: &Role, head: BlockHeader, common: &mut Common, random: Random) -> Self {
         common.plan_in(1, Event::LiarTick { node: role.node });
         Self { node: role.node, casting: role.casting, head: Some(head), characters: BTreeMap::new(), random }
@@ -41,7 +41,7 @@ impl Liar {
     }
 
     pub(super) fn on_message(&mut self, common: &mut Common, from: usize, bytes: &Bytes) {
-        // A character knows one epoch only, and reads and writes messages without frames.
+        // A character handles only one epoch, so the messages that it reads and writes carry no epoch number.
         let (epoch, message) = match open_frame(bytes) {
             Some((epoch, rest)) => (epoch, [&[1], rest].concat().into()),
             None => (common.epoch(), bytes.clone()),
@@ -69,7 +69,7 @@ impl Liar {
     ) {
         let (era, roster) = (common.era(epoch), common.roster(epoch));
         let Some(own) = roster.seat_of(self.node) else { return };
-        // All faulty validators of a run share one random stream, which gives them the same plan.
+        // All faulty validators in a simulation use the same random seed here, so they follow the same plan.
         let plot = Random::new(mixing::mix(common.scenario.seed, 0x706c_6f74));
         let character = self.characters.entry(epoch).or_insert_with(|| cast(self.casting, &plot));
         let (signatures, lying) = (common.scenario.signatures, common.lying);

@@ -1,4 +1,4 @@
-//! Stops and starts nodes, and changes their files in between.
+//! Stops and starts nodes, and alters their files while they are down.
 
 use std::sync::Arc;
 
@@ -61,7 +61,9 @@ impl Shell {
                 if let Some(tag) = self.disk.store.flip(&mut self.random) {
                     self.disk.has_new_damage = true;
                     common.recorder.count("fault: bit flipped");
-                    common.recorder.tell(|| format!("{}: a bit flips in a record {tag:#04x}", self.place));
+                    common
+                        .recorder
+                        .tell(|| format!("{}: a bit flips in a record with tag {tag:#04x}", self.place));
                 }
             }
             Trouble::Restored => self.go_back(common, mishap, Return::BesideItsKeys),
@@ -86,9 +88,9 @@ impl Shell {
             common.recorder.count("fault: files of an earlier epoch restored");
         }
         self.disk.restore(copy, to);
-        // Without `vote-generation`, a starting node mistakes a restored vote store for the current one if the store
-        // holds only an incarnation, or if the node had no peers when the copy was made. The operator must then start
-        // the node as restored (SPEC 3.14).
+        // The operator must start the node as restored if the node would mistake the old vote store for the current one
+        // (SPEC 3.14). That happens when `vote-generation` is missing, and either the store contains only an
+        // incarnation or the node had no peers when the copy was made.
         let looks_new = self.disk.store.live() <= 1 || !self.has_peers(common);
         if common.scenario.has_changes() && self.disk.file.is_none() && looks_new {
             self.operator = Operator::Restored;
@@ -100,10 +102,10 @@ impl Shell {
 
     fn lose_power(&mut self, common: &mut Common) {
         let lost = self.disk.lose_power(&mut self.random);
-        common.recorder.tell(|| format!("{} loses power and {lost} unsynced blocks", self.place));
+        common.recorder.tell(|| format!("{} loses power; {lost} unsynced blocks are lost", self.place));
     }
 
-    /// Stops the process. A running sync may or may not complete; with [`Failure::NoRoom`] it does not.
+    /// Stops the process. A sync in progress may or may not complete; with [`Failure::NoRoom`] it never does.
     pub(super) fn stop(&mut self, common: &mut Common, failure: Option<Failure>, down_ms: u64) {
         if self.has_halted || self.process == Process::Off {
             return;
@@ -160,7 +162,7 @@ impl Shell {
         }
     }
 
-    /// Starts the process, or its next epoch.
+    /// Starts the process, or moves it to the next epoch after a boundary.
     pub(super) fn start(&mut self, common: &mut Common) {
         if matches!(self.process, Process::Running | Process::Off) || self.has_halted {
             return;
@@ -217,10 +219,10 @@ impl Shell {
             self.disk.has_new_damage = false;
         }
         if start.standing == Standing::Observer && !self.disk.has_new_damage {
-            common.oracle.violate(format!("{} starts as an observer without new damage", self.place));
+            common.oracle.violate(format!("{} starts as an observer but has no new damage", self.place));
         }
-        // A crash between the two writes leaves `vote-generation` one incarnation behind. Nothing was signed in
-        // between.
+        // A crash between the two writes leaves `vote-generation` one incarnation behind the vote store. The node has
+        // not yet signed anything in the new incarnation.
         if self.crashes_after(common, self.epoch, Step::StoreBegun) {
             return None;
         }

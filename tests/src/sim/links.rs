@@ -11,7 +11,7 @@ use super::names;
 use super::roster::has;
 use super::shell::Shell;
 
-/// How long a frame of the next epoch is held.
+/// How long a node buffers a frame of the next epoch.
 const EARLY_MS: u64 = 500;
 
 impl Shell {
@@ -29,7 +29,7 @@ impl Shell {
         }
     }
 
-    /// Answers a node, which need not be a validator of this epoch.
+    /// Sends a reply to a node, which need not be a validator of this epoch.
     pub(super) fn reply(&self, common: &mut Common, to: usize, message: &Message) {
         let bytes = self.frame(common, Recipients::One(common.places[to]), message);
         common.transmit(self.node, to, &bytes);
@@ -44,7 +44,7 @@ impl Shell {
         peer
     }
 
-    /// Encodes a message and shows it to the oracle.
+    /// Encodes a message and passes it to the oracle for checking.
     fn frame(&self, common: &mut Common, to: Recipients, message: &Message) -> Bytes {
         let bytes = Bytes::from(message.encode_frame(self.epoch));
         if bytes.len() > MESSAGE_BYTES {
@@ -59,7 +59,8 @@ impl Shell {
         bytes
     }
 
-    /// Whether this node accepts a link: from validators of its epoch and the previous one, and from newcomers.
+    /// Whether this node accepts a link from `peer`. The peer must be a validator in this node's current, previous or
+    /// next epoch.
     pub(super) fn accepts(&self, common: &Common, peer: usize) -> bool {
         let epochs = [self.epoch, self.epoch.saturating_sub(1), self.epoch + 1];
         let mut rosters = epochs.into_iter().filter_map(|epoch| common.rosters.get(epoch as usize));
@@ -99,8 +100,8 @@ impl Shell {
         }
     }
 
-    /// Drops an invalid frame. A real node would ban the sender, so within the fault bounds it is a violation if the
-    /// sender is honest.
+    /// Drops an invalid frame. A real node would ban the sender, so an invalid frame from an honest node is a
+    /// violation, unless the scenario exceeds the fault bounds.
     pub(super) fn refuse(
         &self,
         common: &mut Common,

@@ -1,4 +1,4 @@
-//! The plan for changes of the committee, and for the faults that are aimed at their boundaries.
+//! The plan for committee changes, and for faults that are timed to hit epoch boundaries.
 
 use ledger_types::ValidatorId;
 use serde::{Deserialize, Serialize};
@@ -11,7 +11,7 @@ use super::scenario::{Scenario, Trouble};
 pub struct Membership {
     /// The number of nodes outside the first committee.
     pub newcomers: usize,
-    /// The change at index e ends epoch e.
+    /// The change at index `e` ends epoch `e`.
     pub changes: Vec<PlannedChange>,
     pub faults: Vec<BoundaryFault>,
     /// The nodes that never start, one bit per node.
@@ -23,8 +23,8 @@ pub struct Membership {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct PlannedChange {
-    /// When the members agree on the change. It takes effect only after the previous change, and once enough nodes are
-    /// READY.
+    /// The time at which the members agree on the change. The change takes effect only after the previous one, and only
+    /// once enough nodes are READY.
     pub at_ms: u64,
     pub roster: Roster,
 }
@@ -50,7 +50,7 @@ pub enum Moment {
     Proposed,
     /// The first node has committed the boundary.
     Final,
-    /// The targeted node has completed a step of its own restart (E4).
+    /// The targeted node has completed the given step of its switch to the next epoch (SPEC 3.16 E4).
     Step(Step),
 }
 
@@ -62,7 +62,7 @@ pub enum Step {
     /// The new incarnation is in the vote store, but not in `vote-generation`.
     StoreBegun,
     FileWritten,
-    /// The new core runs, but its first records are not synced.
+    /// The new core is running, but its first records are not synced yet.
     CoreRestored,
 }
 
@@ -95,7 +95,7 @@ pub enum Harm {
         to: u64,
         lasts_ms: u64,
     },
-    /// The members roll the network back to the block at this distance from the newest boundary.
+    /// The members roll the network back to the height of the newest boundary plus `offset`.
     Rollback {
         offset: i64,
     },
@@ -121,7 +121,7 @@ impl Scenario {
         places
     }
 
-    /// All planned faults of single nodes.
+    /// All planned faults that affect a single node.
     pub(super) fn troubles(&self) -> impl Iterator<Item = (usize, Trouble)> {
         let aimed = self.membership.faults.iter().filter_map(|fault| match fault.harm {
             Harm::Node { node, trouble, .. } => Some((node, trouble)),
@@ -130,8 +130,8 @@ impl Scenario {
         self.mishaps.iter().map(|mishap| (mishap.node, mishap.trouble)).chain(aimed)
     }
 
-    /// The number of initial epochs in which the network must make progress. Progress is required even if a later
-    /// committee has too many dead nodes, because the READY rule must keep that committee from taking over.
+    /// The number of epochs, counted from the first, in which the network must make progress. A later committee with
+    /// too many dead nodes does not end the count, because the READY rule must keep that committee from taking over.
     pub(super) fn live_epochs(&self) -> usize {
         let is_live = |(epoch, roster): &(usize, &Roster)| {
             let arithmetic = roster.arithmetic();
@@ -140,7 +140,7 @@ impl Scenario {
         if self.is_safe() { self.rosters().iter().enumerate().take_while(is_live).count() } else { 0 }
     }
 
-    /// The number of initial changes for which enough nodes are certain to become READY.
+    /// The number of changes, counted from the first, for which enough nodes are certain to become READY.
     pub(super) fn due_changes(&self) -> usize {
         let is_due = |pair: &&[Roster]| {
             let newcomers = pair[1].nodes() & !pair[0].nodes();

@@ -1,11 +1,11 @@
-//! Simulates whole networks of validators in one thread and virtual time.
+//! Simulates whole networks of validators on one thread, in virtual time.
 //!
 //! [`Scenario::draw`] derives the faulty validators, network faults, crashes and client load from one seed. [`run`]
 //! plays the scenario; the same seed always gives the same run. An oracle that shares no code with the consensus crate
 //! checks every message and every committed block. [`shrink`] finds a short scenario with the same violation.
 //!
-//! Cores, message codec, verification, records and the start from a vote store are production code. Network, disks,
-//! clocks, executor and clients are simulated.
+//! The cores, the message codec, verification, records and startup from a vote store are production code. The network,
+//! disks, clocks, executor and clients are simulated.
 
 mod boundary;
 mod clock;

@@ -1,4 +1,4 @@
-//! The network: lost, delayed, duplicated and cut messages, until the scenario ends all faults.
+//! The simulated network. It loses, delays and duplicates messages, and partitions nodes, as the scenario specifies.
 
 use serde::{Deserialize, Serialize};
 
@@ -9,7 +9,7 @@ use crate::random::Random;
 #[serde(deny_unknown_fields)]
 pub struct Delay {
     pub least_ms: u64,
-    /// The maximum delay of a message, except for slow ones.
+    /// The maximum delay of a message that is not slow.
     pub usual_ms: u64,
     /// The share of slow messages, per mille.
     pub slow_permille: u64,
@@ -51,9 +51,9 @@ pub struct NetworkPlan {
     pub bad: Delay,
     /// Delays before and after the faulty phase.
     pub calm: Delay,
-    /// When the faulty phase begins. It ends with all other faults of the scenario.
+    /// The start of the faulty phase. The phase ends at the same time as all other faults of the scenario.
     pub begin_ms: u64,
-    /// Partitions. All of them end with the faulty phase.
+    /// Partitions. None lasts past the end of the faulty phase.
     pub cuts: Vec<Cut>,
 }
 
@@ -77,7 +77,7 @@ impl Network {
         Self { plan, heal_ms, random }
     }
 
-    /// Draws the outcome of a message sent now.
+    /// Decides at random what happens to a message sent now.
     pub(super) fn fate(&mut self, now_ms: u64, from: usize, to: usize) -> Fate {
         let is_bad = (self.plan.begin_ms..self.heal_ms).contains(&now_ms);
         if is_bad && self.is_cut(now_ms, from, to) {

@@ -31,15 +31,16 @@ pub struct Outcome {
     pub blocks: u64,
     pub virtual_ms: u64,
     pub events: u64,
-    /// Whether honest nodes committed two histories. Within the fault bounds that is a violation.
+    /// Whether honest nodes committed two conflicting histories. Within the fault bounds, this is a violation.
     pub has_forked: bool,
     /// How many honest nodes halted because they saw proof of a fork.
     pub halted: u64,
     /// Whether the scenario requires progress after the faults end.
     pub must_progress: bool,
-    /// The number of views from the end of the faults to the first block with a batch submitted afterwards.
+    /// The number of views from the end of the faults to the first block that contains a batch submitted after they
+    /// ended.
     pub views_to_progress: Option<u64>,
-    /// Milliseconds from the end of the faults to the first commit of that block.
+    /// Milliseconds from the end of the faults until a node first commits a batch submitted after they ended.
     pub progress_ms: Option<u64>,
     pub counters: Counters,
     pub acts: Acts,
@@ -47,7 +48,8 @@ pub struct Outcome {
     pub story: Vec<String>,
 }
 
-/// The number of blocks that a run must commit to count as a test, unless it crosses a boundary.
+/// The minimum number of blocks that a run must commit to count as a meaningful test. A run that crosses a boundary
+/// always counts.
 pub const LEAST_BLOCKS: u64 = 5;
 
 impl Outcome {

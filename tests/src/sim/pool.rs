@@ -15,7 +15,7 @@ const LONG_BACKLOG: usize = 8 * BLOCK_BATCHES;
 pub(super) enum Assembled {
     /// The complete body.
     Whole(Bytes),
-    /// The indices of missing entries. Empty if the refs cannot produce the block of the header.
+    /// The indices of missing entries. Empty if the refs are malformed or do not match the header.
     Missing(Vec<u32>),
 }
 
@@ -24,7 +24,7 @@ pub(super) enum Assembled {
 pub(super) struct Pool {
     /// Pending batches, with the monotonic time of their arrival.
     pending: BTreeMap<u64, u64>,
-    /// Batches whose content is known, which can be assembled into blocks.
+    /// Batches whose content this node knows and can use to assemble blocks.
     known: BTreeSet<u64>,
     committed: BTreeSet<u64>,
     /// The committed head and the blocks executed on top of it.
@@ -56,7 +56,7 @@ impl Pool {
         self.pending.values().min().copied()
     }
 
-    /// The lowest batch below `end` that this node has not committed.
+    /// The lowest batch number below `end` that this node has not committed.
     pub(super) fn first_missing(&self, end: u64) -> Option<u64> {
         (1..end).find(|batch| !self.committed.contains(batch))
     }
@@ -66,7 +66,7 @@ impl Pool {
         self.executed.get(id)
     }
 
-    /// The batches of a block and its ancestors, up to the committed head.
+    /// The batches in a block and in its ancestors, back to the committed head.
     fn taken(&self, mut id: BlockId) -> BTreeSet<u64> {
         let mut taken = BTreeSet::new();
         while let Some(block) = self.executed.get(&id) {
@@ -82,8 +82,8 @@ impl Pool {
         let taken = self.taken(order.parent);
         let free = self.pending.keys().filter(|batch| !taken.contains(batch));
         let mut batches: Vec<u64> = free.copied().collect();
-        // A committee change has the highest batch number. Move it to the front of a long backlog, or it would keep
-        // waiting behind batches that arrived later.
+        // Batches are proposed in numeric order, and a committee change has the highest number. If the backlog is long,
+        // move the change to the front, or later batches would keep overtaking it.
         if batches.len() > LONG_BACKLOG {
             batches.sort_by_key(|batch| *batch < execution::FIRST_CHANGE);
         }
@@ -158,7 +158,7 @@ impl Pool {
         self.executed.remove(id);
     }
 
-    /// The entries at some indices of a body.
+    /// Returns the entries of `body` at the given indices.
     pub(super) fn entries(body: &Bytes, indices: &[u32]) -> Bytes {
         let place = |index: &u32| {
             let begin = usize::try_from(*index).ok()?.checked_mul(ENTRY_BYTES)?;

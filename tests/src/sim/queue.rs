@@ -1,4 +1,4 @@
-//! The event queue in virtual time. Its order depends on the seed only.
+//! The event queue, in virtual time. The order of events depends only on the seed.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -13,7 +13,7 @@ pub(super) enum Event {
     Deliver { from: usize, to: usize, bytes: Bytes },
     /// A batch arrives from a client or a peer's pool.
     Batch { to: usize, batch: u64, is_forwarded: bool },
-    /// A node's execution thread completes its first task.
+    /// A node's execution thread completes the task at the front of its queue.
     Execute { node: usize, life: u64 },
     /// A node's vote store completes a sync.
     Synced { node: usize, life: u64 },
@@ -23,13 +23,13 @@ pub(super) enum Event {
     Tick { node: usize, life: u64 },
     /// A faulty validator acts on its own initiative.
     LiarTick { node: usize },
-    /// A planned fault of a node, by its index in the scenario.
+    /// A planned node fault occurs. `index` refers to `Scenario::mishaps`.
     Mishap { index: usize },
     /// A stopped node starts.
     Start { node: usize, life: u64 },
     /// The operator restarts a node that runs as an observer.
     Operator { node: usize, life: u64 },
-    /// A node becomes faulty, by its index in the scenario's cast.
+    /// A node becomes faulty. `index` refers to `Scenario::cast`.
     Turn { index: usize },
     /// A client submits the next batch.
     Submit,
@@ -39,7 +39,7 @@ pub(super) enum Event {
     Heal,
     /// Nodes without a seat copy blocks, and nodes declare themselves READY.
     Poll,
-    /// A fault that is aimed at a boundary.
+    /// A fault that is timed to hit a boundary occurs.
     Harm(Harm),
 }
 
@@ -69,7 +69,7 @@ impl Ord for Entry {
     }
 }
 
-/// Planned events, ordered by time and then by the order of planning.
+/// Scheduled events, ordered by time. Events with the same time keep the order in which they were scheduled.
 #[derive(Default)]
 pub(super) struct Queue {
     heap: BinaryHeap<Reverse<Entry>>,

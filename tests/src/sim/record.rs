@@ -1,4 +1,4 @@
-//! Records a run: counters, a hash of the trace, and on request one line per event.
+//! Records a run: counters, a hash of the trace and, if requested, one line per event.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +15,7 @@ pub enum Verbosity {
 /// Counts by name. The names have the form `"group: name"`, so that reports sort them by group.
 pub type Counters = BTreeMap<&'static str, u64>;
 
-/// Counts of the actions of faulty validators, by character and action.
+/// How often faulty validators performed each action, keyed by character (the kind of faulty behaviour) and action.
 pub type Acts = BTreeMap<(&'static str, &'static str), u64>;
 
 pub(super) struct Recorder {
@@ -57,7 +57,7 @@ impl Recorder {
     }
 }
 
-/// The time at the beginning of a line.
+/// Formats the timestamp that begins a log line.
 pub(super) fn stamp(at_ms: u64) -> String {
     format!("[{:>5}.{:03}s]", at_ms / 1_000, at_ms % 1_000)
 }

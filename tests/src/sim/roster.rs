@@ -21,7 +21,7 @@ impl Seat {
         Self { node, rotations: 0 }
     }
 
-    /// The index of the vote key. No two of the at most 64 nodes share one.
+    /// The index of the vote key. It is unique to the node, because there are at most 64 nodes.
     pub(super) fn key(self) -> usize {
         self.node + 64 * usize::from(self.rotations)
     }
@@ -62,12 +62,12 @@ impl Roster {
         self.seats().fold(0, |set, (_, seat)| set | 1 << seat.node)
     }
 
-    /// The places of those nodes of a set that are validators.
+    /// The places of the nodes in `set` that are validators.
     pub(super) fn places_of(&self, set: u64) -> Vec<ValidatorId> {
         self.seats().filter(|(_, seat)| has(set, seat.node)).map(|(place, _)| place).collect()
     }
 
-    /// Whether only vote keys differ. Such a change does not wait for READY.
+    /// Whether this committee differs from `before` only in its vote keys. Such a change does not wait for READY.
     pub(super) fn is_rotation_of(&self, before: &Self) -> bool {
         self.nodes() == before.nodes() && self.rule == before.rule
     }

@@ -1,4 +1,4 @@
-//! The plan of a run: plain data, drawn from a seed.
+//! The plan of a run: plain data, generated from a seed.
 
 use consensus::Timing;
 use serde::{Deserialize, Serialize};
@@ -10,16 +10,18 @@ use super::network::NetworkPlan;
 use super::roster::Roster;
 use crate::byzantine::Casting;
 
-/// The bounds on the number of faulty validators.
+/// The fault model: the bounds on the number of faulty validators. Of `n` nodes or clusters, `f(n) = floor((n-1)/3)`
+/// may be faulty.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Model {
     /// No faulty validators.
     Honest,
-    /// At most `f(N)` faulty nodes, anywhere.
+    /// At most `f(N)` of all `N` nodes are faulty, in any clusters.
     M1,
-    /// At most `f(C)` wholly faulty clusters, and at most `f(n)` faulty nodes in each other cluster.
+    /// At most `f(C)` of the `C` clusters are wholly faulty. In each other cluster, at most `f(n)` of its `n` nodes
+    /// are.
     M2,
-    /// More than M1 and M2 allow: forks are expected.
+    /// More faulty validators than M1 and M2 allow. Forks are expected.
     Beyond,
 }
 
@@ -48,7 +50,8 @@ pub enum Drill {
     Rollback,
     /// A record is damaged, and the operator starts the node as restored. Later the node restarts normally.
     Damage,
-    /// A validator becomes faulty after a long pause. As leader it dates its block 1 ms after the parent.
+    /// A validator becomes faulty after a long pause. As leader, it backdates its block to 1 ms after the parent's
+    /// time.
     Backdating,
 }
 
@@ -94,27 +97,27 @@ pub struct Mishap {
 pub enum Trouble {
     /// The process is killed, which loses unsynced writes to the vote store.
     Killed,
-    /// The machine loses power, which also loses the unsynced end of the block store.
+    /// The machine loses power. Unsynced writes to both the vote store and the block store are lost.
     PowerLost,
     /// The next write finds the disk full. The process stops, and starts again when there is room.
     NoRoom,
     /// The next sync fails, and its data may or may not be written. The process stops.
     SyncFails,
-    /// A bit of a stored record flips, then the machine loses power. At its start the node detects the damage and signs
-    /// nothing, until its operator restarts it as restored.
+    /// A bit of a stored record flips, then the machine loses power. On startup the node detects the damage, and signs
+    /// nothing until its operator restarts it as restored.
     BitFlips,
     /// The node's files are copied while it runs.
     Copied,
     /// The node is stopped, its files are copied, and it starts again, as in a backup.
     CopiedAtRest,
-    /// The copy is restored, except for `vote-generation`. If the copy was made at rest, the next start can detect that
-    /// it is old.
+    /// The copied files are restored, except for `vote-generation`. If the copy was made while the node was stopped,
+    /// the node can detect at startup that the files are old.
     Restored,
     /// The copy is restored on a new machine, with the keys but without `vote-generation`.
     RestoredElsewhere,
-    /// Only the vote store of the copy is restored.
+    /// Only the vote store is restored from the copy.
     VotesRestored,
-    /// Only the block store of the copy is restored.
+    /// Only the block store is restored from the copy.
     BlocksRestored,
     /// The copy is restored together with `vote-generation`. The node cannot detect this at startup, so it counts as
     /// faulty from now on, except in a drill.
@@ -127,13 +130,13 @@ pub enum Trouble {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Slowness {
-    /// The maximum duration of a vote store sync, except for slow ones.
+    /// The maximum duration of a vote store sync that is not slow.
     pub sync_ms: u64,
     /// The share of slow syncs and executions, per mille.
     pub slow_permille: u64,
     /// The maximum duration of a slow sync or execution.
     pub slow_sync_ms: u64,
-    /// The longest execution of a block.
+    /// The maximum duration of a block execution that is not slow.
     pub execution_ms: u64,
     /// The longest time from a commit to the sync of the block store.
     pub chain_sync_ms: u64,
@@ -184,8 +187,8 @@ pub struct Scenario {
     pub mishaps: Vec<Mishap>,
     pub drill: Option<Drill>,
     pub load: Load,
-    /// When all faults end for good. From then on there are no losses, partitions or crashes, and only a few clocks
-    /// may stay wrong.
+    /// The time at which all faults end for good. From then on there are no lost messages, partitions or crashes,
+    /// although a few clocks may stay wrong.
     pub heal_ms: u64,
     /// How many blocks must be committed before the run may end.
     pub least_blocks: u64,
@@ -202,15 +205,15 @@ impl Scenario {
     /// The nodes that are faulty at any time, including those whose machine is rolled back, one bit per node.
     pub fn liars(&self) -> u64 {
         let rolled_back = self.mishaps.iter().filter(|it| it.trouble == Trouble::MachineRolledBack);
-        // In a drill every peer has seen the incarnations that the rollback erased, so the node learns of the rollback
-        // before it signs.
+        // A rolled-back node does not count as faulty in a drill. Every peer has seen the incarnations that the
+        // rollback erased, so the node learns of the rollback before it signs anything.
         let rolled_back = rolled_back.filter(|_| self.drill.is_none());
         let nodes = self.cast.iter().map(|role| role.node).chain(rolled_back.map(|it| it.node));
         nodes.fold(0, |set, node| set | 1 << node)
     }
 
-    /// The honest nodes that need not take part after the faults end, because their vote history is lost or their clock
-    /// stays inaccurate.
+    /// The honest nodes that are not required to participate after the faults end, because their vote history is lost
+    /// or their clock stays inaccurate.
     pub fn absent(&self) -> u64 {
         let is_lost = |(_, trouble): &(usize, Trouble)| {
             matches!(

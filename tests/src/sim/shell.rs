@@ -36,7 +36,7 @@ const MOST_EFFECTS: usize = 1_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Process {
-    /// Stopped, and not going to start.
+    /// Stopped permanently.
     Off,
     Down,
     /// Between the commit of a boundary and the next epoch. The links and the pool are kept.
@@ -52,7 +52,7 @@ pub(super) struct Shell {
     pub(super) early: Vec<(u64, usize, Bytes)>,
     /// When each lagging node was last sent a boundary's finalization.
     pub(super) answered_ms: BTreeMap<usize, u64>,
-    /// Whether this process has declared itself READY as a newcomer and waits for the commit.
+    /// Whether this process has declared itself READY as a newcomer and is waiting for the change to be committed.
     pub(super) is_joining: bool,
     pub(super) node: usize,
     pub(super) place: ValidatorId,
@@ -243,7 +243,7 @@ impl Shell {
             let is_late = common.late_batch.is_some_and(|late| {
                 batches.iter().any(|batch| (late..execution::FIRST_CHANGE).contains(batch))
             });
-            // Once a change may be proposed, only its boundary counts as progress.
+            // Once a committee change may be proposed, blocks of the old epoch no longer count as progress.
             let counts = header.epoch == common.epoch() && !common.era(header.epoch).is_ending;
             if is_late && counts && common.progress.is_none() {
                 let (height, view, at_ms) = (header.height, header.view, common.now_ms);
@@ -270,7 +270,7 @@ impl Shell {
         self.handle(common, Input::BlockDurable { height });
     }
 
-    /// Starts to sync all waiting writes as one transaction, unless the disk is busy.
+    /// Starts syncing all waiting writes as one transaction, unless a sync is already in progress.
     fn begin_sync(&mut self, common: &mut Common) {
         if self.unsynced.is_empty() || !self.in_flight.is_empty() {
             return;
@@ -284,7 +284,7 @@ impl Shell {
         common.plan_in(delay_ms, Event::Synced { node: self.node, life: self.life });
     }
 
-    /// Completes the running sync, or fails it if a fault was planned.
+    /// Completes the sync in progress, or makes it fail if a fault was planned.
     pub(super) fn on_synced(&mut self, common: &mut Common) {
         if let Some(failure) = self.failure.take() {
             common.recorder.count(match failure {
@@ -306,7 +306,8 @@ impl Shell {
     /// for each block that is not durable yet.
     fn check_size(&self, common: &mut Common) {
         let Some(status) = self.core.as_ref().map(Core::status) else { return };
-        // Writes in flight may delete records, and beyond the fault bounds a view may have two final blocks.
+        // Skip the check while writes are in flight, because they may delete records. Also skip it if the fault bounds
+        // are exceeded, because a view may then have two final blocks.
         if !self.in_flight.is_empty() || common.scenario.model == Model::Beyond {
             return;
         }

@@ -10,14 +10,14 @@ use super::scenario::{Load, Scenario};
 
 /// The maximum number of runs spent on shrinking one scenario.
 const RUNS: u64 = 1_000;
-/// How many other seeds are tried for a smaller plan. Any change of the plan also changes the random choices of the
-/// run, and the violation may depend on them.
+/// How many other seeds are tried with each smaller plan. Any change to the plan also changes the run's random choices,
+/// and the violation may depend on those choices.
 const OTHER_SEEDS: u64 = 3;
 
-/// A list in a scenario from which any range can be left out: its length, and how to remove a range.
+/// A list in a scenario that can be shortened: one function returns its length, the other removes a range of items.
 type List = (fn(&Scenario) -> usize, fn(&mut Scenario, Range<usize>));
 
-/// The lists to shorten. Those with the most effect on size come first, because small networks run faster.
+/// The lists to shorten. Those that reduce the network's size most come first, because small networks run faster.
 const LISTS: [List; 8] = [
     (|it| it.membership.changes.len(), |it, range| it.membership.changes.truncate(range.start.max(1))),
     (|it| it.membership.faults.len(), |it, range| drop(it.membership.faults.drain(range))),
@@ -29,7 +29,7 @@ const LISTS: [List; 8] = [
     (Scenario::size, |it, range| it.clocks[range].fill_with(Default::default)),
 ];
 
-/// A number in a scenario that can be lowered: how to read and how to set it.
+/// A number in a scenario that can be lowered: its getter and its setter.
 type Number = (fn(&Scenario) -> u64, fn(&mut Scenario, u64));
 
 const NUMBERS: [Number; 2] =
@@ -78,7 +78,7 @@ impl Shrunk {
         NUMBERS.into_iter().for_each(|number| self.lower(number));
     }
 
-    /// Leaves out the whole list, then halves, quarters, and so on to single items.
+    /// Tries to remove the whole list, then each half, each quarter, and so on down to single items.
     fn shorten(&mut self, (len, remove): List) {
         let mut count = len(&self.scenario);
         while count > 0 {
@@ -93,7 +93,8 @@ impl Shrunk {
         }
     }
 
-    /// Lowers a number: tries zero first, then halves the step until it is at most 1/16 of the value.
+    /// Lowers a number by repeated subtraction. The first step is the whole value. The step is halved after each failed
+    /// attempt, until it is at most 1/16 of the value.
     fn lower(&mut self, (get, set): Number) {
         let mut step = get(&self.scenario);
         while step > get(&self.scenario) / 16 {

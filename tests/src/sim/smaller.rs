@@ -6,14 +6,15 @@ use super::membership::Membership;
 use super::scenario::Scenario;
 
 impl Scenario {
-    /// Ends all faults at this time at the latest, and leaves out those planned for later.
+    /// Ends all faults no later than `end_ms`, and drops the faults planned for later.
     pub(super) fn heal_by(&mut self, end_ms: u64) {
         self.heal_ms = self.heal_ms.min(end_ms);
         self.mishaps.retain(|mishap| mishap.at_ms < end_ms);
         self.network.begin_ms = self.network.begin_ms.min(end_ms);
         self.network.cuts.retain(|cut| cut.begin_ms < end_ms);
         self.cast.retain(|role| role.begin_ms < end_ms);
-        // Clocks are corrected when the faults end.
+        // Move later clock jumps to `end_ms` instead of dropping them: they include the corrections made when faults
+        // end.
         for (at_ms, _) in self.clocks.iter_mut().flat_map(|clock| &mut clock.jumps) {
             *at_ms = end_ms.min(*at_ms);
         }
@@ -27,7 +28,7 @@ impl Scenario {
 
     /// Removes nodes and their planned faults, and renumbers the remaining nodes.
     pub(super) fn remove_nodes(&mut self, range: Range<usize>) {
-        // Later committees are built on the first one, so it must stay as it is.
+        // Later committees are derived from the first one, so remove nodes only if no committee changes are planned.
         if self.membership == Membership::default() {
             range.rev().for_each(|node| self.remove_node(node));
         }
@@ -39,7 +40,7 @@ impl Scenario {
             end += **size;
             node < end
         });
-        *cluster.expect("nodes belong to clusters") -= 1;
+        *cluster.expect("every node belongs to a cluster") -= 1;
         self.shape.retain(|size| *size > 0);
         self.clocks.remove(node);
         self.mishaps.retain(|mishap| mishap.node != node);

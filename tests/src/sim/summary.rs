@@ -8,7 +8,7 @@ use super::outcome::Outcome;
 use super::scenario::Scenario;
 use super::shrink::{Shrunk, shrink};
 
-/// The length limit of [`Summary::not_run`].
+/// The maximum length of [`Summary::not_run`].
 const NAMED: usize = 20;
 /// How many failing seeds are shrunk. One bug usually fails many seeds, and a few are enough to explain it.
 const SHRUNK: usize = 3;
@@ -18,11 +18,11 @@ const SHRUNK: usize = 3;
 pub struct Summary {
     /// Totals by `"group: name"`.
     pub sums: BTreeMap<String, u64>,
-    /// Histograms by the name of the measurement.
+    /// Histograms, keyed by the name of the measurement.
     pub distributions: BTreeMap<String, BTreeMap<u64, u64>>,
     /// The violation of each seed that had one.
     pub violations: BTreeMap<u64, String>,
-    /// Some of the seeds that committed too few blocks to count.
+    /// Some of the seeds that committed too few blocks to count as a meaningful test.
     pub not_run: Vec<u64>,
     /// The largest number of views that any run needed to make progress after the faults ended, and that run's seed.
     pub slowest: (u64, u64),
@@ -89,7 +89,8 @@ impl Summary {
         self.not_run.truncate(NAMED);
     }
 
-    /// Shrinks the first seeds that violated an invariant. The family must be the one they were drawn from.
+    /// Shrinks the scenarios of the first few seeds that violated an invariant. `family` must be the one from which
+    /// those scenarios were drawn.
     pub fn shrink(&self, family: &Family) -> impl Iterator<Item = Shrunk> {
         let first = self.violations.keys().take(SHRUNK);
         first.filter_map(|seed| shrink(&Scenario::draw(*seed, family)))
@@ -120,7 +121,7 @@ pub fn shape_name(shape: &[usize]) -> String {
     }
 }
 
-/// The smallest value that at least `permille` thousandths of the values do not exceed.
+/// The quantile of a histogram: the smallest value such that at least `permille` in 1,000 samples are at or below it.
 fn quantile(values: &BTreeMap<u64, u64>, permille: u64) -> u64 {
     let all: u64 = values.values().sum();
     let wanted = (all * permille).div_ceil(1_000).max(1);

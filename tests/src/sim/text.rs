@@ -1,4 +1,4 @@
-//! Serializes scenarios, so that they can be replayed even after the meaning of seeds has changed.
+//! Serializes scenarios, so that they can be replayed even if a code change makes their seed yield another scenario.
 
 use std::str::FromStr;
 
@@ -19,7 +19,9 @@ impl Scenario {
         }
         let named = self.troubles().map(|(node, _)| node).chain(self.cast.iter().map(|it| it.node));
         if self.clocks.len() != size || named.into_iter().any(|node| node >= size) {
-            return Err(format!("`clocks`, `mishaps` or `cast` do not fit {size} nodes"));
+            return Err(format!(
+                "`clocks`, `mishaps` or `cast` is inconsistent with a network of {size} nodes"
+            ));
         }
         self.check_committees()?;
         if self.model != Model::Beyond && !self.is_safe() {
@@ -31,7 +33,7 @@ impl Scenario {
         // If files are copied while the node runs, the node cannot detect at startup that the copy is old.
         let is_hot = |node| self.mishaps.iter().any(|it| it.node == node && it.trouble == Trouble::Copied);
         if (0..size).any(|node| is_hot(node) && self.liars() >> node & 1 == 0) {
-            return Err("files may be copied while an honest node runs only to roll its machine back".into());
+            return Err("a running honest node's files may be copied only for a machine rollback".into());
         }
         Ok(())
     }
@@ -40,14 +42,14 @@ impl Scenario {
         let rosters = self.rosters();
         let seats = || rosters.iter().flat_map(Roster::seats);
         if seats().any(|(_, seat)| seat.node >= self.size()) {
-            return Err(format!("`changes` do not fit {} nodes", self.size()));
+            return Err(format!("`changes` refers to an unknown node: there are only {} nodes", self.size()));
         }
         let places = self.places();
         if seats().any(|(place, seat)| places[seat.node] != place) {
-            return Err("a node must keep its place".into());
+            return Err("a node must have the same place in every committee".into());
         }
         if self.has_changes() && self.model == Model::Beyond {
-            return Err("the committee can change only within the fault bounds".into());
+            return Err("committee changes require a model that stays within the fault bounds".into());
         }
         rosters.iter().try_for_each(|roster| {
             roster.topology(self.signatures).map(drop).map_err(|error| error.to_string())
@@ -86,7 +88,7 @@ mod tests {
         let refused = Err("more faulty validators than m1 allows".into());
         assert_eq!(crowded.to_text().parse::<Scenario>(), refused);
         let narrow = Scenario { shape: vec![3], ..scenario };
-        let refused = Err("`clocks`, `mishaps` or `cast` do not fit 3 nodes".into());
+        let refused = Err("`clocks`, `mishaps` or `cast` is inconsistent with a network of 3 nodes".into());
         assert_eq!(narrow.to_text().parse::<Scenario>(), refused);
     }
 }

@@ -51,7 +51,8 @@ impl Scenario {
         for cut in &network.cuts {
             let (from, to, lasts_ms) =
                 (named(cut.from), named(cut.to), cut.end_ms.saturating_sub(cut.begin_ms));
-            events.push((cut.begin_ms, format!("for {lasts_ms} ms no messages from {from} to {to}")));
+            events
+                .push((cut.begin_ms, format!("messages from {from} to {to} are dropped for {lasts_ms} ms")));
         }
         for (name, clock) in names.iter().zip(&self.clocks) {
             events.extend(clock_errors(name, clock));
@@ -86,7 +87,11 @@ impl Scenario {
                         happens(&Mishap { at_ms: 0, node, trouble, down_ms })
                     ),
                     Harm::Cut { from, to, lasts_ms } => {
-                        format!("for {lasts_ms} ms no messages from {} to {}", named(from), named(to))
+                        format!(
+                            "messages from {} to {} are dropped for {lasts_ms} ms",
+                            named(from),
+                            named(to)
+                        )
                     }
                     Harm::Rollback { offset } => format!("rollback to the boundary's height {offset:+}"),
                 };
@@ -113,10 +118,10 @@ fn slowness(slowness: &Slowness) -> String {
     let Slowness { sync_ms, slow_permille, slow_sync_ms, execution_ms, chain_sync_ms } = slowness;
     let slow = match slow_permille {
         0 => String::new(),
-        _ => format!("; {slow_permille} of 1,000 times either takes up to {slow_sync_ms} ms"),
+        _ => format!("; {slow_permille} in 1,000 vote syncs and executions take up to {slow_sync_ms} ms"),
     };
     format!(
-        "votes are synced in {sync_ms} ms, blocks executed in {execution_ms} ms and synced in \
+        "votes are synced within {sync_ms} ms; blocks are executed within {execution_ms} ms and synced within \
          {chain_sync_ms} ms{slow}"
     )
 }
@@ -139,7 +144,7 @@ fn clock_errors(name: &str, clock: &ClockPlan) -> Vec<(u64, String)> {
     errors.map(error).chain(drift).collect()
 }
 
-/// What happens to a node, in words that follow its name.
+/// Describes a node fault as a phrase that follows the node's name.
 fn happens(mishap: &Mishap) -> String {
     let down_ms = mishap.down_ms;
     match mishap.trouble {
@@ -147,17 +152,19 @@ fn happens(mishap: &Mishap) -> String {
         Trouble::PowerLost => format!("loses power, down for {down_ms} ms"),
         Trouble::NoRoom => "finds its disk full at its next write".into(),
         Trouble::SyncFails => "fails at its next sync".into(),
-        Trouble::BitFlips => format!("loses power and a bit of a record flips, down for {down_ms} ms"),
+        Trouble::BitFlips => format!("suffers a bit flip in a record and loses power, down for {down_ms} ms"),
         Trouble::Copied => "has its files copied while it runs".into(),
         Trouble::CopiedAtRest => format!("is stopped and has its files copied, down for {down_ms} ms"),
-        Trouble::Restored => format!("gets its copied files back, down for {down_ms} ms"),
-        Trouble::VotesRestored => format!("gets its copied vote store back, down for {down_ms} ms"),
-        Trouble::BlocksRestored => format!("gets its copied block store back, down for {down_ms} ms"),
+        Trouble::Restored => format!("has its files restored from the copy, down for {down_ms} ms"),
+        Trouble::VotesRestored => format!("has its vote store restored from the copy, down for {down_ms} ms"),
+        Trouble::BlocksRestored => {
+            format!("has its block store restored from the copy, down for {down_ms} ms")
+        }
         Trouble::RestoredElsewhere => {
-            format!("gets its copied files back on a new machine, down for {down_ms} ms")
+            format!("is restored from the copy on a new machine, down for {down_ms} ms")
         }
         Trouble::MachineRolledBack => {
-            format!("is rolled back to its copied files with the whole machine, down for {down_ms} ms")
+            format!("has its whole machine rolled back to the copy, down for {down_ms} ms")
         }
         Trouble::FileLost => format!("is killed and loses `vote-generation`, down for {down_ms} ms"),
     }

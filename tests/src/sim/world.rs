@@ -1,4 +1,4 @@
-//! The simulated world: honest nodes, faulty validators, and the loop that handles one event after the other.
+//! The simulated world: honest nodes, faulty validators, and the event loop.
 
 mod changes;
 
@@ -15,15 +15,16 @@ use super::scenario::{Drill, Scenario};
 use super::shell::Shell;
 use crate::random::Random;
 
-/// How many views may pass after the faults end before a new block is committed.
+/// After the faults end, a new block must be committed within this many views.
 const VIEWS_TO_PROGRESS: u64 = 20;
-/// The time limit for that commit, and again for the block to reach every live node.
+/// The time limit for committing a new block after the faults end. The same limit then applies for the block to reach
+/// every live node.
 const PATIENCE_MS: u64 = 400_000;
-/// How long a run continues after the faults end if it need not make progress.
+/// How long a run continues after the faults end when progress is not required.
 const EPILOGUE_MS: u64 = 6_000;
 /// How often clients resubmit uncommitted batches.
 const RESUBMIT_MS: u64 = 1_000;
-/// More events than this indicate a message storm.
+/// A run with more events than this is reported as a message storm.
 const MOST_EVENTS: u64 = 3_000_000;
 
 enum Actor {
@@ -199,7 +200,8 @@ impl World {
         self.actors[role.node] = Actor::Liar(Box::new(liar));
     }
 
-    /// At the end of a rollback or damage drill, no running node may still wait for its peers or its operator.
+    /// Checks that, at the end of a rollback or damage drill, no running node is still waiting for its peers or its
+    /// operator.
     fn check_recovery(&mut self) {
         let scenario = &self.common.scenario;
         // A shrunk scenario may end too soon after its last fault.
@@ -233,7 +235,7 @@ impl World {
         self.common.eras.len() <= self.due_changes
     }
 
-    /// The honest nodes of a set.
+    /// The honest nodes in `set`.
     fn shells(&self, set: u64) -> impl Iterator<Item = &Shell> {
         self.actors.iter().filter_map(move |actor| match actor {
             Actor::Honest(shell) if has(set, shell.node) => Some(&**shell),
@@ -241,8 +243,8 @@ impl World {
         })
     }
 
-    /// The validators that must get new blocks. In scenarios with committee changes, this includes those with restored
-    /// files.
+    /// The validators that must receive new blocks. In scenarios with committee changes, this includes validators whose
+    /// files were restored.
     fn live(&self) -> impl Iterator<Item = &Shell> {
         let scenario = &self.common.scenario;
         let live = if scenario.has_changes() { !scenario.membership.dead } else { self.live };
@@ -267,7 +269,7 @@ impl World {
         }
     }
 
-    /// Submits a batch to some nodes, at least to one.
+    /// Submits a batch to a random, non-empty set of nodes.
     fn reach(&mut self, batch: u64) {
         let size = self.actors.len();
         let sure = usize::try_from(self.random.below(0..size as u64)).unwrap_or(0);
@@ -298,8 +300,8 @@ impl World {
             return;
         }
         shell.tell_pending(&mut self.common);
-        // After the faults end, always forward batches to every node. A leader with an empty pool correctly proposes
-        // nothing, which would fail the liveness check.
+        // After the faults end, always forward batches to every node. Otherwise a leader could have an empty pool and
+        // correctly propose nothing, which would fail the liveness check.
         let is_gossiped = self.common.scenario.load.is_gossiped || self.common.late_batch.is_some();
         if !is_forwarded && is_gossiped {
             for peer in (0..self.actors.len()).filter(|peer| *peer != to) {
@@ -308,7 +310,8 @@ impl World {
         }
     }
 
-    /// After the faults end, a block must be committed within some views and then reach every live node.
+    /// Checks that, after the faults end, a block is committed within [`VIEWS_TO_PROGRESS`] views and then reaches
+    /// every live node.
     fn check_liveness(&mut self) {
         let scenario = &self.common.scenario;
         if self.common.late_batch.is_none() || !self.must_progress() {
@@ -324,7 +327,7 @@ impl World {
                 self.common.oracle.violate(text);
             }
             Some(_) if self.is_change_due() && waited_ms > PATIENCE_MS => {
-                self.common.oracle.violate("a change of the committee never becomes READY".to_owned());
+                self.common.oracle.violate("a committee change did not become READY in time".to_owned());
             }
             Some(progress) if self.common.now_ms > progress.at_ms + PATIENCE_MS => {
                 let late: Vec<String> = self
@@ -333,7 +336,7 @@ impl World {
                     .map(|it| it.place.to_string())
                     .collect();
                 if !late.is_empty() {
-                    let text = format!("{} did not get block {}", late.join(", "), progress.height);
+                    let text = format!("{} did not receive block {}", late.join(", "), progress.height);
                     self.common.oracle.violate(text);
                 }
             }

@@ -1,5 +1,5 @@
-//! Changes of a test network's committee, as signed batches. Unlike a `dgt` command, a batch can be posted again safely
-//! when a node dies.
+//! Builds signed batches that change a test network's committee. If a node dies, it is safe to post a batch again, but
+//! not to repeat a `dgt` command.
 
 use std::path::Path;
 
@@ -45,7 +45,7 @@ impl Testnet {
         step
     }
 
-    /// A proposal by the network's admin key.
+    /// Returns a batch that proposes the change, signed with the network's admin key.
     pub fn proposal(&self, steps: Vec<ChangeStep>, force: bool) -> proto::Batch {
         let change = TopologyChange { steps, force }.to_json();
         let nonce = self.epoch(0).to_string();
@@ -64,7 +64,7 @@ impl Testnet {
     }
 
     pub fn epoch(&self, index: usize) -> u64 {
-        self.status(index)["epoch"].as_str().and_then(|epoch| epoch.parse().ok()).expect("an epoch")
+        self.status(index)["epoch"].as_str().and_then(|epoch| epoch.parse().ok()).expect("parsing the epoch")
     }
 
     fn make_key(&self, index: usize, name: &str) -> PrivateKey {
@@ -81,14 +81,14 @@ impl Testnet {
 }
 
 fn read_key(path: &Path) -> PrivateKey {
-    let read = |extension| std::fs::read_to_string(path.with_extension(extension)).expect("a key file");
-    let public: PublicKey = read("pub").trim().parse().expect("a public key");
+    let read = |extension| std::fs::read_to_string(path.with_extension(extension)).expect("reading a key");
+    let public: PublicKey = read("pub").trim().parse().expect("parsing the public key");
     let secret = HEXLOWER.decode(read("priv").trim().as_bytes()).expect("the key is valid hex");
     PrivateKey::from_bytes(public.curve(), secret.try_into().expect("the key has 32 bytes"))
-        .expect("a private key")
+        .expect("the private key is valid")
 }
 
 /// The public key of `key`, as a vote key or net key.
 fn public<K: std::str::FromStr>(key: &PrivateKey) -> K {
-    key.public_key().to_string().parse().ok().expect("an ed25519 key")
+    key.public_key().to_string().parse().ok().expect("the key is an Ed25519 key")
 }

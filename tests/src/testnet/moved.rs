@@ -1,4 +1,4 @@
-//! Moves a network to other machines, as its members would.
+//! Simulates the members moving their network to other machines.
 
 use std::collections::BTreeSet;
 
@@ -9,14 +9,14 @@ use crate::lmdb;
 use crate::node::Home;
 
 impl Testnet {
-    /// Copies the stopped network into new folders and to new ports, with its keys and settings. The data is copied
-    /// with `mdb_dump` and `mdb_load`. The original remains.
+    /// Copies the stopped network, including its keys and settings, into new folders and assigns it new ports. The data
+    /// is copied with `mdb_dump` and `mdb_load`. The original is left in place.
     pub fn moved(&self, name: &str) -> Self {
         lmdb::require_tools();
         let place =
             |validator: ValidatorId| format!("{name}/c{}/dgt{}", validator.cluster + 1, validator.node + 1);
         let settings = |home: &Home| {
-            std::fs::read_to_string(home.path().join("etc/dgt.toml")).expect("accessing the node's settings")
+            std::fs::read_to_string(home.path().join("etc/dgt.toml")).expect("reading the node's settings")
         };
         let old: Vec<u16> = self.seats.iter().flat_map(|seat| ports(&settings(&seat.home))).collect();
         let first = *old.iter().min().expect("a network has ports");
@@ -27,18 +27,18 @@ impl Testnet {
                 std::fs::create_dir_all(home.path().join(folder)).expect("creating a folder");
             }
             for folder in ["etc", "keys"] {
-                for entry in std::fs::read_dir(from.path().join(folder)).expect("a folder").flatten() {
+                for entry in std::fs::read_dir(from.path().join(folder)).expect("listing files").flatten() {
                     let to = home.path().join(folder).join(entry.file_name());
                     std::fs::copy(entry.path(), to).expect("copying a file");
                 }
             }
-            // Replaced ports get a marker, so that a new port is not replaced again.
+            // Mark each new port with `:new`, so that a later iteration does not replace it again.
             let mut text = settings(from);
             for port in ports(&text).into_iter().collect::<BTreeSet<_>>() {
                 text = text.replace(&format!(":{port}"), &format!(":new{}", port - first + base));
             }
             std::fs::write(home.path().join("etc/dgt.toml"), text.replace(":new", ":"))
-                .expect("accessing the node's settings");
+                .expect("writing the node's settings");
             for file in lmdb::FILES {
                 lmdb::load_new(&lmdb::dump(&from.file(file)), &home.file(file));
             }

@@ -1,4 +1,4 @@
-//! Checks the messages and commits of the processes, without any code of the core except its types.
+//! Checks the messages and commits of the processes. The checks use the core's types, but none of its logic.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ pub(crate) struct History(BTreeMap<u64, BlockId>);
 
 impl History {
     /// # Errors
-    /// When another block was committed at that height.
+    /// If a different block was already committed at `height`.
     pub(crate) fn commit(&mut self, height: u64, block: BlockId) -> Result<(), String> {
         let first = *self.0.entry(height).or_insert(block);
         (first == block).then_some(()).ok_or_else(|| format!("two blocks are final at height {height}"))

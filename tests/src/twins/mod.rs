@@ -1,20 +1,21 @@
-//! Twins, after the method of DiemBFT's test suite (Bano et al., 2020): Byzantine behaviour without scripted attacks.
-//! One of four validators runs as two processes with the same key and separate state, and the network decides which of
-//! them a peer hears. Together, two honest processes with one key can send everything that an equivocating validator
-//! could: two proposals in a view, two votes, votes on both sides of a partition.
+//! Tests Byzantine behaviour without scripted attacks, using the Twins method from DiemBFT's test suite (Bano et al.,
+//! 2020). One of four validators, the twin, runs as two processes with the same key and separate state. The network
+//! decides which of the two each peer hears. Together, two honest processes with one key can send everything that an
+//! equivocating validator could: two proposals in a view, two votes, or votes on both sides of a partition.
 //!
-//! A scenario consists of the twin's position in the order of leaders (4) and, for each of the views 1 to 4, a split of
-//! the five processes into at most two groups (16): 4 * 16^4 = 262,144 scenarios. Every validator leads one of these
-//! views.
+//! A scenario fixes the twin's position in the leader order (4 choices). For each of views 1 to 4, it also splits the
+//! five processes into at most two groups (16 choices). That gives 4 * 16^4 = 262,144 scenarios. Every validator leads
+//! one of these views.
 //!
-//! - PROPOSEs and votes of view `v` arrive only within the groups of `v`; all others are lost. A certificate arrives
-//!   within the groups of its own view or of its sender's current view, so that nodes can enter a view late. Requests
-//!   and answers arrive within the groups of the sender's view. From view 5 on there are no groups.
-//! - Messages arrive in the order of sending and without delay. When none is left, time advances to the next deadline
-//!   of a process. Only building a block takes time.
-//! - If no group has a quorum, no node could ever leave the view. So when all timers have expired without effect, the
-//!   NULLIFYs of view 1 reach all processes, the next time those of view 2, and so on. That way every scenario reaches
-//!   all four views.
+//! - PROPOSEs and votes for view `v` are delivered only within the groups of `v`; those addressed to the other group
+//!   are lost. A certificate is delivered within the groups of its own view or of its sender's current view, so that
+//!   nodes can enter a view late. Requests and responses are delivered within the groups of the sender's current view.
+//!   Views after view 4 have no groups.
+//! - Messages arrive without delay, in the order in which they were sent. When no message is in transit, time advances
+//!   to the earliest deadline of any process. Only building a block takes time.
+//! - If no group has a quorum, no node can leave the view. So when all timers have expired without progress, the
+//!   NULLIFYs for view 1 are allowed to reach all processes. The next stall releases the NULLIFYs for view 2, and so
+//!   on. As a result, every scenario reaches all four views.
 //! - When a process enters view 5, or the scenario is still stuck, the partitions heal and every message arrives.
 //!
 //! All five processes must agree on one history at all times, and none of them may contradict itself or halt. Within 20
@@ -38,8 +39,8 @@ use network::network;
 use scenario::Scenario;
 use world::World;
 
-/// Runs a range of scenarios on `jobs` threads. Numbers begin at 0 and repeat after [`SCENARIOS`]; any range is a fair
-/// sample. With one job, everything runs on the calling thread.
+/// Runs a range of scenarios on `jobs` threads. Scenario numbers start at 0 and wrap around at [`SCENARIOS`]; any range
+/// is a fair sample. With one job, everything runs on the calling thread.
 pub fn run(range: Range<u64>, jobs: u64) -> Report {
     let jobs = jobs.max(1);
     if jobs == 1 {

@@ -12,7 +12,7 @@ use super::scenario::{ROUNDS, VALIDATORS};
 pub(crate) struct Network {
     pub(crate) committee: Arc<Committee>,
     pub(crate) genesis: (BlockId, BlockHeader),
-    /// The validators in the order in which they lead from view 1 on.
+    /// The validators in leader order, starting with the leader of view 1.
     pub(crate) leaders: Vec<ValidatorId>,
 }
 

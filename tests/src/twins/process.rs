@@ -1,4 +1,4 @@
-//! One process: a core with a shell whose disk and execution take no time.
+//! A simulated process: a core, and a shell in which disk I/O and execution take no time.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -16,7 +16,7 @@ use super::checks::Spoken;
 
 /// The wall time when virtual time is zero.
 const WALL_START_MS: u64 = 1_700_000_000_000;
-/// Messages take no time, so delta need not grow.
+/// Messages arrive instantly, so `delta_ms` never needs to grow.
 const TIMING: Timing = Timing { delta_ms: 50, delta_max_ms: 50, execution_ms: 150, drift_ms: 500 };
 
 /// How long building a block takes. Lagging processes can catch up during this time.
@@ -61,7 +61,7 @@ pub(crate) struct Process {
     genesis: BlockHeader,
     executed: BTreeMap<BlockId, (BlockHeader, Bytes)>,
     answers: VecDeque<Input>,
-    /// A finished block, and the time at which the core gets it.
+    /// A built block, and the time at which it will be passed to the core.
     built: Option<(u64, Input)>,
 }
 
@@ -75,7 +75,8 @@ impl Process {
     ) -> (Self, Vec<Act>) {
         let key = *committee.vote_key(place).expect("invariant: the validator is in the committee");
         let nonce = [u8::try_from(number).expect("invariant: process numbers fit in u8"); 16];
-        // The process votes at once and ignores signatures of its twin: a faulty validator has no rollback guard.
+        // A faulty validator ignores the rollback guard (SPEC 3.10). So the process votes immediately, and does not
+        // stop when it sees its twin's signatures.
         let start =
             Start { previous: None, current: Incarnation { counter: 1, nonce }, standing: Standing::Trusted };
         let params = Params { committee, own: place, timing: TIMING, start };
@@ -101,7 +102,7 @@ impl Process {
         (process, acts)
     }
 
-    /// Handles one input and all that follow from it.
+    /// Handles one input and all the inputs that it triggers.
     pub(crate) fn feed(&mut self, now_ms: u64, input: Input) -> Vec<Act> {
         self.answers.push_back(input);
         let mut acts = Vec::new();
@@ -109,7 +110,7 @@ impl Process {
         acts
     }
 
-    /// The time of its next action if no message arrives.
+    /// When this process will next act, unless a message arrives first.
     pub(crate) fn deadline(&self) -> Option<u64> {
         let built = self.built.as_ref().map(|(due, _)| *due);
         built.into_iter().chain(self.core.next_deadline()).min()
@@ -198,7 +199,8 @@ impl Process {
         self.answers.push_back(Input::ProposalChecked { block, valid });
     }
 
-    /// The committed blocks from a height up to the block whose finalization proves that height.
+    /// Returns the committed blocks from `from_height` up to the block whose finalization proves the first of them
+    /// final.
     fn run_from(&self, from_height: u64) -> Option<BlockRange> {
         let first = usize::try_from(from_height.checked_sub(1)?).ok()?;
         let certificate = self.chain.get(first)?.2.clone();
@@ -214,7 +216,7 @@ fn now(monotonic_ms: u64) -> Now {
     Now { monotonic_ms, wall_ms: WALL_START_MS + monotonic_ms }
 }
 
-/// Simulates execution by mixing the parent's root with the body. It need not resist collisions.
+/// Simulates execution by hashing the parent's root with the body. The hash need not be collision-resistant.
 fn state_root(parent: &Hash, body: &[u8]) -> Hash {
     let mut mixed = 0x9e37_79b9_7f4a_7c15_u64;
     for byte in parent.0.iter().chain(body) {

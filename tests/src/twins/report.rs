@@ -4,11 +4,11 @@
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Counts {
     pub delivered: u64,
-    /// Messages that were lost between groups.
+    /// Messages that were dropped because the sender and the recipient were in different groups.
     pub withheld: u64,
-    /// Heights at which a block became final.
+    /// The number of heights at which a block became final.
     pub blocks: u64,
-    /// Commits of all processes before the partitions healed.
+    /// The number of commits before the partitions healed, summed over all processes.
     pub early_commits: u64,
 }
 
@@ -25,7 +25,7 @@ impl std::ops::AddAssign for Counts {
 pub struct Report {
     pub scenarios: u64,
     pub violations: u64,
-    /// The lowest scenario number with a violation, and its description.
+    /// The lowest-numbered scenario that had a violation, and a description of the violation.
     pub first_violation: Option<(u64, String)>,
     /// Totals of all scenarios without a violation.
     pub counts: Counts,
@@ -60,11 +60,11 @@ impl std::fmt::Display for Report {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let Counts { delivered, withheld, blocks, early_commits } = self.counts;
         writeln!(f, "{} of {} scenarios", self.scenarios, super::SCENARIOS)?;
-        writeln!(f, "{blocks} final blocks, {early_commits} commits before the groups ended")?;
+        writeln!(f, "{blocks} final blocks, {early_commits} commits before the partitions healed")?;
         writeln!(f, "{delivered} messages delivered, {withheld} lost between groups")?;
         write!(f, "{} violations", self.violations)?;
         match &self.first_violation {
-            Some((number, reason)) => write!(f, "; the first in scenario {number}: {reason}"),
+            Some((number, reason)) => write!(f, "; the first is in scenario {number}: {reason}"),
             None => Ok(()),
         }
     }

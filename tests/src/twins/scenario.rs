@@ -9,7 +9,7 @@ pub(crate) const ROUNDS: u64 = 4;
 const GROUP_BITS: u32 = 4;
 /// The number of scenarios: every split in every view, for every position of the twin.
 pub const SCENARIOS: u64 = VALIDATORS as u64 * (1 << (GROUP_BITS * ROUNDS as u32));
-/// Odd, so that multiplication permutes the numbers below [`SCENARIOS`], which is a power of two.
+/// This multiplier is odd and [`SCENARIOS`] is a power of two, so multiplying by it permutes the scenario numbers.
 const SHUFFLE: u64 = 0x9e37_79b9_7f4a_7c15;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -20,16 +20,16 @@ pub(crate) struct Scenario {
 }
 
 impl Scenario {
-    /// The scenario with a number, taken modulo [`SCENARIOS`]. Successive numbers give very different scenarios, so any
-    /// range is a fair sample.
+    /// Returns scenario `number`, modulo [`SCENARIOS`]. Successive numbers give very different scenarios, so any range
+    /// is a fair sample.
     pub(crate) fn new(number: u64) -> Self {
         let shuffled = number.wrapping_mul(SHUFFLE) % SCENARIOS;
         let (rounds, twin) = (shuffled >> 2, shuffled & 3);
         Self { twin: usize::try_from(twin).expect("invariant: the index is below 4"), rounds }
     }
 
-    /// The validator of a process. Process `n` belongs to validator `n`, and the last process is the second one of the
-    /// twin.
+    /// The validator that a process runs as. Process `n` runs as validator `n`, except for the last process, which is
+    /// the twin's second instance.
     pub(crate) fn validator(&self, process: usize) -> usize {
         if process < VALIDATORS { process } else { self.twin }
     }

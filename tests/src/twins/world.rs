@@ -13,11 +13,11 @@ use super::process::{Act, NameVerifier, Process};
 use super::report::Counts;
 use super::scenario::{PROCESSES, ROUNDS, Scenario};
 
-/// A scenario is stuck if no process enters a view or commits for this long. It exceeds the longest timer of a view.
+/// A scenario is stuck if no process enters a view or commits for this long. The value exceeds every view timer.
 const PATIENCE_MS: u64 = 750;
-/// How many views may pass after the partitions heal before a new block is final.
+/// A new block must become final within this many views after the partitions heal.
 const VIEWS_TO_PROGRESS: u64 = 20;
-/// Far more messages than any scenario needs.
+/// The limit on delivered messages, far above what any scenario needs.
 const MESSAGES: u64 = 20_000;
 
 /// A message in transit.
@@ -33,12 +33,12 @@ pub(crate) struct World<'a> {
     network: &'a Network,
     scenario: Scenario,
     processes: Vec<Process>,
-    /// Messages in transit, in the order of sending.
+    /// Messages in transit, oldest first.
     wire: VecDeque<Sent>,
     now_ms: u64,
     /// When a process last entered a view or committed.
     moved_ms: u64,
-    /// NULLIFYs and nullifications of views up to this one reach all processes.
+    /// NULLIFYs and nullifications for views up to and including this one reach all processes, despite the partitions.
     released: u64,
     /// Whether the partitions have healed.
     is_healed: bool,
@@ -51,7 +51,7 @@ impl<'a> World<'a> {
     /// Runs a scenario to its end.
     ///
     /// # Errors
-    /// The first violation.
+    /// Returns the first violation found.
     pub(crate) fn run(network: &'a Network, scenario: Scenario) -> Result<Counts, String> {
         let mut world = Self {
             network,
@@ -85,7 +85,7 @@ impl<'a> World<'a> {
         }
     }
 
-    /// Runs the partitioned views, until a process is beyond the last of them or the scenario is stuck.
+    /// Runs the partitioned views, until a process leaves the last of them or the scenario is stuck.
     fn run_rounds(&mut self) {
         while self.violation.is_none() && self.highest_view() <= ROUNDS {
             if self.step() {
@@ -138,7 +138,7 @@ impl<'a> World<'a> {
         true
     }
 
-    /// Advances time to the next deadline. There always is one, because a batch stays pending.
+    /// Advances time to the next deadline. A deadline always exists, because a batch stays pending.
     fn wait(&mut self) {
         let deadlines: Vec<Option<u64>> = self.processes.iter().map(Process::deadline).collect();
         let Some(next) = deadlines.iter().flatten().min().copied() else {
@@ -179,7 +179,7 @@ impl<'a> World<'a> {
         let place = self.processes[from].place;
         let is_answer = to != Recipients::Others;
         if !is_answer {
-            // An answer may repeat a message of the other twin.
+            // Check only broadcasts for contradictions: a response may relay a message that the sender's twin signed.
             self.processes[from].spoken.say(place, &message)?;
         }
         let is_meant = |process: &Process| match to {
@@ -195,14 +195,16 @@ impl<'a> World<'a> {
             return Ok(());
         }
         let verified = message.verify(&self.network.committee, &NameVerifier);
-        let verified = verified.map_err(|error| format!("sends an invalid message: {error}"))?;
+        let verified = verified.map_err(|error| format!("sent an invalid message: {error}"))?;
         let sent = |to| Sent { from: place, to, message: verified.clone() };
         self.wire.extend(reached.into_iter().map(sent));
         Ok(())
     }
 
-    /// Whether a message arrives. PROPOSEs and votes follow the groups of their own view, certificates those of their
-    /// own or of the sender's current view, and requests and answers those of the sender's current view.
+    /// Whether a message is delivered. Sender and recipient must be in the same group in the relevant view:
+    /// - for a PROPOSE or a vote, the message's view;
+    /// - for a certificate, its own view or the sender's current view;
+    /// - for a request or a response, the sender's current view.
     fn is_heard(&self, from: usize, to: usize, message: &Message, is_answer: bool) -> bool {
         let joined = |view: u64| self.is_healed || self.scenario.are_joined(view, from, to);
         let sender_view = self.processes[from].view;

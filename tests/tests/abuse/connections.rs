@@ -33,10 +33,10 @@ fn allow_open_files(wanted: u64) {
     let possible = limit.maximum.is_none_or(|maximum| maximum >= wanted);
     assert!(possible, "this test needs {wanted} open files; please raise the hard limit (ulimit -Hn)");
     setrlimit(Resource::Nofile, Rlimit { current: Some(wanted), ..limit })
-        .expect("raising the limit of open files");
+        .expect("raising the limit on open files");
 }
 
-/// Reads the response to the end and returns its kind, or `closed` if there is none.
+/// Reads the response to the end and returns its [`kind`], or `closed` if the node sent no response.
 pub(crate) async fn answer(socket: &mut TcpStream) -> String {
     let mut received = Vec::new();
     // The node may reset the connection instead of closing it; the bytes received so far still count.
@@ -47,8 +47,8 @@ pub(crate) async fn answer(socket: &mut TcpStream) -> String {
     status.map_or_else(|| panic!("not an HTTP response: {head}"), |status| kind(status, body))
 }
 
-/// A client that sends one request. While the accept queue is full, the kernel may reset a connection that the node
-/// never saw, so the client then reconnects.
+/// A client that sends one request. While the accept queue is full, the kernel may reset a connection before the node
+/// sees it. In that case the client reconnects.
 async fn visit(address: SocketAddr, all_are_here: Arc<Barrier>) -> io::Result<String> {
     let mut socket = TcpStream::connect(address).await?;
     all_are_here.wait().await;
@@ -62,8 +62,8 @@ async fn visit(address: SocketAddr, all_are_here: Arc<Barrier>) -> io::Result<St
     }
 }
 
-/// Connects `CROWD` clients at once, each with one request. The clients of a group all connect before any of them sends
-/// its request.
+/// Connects `CROWD` clients at once, each of which sends one request. The clients form groups of size `group`, and all
+/// clients in a group connect before any of them sends its request.
 fn crowd(victim: &Victim, group: usize) -> Answers {
     // One crowd at a time: two would exceed the open file limit on many machines.
     let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
@@ -87,7 +87,7 @@ fn crowd(victim: &Victim, group: usize) -> Answers {
 
 #[test]
 fn ten_thousand_simultaneous_connections_are_all_served() {
-    // Enough connection slots for all clients, and a header timeout longer than the last client takes to connect.
+    // Allow enough connections for all clients, and a header timeout long enough for all of them to connect.
     let mut victim = Victim::start(&["api.limits.connections=12000", "api.limits.header_timeout_ms=120000"]);
     let answers = crowd(&victim, CROWD);
     assert_eq!(answers.of("200"), CROWD, "{answers:?}");
@@ -133,8 +133,8 @@ impl Sloth {
     ];
     const PACE: Duration = Duration::from_millis(50);
 
-    /// Returns the bytes to send at once, those to send one by one, and whether the client then shuts down its sending
-    /// side.
+    /// Returns the bytes to send immediately, the bytes to send one at a time, and whether the client then shuts down
+    /// its sending side.
     fn plan(self) -> (Vec<u8>, Vec<u8>, bool) {
         let octets = "Content-Type: application/octet-stream\r\n";
         let post = post("/batches", "application/octet-stream", &[b'x'; 10_000]);

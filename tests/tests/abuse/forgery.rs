@@ -31,7 +31,7 @@ pub(crate) fn with_header(
     batch_of(key, vec![transaction(key, &set("forged", 1), change)])
 }
 
-/// A batch with one transaction, which is changed after it is signed and before the batch is.
+/// A batch with one transaction. `change` is applied after the transaction is signed, but before the batch is signed.
 pub(crate) fn with_transaction(
     key: &PrivateKey,
     change: impl FnOnce(&mut proto::Transaction),
@@ -61,14 +61,15 @@ pub(crate) fn flipped(signature: &str) -> String {
     format!("{}{last}", &signature[..signature.len() - 1])
 }
 
-/// The second signature that secp256k1 accepts for the same message: s becomes n - s.
+/// Returns the high-S form of a secp256k1 signature: replacing s with n - s gives a second signature that is
+/// mathematically valid for the same message.
 pub(crate) fn high_s(signature: &str) -> String {
     let s = data_encoding::HEXLOWER.decode(&signature.as_bytes()[64..]).unwrap();
     let negated = SecretKey::from_secret_bytes(s.try_into().unwrap()).unwrap().negate();
     format!("{}{}", &signature[..64], data_encoding::HEXLOWER.encode(&negated.to_secret_bytes()))
 }
 
-/// The same transaction under another valid signature of the same secp256k1 key.
+/// Returns the same transaction with a different valid signature from the same secp256k1 key.
 pub(crate) fn signed_again(key: &PrivateKey, transaction: &proto::Transaction) -> proto::Transaction {
     let secret = SecretKey::from_secret_bytes(*key.secret_bytes()).unwrap();
     let digest = secp256k1::Message::from_digest(sha256(&[&transaction.header]).0);
@@ -81,7 +82,7 @@ pub(crate) fn signed_again(key: &PrivateKey, transaction: &proto::Transaction) -
     again
 }
 
-/// A transaction with an arbitrary payload, which may read and write every address.
+/// A transaction that has an arbitrary payload and may read and write every address.
 pub(crate) fn raw(family: &str, version: &str, payload: impl Into<Bytes>) -> UnsignedTransaction {
     UnsignedTransaction {
         family_name: family.to_owned(),

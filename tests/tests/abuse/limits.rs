@@ -84,7 +84,7 @@ fn an_oversized_body_is_refused_in_every_encoding() {
     let chunk = [one_more.as_bytes(), &vec![0; REST_BODY_BYTES + 1], b"\r\n0\r\n\r\n"].concat();
     let announced = |headers: String| request("POST /batches", &format!("{octets}{headers}"), b"");
     let cases = [
-        // No body is sent: the announced length is enough for a refusal.
+        // These three requests send no body: the declared length alone must cause a refusal.
         announced(format!("Content-Length: {}\r\n", REST_BODY_BYTES + 1)),
         announced(format!("Content-Length: {}\r\n", u64::MAX / 2)),
         announced(format!("Expect: 100-continue\r\nContent-Length: {}\r\n", 1_u64 << 40)),

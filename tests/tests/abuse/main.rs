@@ -1,11 +1,12 @@
-//! Malicious and faulty clients against the real binary over real sockets.
+//! Runs malicious and faulty clients against the real binary, over real sockets.
 //!
-//! Each test runs one kind of abuse against a node of its own. Every request gets a clear answer; the only 5xx is 503,
-//! for a node at capacity. Afterwards [`Victim`](victim::Victim) checks that a lone batch still commits, that every
-//! committed batch is still there and that memory stayed below [`MEMORY_CAP`](victim::MEMORY_CAP). The node then stops
-//! cleanly, without a panic or an error in its log. `--nocapture` shows the peak memory and the answers by kind.
+//! Each test runs one kind of abuse against its own node. Every request must get a clear response; the only 5xx allowed
+//! is 503, from a node at capacity. Afterwards [`Victim`](victim::Victim) checks that a new batch still commits, that
+//! no committed batch was lost, and that memory stayed below [`MEMORY_CAP`](victim::MEMORY_CAP). The node must then
+//! stop cleanly, with no panic or error in its log. `--nocapture` shows the peak memory and the number of responses of
+//! each kind.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
-#![allow(clippy::print_stderr, reason = "the figures are part of the result")]
+#![allow(clippy::print_stderr, reason = "the tests print their measurements")]
 
 mod connections;
 mod forgery;

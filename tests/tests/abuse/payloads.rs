@@ -1,4 +1,4 @@
-//! Hostile payloads: the node accepts them as bytes, and the batch is then INVALID with a reason.
+//! Hostile payloads. The node admits them as opaque bytes, then rejects each batch as INVALID and gives a reason.
 
 use ledger_types::proto::client as proto;
 use ledger_types::signature::Curve;
@@ -12,9 +12,9 @@ use crate::victim::Victim;
 /// A nesting depth that overflows the stack of a naive recursive parser.
 const DEEP: usize = 500_000;
 
-/// CBOR, well-formed or not, that is not a valid payload.
+/// Invalid CBOR payloads, some well-formed and some malformed.
 fn cbor() -> Vec<Vec<u8>> {
-    // {"Verb": "set", "Name": "x", "Value": <what follows>
+    // The start of the map {"Verb": "set", "Name": "x", "Value": ...}. Each case appends its own value.
     let fields = |count: u8| [&[0xa0 | count], &b"\x64Verb\x63set\x64Name\x61x\x65Value"[..]].concat();
     let value = |bytes: &[u8]| [fields(3), bytes.to_vec()].concat();
     vec![
@@ -75,7 +75,7 @@ fn poison() -> Vec<UnsignedTransaction> {
         poison.push(with_addresses(&[bad], &[""]));
         poison.push(with_addresses(&[""], &[bad]));
     }
-    // No inputs or outputs declared, or addresses other than those that are used.
+    // Transactions that declare no inputs, no outputs, or addresses other than the ones they access.
     for (inputs, outputs) in [(&[][..], &[][..]), (&[""], &[]), (&[], &[""]), (&["000000"], &["000000"])] {
         poison.push(with_addresses(inputs, outputs));
     }

@@ -11,7 +11,7 @@ use crate::forgery::raw;
 use crate::victim::{Victim, kind};
 
 const LIST: usize = 1_000;
-/// The number of maximum-size payloads per batch. An eighth would exceed the block size limit.
+/// The number of maximum-size payloads per batch. One more would exceed the block size limit.
 const PAYLOADS: usize = 7;
 
 fn missing_dependency() -> String {

@@ -1,4 +1,4 @@
-//! Malformed HTTP, and valid HTTP that does not fit the route.
+//! Malformed HTTP, and well-formed requests that are invalid for their route.
 
 use ledger_types::signature::Curve;
 use tests::load::{key, set};
@@ -7,7 +7,7 @@ use txfamilies::sign_batch;
 use crate::victim::Victim;
 use crate::wire::{Reply, cut_off, exchange, post, request};
 
-/// Sends each request and expects exactly one answer, of the given kind.
+/// Sends each request and expects exactly one response of the given kind.
 fn check(victim: &mut Victim, cases: &[(&str, Vec<u8>)]) {
     for (expected, bytes) in cases {
         let replies = exchange(victim.address(), bytes);
@@ -128,7 +128,7 @@ fn http_1_0_and_pipelining_clients_are_served() {
         b"GET /status HTTP/1.0\r\nConnection: keep-alive\r\n\r\nGET /status HTTP/1.0\r\n\r\n",
     );
     assert_eq!(kept.len(), 2, "{kept:?}");
-    // A thousand pipelined requests, half of them with a body, before the first answer is read.
+    // Pipeline a thousand requests, half of them with a body, before reading the first response.
     let batch = sign_batch(&key(Curve::Ed25519, "bob"), &[set("hasty", 1)]);
     let path = format!("GET /batch_statuses?id={} HTTP/1.1\r\nHost: node\r\n\r\n", batch.header_signature);
     let json = format!("[\"{}\"]", batch.header_signature);
@@ -171,8 +171,8 @@ fn wrong_body_lengths_are_refused() {
         posted("Transfer-Encoding: chunked, identity\r\n", b"5\r\nhello\r\n0\r\n\r\n"),
         posted("Content-Length: 3\r\nTransfer-Encoding: chunked\r\n", b"5\r\nhello\r\n0\r\n\r\n"),
     ];
-    // Whether the client waits for the answer or shuts down its sending side, the node answers with 4xx or closes the
-    // connection. It never accepts the request and never answers with 5xx.
+    // Whether the client waits for the response or shuts down its sending side, the node must respond with 4xx or close
+    // the connection. It must never accept the request or respond with 5xx.
     for bytes in &refused {
         for replies in [exchange(victim.address(), bytes), cut_off(victim.address(), bytes)] {
             let is_refused = replies.iter().all(|reply| (400..500).contains(&reply.status));

@@ -31,7 +31,7 @@ pub(crate) async fn connect(address: SocketAddr) -> TcpStream {
 #[test]
 fn waiting_clients_do_not_delay_others() {
     const WAITING: usize = 400;
-    /// Ids in each request.
+    /// The number of batch ids in each request.
     const IDS: usize = 40;
     let mut victim = Victim::start(&[]);
     let never = set("never", 1).after("ab".repeat(64));
@@ -69,7 +69,7 @@ fn waiting_clients_do_not_delay_others() {
         }
     });
     assert_eq!(answers.of("closed") + answers.of("200"), WAITING, "{answers:?}");
-    eprintln!("waits that ended with the node: {answers:?}");
+    eprintln!("long polls that ended when the node stopped: {answers:?}");
 }
 
 /// A client's WebSocket text frame, masked with zeros.
@@ -78,7 +78,7 @@ fn frame(text: &str) -> Vec<u8> {
     [&[0x81, 0x80 | 126, length[0], length[1], 0, 0, 0, 0], text.as_bytes()].concat()
 }
 
-/// Requests the WebSocket upgrade, sends `frames`, and returns the connection and the status of the answer.
+/// Requests a WebSocket upgrade, sends `frames`, and returns the connection and the HTTP status of the response.
 async fn open_stream(mut socket: TcpStream, frames: &[u8]) -> (TcpStream, u16) {
     let upgrade = "GET /subscriptions HTTP/1.1\r\nHost: node\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\
                    Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\r\n";
@@ -91,7 +91,7 @@ async fn open_stream(mut socket: TcpStream, frames: &[u8]) -> (TcpStream, u16) {
     (socket, status)
 }
 
-/// Adds well-behaved subscribers until the node refuses one, and returns those it accepted.
+/// Adds well-behaved subscribers until the node refuses one, and returns the accepted connections.
 async fn subscribe_readers(address: SocketAddr, answers: &mut Answers) -> Vec<TcpStream> {
     let mut readers = Vec::new();
     loop {
@@ -116,7 +116,7 @@ async fn read_to_the_end(mut socket: TcpStream) -> usize {
 #[test]
 fn subscribers_that_never_read_are_replaced_by_others() {
     const SUBSCRIBERS: usize = 30;
-    /// Requests per subscriber. Their answers exceed what the kernel buffers for a connection, 4 MiB at most.
+    /// The number of requests per subscriber. The responses must overflow the kernel's socket buffer (at most 4 MiB).
     const TIMES: usize = 100;
     let mut victim =
         Victim::start(&[&format!("api.limits.streams={SUBSCRIBERS}"), "api.limits.write_timeout_ms=1000"]);

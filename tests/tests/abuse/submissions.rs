@@ -96,8 +96,9 @@ fn a_transaction_takes_effect_once_under_any_valid_signature() {
         let again = signed_again(&bob, &first);
         let twice = batch_of(&bob, vec![again.clone(), first.clone()]);
         let batches = [first.clone(), again].map(|transaction| batch_of(&bob, vec![transaction]));
-        // First submit both signatures in one batch. Then submit them in two batches: in even rounds as one list, so
-        // that they share a block, and in odd rounds one after the other.
+        // First submit both signed copies of the transaction in one batch. Then submit them in two separate batches.
+        // Even rounds post the two batches as one list, so that they share a block; odd rounds post them one after the
+        // other.
         assert_eq!(victim.submit(std::slice::from_ref(&twice)).status, 202);
         assert!(is_duplicate(&victim.outcomes(&[twice])[0]));
         if number % 2 == 0 {
@@ -109,7 +110,7 @@ fn a_transaction_takes_effect_once_under_any_valid_signature() {
         let outcomes = victim.outcomes(&batches);
         assert!(outcomes[0] == Outcome::Committed && is_duplicate(&outcomes[1]), "{outcomes:?}");
         victim.keep(&batches[0]);
-        // The identical transaction in another batch.
+        // Finally, submit the committed transaction again, unchanged, in a new batch.
         let other =
             [batch_of(&bob, vec![first, set(&format!("new {number}"), 1).sign(&bob, &bob.public_key())])];
         assert_eq!(victim.submit(&other).status, 202);
@@ -118,12 +119,12 @@ fn a_transaction_takes_effect_once_under_any_valid_signature() {
     let probe = inc("counter", u32::MAX - 6);
     victim.client().commit(&sign_batch(&bob, &[probe]));
     let over = sign_batch(&bob, &[inc("counter", 1)]);
-    assert!(matches!(victim.client().decide(&over), Outcome::Invalid { .. }), "the counter should be at 6");
-    victim.survived("second signatures");
+    assert!(matches!(victim.client().decide(&over), Outcome::Invalid { .. }), "the counter must overflow");
+    victim.survived("re-signed transactions");
     victim.stop();
 }
 
-/// Whether an answer of this kind refuses a malformed or invalid list of batches.
+/// Whether `kind` is one of the errors for a malformed or invalid batch list.
 fn is_refusal(kind: &str) -> bool {
     ["400/30", "400/34", "400/35", "400/101"].contains(&kind)
 }
@@ -157,7 +158,8 @@ fn garbage_is_refused_with_a_specific_error() {
         let replies = exchange(victim.address(), &post("/batches", "application/octet-stream", &input));
         victim.count(&replies);
         assert!(replies.len() == 1, "{replies:?}");
-        // A flipped bit can be harmless in a field that is not signed, or when it turns a batch into an unknown field.
+        // A list with a flipped bit may be accepted: the bit may be in an unsigned field, or it may turn a batch into
+        // an unknown protobuf field.
         let is_known = replies[0].status == 202 && input.len() == good.len();
         assert!(is_known || is_refusal(&replies[0].kind()), "{replies:?}");
     }

@@ -14,8 +14,8 @@ use txfamilies::sign_batch;
 
 use crate::wire::Reply;
 
-/// The cap on peak memory: half of the 1 GiB for which the default limits are designed. It is compared with `VmHWM`,
-/// since sampling anonymous memory could miss peaks. `VmHWM` also counts the executable and the resident pages of the
+/// The cap on peak memory: half of the 1 GiB for which the default limits are designed. The peak is read from `VmHWM`,
+/// because sampling anonymous memory could miss it. `VmHWM` also counts the executable and the resident pages of the
 /// stores, which are small here.
 pub(crate) const MEMORY_CAP: u64 = 512 << 20;
 
@@ -28,7 +28,7 @@ pub(crate) struct Victim {
     answers: Answers,
 }
 
-/// The number of answers by kind.
+/// The number of responses of each [`kind`].
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Answers(BTreeMap<String, usize>);
 
@@ -49,7 +49,7 @@ impl Answers {
     }
 }
 
-/// The HTTP status, with `/` and the error code if the body has one.
+/// Classifies a response by its HTTP status, followed by `/` and the error code if the body has one, as in `400/30`.
 pub(crate) fn kind(status: u16, body: &str) -> String {
     let body: Option<Value> = serde_json::from_str(body).ok();
     match body.as_ref().and_then(|body| body.pointer("/error/code")?.as_u64()) {
@@ -78,7 +78,7 @@ impl Victim {
         url.strip_prefix("http://").and_then(|address| address.parse().ok()).expect("an address in the URL")
     }
 
-    /// Posts the batches as one list and counts the answer.
+    /// Posts the batches as one list and adds the response to the counts.
     pub(crate) fn submit(&mut self, batches: &[proto::Batch]) -> Answer {
         let answer = self.client().try_submit(batches).unwrap();
         self.answers.count(kind(answer.status, &answer.text));
@@ -100,13 +100,13 @@ impl Victim {
         self.client().try_outcomes(&ids, seconds).unwrap()
     }
 
-    /// Remembers a committed batch, to check later that it is still there.
+    /// Records a committed batch, so that [`Self::survived`] can check that it was not lost.
     pub(crate) fn keep(&mut self, batch: &proto::Batch) {
         self.committed.push(batch.header_signature.clone());
     }
 
-    /// Counts the replies to a raw request. The node may close the connection without an answer, but must not answer
-    /// with 5xx.
+    /// Counts the responses to a raw request. The node may close the connection without responding, but must not
+    /// respond with 5xx.
     pub(crate) fn count(&mut self, replies: &[Reply]) {
         if replies.is_empty() {
             self.answers.count("closed".to_owned());
@@ -121,7 +121,7 @@ impl Victim {
         self.answers.extend(answers);
     }
 
-    /// Checks that the node is unharmed, and prints peak memory and answers.
+    /// Checks that the node is unharmed, and prints its peak memory and the response counts.
     pub(crate) fn survived(&mut self, abuse: &str) {
         let head = self.client().head();
         self.commit_one();
@@ -129,7 +129,7 @@ impl Victim {
         for ids in self.committed.chunks(1_000) {
             let outcomes = self.client().try_outcomes(ids, 0).unwrap();
             let lost = ids.iter().zip(&outcomes).find(|(_, outcome)| **outcome != Outcome::Committed);
-            assert_eq!(lost, None, "{abuse}: a committed batch is lost");
+            assert_eq!(lost, None, "{abuse}: a committed batch was lost");
         }
         let memory = self.memory();
         let mib = |bytes: u64| bytes >> 20;
@@ -138,7 +138,7 @@ impl Victim {
             "{abuse}: peak memory {peak} MiB (now {anonymous} + {mapped} mapped), answers {:?}",
             self.answers.0
         );
-        assert!(memory.peak < MEMORY_CAP, "{abuse}: {peak} MiB exceed the cap of {} MiB", mib(MEMORY_CAP));
+        assert!(memory.peak < MEMORY_CAP, "{abuse}: {peak} MiB exceeds the cap of {} MiB", mib(MEMORY_CAP));
     }
 
     pub(crate) fn memory(&self) -> Memory {

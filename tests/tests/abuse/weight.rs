@@ -1,4 +1,4 @@
-//! Many requests and answers of maximum size at once.
+//! Many concurrent requests and responses of maximum size.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -53,7 +53,7 @@ fn victim_with_large_pages(settings: &[&str]) -> Victim {
     victim
 }
 
-/// Sends the same request from many clients at once and reads all answers.
+/// Sends the same request from many clients at once and reads all responses.
 fn send_at_once(address: SocketAddr, clients: usize, bytes: &'static [u8]) -> Answers {
     Runtime::new().unwrap().block_on(async {
         let mut sending = JoinSet::new();
@@ -92,8 +92,8 @@ fn the_largest_bodies_time_out_when_they_are_incomplete() {
     let mut body = post("/batches", "application/octet-stream", &vec![0; REST_BODY_BYTES]);
     body.pop();
     let answers = send_at_once(victim.address(), CLIENTS, body.leak());
-    // Twelve requests exhaust the memory budget for bodies. The others wait for memory until the body timeout, and get
-    // it too late or not at all.
+    // Twelve requests exhaust the memory budget for bodies. The remaining requests wait for memory, and time out either
+    // while waiting or after they obtain it.
     assert_eq!(answers.of("408/104") + answers.of("503/105") + answers.of("closed"), CLIENTS, "{answers:?}");
     assert!(answers.of("408/104") >= 12, "{answers:?}");
     victim.add(&answers);
@@ -116,8 +116,8 @@ fn the_largest_pages_are_served_or_answered_with_503() {
 #[test]
 fn unread_answers_use_bounded_memory() {
     const READERS: usize = 100;
-    /// The number of responses to wait for. Holding this many pages would exceed `CAP`, even excluding what the kernel
-    /// buffers.
+    /// The number of responses to wait for. If the node kept this many pages in memory, it would exceed `CAP`, even
+    /// after subtracting the bytes that the kernel buffers.
     const ANSWERED: usize = 70;
     /// The cap on memory. It is far above what the node should need: two pages under construction, plus its budget for
     /// finished responses.
@@ -142,10 +142,10 @@ fn unread_answers_use_bounded_memory() {
                 unread.push(readers.join_next().await.unwrap().unwrap());
             }
         };
-        timeout(PATIENCE, answered).await.expect("too few answers");
+        timeout(PATIENCE, answered).await.expect("too few responses arrived in time");
     });
     let peak = victim.memory().peak;
-    assert!(peak < CAP, "{} MiB", peak >> 20);
+    assert!(peak < CAP, "peak memory of {} MiB is not below the cap", peak >> 20);
     // Some clients got a page, the others a 503.
     let mut answers = Answers::default();
     runtime.block_on(async {
@@ -158,6 +158,6 @@ fn unread_answers_use_bounded_memory() {
     assert_eq!(answers.of("200") + answers.of("503"), ANSWERED, "{answers:?}");
     assert!(answers.of("200") > 0 && answers.of("503") > 0, "{answers:?}");
     victim.add(&answers);
-    victim.survived("unread answers");
+    victim.survived("unread responses");
     victim.stop();
 }

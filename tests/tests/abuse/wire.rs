@@ -1,4 +1,4 @@
-//! Raw bytes over a socket, without an HTTP client that would correct them.
+//! Sends raw bytes over a socket, because an HTTP client library would correct malformed requests.
 
 use std::io::{Read as _, Write as _};
 use std::net::{Shutdown, SocketAddr, TcpStream};
@@ -33,7 +33,7 @@ pub(crate) fn post(path: &str, content_type: &str, body: &[u8]) -> Vec<u8> {
     request(&format!("POST {path}"), &headers, body)
 }
 
-/// Sends the bytes and reads answers until the node closes the connection.
+/// Sends the bytes and reads responses until the node closes the connection.
 pub(crate) fn exchange(address: SocketAddr, bytes: &[u8]) -> Vec<Reply> {
     replies(&converse(address, bytes, false))
 }
@@ -54,7 +54,7 @@ fn converse(address: SocketAddr, bytes: &[u8], is_cut_off: bool) -> Vec<u8> {
     }
     let mut received = Vec::new();
     if let Err(error) = socket.read_to_end(&mut received) {
-        assert_ne!(error.kind(), std::io::ErrorKind::WouldBlock, "no answer, and the connection stays open");
+        assert_ne!(error.kind(), std::io::ErrorKind::WouldBlock, "the node never closed the connection");
     }
     received
 }
@@ -72,6 +72,6 @@ fn replies(mut bytes: &[u8]) -> Vec<Reply> {
         found.push(Reply { status, body: String::from_utf8_lossy(body).into_owned() });
         bytes = &rest[body.len()..];
     }
-    assert!(bytes.is_empty(), "trailing bytes after the answers: {:?}", String::from_utf8_lossy(bytes));
+    assert!(bytes.is_empty(), "trailing bytes after the responses: {:?}", String::from_utf8_lossy(bytes));
     found
 }

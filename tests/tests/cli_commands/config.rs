@@ -135,7 +135,7 @@ fn the_log_level_flag_is_applied() {
 #[test]
 fn the_log_level_can_be_changed_at_runtime() {
     let home = Home::new();
-    // Pick a free port. It should stay free, because no other process asks for this number specifically.
+    // Pick a free port. It is likely to stay free, because no other process binds to this specific number.
     let free = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string();
     let node = Start::new(&home).arg("--log-level").arg("error").arg("--admin").arg(&free).serve();
     let agent: ureq::Agent = ureq::Agent::config_builder().http_status_as_error(false).build().into();
@@ -143,5 +143,5 @@ fn the_log_level_can_be_changed_at_runtime() {
     assert_eq!((put("inof"), put("info"), put("")), (400, 200, 400));
     let log = node.stop();
     assert!(log.contains("log level changed") && log.contains("SIGTERM"), "{log}");
-    assert!(!log.contains("admin port"), "logged before the change of level: {log}");
+    assert!(!log.contains("admin port"), "INFO was logged before the level changed: {log}");
 }

@@ -1,4 +1,4 @@
-//! The commands that query a node, verify its answers and manage settings, run as from a shell.
+//! Runs `dgt` commands as a user would from a shell: those that query a node, verify its responses or manage settings.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 mod batches;

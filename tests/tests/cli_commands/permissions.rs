@@ -1,4 +1,4 @@
-//! `dgt identity`, the requests of `sawtooth identity`, and what denied clients see.
+//! Tests `dgt identity`, recorded requests from `sawtooth identity`, and the errors that denied clients receive.
 
 use data_encoding::HEXLOWER;
 use ledger_types::proto::client as proto;

@@ -12,7 +12,7 @@ use tests::{packages, workspace};
 
 use crate::site::{Site, text};
 
-/// Verifies an answer in a folder without a node, with only the network file.
+/// Verifies a saved REST response offline, using only the network file.
 fn verify(home: &Home, command: &str, answer: &Path, network: &Path) -> Ran {
     let (answer, network) = (answer.to_str().unwrap(), network.to_str().unwrap());
     home.dgt([command, answer, "--network", network, "-F", "json"])
@@ -136,7 +136,7 @@ fn one_file_and_the_network_id_prove_a_transaction() {
 
     let refusal = check(&bundle, &[]).failed(1);
     assert!(refusal.contains("specify the network that you trust"), "{refusal}");
-    // The REST route's answer does not contain the network file.
+    // Unlike the bundle, the REST response does not contain the network file.
     let bare = site.client().get(&format!("/transactions/{transaction}/proof")).to_string();
     let refusal = check(&bare, &["--network-id", &id]).failed(1);
     assert!(refusal.contains("specify one with --network FILE"), "{refusal}");

@@ -1,4 +1,4 @@
-//! The `list` and `show` commands, in every format, compared with the REST answers.
+//! Compares the output of the `list` and `show` commands, in every format, with the REST responses.
 
 use std::process::Command;
 
@@ -14,7 +14,7 @@ fn rows(headings: &[&str], items: &[Value], row: impl Fn(&Value) -> Vec<String>)
     std::iter::once(headings).chain(items.iter().map(row)).collect()
 }
 
-/// Removes and returns a field that the command adds to the REST answer.
+/// Removes and returns a field that the command adds to the REST response.
 fn take(document: &mut Value, name: &str) -> Value {
     document.as_object_mut().unwrap().remove(name).unwrap_or_else(|| panic!("no {name} in {document}"))
 }
@@ -68,7 +68,7 @@ fn blocks_are_listed_and_shown() {
     for transaction in shown["batches"][0]["transactions"].as_array_mut().unwrap() {
         assert!(take(transaction, "summary").as_str().unwrap().starts_with("intkey: set b3-"));
     }
-    assert_eq!(shown, items(&blocks)[0], "the rest must equal the REST answer");
+    assert_eq!(shown, items(&blocks)[0], "the remaining fields must match the REST response");
     assert_eq!(site.ok(&["block", "show", "3", "--key", "block_num"]), "\"3\"\n");
     assert_eq!(site.json(&["block", "show", "3", "-k", "header_signature"]), json!(id));
     assert!(site.dgt(&["block", "show", "3", "-k", "nothing"]).failed(1).contains("nothing"));
@@ -111,7 +111,7 @@ fn batches_and_transactions_are_listed_and_shown() {
     assert_eq!(table[0][4], "PAYLOAD");
     let left: Vec<_> = table.iter().map(|row| row[..4].to_vec()).collect();
     assert_eq!(left, expected);
-    // Payloads look like those of the `sawtooth` command.
+    // Payloads are printed in the same format that the `sawtooth` command uses.
     assert_eq!(site.csv(&["transaction", "list"])[1][4], r"b'\xa3dNamedb2-0eValue\x00dVerbcset'");
     let listed = site.json(&["transaction", "list", "-l", "1"]);
     assert_eq!(listed[0]["payload"], items(&transactions)[0]["payload"]);

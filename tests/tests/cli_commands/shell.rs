@@ -50,14 +50,14 @@ fn the_url_can_omit_the_scheme_and_end_with_a_slash() {
     run(site.home.command().args(["block", "--url", &address, "list"])).ok();
 }
 
-/// Runs a command in an environment whose proxy does not answer.
+/// Runs a command with the proxy environment variables pointing to a closed port.
 fn behind_proxy(site: &Site, arguments: &[&str]) -> Ran {
     let closed = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
     let mut command = site.home.command();
     for name in ["ALL_PROXY", "HTTPS_PROXY", "HTTP_PROXY"] {
         command.env(name, format!("http://{closed}")).env(name.to_lowercase(), format!("http://{closed}"));
     }
-    // The example from Docker's documentation.
+    // The `NO_PROXY` value is the example from Docker's documentation.
     command.env("NO_PROXY", "*.test.example.com,.example.org,127.0.0.0/8").env_remove("no_proxy");
     run(command.args(arguments).env("DGT_API_URL", site.client().url()))
 }
@@ -156,7 +156,7 @@ fn a_closed_pipe_ends_a_command_without_an_error() {
         let words = String::from_utf8_lossy(&ended.stderr);
         assert!(ended.status.success() && words.is_empty(), "{format}: {:?} {words}", ended.status);
     }
-    // Other write errors fail the command, even if it prints little.
+    // Any other write error fails the command, even if the output is short.
     if let Ok(full) = std::fs::File::options().write(true).open("/dev/full") {
         let mut command = site.home.command();
         command.args(["version"]).stdout(Stdio::from(full));
@@ -170,7 +170,7 @@ fn completions_are_generated_for_each_shell() {
     for shell in ["bash", "zsh", "fish", "elvish", "powershell"] {
         let script = home.dgt(["completions", shell]).ok();
         for word in ["healthcheck", "verify-proof", "transaction"] {
-            assert!(script.contains(word), "{word} is missing in the script for {shell}");
+            assert!(script.contains(word), "{word} is missing from the script for {shell}");
         }
     }
     let script = home.scratch("dgt.bash");

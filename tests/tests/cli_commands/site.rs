@@ -8,7 +8,7 @@ use tests::load::{key, set};
 use tests::node::{Home, Node};
 use txfamilies::sign_batch;
 
-/// A running node, and `dgt` commands that query it.
+/// A running node, with helpers that run `dgt` commands against it.
 pub(crate) struct Site {
     pub(crate) home: Home,
     pub(crate) node: Node,
@@ -30,7 +30,7 @@ impl Site {
         Self { home, node }
     }
 
-    /// Starts a node and commits `count` blocks, the n-th with a batch of n transactions.
+    /// Starts a node and commits `count` blocks. Block n contains one batch of n transactions.
     pub(crate) fn with_blocks(count: u32) -> Self {
         let site = Self::new();
         for block in 1..=count {
@@ -54,19 +54,19 @@ impl Site {
         serde_json::from_str(&self.ok(&[arguments, &["-F", "json"]].concat())).unwrap()
     }
 
-    /// The rows and cells of the command's CSV output.
+    /// Runs a command with CSV output, and splits the output into rows and cells.
     pub(crate) fn csv(&self, arguments: &[&str]) -> Vec<Vec<String>> {
         let text = self.ok(&[arguments, &["-F", "csv"]].concat());
         text.lines().map(|line| line.split(',').map(str::to_owned).collect()).collect()
     }
 
-    /// The words of each line of the command's table.
+    /// Runs a command that prints a table, and splits each line into words.
     pub(crate) fn table(&self, arguments: &[&str]) -> Vec<Vec<String>> {
         let text = self.ok(arguments);
         text.lines().map(|line| line.split_whitespace().map(str::to_owned).collect()).collect()
     }
 
-    /// Saves the node's answer at a REST path to a file.
+    /// Saves the node's response for the REST path `path` to the scratch file `name`.
     pub(crate) fn save(&self, path: &str, name: &str) -> PathBuf {
         let file = self.home.scratch(name);
         std::fs::write(&file, self.client().get(path).to_string()).unwrap();
@@ -74,7 +74,7 @@ impl Site {
     }
 }
 
-/// The text at a JSON pointer.
+/// The string at a JSON pointer.
 pub(crate) fn text<'a>(document: &'a Value, pointer: &str) -> &'a str {
     let found = document.pointer(pointer).and_then(Value::as_str);
     found.unwrap_or_else(|| panic!("no string at {pointer} in {document}"))

@@ -32,7 +32,8 @@ fn a_terminal_shows_one_line_for_each_of_the_newest_items() {
         ("state list", &["state", "list"]),
     ] {
         let (shown, whole) = (lines(&site, list), site.table(piped));
-        // The output has the heading, the items, the head block (for `state` only), and the next page's `--start`.
+        // The output consists of the heading, the items, the head block (for `state` only), and a line that gives the
+        // `--start` value for the next page.
         let end = shown.iter().position(|line| line.starts_with("more items: use --start ")).unwrap();
         let rows: Vec<_> = shown[..end].iter().filter(|line| !line.starts_with("HEAD BLOCK")).collect();
         assert_eq!(rows.len(), 21, "{shown:#?}");

@@ -29,7 +29,7 @@ impl User {
         Self { home: home.beside("user"), url: node.url().to_owned() }
     }
 
-    /// A user who talks to `node`. All users of a network share one folder and one key.
+    /// A user whose commands are sent to `node`. All users of a network share one folder and one key.
     pub(crate) fn of(network: &Testnet, node: usize) -> Self {
         Self::new(network.home(node), network.client(node))
     }
@@ -51,13 +51,13 @@ impl User {
         self.run(&format!("dgt container {arguments}")).ok()
     }
 
-    /// Runs `dgt container ...`, which must fail with these words.
+    /// Runs `dgt container ...`, which must fail with an error that contains `words`.
     #[track_caller]
     pub(crate) fn refused(&self, arguments: &str, words: &str) {
         assert_says(&self.run(&format!("dgt container {arguments}")).failed(1), words);
     }
 
-    /// The first row of the answer. Waits while the node's SQL file is being rebuilt.
+    /// Runs an SQL query and returns the first row of the result. Retries while the node's SQL file is being rebuilt.
     pub(crate) fn query(&self, sql: &str) -> String {
         tests::testnet::wait(sql, || {
             let ran = self.run(&format!("dgt query -F csv '{sql}'"));
@@ -80,7 +80,7 @@ impl User {
 
 #[track_caller]
 pub(crate) fn assert_says(text: &str, words: &str) {
-    assert!(text.contains(words), "{words:?} is missing in {text}");
+    assert!(text.contains(words), "{words:?} is missing from {text}");
 }
 
 pub(crate) fn now_ms() -> i64 {

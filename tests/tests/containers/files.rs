@@ -1,4 +1,4 @@
-//! Import, export and the other commands, on a network of one.
+//! Import, export and the other container commands, on a single-node network.
 
 use tests::node::{Home, Node};
 use tests::packages;
@@ -100,7 +100,7 @@ fn an_export_keeps_every_value() {
     ] {
         user.container(&format!("put t {values}"));
     }
-    // Together these exceed the size of a payload.
+    // Together, these rows exceed the maximum payload size.
     let wide: String = (0..20).map(|key| format!("{key},{}\n", "ab".repeat(60_000))).collect();
     user.save("wide.csv", wide);
     user.container("import t wide.csv --columns s,raw");

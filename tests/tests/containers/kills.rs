@@ -1,4 +1,4 @@
-//! One import while nodes are killed. `DGT_IMPORT_ROWS` sets the number of rows.
+//! Kills nodes during an import. `DGT_IMPORT_ROWS` sets the number of rows.
 
 use std::process::Stdio;
 

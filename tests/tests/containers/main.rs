@@ -1,4 +1,4 @@
-//! Containers, as their users work with them.
+//! End-to-end tests of containers, from the user's point of view.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 mod common;

@@ -1,5 +1,5 @@
-//! What a user does in the browser. Every step fails on an error in the console, on a request to another host, and on
-//! any method but GET.
+//! User actions in the browser. Every action fails the test if the page logs a console error, sends a request to
+//! another host, or uses an HTTP method other than GET.
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
@@ -38,7 +38,7 @@ impl Browser {
         browser
     }
 
-    /// Opens a node's root address, which redirects to the dashboard.
+    /// Opens a node's root URL, which redirects to the dashboard.
     pub(crate) fn open(&mut self, url: &str) {
         self.leave();
         self.base = url.replace("127.0.0.1", HOST) + "/";
@@ -94,14 +94,14 @@ impl Browser {
         self
     }
 
-    /// Clicks the first link or button whose text begins like this.
+    /// Clicks the first link or button whose text begins with `label`.
     pub(crate) fn click(&mut self, label: &str) -> &mut Self {
         self.until(&format!("probe.text() && probe.control({label:?})"));
         self.eval(&format!("probe.control({label:?}).click(); probe.settled()"));
         self
     }
 
-    /// Presses keys, whose names are separated by spaces.
+    /// Presses the keys in `keys`, a space-separated list of key names.
     pub(crate) fn press(&mut self, keys: &str) -> &mut Self {
         for key in keys.split(' ') {
             let (key, modifiers) = key.strip_prefix("Shift+").map_or((key, 0), |key| (key, SHIFT));
@@ -122,7 +122,7 @@ impl Browser {
         self
     }
 
-    /// Presses Tab until the focus is on a control that matches.
+    /// Presses Tab until a control that matches `selector` has the focus.
     pub(crate) fn tab_to(&mut self, selector: &str) -> &mut Self {
         let key = if selector.starts_with("header") { "Shift+Tab" } else { "Tab" };
         let has_focus = format!("{selector}:focus-visible");

@@ -1,5 +1,5 @@
 //! Tests the page with the event stream of 64 validators at 10,000 tx/s, and measures the CPU and memory cost of a tab.
-//! The stream is built from a real node's answers, scaled up to 4 clusters of 16.
+//! The stream is built from a real node's responses, scaled up to 4 clusters of 16.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -15,9 +15,9 @@ use crate::lone::Lone;
 use crate::proxy::{Proxy, Reply};
 use crate::sample::signed;
 
-/// The interval of `blocks` events. Each has 10 new blocks of 250 transactions.
+/// The interval between `blocks` events. Each event carries 10 new blocks of 250 transactions.
 const TICK: Duration = Duration::from_millis(250);
-/// How long each CPU figure is measured.
+/// The duration of each CPU measurement, in ticks.
 const TICKS_MEASURED: u32 = 120;
 
 struct LargeNetwork {
@@ -100,7 +100,8 @@ impl LargeNetwork {
         }
     }
 
-    /// Sends blocks as fast as the page draws them. Returns the heap's size and the largest number of elements.
+    /// Sends blocks as fast as the page draws them. Returns the final heap size in MB and the peak number of DOM
+    /// elements.
     fn run(&mut self, browser: &mut Browser, blocks: u64) -> (f64, u64) {
         let mut elements = 0;
         for _ in 0..blocks / 40 {
@@ -108,7 +109,8 @@ impl LargeNetwork {
             browser.until(&format!("document.querySelector('[href=\"#/block/{}\"]')", self.height));
             elements = elements.max(browser.count("*"));
         }
-        // The page may allocate between a garbage collection and the reading, so take the smallest of several readings.
+        // The page may allocate between a garbage collection and the measurement, so take the smallest of several
+        // measurements.
         let readings = (0..8).map(|_| {
             browser.chromium.call("HeapProfiler.collectGarbage", &json!({}));
             let heap = browser.chromium.call("Runtime.getHeapUsage", &json!({}));
@@ -132,7 +134,7 @@ fn with_64_validators_the_page_stays_small() {
         "64 validators: {elements} elements; heap {before:.2} MB, after 10,000 more blocks {after:.2} MB"
     );
     assert!(elements <= 1_500 && after < 20.0 && after < before + 0.3);
-    assert!(nodes(&mut browser) < 2 * nodes_before, "removed elements are not freed");
+    assert!(nodes(&mut browser) < 2 * nodes_before, "the page leaks removed DOM nodes");
     browser.see("c4-16 <i>bank 4");
     browser.requests_may_fail = true;
     browser.screenshots("network-64");
@@ -144,7 +146,8 @@ fn with_64_validators_the_page_stays_small() {
     let mut status = with(&network.status(), &troubles);
     status["links"][0]["clock_offset_ms"] = json!(-4_200);
     status["links"][2]["final_height"] = json!("5");
-    // Answer `/status` too: if the screenshots took long, the page has given up on the silent stream and polls instead.
+    // Override `/status` too. If the screenshots took a long time, the page has abandoned the idle event stream and is
+    // polling instead.
     network.proxy.answer("/status", Reply::Json(json!({"data": {"node": status}})));
     network.proxy.send("status", &json!({"node": status}));
     browser.see("at block 9,000,000 of 10,012,000, 1,690 blocks a second. Time left: 10 min.");
@@ -154,7 +157,7 @@ fn with_64_validators_the_page_stays_small() {
     browser.screenshots("network-catching-up-with-faults");
 }
 
-/// Calls `step` once per tick, and returns the factor from CPU seconds to percent of a core.
+/// Calls `step` once per tick. Returns the factor that converts the CPU seconds used meanwhile to percent of a core.
 fn paced(mut step: impl FnMut(u32)) -> f64 {
     let began = Instant::now();
     for tick in 1..=TICKS_MEASURED {
@@ -164,7 +167,8 @@ fn paced(mut step: impl FnMut(u32)) -> f64 {
     100.0 / began.elapsed().as_secs_f64()
 }
 
-/// The CPU use of the tab's process, and of all of Chromium, which draws without a GPU here.
+/// Returns two CPU figures, in percent of a core: for the tab's process, and for all of Chromium. Chromium renders
+/// without a GPU in these tests.
 fn tab_percent(browser: &mut Browser, step: impl FnMut(u32)) -> [f64; 2] {
     let mut seconds = || {
         let info = browser.chromium.call_browser("SystemInfo.getProcessInfo", &json!({}));
@@ -179,8 +183,8 @@ fn tab_percent(browser: &mut Browser, step: impl FnMut(u32)) -> [f64; 2] {
     [0, 1].map(|at| factor * (after[at] - before[at]))
 }
 
-/// The CPU use of a node, in percent of a core, while a batch is submitted every tick and clients make the requests of
-/// `tabs` open tabs.
+/// The CPU use of a node, in percent of a core, while one batch is submitted per tick and clients simulate `tabs` open
+/// tabs.
 fn node_percent(network: &Testnet, tabs: u32) -> f64 {
     let client = network.client(0);
     for _ in 0..tabs {
@@ -199,7 +203,7 @@ fn node_percent(network: &Testnet, tabs: u32) -> f64 {
 }
 
 #[test]
-#[ignore = "a measurement of three minutes, for a release build on an idle machine"]
+#[ignore = "a three-minute measurement; run it with a release build on an idle machine"]
 fn cpu_of_tabs_and_node() {
     let mut browser = Browser::start();
     browser.chromium.call("Network.disable", &json!({}));

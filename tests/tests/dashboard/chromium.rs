@@ -11,14 +11,14 @@ use tests::testnet::{PATIENCE, wait};
 use tests::{packages, workspace};
 use tokio_tungstenite::tungstenite::{self, WebSocket};
 
-/// The only name that resolves, to the loopback address. Unlike `localhost` it is not a secure context, so the page
-/// runs as it does over plain http from another machine.
+/// The only host name that the browser can resolve. It maps to the loopback address. Unlike `localhost`, it is not a
+/// secure context, so the page behaves as if loaded over plain HTTP from another machine.
 pub(crate) const HOST: &str = "node.test";
 
 pub(crate) struct Chromium {
     socket: WebSocket<TcpStream>,
     session: Value,
-    /// The events that have arrived between the answers.
+    /// The events received while waiting for responses to calls.
     pub(crate) events: Vec<Value>,
     _process: ProcessGroup,
     pub(crate) folder: TempDir,
@@ -37,7 +37,7 @@ impl Drop for ProcessGroup {
 impl Chromium {
     pub(crate) fn start() -> Self {
         packages::require("chromium", "chromium");
-        // One test at a time, so that none distorts the figures of another.
+        // Run one test at a time, so that tests do not distort each other's measurements.
         let turn = workspace::lock("dashboard");
         let folder = tempfile::tempdir().unwrap();
         let mut command = Command::new("chromium");
@@ -76,7 +76,7 @@ impl Chromium {
         chromium
     }
 
-    /// Calls a method of the tab.
+    /// Calls a DevTools method on the tab.
     pub(crate) fn call(&mut self, method: &str, params: &Value) -> Value {
         self.exchange(&json!({"id": 1, "method": method, "params": params, "sessionId": self.session}))
     }

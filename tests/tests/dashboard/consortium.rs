@@ -1,4 +1,5 @@
-//! The dashboard of a 2x4 network: ten questions that it must answer for a user, every page, and failing nodes.
+//! Tests the dashboard on a network of 2 clusters of 4 nodes. The test looks up the answers to ten user questions,
+//! visits every page, and watches nodes fail.
 
 use std::time::Instant;
 
@@ -182,7 +183,7 @@ fn lose_the_quorum(browser: &mut Browser, network: &mut Testnet) {
     network.stop(7);
     browser.see("UNSTABLE The network has a quorum, but the next failure can stop it. 7 of 8");
     browser.see("No link to c2-4.");
-    // Commit enough blocks for the stopped node to become leader once.
+    // Commit enough blocks for the stopped node's turn as leader to come up.
     (0..16).for_each(|n| network.commit(0, &signed(&[set(&format!("unstable-{n}"), n)])));
     browser.until(r"/ down .*– – [1-9]/.test(probe.text())");
     browser.screenshots("network-unstable");

@@ -1,4 +1,4 @@
-//! The page's sources: size, types and unit tests.
+//! Checks the dashboard's source files: size limits, type checking and unit tests.
 
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
@@ -31,7 +31,7 @@ fn the_files_keep_their_budgets() {
         one_by_one += gzipped(&text);
         all += &text;
     }
-    println!("all files: {} bytes; gzipped together {}, one by one {one_by_one}", all.len(), gzipped(&all));
+    println!("all files: {} bytes; gzipped together {}, separately {one_by_one}", all.len(), gzipped(&all));
     assert!(all.len() <= 200_000 && gzipped(&all) <= 60_000);
 }
 

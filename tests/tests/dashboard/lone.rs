@@ -1,4 +1,4 @@
-//! Dashboard tests that need only one node: hostile text, false answers, paging, pruning and errors.
+//! Dashboard tests that need only one node: hostile text, forged responses, paging, pruning and errors.
 
 use ledger_types::proto::families::policy::EntryType;
 use serde_json::{Value, json};
@@ -11,7 +11,7 @@ use crate::browser::Browser;
 use crate::proxy::{Proxy, Reply};
 use crate::sample::{Sample, game, genesis, pay, signed, signer, wallet};
 
-/// A network of one, open in the browser.
+/// A single-node network whose dashboard is open in the browser.
 pub(crate) struct Lone {
     pub(crate) node: Node,
     pub(crate) home: Home,
@@ -26,7 +26,7 @@ impl Lone {
         (browser, Self { node, home })
     }
 
-    /// Runs a command, whose arguments are separated by spaces.
+    /// Runs `dgt` with the space-separated arguments in `line`.
     pub(crate) fn dgt(&self, line: &str) -> Ran {
         run(self
             .home
@@ -40,7 +40,7 @@ impl Lone {
         genesis(&self.home, &self.home.path().join("etc/network.toml"))
     }
 
-    /// One column of a command's list.
+    /// Runs a command that prints a list, and returns the column `name`.
     fn column(&self, line: &str, name: &str) -> Value {
         let rows: Vec<Value> = serde_json::from_str(&self.dgt(&format!("{line} -F json")).ok()).unwrap();
         rows.iter().map(|row| row[name].clone()).collect()
@@ -81,7 +81,7 @@ fn markup_control_characters_and_a_mebibyte_of_text_stay_text() {
     browser
         .click("Show all")
         .until(&format!("document.querySelector('.whole').textContent.length > {}", huge.len()));
-    // Chromium logs every download from plain http as an error.
+    // Chromium logs every download over plain HTTP as an error.
     browser.requests_may_fail = true;
     let csv = browser.go("state/449095").click("CSV").downloaded("dgt.csv");
     assert!(csv.contains(&format!("\r\n\"'{name}\",\"1\",\"{}\"", bgt::address(name))), "{csv}");
@@ -198,8 +198,8 @@ fn proposals_and_replicas_are_shown() {
     browser.open(replica.client().url());
     browser.until("/REPLICA This copy.*Height 3 .*A replica hears no votes/.test(probe.text())");
     browser.screenshots("network-replica");
-    // The REST documentation page has the same content security policy. It has no favicon, so Chromium's request for
-    // one fails.
+    // The REST documentation page has the same content security policy as the dashboard. The page has no favicon, so
+    // Chromium's favicon request fails.
     browser.requests_may_fail = true;
     let docs = browser.eval("probe.control('REST').href");
     browser.chromium.call("Page.navigate", &json!({"url": docs}));

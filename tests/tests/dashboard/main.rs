@@ -3,7 +3,7 @@
     clippy::unwrap_used,
     clippy::panic,
     clippy::print_stdout,
-    reason = "a test fails by panicking, and prints figures"
+    reason = "a test fails by panicking, and prints its measurements"
 )]
 
 mod browser;

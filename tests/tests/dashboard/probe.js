@@ -1,7 +1,7 @@
 // Runs in the tab beside the dashboard, and observes it for the tests.
 
 globalThis.probe = {
-  /** The visible text, or nothing while a part of the page is loading. */
+  /** The visible text, or an empty string while any part of the page is loading. */
   text: () => (document.querySelector('[aria-busy]') ? '' : (document.body?.innerText.replace(/\s+/g, ' ') ?? '')),
 
   until: (condition, patience) =>
@@ -21,7 +21,7 @@ globalThis.probe = {
       look();
     }),
 
-  /** Waits until the page has reacted to a new address. */
+  /** Waits until the page has reacted to a URL change or to input. */
   settled: () => new Promise(resolve => setTimeout(() => requestAnimationFrame(() => resolve()))),
 
   control: label =>
@@ -31,7 +31,7 @@ globalThis.probe = {
 
   module: path => import(new URL(path, document.querySelector('script').src)),
 
-  /** Text with less contrast than WCAG AA requires, and a page that is wider than the window. */
+  /** Lists any text with less contrast than WCAG AA requires, plus 'too wide' if the page overflows the window. */
   flaws() {
     const canvas = new OffscreenCanvas(1, 1).getContext('2d', { willReadFrequently: true });
     const luminance = color => {

@@ -1,4 +1,4 @@
-//! The page's verdicts on proofs, compared with those of the command line.
+//! Compares the dashboard's verdicts on proofs with the verdicts of the `dgt` commands.
 
 use std::io::Write as _;
 use std::path::Path;
@@ -13,13 +13,14 @@ use txfamilies::intkey;
 use crate::browser::Browser;
 use crate::sample::Sample;
 
-/// A node's answer, and the `dgt` command that verifies it.
+/// A node's response, and the `dgt` command that verifies it.
 struct Proof {
     command: &'static str,
     text: String,
 }
 
-/// Checks `count` different proofs, and each of them with one byte changed. The browser must trust the network.
+/// Checks that the page and `dgt` agree on `count` different proofs, and on a copy of each with one byte changed. Call
+/// [`Browser::trust`] first.
 pub(crate) fn compare(browser: &mut Browser, client: &Client, network_file: &Path, count: usize) {
     let mut random = Random::from_env();
     let mut proofs: Vec<_> = paths(client).take(count).map(|path| Proof::fetch(client, &path)).collect();
@@ -35,11 +36,11 @@ pub(crate) fn compare(browser: &mut Browser, client: &Client, network_file: &Pat
     let invalid = by_page.iter().filter(|is_valid| !**is_valid).count();
     // Some changed proofs stay valid, because the change hit a field that is not proven, such as the block's number.
     assert!(invalid > count / 2, "only {invalid} changed proofs are invalid");
-    println!("equal verdicts on {count} proofs and on their changed copies, of which {invalid} are invalid");
+    println!("the verdicts agree on {count} proofs and their changed copies; {invalid} copies are invalid");
 }
 
-/// The REST paths of proofs: for all certificates, transactions and receipts, then for present and absent values at all
-/// heights. Block 0 is left out, because the command line would execute it again for each proof.
+/// Yields the REST paths of proofs: first for all certificates, transactions and receipts, then for present and absent
+/// state values at all heights. Block 0 is left out, because `dgt` would re-execute it for each proof.
 fn paths(client: &Client) -> impl Iterator<Item = String> {
     let id = |item: &Value| item["header_signature"].as_str().unwrap().to_owned();
     let items = |list: &Value| list.as_array().unwrap().clone();
@@ -94,7 +95,7 @@ impl Proof {
     }
 }
 
-/// Checks files with the answers of another node.
+/// Gives the page files to check: a proof saved from another node, then two invalid files.
 pub(crate) fn check_files(browser: &mut Browser, other: &Client, sample: &Sample) {
     let mut proof = other.get(&format!("/transactions/{}/proof", sample.payment));
     proof["receipt"] = other.get(&format!("/receipts/{}/proof", sample.payment))["data"].take();

@@ -1,5 +1,5 @@
-//! A reverse proxy that serves a node below a path. It can also answer in the node's place, to play a node that lies,
-//! hangs, or belongs to a large network.
+//! A reverse proxy that serves a node under a path prefix. It can also send its own responses, to simulate a node that
+//! lies, hangs, or belongs to a large network.
 
 use std::collections::HashMap;
 use std::io::{self, BufRead as _, BufReader, Write as _};
@@ -14,7 +14,7 @@ const PREFIX: &str = "/bank/ledger";
 #[derive(Clone)]
 pub(crate) enum Reply {
     Json(Value),
-    /// An event stream that stays open and carries what [`Proxy::send`] sends.
+    /// An event stream that stays open and carries the events passed to [`Proxy::send`].
     Events,
 }
 
@@ -40,7 +40,7 @@ impl Proxy {
         proxy
     }
 
-    /// Answers requests for a path, whatever their query is.
+    /// Responds to every request for `path` with `reply`, regardless of the query string.
     pub(crate) fn answer(&self, path: &str, reply: Reply) {
         self.replies.lock().insert(path.to_owned(), reply);
     }

@@ -1,4 +1,4 @@
-//! A small ledger with something to find on every page.
+//! A small ledger that gives every dashboard page something to show.
 
 use std::path::Path;
 
@@ -63,7 +63,9 @@ impl Sample {
             .parse()
             .unwrap();
         let overdraft = signed(&[pay(5_000)]);
-        let Outcome::Invalid { message, .. } = client.decide(&overdraft) else { panic!("alice has only 70") };
+        let Outcome::Invalid { message, .. } = client.decide(&overdraft) else {
+            panic!("overdraft not rejected")
+        };
         client.commit(&signed(&[pay(1), pay(2), pay(3)]));
         Self {
             payment,

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Installs, removes, purges and reinstalls the package in an overlay copy of this machine, which disappears with the
-# process. Usage: `unshare --mount --net sh life.sh FOLDER PACKAGE`.
+# Installs, removes, purges and reinstalls the package in an overlay of this machine's root file system. The overlay
+# disappears when the process exits. Usage: `unshare --mount --net sh life.sh FOLDER PACKAGE`.
 set -eu
 folder=$1 package=$2
 

@@ -30,16 +30,19 @@ fn removing_the_package_keeps_the_ledger() {
     let life = workspace::root().join("tests/tests/debian/life.sh");
     let ran = run(Command::new("unshare").args(["--mount", "--net", "sh"]).args([&life, &folder, &package]));
     if !ran.stdout.starts_with("a copy of this machine") {
-        eprintln!("SKIPPED: cannot create a copy of this machine to install the package in: {}", ran.stderr);
+        eprintln!("SKIPPED: cannot create the overlay file system for the test installation: {}", ran.stderr);
         return;
     }
     let output = ran.clone().ok();
-    let has = |line: &str| assert!(output.lines().any(|it| it == line), "no {line:?}: {ran:?}");
+    let has = |line: &str| assert!(output.lines().any(|it| it == line), "missing line {line:?}: {ran:?}");
     has(&format!("dgt {}", env!("CARGO_PKG_VERSION")));
     has("removed: no dgt, 4 files");
     has("To delete them for good: rm -r /var/lib/dgt && userdel dgt");
     has("purged: no settings, 4 files");
-    assert!(output.lines().last().unwrap().contains("100"), "the wallet is lost: {ran:?}");
+    assert!(
+        output.lines().last().unwrap().contains("100"),
+        "the wallet did not survive the reinstallation: {ran:?}"
+    );
 }
 
 #[test]

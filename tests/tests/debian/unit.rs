@@ -1,4 +1,4 @@
-//! The systemd unit passes systemd's own check, and `dgt` accepts its command.
+//! Checks that the systemd unit passes `systemd-analyze verify`, and that `dgt` accepts its `ExecStart` command line.
 
 use std::process::Command;
 
@@ -25,7 +25,7 @@ fn systemd_accepts_the_unit() {
         std::fs::write(&path, text).unwrap();
         run(Command::new("systemd-analyze").args(["verify", "--man=no"]).arg(path))
     };
-    // `systemd-analyze` checks that the program exists.
+    // Substitute the path of the built binary, because `systemd-analyze` checks that the program exists.
     let unit = unit().replace(INSTALLED, binary::dgt().to_str().unwrap());
     let found = check(unit.clone(), "dgt@c1-1.service");
     assert_eq!((found.code, found.stderr.as_str()), (Some(0), ""), "{found:?}");
@@ -39,7 +39,8 @@ fn dgt_accepts_the_command_of_the_unit() {
     let command = unit.lines().find_map(|line| line.strip_prefix("ExecStart=")).unwrap();
     let words: Vec<&str> = command.split(' ').collect();
     assert_eq!(words[0], INSTALLED);
-    // `dgt` refuses unknown arguments before it shows the help.
+    // `--help` validates the arguments without starting a node: `dgt` refuses unknown arguments before it shows the
+    // help.
     let home = Home::new();
     let arguments = |words: &[&str]| home.dgt(words[1..].iter().chain(&["--help"]));
     assert!(arguments(&words).ok().contains("Run a node"));

@@ -1,4 +1,4 @@
-//! The privileges of a container, a full volume, and a node of a foreign network.
+//! Tests a Docker container's privileges, a full volume, and the refusal of a node from another network.
 
 use std::fs::File;
 
@@ -8,7 +8,8 @@ use tests::testnet::wait;
 
 use crate::{is_skipped, new_batch};
 
-/// A little more than the free space that a node requires, so that it starts and soon runs out.
+/// The volume size: slightly more than the free space that a node requires, so that the node starts but soon runs out
+/// of space.
 const VOLUME_MIB: u64 = 48;
 
 #[test]
@@ -41,7 +42,7 @@ fn a_container_has_minimal_privileges_and_stops_cleanly() {
     assert!(written.contains("COMMITTED"), "{written}");
     assert!(project.compose(&["exec", "-T", "c1-1", "dgt", "bgt", "show", "carol"]).contains("100"));
 
-    // The image has no shell, and the container cannot gain root.
+    // The image has no shell.
     let container = project.container("c1-1");
     assert_ne!(try_docker(&["exec", &container, "/bin/sh"]).code, Some(0));
     let files = |network: &Containers| {

@@ -1,5 +1,5 @@
-//! Networks in containers: fault injection, the image's guarantees, and operators' tasks. Without Docker the tests are
-//! skipped with a visible message.
+//! Runs networks in Docker containers to test injected faults, the image's guarantees and operator tasks. Without
+//! Docker the tests are skipped with a visible message.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 #![allow(clippy::print_stderr, reason = "a long run reports its results")]
 
@@ -18,7 +18,8 @@ use tests::containers;
 use tests::load::{key, set};
 use txfamilies::sign_batch;
 
-/// Whether Docker is missing. Writes to stderr directly, since the test runner hides what a passing test prints.
+/// Returns whether the test must be skipped because Docker is unavailable. Writes the reason directly to stderr, since
+/// the test runner hides the output of passing tests.
 fn is_skipped() -> bool {
     let obstacle = containers::obstacle();
     if let Some(obstacle) = &obstacle {

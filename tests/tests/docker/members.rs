@@ -1,4 +1,4 @@
-//! Two members who each run their cluster's Compose file, following docs/docker.md.
+//! Two members each run their own cluster's Compose file, as described in docs/docker.md.
 
 use std::net::{IpAddr, Ipv4Addr, UdpSocket};
 use std::path::Path;

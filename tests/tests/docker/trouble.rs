@@ -14,7 +14,7 @@ use crate::{is_skipped, new_batch};
 /// The duration of each fault.
 const TROUBLE: Duration = Duration::from_secs(4);
 
-/// The nodes of the two clusters of a network of 2 x 4.
+/// The node indices of the two clusters, which have four nodes each.
 const FIRST: Range<usize> = 0..4;
 const SECOND: Range<usize> = 4..8;
 
@@ -76,8 +76,8 @@ struct Scene<'a> {
 }
 
 impl Scene<'_> {
-    /// Injects a fault for a while, during which clients avoid the nodes in `away`. Afterwards a new batch must commit
-    /// on all nodes.
+    /// Injects a fault for [`TROUBLE`]. Meanwhile, clients avoid the nodes in `away`. Once the fault is removed, a new
+    /// batch must commit on all nodes.
     fn disturb(&self, what: &str, away: &[usize], begin: impl FnOnce(usize) -> Cure) {
         away.iter().for_each(|node| self.crowd.avoid(*node, true));
         let undo = begin(away.first().copied().unwrap_or_default());
@@ -88,7 +88,7 @@ impl Scene<'_> {
         away.iter().for_each(|node| self.crowd.avoid(*node, false));
         let node = away.first().copied().unwrap_or_default();
         let batch = new_batch();
-        // A node that was paused may not have noticed yet that its links are down.
+        // Retry the submission, because a node that was paused may not have noticed yet that its links are down.
         wait("the batch is accepted", || {
             match self.network.client(node).try_submit(std::slice::from_ref(&batch)) {
                 Ok(answer) if answer.status == 202 => Ok(()),
@@ -131,7 +131,7 @@ fn cut_backbone(network: &Containers) -> Cure {
         let hears = |node: usize| network.status(node)["is_quorum_heard"] == true;
         match [FIRST.start, SECOND.start].into_iter().filter(|node| hears(*node)).count() {
             0 => Ok(()),
-            some => Err(format!("{some} of two hear a quorum")),
+            some => Err(format!("{some} of the two sides can still reach a quorum")),
         }
     });
     let heads = || [FIRST.start, SECOND.start].map(|node| network.client(node).head().height);

@@ -13,7 +13,7 @@ use tests::testnet::wait;
 use txfamilies::sign_batch;
 use txfamilies::topology::Declaration;
 
-/// A batch that sets a new name.
+/// A batch that sets the intkey entry `name` to 1.
 pub(crate) fn batch(name: &str) -> proto::Batch {
     sign_batch(&key(Curve::Ed25519, "alice"), &[set(name, 1)])
 }
@@ -92,12 +92,12 @@ pub(crate) fn network_file(home: &Home) -> PathBuf {
     home.path().join("etc/network.toml")
 }
 
-/// Runs a command, whose words are separated by spaces, on a node's folder.
+/// Runs a `dgt` command on a node's folder. `words` contains the arguments, separated by spaces.
 pub(crate) fn on_folder(home: &Home, words: &str) -> Ran {
     run(home.command().args(words.split(' ')).arg("--home").arg(home.path()))
 }
 
-/// Runs `verify-proof` or `verify-certificate` on an answer, with the node's network file.
+/// Runs `verify-proof` or `verify-certificate` on a REST response, using the node's network file.
 pub(crate) fn check_offline(home: &Home, words: &str, answer: &Value) -> Ran {
     std::fs::write(home.scratch("answer.json"), answer.to_string()).unwrap();
     run(home.command().args(words.split(' ')).args(["answer.json", "--network"]).arg(network_file(home)))

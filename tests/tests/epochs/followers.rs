@@ -1,4 +1,4 @@
-//! Replicas and archives across boundaries.
+//! Tests that replicas and archives follow a chain across epoch boundaries.
 
 use tests::node::{Home, Node};
 
@@ -51,8 +51,8 @@ fn an_archive_continues_after_rollbacks_to_a_boundary_and_below_one() {
         on_folder(&home, &format!("rollback --to-height {height} --to-block {block}")).ok();
         node = home.start();
         node.client().commit(&batch("after"));
-        // After a rollback to the third boundary's parent, the change that caused that boundary is still agreed, so it
-        // takes effect again without a new vote.
+        // A rollback to the third boundary's parent keeps the votes for the change that caused that boundary. The
+        // change therefore takes effect again without a new vote.
         if block == third.parent {
             wait_epoch(node.client(), 3);
         } else {

@@ -1,4 +1,4 @@
-//! Everything that reads old blocks, on chains whose committee has changed.
+//! Tests every feature that reads old blocks against chains whose committee has changed.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 mod common;

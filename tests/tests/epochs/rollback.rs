@@ -61,7 +61,8 @@ fn a_rollback_brings_removed_validators_back() {
     let removal = boundary(network.client(0), 2);
     network.stop_all();
 
-    // A restore must print the advice for a single-node network, although the network file lists four validators.
+    // Only one validator remains, so a restore must print the advice for a single-node network, although the network
+    // file lists four.
     on_folder(network.home(0), "backup create set").ok();
     network.start_node(0);
     network.stop(0);
@@ -87,7 +88,8 @@ fn a_rollback_brings_removed_validators_back() {
     assert_equal(&[0, 1, 2, 3].map(|index| network.home(index)));
 }
 
-/// A digest covers the format version, which changes both when a file contains a boundary and when it is closed.
+/// Digests include the format version, which changes when a file is closed and when it contains a boundary. They must
+/// still be the same whether the chain is stored in one pair of files or several.
 #[test]
 fn closed_files_and_epochs_give_the_digests_of_a_single_file() {
     let (numbered, single) = (Layout::PairPerMib.new_home(), Home::new());

@@ -1,4 +1,4 @@
-//! Which executed blocks are boundaries (SPEC 3.16 E1).
+//! Tests which blocks become epoch boundaries when they are executed (SPEC 3.16 E1).
 
 use ledger_types::proto::client as proto;
 use ledger_types::signature::Curve;

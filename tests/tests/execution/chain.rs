@@ -28,7 +28,7 @@ const TIME_MS: u64 = 1_700_000_000_000;
 pub(crate) const PROBE_ADDRESS: &str =
     "f00d00aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa";
 
-/// A transaction of the probe family, which runs the command in its payload, valid or not.
+/// A transaction of the test-only probe family, with `command` as its payload. The command need not be valid.
 pub(crate) fn probe(command: &str) -> UnsignedTransaction {
     UnsignedTransaction::new("probe", "1.0", &[PROBE_ADDRESS.parse().unwrap()], command.into())
 }
@@ -88,7 +88,7 @@ impl FamilyRegistry for WithProbe {
 pub(crate) struct Chain {
     folder: TempDir,
     genesis: GenesisBlock,
-    /// `None` only while files are replaced.
+    /// `None` only while the chain is closed, for example to replace its files.
     ledger: Option<Ledger>,
 }
 
@@ -119,7 +119,7 @@ impl Chain {
         chain
     }
 
-    /// Closes the chain and opens its files without repair, unless `rebuild` is set.
+    /// Closes the chain and tries to open its files again. Rebuilds state and receipts only if `rebuild` is set.
     pub(crate) fn try_open(&mut self, rebuild: bool) -> Result<Ledger, LedgerError> {
         self.close();
         Ledger::open(&OpenOptions {
@@ -142,7 +142,7 @@ impl Chain {
         self.ledger = Some(self.try_open(true).unwrap());
     }
 
-    /// Commits a block of these batches, in order. Missing dependencies lead to a rejection.
+    /// Commits a block with these batches, in order. A batch with a missing dependency is rejected.
     pub(crate) fn commit(&mut self, batches: &[proto::Batch]) {
         let deferred = self.build_and_commit(batches, true);
         assert!(deferred.is_empty());
@@ -161,7 +161,7 @@ impl Chain {
         deferred
     }
 
-    /// Checks, as a voter does, the proposal of a leader that includes all these batches.
+    /// Builds a proposal that includes all these batches, and checks it as a voter would.
     pub(crate) fn check_proposal(&self, batches: &[proto::Batch]) -> Result<(), LedgerError> {
         let proposed = |batch| ProposedEntry { batch: Arc::new(verified(batch)), rejection: None };
         let proposed: Vec<_> = batches.iter().map(proposed).collect();
@@ -221,7 +221,7 @@ impl Chain {
         self.reader().state(&address.parse().unwrap(), self.head().height).unwrap()
     }
 
-    /// The value of an intkey name that shares its address with no other.
+    /// Reads the value of an intkey name. No other name may be stored at the same address.
     pub(crate) fn value(&self, name: &str) -> Option<u32> {
         let map = self.state(&intkey::address(name).to_string())?;
         // The value is a CBOR map, in shortest-form encoding, with one entry: the name and an unsigned integer.
@@ -237,7 +237,8 @@ impl Chain {
         })
     }
 
-    /// The record digests of the three files that are equal on all nodes. Reopens the chain.
+    /// Returns the record digests of the block, state and receipt stores, which are equal on all nodes. Reopens the
+    /// chain.
     pub(crate) fn digests(&mut self) -> [FileDigest; 3] {
         self.close();
         let data = self.data();
@@ -256,8 +257,8 @@ impl Chain {
         copy
     }
 
-    /// Replaces some files with those of a copy. Keeps the current files for [`Chain::restore_all`] and leaves the
-    /// chain closed.
+    /// Replaces the named files with their versions from `copy`. Saves the current files for [`Chain::restore_all`] and
+    /// leaves the chain closed.
     pub(crate) fn restore(&mut self, copy: &TempDir, files: &[&str]) {
         self.keep();
         for name in files {
@@ -265,7 +266,7 @@ impl Chain {
         }
     }
 
-    /// Deletes some files. Keeps the current files for [`Chain::restore_all`] and leaves the chain closed.
+    /// Deletes the named files. Saves the current files for [`Chain::restore_all`] and leaves the chain closed.
     pub(crate) fn delete(&mut self, files: &[&str]) {
         self.keep();
         files.iter().for_each(|name| std::fs::remove_file(self.data().join(name)).unwrap());

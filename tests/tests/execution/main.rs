@@ -32,7 +32,7 @@ fn id_of(batch: &proto::Batch, index: usize) -> String {
     batch.transactions[index].header_signature.clone()
 }
 
-/// Commits the batch in its own block, expects its rejection for this reason, and returns the message.
+/// Commits the batch in its own block, asserts that it is rejected for `reason`, and returns the rejection message.
 fn rejected(chain: &mut Chain, batch: &proto::Batch, reason: Reason) -> String {
     chain.commit(std::slice::from_ref(batch));
     let rejection = chain.rejection(batch).unwrap_or_else(|| panic!("not rejected, expected {reason:?}"));
@@ -115,8 +115,14 @@ fn batches_are_atomic() {
     assert_eq!((chain.value("a"), chain.value("b")), (None, None));
     for transaction in &batch.transactions {
         let id: TransactionId = transaction.header_signature.parse().unwrap();
-        assert!(chain.reader().transaction(&id).unwrap().is_none(), "must be in no block");
-        assert!(chain.reader().receipt(&id).unwrap().is_none(), "must have no receipt");
+        assert!(
+            chain.reader().transaction(&id).unwrap().is_none(),
+            "a rejected transaction must not be stored"
+        );
+        assert!(
+            chain.reader().receipt(&id).unwrap().is_none(),
+            "a rejected transaction must have no receipt"
+        );
     }
     // The rejected batch's transactions do not count as committed, so another batch may contain them.
     let rest = batch_of(&alice(), batch.transactions[..2].to_vec());
@@ -124,7 +130,7 @@ fn batches_are_atomic() {
     assert_eq!(chain.value("a"), Some(3));
 }
 
-/// The same transaction under a second valid signature, which the key holder can always produce.
+/// Returns the same transaction with a different valid signature. The key holder can always produce such a signature.
 fn signed_again(transaction: &proto::Transaction, key: &PrivateKey) -> proto::Transaction {
     let secret = secp256k1::SecretKey::from_secret_bytes(*key.secret_bytes()).unwrap();
     let hash = ledger_types::hash::sha256(&[&transaction.header]);
@@ -166,15 +172,15 @@ fn dependencies_must_come_first() {
     let base = one(&set("a", 1));
     let on_base = one(&inc("a", 1).after(id_of(&base, 0)));
     chain.commit(&[base.clone(), on_base.clone()]);
-    assert_eq!(chain.value("a"), Some(2), "a dependency earlier in the block must count");
+    assert_eq!(chain.value("a"), Some(2), "a dependency may be earlier in the same block");
     chain.commit(&[one(&inc("a", 2).after(id_of(&base, 0)).after(id_of(&on_base, 0)))]);
-    assert_eq!(chain.value("a"), Some(4), "a dependency in an earlier block must count");
+    assert_eq!(chain.value("a"), Some(4), "a dependency may be in an earlier block");
 
     let (alice, public) = (alice(), alice().public_key());
     let first = inc("a", 3).sign(&alice, &public);
     let second = inc("a", 4).after(first.header_signature.clone()).sign(&alice, &public);
     chain.commit(&[batch_of(&alice, vec![first, second])]);
-    assert_eq!(chain.value("a"), Some(11), "a dependency earlier in the batch must count");
+    assert_eq!(chain.value("a"), Some(11), "a dependency may be earlier in the same batch");
 
     let later = inc("a", 5).sign(&alice, &public);
     let early = inc("a", 6).after(later.header_signature.clone()).sign(&alice, &public);
@@ -231,7 +237,8 @@ fn rejections_survive_a_restart_and_a_rebuild() {
     assert_eq!(all_rejections(&chain), before);
 }
 
-/// A chain with blocks of these sizes, signed with both curves.
+/// Builds a chain whose blocks contain the given numbers of batches. The batches alternate between Ed25519 and
+/// secp256k1 signatures.
 fn loaded(seed: u64, blocks: &[usize]) -> Chain {
     let mut random = Random::new(seed);
     let mut loads =
@@ -337,7 +344,8 @@ fn more_blocks(chain: &mut Chain, names: &[&str]) {
 #[test]
 fn a_header_is_verified_as_received_and_not_reencoded() {
     let mut chain = Chain::new();
-    // A duplicate field: the last occurrence wins, and re-encoding the decoded header would give different bytes.
+    // Encode the nonce field more than once. The last occurrence wins, so re-encoding the decoded header would give
+    // different bytes.
     let signed = one(&set("a", 1));
     let mut header = proto::TransactionHeader { nonce: "first".into(), ..Default::default() }.encode_to_vec();
     header.extend_from_slice(&signed.transactions[0].header);

@@ -1,4 +1,4 @@
-//! Roles and policies in blocks.
+//! Tests how roles and policies are enforced when blocks are executed.
 
 use ledger_types::block::RejectionReason as Reason;
 use ledger_types::identity::ALLOWED_KEYS;
@@ -51,7 +51,7 @@ fn chain_with(transactions: &[UnsignedTransaction]) -> Chain {
     chain
 }
 
-/// A batch of transactions, each with the name of its signer.
+/// Builds a batch signed by `batcher`. Each transaction is paired with the name of its own signer.
 fn batch(batcher: &str, transactions: &[(&str, UnsignedTransaction)]) -> proto::Batch {
     let batcher = named(batcher);
     let signed =

@@ -29,7 +29,8 @@ const SOURCES: [&str; 5] = [
 /// Files that produce no rejections.
 const NO_RULES: [&str; 4] = ["client.rs", "describe.rs", "memory.rs", "registry.rs"];
 
-/// The folders of families that protocol version 1 does not have. Their own tests compare their messages.
+/// The folders of families that do not exist in protocol version 1. Each of these families checks its messages in its
+/// own tests.
 const LATER_FAMILIES: [&str; 5] = ["container", "dec", "identity", "topology", "xcert"];
 
 /// String literals that contain a space but appear in no rejection under protocol version 1.
@@ -46,7 +47,7 @@ const NO_REJECTION: [&str; 9] = [
     "PrivateKey(of ",
 ];
 
-/// Rejections that need a faulty family, invalid state or a very long wait.
+/// Steps that trigger the rejections that require a buggy family, invalid state or a very long wait.
 fn more_steps() -> Vec<Step> {
     let (admin, alice) = (key(Curve::Ed25519, "admin"), key(Curve::Ed25519, "alice"));
     let by = |signer, transaction: UnsignedTransaction, is_refused| Step {
@@ -109,7 +110,7 @@ fn rejections_under_the_first_rules_match_the_first_release() {
     assert!(actual == golden, "{GOLDEN} should be as follows (only add lines, never change them):\n{actual}");
 }
 
-/// The string literals of a source file that contain a space, outside comments and unit tests.
+/// Returns a source file's string literals that contain a space. Skips comments and unit tests.
 fn texts(source: &str) -> Vec<String> {
     let source = source.split("#[cfg(test)]").next().unwrap_or_default();
     let code =

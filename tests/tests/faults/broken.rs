@@ -1,5 +1,5 @@
-//! A disk that reports I/O errors. After a failed sync the content of the disk is unknown, so the process stops. A
-//! restart finds consistent files, since no answer depended on the failed sync.
+//! Tests a disk that reports I/O errors. After a failed sync the content of the disk is unknown, so the process stops.
+//! The files are consistent after a restart, since the node sent no response that depended on the failed sync.
 
 use tests::faults::{Action, Operation, Rule};
 use tests::lmdb::{BLOCK, CONSENSUS, FILES, MERKLE, RECEIPTS};
@@ -11,7 +11,7 @@ use crate::{Rig, batch};
 fn a_failed_write_or_sync_stops_the_process_and_names_the_file() {
     let mut rig = Rig::new();
     let cases = [
-        // One failure is enough: a retried sync may succeed without having written the data.
+        // A single failure must stop the node, because a retried sync may succeed without writing the data.
         Rule::new(CONSENSUS, Operation::Sync, Action::Broken).once(),
         Rule::new(CONSENSUS, Operation::Through, Action::Broken).once(),
         Rule::new(CONSENSUS, Operation::Sync, Action::Broken).after(1),
@@ -22,7 +22,7 @@ fn a_failed_write_or_sync_stops_the_process_and_names_the_file() {
         Rule::new(BLOCK, Operation::Through, Action::Broken),
         Rule::new(RECEIPTS, Operation::Sync, Action::Broken).once(),
         Rule::new(MERKLE, Operation::Sync, Action::Broken).once(),
-        // The second sync of this file is the one that follows a quiet period.
+        // Fail the state store's second sync, which happens once the node has been idle for a moment.
         Rule::new(MERKLE, Operation::Sync, Action::Broken).after(1).once(),
     ];
     for (number, rule) in cases.into_iter().enumerate() {
@@ -55,19 +55,20 @@ fn an_unreadable_file_is_named_at_startup() {
     rig.check_recovered(&batch("amid"), "after");
 }
 
-/// Access to a mapped page that the disk cannot read kills the process with SIGBUS, so the node never serves damaged
-/// data.
+/// If the disk cannot read a mapped page, accessing the page kills the process with SIGBUS. The node therefore never
+/// serves damaged data.
 #[test]
 fn an_unreadable_page_kills_the_process_and_harms_no_data() {
     let mut rig = Rig::new();
     let node = rig.start();
     rig.commit(&node, "before");
     node.stop();
-    // The first two pages are LMDB's meta pages.
+    // Leave the first two pages readable: they are LMDB's meta pages.
     for file in FILES {
         rig.faults.set(&[Rule::new(file, Operation::Map, Action::Unreadable).after(2)]);
         let ended = Start::under(&rig.home, &rig.faults.wrapper()).spawn().serving();
-        let ended = ended.err().unwrap_or_else(|| panic!("{file}: the node started"));
+        let ended =
+            ended.err().unwrap_or_else(|| panic!("{file}: the node started despite an unreadable page"));
         assert_eq!(ended.code, None, "{file}: {ended:?}");
     }
     rig.check_recovered(&batch("amid"), "after");

@@ -73,7 +73,7 @@ fn an_interrupted_first_start_can_be_repeated() {
         kill(RECEIPTS, Operation::Open, 0),
         kill(MERKLE, Operation::Write, 1),
         kill(MERKLE, Operation::Sync, 1),
-        // This is the first time that the file is opened at its final path.
+        // The third open is the first one at the file's final path.
         kill(BLOCK, Operation::Open, 2),
     ];
     let count = cuts.len();
@@ -132,7 +132,7 @@ impl Nobody {
             true => format!("setpriv --reuid={0} --regid={0} --clear-groups", Self::ID),
             false => String::new(),
         };
-        // The first argument is the program in the build folder, which `nobody` cannot read, so run the copy instead.
+        // Drop the first argument and run the copy instead: `nobody` cannot read the program in the build folder.
         let script = format!("shift; exec {become_nobody} \"$0\" \"$@\"");
         let words = ["sh".into(), "-c".into(), OsString::from(script), self.program.clone().into_os_string()];
         Start::under(home, &words)

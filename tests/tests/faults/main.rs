@@ -1,8 +1,8 @@
-//! Disk and file faults under a real node: each leads to a clear error or to recovery.
+//! Injects disk and file faults into a real node. Each fault must lead to a clear error or to recovery.
 //!
-//! | fault | where |
+//! | fault | tested in |
 //! |---|---|
-//! | full disk, exhausted quota, also during a write | [`room`]: by the shim in each file, and on a small tmpfs |
+//! | a full disk or exhausted quota, also mid-write | [`room`]: injected for each file, and on a small tmpfs |
 //! | a memory map that is too small | [`room`] |
 //! | a memory map at its limit, `--map-gib` | [`room`] |
 //! | a failed sync or write | [`broken`] |
@@ -13,7 +13,7 @@
 //! | wrong permissions, a stale lock, an interrupted first start | [`files`] |
 //! | a file in use by a stock LMDB tool or another process | `custody.rs` |
 //! | `kill -9` under load | `crash.rs` |
-//! | a kill or a full disk while a pair of files begins | [`pairs`] |
+//! | a kill or a full disk while the next pair of files is created | [`pairs`] |
 //! | power loss | `power_loss.rs` |
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
@@ -38,7 +38,7 @@ fn batch(name: &str) -> proto::Batch {
     sign_batch(&key(Curve::Ed25519, "alice"), &[set(name, 1)])
 }
 
-/// A node under the fault shim, and the batches that it reported as committed.
+/// A node that runs under the fault-injection shim, and the batches that it has reported as committed.
 struct Rig {
     home: Home,
     faults: Faults,
@@ -63,17 +63,17 @@ impl Rig {
         self.committed.push(batch.header_signature);
     }
 
-    /// Injects faults, then submits a batch, which is never reported as committed.
+    /// Injects faults, then submits a batch and returns it. The node never reports this batch as committed.
     fn break_under_batch(&self, node: &Node, rules: &[Rule], name: &str) -> proto::Batch {
         self.faults.set(rules);
         let batch = batch(name);
-        // The node may already refuse batches or have exited.
+        // Ignore the result: the node may already be refusing batches, or may have exited.
         let _ = node.client().try_submit(std::slice::from_ref(&batch));
         batch
     }
 
-    /// Restarts the node without faults and checks that every committed batch is there, that new batches commit, and
-    /// that `dgt verify` accepts the stores.
+    /// Restarts the node without faults. Checks that no committed batch was lost, that new batches commit, and that
+    /// `dgt verify` accepts the stores.
     fn check_recovered(&mut self, undecided: &proto::Batch, name: &str) {
         let node = self.home.start();
         check_committed(node.client(), &self.committed);
@@ -99,14 +99,14 @@ fn await_refusal(client: &Client) -> String {
         if answer.status == 503 {
             return answer.text;
         }
-        assert!(Instant::now() < give_up, "the node does not notice the fault: {answer:?}");
-        // Polls, since readiness has no notification.
+        assert!(Instant::now() < give_up, "the node did not notice the fault in time: {answer:?}");
+        // Poll, because the node sends no notification when its readiness changes.
         std::thread::sleep(Duration::from_millis(20));
     }
 }
 
-/// Checks that a node that stopped voting gives the reason, refuses batches and answers reads. Its exit message repeats
-/// the reason.
+/// Checks that a node that has stopped voting reports the reason, refuses batches and still serves reads. Then
+/// terminates the node and checks that its exit message repeats the reason.
 fn check_only_reads(node: Node, committed: &[String], words: &[&str]) {
     let has = |text: &str| words.iter().all(|word| text.contains(word));
     let refusal = await_refusal(node.client());

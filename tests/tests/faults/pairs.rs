@@ -1,4 +1,4 @@
-//! Kills and full disks at each step of beginning the next pair of files.
+//! Kills the node, or fills its disk, at each step of switching to a new pair of files.
 
 use tests::faults::Operation::{Open, Sync, Through, Write};
 use tests::faults::{Action, Operation, Rule};
@@ -11,10 +11,10 @@ use crate::{Rig, check_only_reads};
 const NEXT_BLOCK: &str = "block-02.lmdb";
 const NEXT_RECEIPTS: &str = "txn-receipts-02.lmdb";
 
-/// A file, an operation on it, and how many such operations succeed first.
+/// Where to inject a fault: a file, an operation on that file, and how many such operations succeed before the fault.
 type Step = (&'static str, Operation, u32);
 
-/// Injects a fault while the second pair begins. `check` waits for the node to end.
+/// Injects a fault while the node switches to the second pair. `check` must wait for the node to exit.
 fn interrupt((file, operation, skip): Step, action: Action, check: impl Fn(Node, &Rig)) {
     let mut rig = Rig::new();
     pairs::close_at_every_mib(&rig.home);
@@ -44,7 +44,7 @@ fn a_kill_at_any_step_of_beginning_a_pair_loses_nothing() {
         // While the new receipts file is incomplete, and just before the old one is marked as closed.
         (NEXT_RECEIPTS, Sync, 0),
         (RECEIPTS, Write, 0),
-        // While the new pair's first block is being written, and while its receipts are.
+        // While the new pair's first block is being written, and while that block's receipts are being written.
         (NEXT_BLOCK, Through, 1),
         (NEXT_RECEIPTS, Sync, 2),
     ] {

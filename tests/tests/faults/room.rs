@@ -1,5 +1,5 @@
-//! Out of space: the node stops voting, reports the reason and still answers reads. It votes again after a restart with
-//! free space.
+//! A node that runs out of space stops voting and reports the reason, but still serves reads. It votes again once space
+//! has been freed and it is restarted.
 
 use std::ffi::OsStr;
 
@@ -76,19 +76,20 @@ fn check_full_disk(layout: Layout) {
     node.client().commit(&first);
     let committed = [first.header_signature];
     if layout == Layout::PairPerMib {
-        // The filter is written in the background, through a temporary file whose removal would free space.
+        // Wait for the filters, which are written in the background through temporary files. If such a file were
+        // removed after the disk is filled, the disk would have free space again.
         let is_stored = |name| home.file(name).exists().then_some(()).ok_or(format!("no {name}"));
         wait("the closed pair has its filters", || {
             ["block-01.filter", "txn-receipts-01.filter"].into_iter().try_for_each(is_stored)
         });
     }
     disk.fill_but(0);
-    // The node refuses the batch, or accepts it and never commits it.
+    // The node either refuses the batch, or accepts it but never commits it.
     let amid = batch("amid");
     let _ = node.client().try_submit(std::slice::from_ref(&amid));
     check_only_reads(node, &committed, &[".lmdb", "must stay free"]);
     let refusal = home.refusal();
-    // Lock files need space, too.
+    // Startup may fail with either message, because creating a lock file also needs space.
     assert!(refusal.contains("must stay free") || refusal.contains("No space left"), "{refusal}");
 
     disk.make_room();
@@ -159,7 +160,8 @@ fn memory_maps_grow_repeatedly_under_load() {
 fn map_gib_1_limits_each_file_to_1_gib() {
     const GIB: usize = 1 << 30;
     let (home, _) = stopped::node();
-    // Fill all but 2 MiB with records that nothing reads. The map has yet to grow to its limit.
+    // Fill the block file to 2 MiB short of 1 GiB with records that are never read. Its map stays below 1 GiB, so the
+    // node must still grow it to the limit.
     let fillers: Vec<_> = (0..16u8).map(|number| [0xf0, number]).collect();
     let change = |map_bytes, change: &dyn Fn(&mut Writer<'_>, &[u8])| {
         let options = FileOptions { durability: Durability::OnlySync, map_bytes, must_exist: true };

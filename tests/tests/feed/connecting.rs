@@ -34,9 +34,10 @@ struct Servers {
     site: Site,
     /// The server in `PGHOST` and `PGPORT`. It has no TLS and trusts everyone.
     spare: Postgres,
-    /// The port `$SILENT`, which never answers.
+    /// Listens on the port `$SILENT` and never responds.
     silent: TcpListener,
-    /// `$KEYS/ca.crt`. The authority `other.crt` has the same name and another key.
+    /// The certificate authority in `$KEYS/ca.crt`. A second authority, `other.crt`, has the same name but a different
+    /// key.
     authority: Certificate,
     /// The operating system user who runs the test, written as `me` in the cases.
     system_user: String,
@@ -57,7 +58,7 @@ impl Servers {
         let [authority, _] =
             ["ca", "other"].map(|name| Certificate::self_signed(&site.home.scratch(name), "Test CA"));
         authority.issue(&site.home.scratch("holder"), "holder", &[]);
-        // The alternative names override the common name.
+        // The subject alternative names override the common name, so this certificate is not valid for `db.invalid`.
         let own = authority.issue(
             &site.home.scratch("server"),
             "db.invalid",
@@ -68,7 +69,8 @@ impl Servers {
         Self { site, spare, silent: TcpListener::bind("127.0.0.1:0").unwrap(), authority, system_user }
     }
 
-    /// Runs a script in which `connect` is this client. Returns its output and the logins that it caused.
+    /// Runs a script in which the function `connect` calls `client`. Returns the script's output and the logins that
+    /// the servers recorded.
     fn run(&self, client: &Command, script: &str) -> (Ran, BTreeSet<String>) {
         let (home, main) = (Home::new(), &self.site.postgres);
         let mut bash = home.at_home("bash");

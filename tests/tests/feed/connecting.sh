@@ -1,4 +1,4 @@
-# Functions and abbreviations for connecting.cases. The script's arguments are the command that connects.
+# Functions and variables for connecting.cases. This script's arguments are the client command that `connect` runs.
 set -e
 umask 077
 mkdir etc .postgresql
@@ -16,7 +16,7 @@ connect() { "${client[@]}" "$@"; }
 # write FILE LINE...
 write() { printf '%s\n' "${@:2}" >"$1"; }
 
-# revoke NAME puts a certificate on the user's revocation list.
+# `revoke NAME` adds the certificate NAME.crt to the user's revocation list.
 revoke() {
   touch index
   write number 01

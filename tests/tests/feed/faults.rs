@@ -31,7 +31,7 @@ fn load(client: &Client, stop: &Receiver<()>) {
     }
 }
 
-/// Waits until the feed is at work again.
+/// Waits until the feed moves the mirror's cursor.
 fn await_progress(site: &Site, feed: &mut Feed) {
     let height = || site.sql("SELECT height FROM ledger.cursor");
     let before = height();

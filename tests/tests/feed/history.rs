@@ -1,4 +1,4 @@
-//! The schema `ledger`, and the databases and sources that a feed accepts.
+//! Tests the mirror's `ledger` schema, and which databases and sources a feed accepts.
 
 use tests::binary::run;
 use tests::client::Outcome;

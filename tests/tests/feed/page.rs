@@ -1,4 +1,4 @@
-//! Runs docs/postgresql.md for four members. Only the ports and the names of the databases differ.
+//! Runs the commands in docs/postgresql.md for four members, changing only the ports and the database names.
 
 use std::process::Command;
 
@@ -10,7 +10,7 @@ use tests::workspace;
 
 use crate::site::{assert_contains, digest};
 
-/// The code blocks of one language in a section.
+/// Returns the `language` code blocks in the section whose heading starts with `heading`.
 fn blocks<const N: usize>(heading: &str, language: &str) -> [String; N] {
     let page = std::fs::read_to_string(workspace::root().join("docs/postgresql.md")).unwrap();
     let section = page.split("\n## ").find(|section| section.starts_with(heading)).unwrap();
@@ -46,7 +46,7 @@ fn four_members_follow_the_page() {
     let members = [0, 1, 2, 3].map(|index| Member { network, postgres, index, name: format!("bank{index}") });
     let [history, mirror] = blocks("A first mirror", "sh");
     run(&mut members[0].shell(&history)).ok();
-    // The feeds started below must take the new committee from their databases.
+    // Change the committee. The feeds started below must read the new committee from their databases.
     network.commit(0, &network.rotation(3));
     network.wait_same_head();
     for member in &members {
@@ -71,7 +71,8 @@ fn four_members_follow_the_page() {
         feed.await_output("in step");
         feed
     });
-    // One member's constraint refuses a row, and the last member opts in after the rows were sent.
+    // Three members opt in now, and one of them adds a constraint that refuses a row. The fourth opts in only after the
+    // rows have been sent.
     for member in &members[..3] {
         member.sql(&opt_in);
     }

@@ -35,7 +35,7 @@ fn try_keys(configuration: impl AsRef<[u8]>, keys: &str) -> Ran {
     run(&mut shell(&Home::new(), configuration, &page_blocks::<2>("sh")[0].replace(KEYS, keys)))
 }
 
-/// Runs the page's command with one of its words replaced.
+/// Runs the partitioning command from docs/partitions.md, with `word` replaced by `replacement`.
 fn partition_with(site: &Site, configuration: &str, (word, replacement): (&str, &str)) -> Ran {
     let script = page_blocks::<2>("sh")[1].replace(word, replacement).replace("consortium", MIRROR);
     let mut bash = shell(&site.home, configuration, &script);
@@ -46,7 +46,7 @@ fn partition(site: &Site, configuration: &str) -> Ran {
     partition_with(site, configuration, ("consortium", MIRROR))
 }
 
-/// One row for each key, all with the same other values.
+/// Builds one row per key: the key followed by `values`.
 fn rows(keys: &str, values: &[&str]) -> Vec<Vec<Value>> {
     keys.split(' ')
         .map(|key| [&key].into_iter().chain(values).map(|text| Value::Text((*text).to_owned())).collect())
@@ -57,7 +57,7 @@ fn put(keys: &str, values: &[&str]) -> UnsignedTransaction {
     act(CONTAINER, Verb::Put(rows(keys, values)))
 }
 
-/// A mirror of [`KEYS`], with a running feed that is not a superuser.
+/// Starts a site whose mirror has a row for each of [`KEYS`], and a feed that connects without superuser rights.
 fn start() -> (Site, Feed) {
     let site = Site::start();
     site.sql("CREATE USER feed; GRANT CREATE ON DATABASE mirror TO feed");
@@ -247,7 +247,8 @@ fn the_feed_fills_partitions_on_another_disk_and_another_server() {
     let expected = "KeyP|old|\nKeyQ|new|\nKeya|c|d\nKeyy|a|b\nKeyz|c|d";
     assert_eq!(select(), expected);
 
-    // Now the other server is ahead, as after a crash between the two commits.
+    // Restoring the older dump puts the second server ahead of the mirror, as if a crash had occurred between the two
+    // servers' commits.
     site.postgres.restore(MIRROR, &older);
     await_in_step(&site);
     assert_eq!(select(), expected);

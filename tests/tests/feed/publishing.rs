@@ -1,4 +1,4 @@
-//! From a clerk's INSERT to the ledger and back.
+//! Publishing: rows that a user inserts in PostgreSQL are sent to the ledger and then arrive back in the mirror.
 
 use tests::binary::run;
 use tests::feed::Feed;
@@ -93,7 +93,8 @@ fn a_transaction_arrives_whole_or_the_outbox_says_why_not() {
 #[test]
 fn nothing_is_sent_twice_after_a_kill_or_a_restore() {
     let site = publishing("k LONG");
-    // The constraint ensures that the feed is killed after signing the batch but before recording it as sent.
+    // The constraint stalls the feed after it signs the batch and before it records the batch as sent. The test kills
+    // the feed at that point.
     site.sql(
         "INSERT INTO stage VALUES (1), (2);
          ALTER TABLE ledger.outbox ADD CONSTRAINT hold CHECK (sent_at IS NULL AND height IS NULL)",

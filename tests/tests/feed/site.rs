@@ -1,4 +1,4 @@
-//! A node with a database server, and transactions for containers.
+//! A test fixture with one node and one PostgreSQL server, and helpers that build container transactions.
 
 use std::process::Command;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -37,7 +37,7 @@ impl Site {
         site
     }
 
-    /// The node always gets the same port, so that a running feed finds it again.
+    /// Starts the node, always on the same port, so that a running feed can reconnect.
     pub(crate) fn start_node(&mut self) {
         let start =
             Start::as_settled(&self.home, &[]).arg("--api").arg(self.client.url().replace("http://", ""));
@@ -83,7 +83,8 @@ impl Site {
         assert_contains(&self.postgres.try_psql(MIRROR, script).failed(3), words);
     }
 
-    /// Compares the mirror with a new one, in which the member runs `setup`.
+    /// Asserts that the mirror equals a new mirror built in `database`, after the SQL script `setup` has run on the new
+    /// one.
     pub(crate) fn assert_equals_fresh(&self, database: &str, setup: &str) {
         self.postgres.create_database(database);
         run(self.feed(database).arg("--once")).ok();

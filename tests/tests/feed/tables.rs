@@ -1,4 +1,4 @@
-//! Containers as tables. `Site::commit` asserts that the feed catches up after each batch.
+//! How containers are mirrored as PostgreSQL tables. `Site::commit` asserts that the feed catches up after each batch.
 
 use ledger_types::hash::sha256;
 use tests::measure::number_from_env;
@@ -72,8 +72,8 @@ fn names_and_sizes_do_not_stop_the_feed() {
     site.sync();
     assert_eq!(site.sql("SELECT k, note FROM containers.t"), "1|2");
 
-    // Take the name to which the feed would rename the dropped container's table. The member then drops that table by
-    // hand.
+    // When a container is dropped, the feed renames its table. Create a table with the new name first, so that the
+    // rename fails. Then drop the container's table by hand, as the member would.
     site.sql("CREATE TABLE containers._dropped_4_0 ()");
     site.commit(&[act("t", Verb::Drop)]);
     site.sql("DROP TABLE containers.t");

@@ -1,4 +1,4 @@
-//! The modules of a crate with their types and imports, without test modules.
+//! Parses a crate into its modules, with the types and imports of each. Test modules are skipped.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -27,7 +27,7 @@ struct Use {
 }
 
 impl Modules {
-    /// Reads the crate whose sources are in a folder of the workspace.
+    /// Parses the crate in `sources`, a folder relative to the workspace root.
     pub(crate) fn of(sources: &str) -> Self {
         let folder = workspace::root().join(sources);
         let mut modules = Self(BTreeMap::new());

@@ -1,4 +1,4 @@
-//! Runs commands against the nodes of a test network, and adds machines to it.
+//! Helpers that run commands against the nodes of a test network and add machines to that network.
 
 use std::process::Command;
 
@@ -39,7 +39,7 @@ pub(crate) fn assert_says(printed: &str, words: &str) {
     assert!(printed.contains(words), "no {words:?} in:\n{printed}");
 }
 
-/// Repeats a command until it prints these words.
+/// Repeats a command until its output contains `words`.
 pub(crate) fn wait_for_words(network: &Testnet, line: &str, words: &str) -> String {
     wait(&format!("`{line}` says {words:?}"), || {
         let printed = dgt(network, line).ok();

@@ -1,4 +1,4 @@
-//! The removal of a validator that runs twice with one key.
+//! Removing a validator that equivocates because two nodes run with its key.
 
 use std::process::Command;
 
@@ -38,7 +38,7 @@ fn run_the_leader_twice(network: &mut Testnet) -> (usize, usize) {
             paused.iter().for_each(|index| network.resume(*index));
             Err(answer.text)
         });
-    network.wait("the leader misses the paused nodes", || match network.status(leader) {
+    network.wait("the leader no longer hears a quorum", || match network.status(leader) {
         status if status["is_quorum_heard"] == false => Ok(()),
         status => Err(status.to_string()),
     });

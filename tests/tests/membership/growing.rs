@@ -1,4 +1,4 @@
-//! Committee changes that need `--force`, and those that are refused.
+//! Committee changes that need `--force`, and changes that are refused.
 
 use tests::node::Node;
 use tests::testnet::Testnet;

@@ -1,4 +1,4 @@
-//! Runs the commands of docs/membership.md. Only the ports differ.
+//! Runs the commands in docs/membership.md, changing only the ports.
 
 use tests::node::Start;
 use tests::testnet::{Testnet, free_ports};

@@ -1,4 +1,4 @@
-//! The quorum by nodes, and delegates.
+//! Tests for counting the quorum by nodes instead of by clusters, and for appointing delegates.
 
 use tests::node::Home;
 use tests::testnet::Testnet;

@@ -1,4 +1,4 @@
-//! New machines for existing validators.
+//! Moving an existing validator to a new machine.
 
 use tests::node::Start;
 use tests::testnet::Testnet;

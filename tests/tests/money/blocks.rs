@@ -25,7 +25,8 @@ use txfamilies::{Registry, batch_of, settings, sign_batch};
 
 use crate::vectors::{self, VECTORS, check_balances, list, private_key, steps, text};
 
-/// The node's families. While `threads` is set, each transaction waits until a second thread executes one too.
+/// Wraps the node's family registry to detect parallel execution. While `threads` is `Some`, the first thread to
+/// execute a transaction waits until a second thread also executes one.
 #[derive(Default)]
 struct Rendezvous {
     threads: Mutex<Option<HashSet<ThreadId>>>,
@@ -200,7 +201,8 @@ fn payments_between_different_accounts_are_executed_in_parallel() {
     assert!(chain.families.threads.lock().take().unwrap().len() >= cores.min(2));
 }
 
-/// An account offers an item to the buyer. The seller and a partner own that account, and `needed` of them must sign.
+/// A sale of an item to the buyer. The selling account is owned jointly by the seller and a partner, and requires
+/// `needed` of their signatures.
 struct Exchange {
     chain: Chain,
     seller: Payer,

@@ -1,4 +1,4 @@
-//! The family dec in blocks, on a node and in a network. Its rules alone are tested in `txfamilies`.
+//! Tests the `dec` family in blocks, on a node and in a network. Its rules are tested in isolation in `txfamilies`.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 mod blocks;

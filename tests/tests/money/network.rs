@@ -1,4 +1,4 @@
-//! Follows docs/money.md on two clusters of four nodes, then puts them under load.
+//! Runs the examples in docs/money.md on two clusters of four nodes, then puts the network under load.
 
 use serde_json::Value;
 use tests::binary::{self, Ran, run};

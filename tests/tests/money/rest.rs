@@ -1,4 +1,4 @@
-//! The legacy client's transactions on a running node, and what wallets then read.
+//! Replays the legacy client's transactions on a running node, then checks the REST routes that wallets read.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -16,7 +16,7 @@ use txfamilies::{UnsignedTransaction, settings, sign_batch};
 use crate::schema;
 use crate::vectors::{self, Step, VECTORS, check_balances, list, private_key, steps, text};
 
-/// The spend period of the vectors' accounts.
+/// The spend period (the minimum time between two payments) of the accounts in the test vectors.
 const PERIOD_MS: u64 = 2_000;
 
 /// The step's batch, with the times in its payload moved to the present.
@@ -33,8 +33,8 @@ fn signed_now(step: &Step) -> proto::Batch {
     sign_batch(&step.key(), &[UnsignedTransaction { payload: payload.into(), ..transaction }])
 }
 
-/// Replays test vectors. Steps recorded less than a spend period apart are posted together; other payments wait until
-/// the period has passed.
+/// Replays test vectors. Steps recorded less than a spend period apart are posted together. Any other payment is
+/// delayed until its payer's spend period has passed.
 fn play(client: &Client, steps: &[Step]) {
     let (mut played, mut paid_ms) = (0, BTreeMap::new());
     for group in steps.chunk_by(|first, next| next.time_ms() < first.time_ms() + PERIOD_MS) {
@@ -117,7 +117,7 @@ fn check_wallet_routes(client: &Client, before_emission: &str) {
     }
 }
 
-/// Checks the routes under `/dec` and `/legacy` against their description.
+/// Checks the responses of the routes under `/dec` and `/legacy` against their OpenAPI schemas.
 pub(crate) fn check_schemas(client: &Client, account: &str) {
     let document = client.get("/openapi.json");
     for path in [

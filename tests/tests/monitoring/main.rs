@@ -1,4 +1,5 @@
-//! Every query of the dashboard and of the alerts matches metrics of a real node, and their values are correct.
+//! Checks that every dashboard and alert query matches metrics that a real node exports, and that the metrics have the
+//! correct values.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 mod promql;
@@ -16,7 +17,8 @@ use tests::testnet::Testnet;
 use tests::workspace;
 use txfamilies::sign_batch;
 
-/// Labels and metrics that Prometheus adds itself: the source of a sample, and whether the node answered.
+/// The labels and metrics that Prometheus itself adds. They identify a sample's source and show whether the node
+/// responded.
 const ADDED_LABELS: [&str; 2] = ["instance", "job"];
 const ADDED_METRICS: [&str; 1] = ["up"];
 
@@ -48,7 +50,7 @@ fn dashboard() -> Vec<Asked> {
         assert_eq!(
             targets.is_empty(),
             panel["type"] == "row",
-            "{title}: every panel but a row needs a query"
+            "{title}: rows must have no query, and all other panels at least one"
         );
         if panel["type"] != "row" {
             assert!(!panel["description"].as_str().unwrap().is_empty(), "{title} has no description");
@@ -88,7 +90,8 @@ fn alerts() -> Vec<Asked> {
     names.iter().zip(&expressions).map(|(name, expression)| Asked::read(name.clone(), expression)).collect()
 }
 
-/// Whether a node exports every metric of the query with the labels and the exact values that it selects.
+/// Checks that the node exports every metric in the query, with the labels that the query uses and the label values
+/// that it matches with `=`.
 fn check(asked: &Asked, scrape: &Scrape) -> Result<(), String> {
     let place = &asked.place;
     let has_label = |label: &str, metric: &str| {
@@ -156,7 +159,12 @@ fn dashboard_and_alerts_match_the_metrics_of_a_node() {
     });
 
     let (dashboard, alerts) = (dashboard(), alerts());
-    assert!(dashboard.len() > 30 && alerts.len() > 15, "{} and {}", dashboard.len(), alerts.len());
+    assert!(
+        dashboard.len() > 30 && alerts.len() > 15,
+        "{} queries, {} alerts",
+        dashboard.len(),
+        alerts.len()
+    );
     for asked in dashboard.iter().chain(&alerts) {
         check(asked, &before).unwrap();
     }
@@ -179,12 +187,12 @@ fn dashboard_and_alerts_match_the_metrics_of_a_node() {
         };
         assert!(sum("count") > 0.0 && sum("sum") > 0.0, "{stage}");
     }
-    // Compare only the stage `finalize` with the total. The stage `notarize` also counts blocks that are not final yet,
-    // which the total does not.
+    // Only the `finalize` stage can be compared with the total time to finality. Unlike that total, the `notarize`
+    // stage also counts blocks that are not final yet.
     for scrape in &all {
         let finalize = scrape.sum("dgt_stage_duration_seconds_sum", &[("stage", "finalize")]);
         let whole = scrape.sum("dgt_finality_seconds_sum", &[]);
-        assert!(finalize <= whole, "{finalize} of {whole}");
+        assert!(finalize <= whole, "finalize took {finalize} s, more than the total of {whole} s");
     }
 
     missed_votes(&mut network, &wallets);
@@ -230,7 +238,7 @@ fn the_check_finds_queries_that_match_no_metric() {
 #[allow(clippy::print_stderr, reason = "a skipped test prints the reason")]
 fn promtool_accepts_the_configuration_and_the_alerts_fire_as_expected() {
     if let Err(error) = Command::new("promtool").arg("--version").output() {
-        eprintln!("SKIPPED: checking Prometheus' files needs promtool: {error}");
+        eprintln!("SKIPPED: promtool is required to check the Prometheus files: {error}");
         return;
     }
     let folder = workspace::root().join("docker/monitoring");

@@ -85,7 +85,7 @@ fn is_aggregation(tokens: &[Token], at: usize) -> bool {
     matches!(tokens.get(at), Some(Token::Name(name)) if name == "by" || name == "without")
 }
 
-/// Reads the matchers after an opening brace. Also returns the position of the closing one.
+/// Reads the matchers after an opening brace. Also returns the position of the closing brace.
 fn matchers(tokens: &[Token], mut at: usize) -> Result<(Vec<Matcher>, usize), String> {
     let mut found = Vec::new();
     loop {

@@ -35,7 +35,7 @@ impl Site {
         on_folder(&self.home, &format!("operator add {name} --role {role}")).ok().trim().to_owned()
     }
 
-    /// A command for the admin port. An empty token is not sent.
+    /// Builds a `dgt` command that talks to the admin port. If `token` is empty, no token is sent.
     pub(crate) fn command(&self, token: &str, words: &str) -> Command {
         let mut command = self.home.command();
         command.args(words.split(' ')).args(["--url", &self.admin]).env("DGT_TOKEN", token);
@@ -75,7 +75,7 @@ pub(crate) fn agent() -> ureq::Agent {
     ureq::Agent::config_builder().http_status_as_error(false).proxy(None).build().new_agent()
 }
 
-/// Runs a command, whose words are separated by spaces, on a node's folder.
+/// Runs `dgt` on a node's folder. `words` contains the arguments, separated by spaces.
 pub(crate) fn on_folder(home: &Home, words: &str) -> Ran {
     run(home.command().args(words.split(' ')).arg("--home").arg(home.path()))
 }
@@ -88,7 +88,7 @@ pub(crate) fn restore(set: &Path, home: &Home) -> Ran {
     run(home.command().args(["backup", "restore", "--replace"]).arg(set).arg("--home").arg(home.path()))
 }
 
-/// A new folder with only the network file of `home`.
+/// Creates a node folder that contains only a copy of `home`'s network file.
 pub(crate) fn elsewhere(home: &Home) -> Home {
     let other = Home::new();
     std::fs::create_dir_all(other.path().join("etc")).unwrap();

@@ -61,7 +61,7 @@ fn a_node_notices_its_lost_votes_even_if_the_stock_tools_load_the_set() {
     let home = site.home;
     let digests = home.digests();
     let set = set_in(&home, "set");
-    assert_eq!(names(&set).len(), 5, "four dumps and the manifest");
+    assert_eq!(names(&set).len(), 5, "the set must contain four dumps and the manifest");
     for name in lmdb::FILES {
         lmdb::load(&fs::read_to_string(set.join(format!("{name}.dump"))).unwrap(), &home.file(name));
     }
@@ -150,7 +150,7 @@ fn keep_spares_sets_with_more_blocks_and_does_not_count_incomplete_ones() {
 fn one_backup_runs_at_a_time_and_ends_when_its_client_disconnects() {
     let site = Site::start();
     site.dgt("", "backup create base").ok();
-    // A named pipe in place of the base's manifest holds the next backup until this test writes to it.
+    // Replacing the base set's manifest with a named pipe blocks the next backup until this test writes to the pipe.
     let manifest = set_in(&site.home, "base/manifest.json");
     fs::rename(&manifest, site.home.scratch("manifest")).unwrap();
     run(Command::new("mkfifo").arg(&manifest)).ok();

@@ -10,14 +10,14 @@ use tests::{pairs, stopped};
 
 use crate::common::{Site, assert_says, elsewhere, names, on_folder, restore, set_in};
 
-/// Commits large transactions until the pair with this number has begun.
+/// Commits large transactions until the node has created pair number `pair`.
 fn grow_to(home: &Home, client: &Client, pair: u16) {
     while pairs::count(home) < pair {
         client.commit(&pairs::filling(&client.head().height.to_string()));
     }
 }
 
-/// The files of a set that no other set shares.
+/// The files in a backup set that are not hard-linked to another set.
 fn written(set: &Path) -> Vec<String> {
     names(set).into_iter().filter(|name| set.join(name).metadata().unwrap().nlink() == 1).collect()
 }

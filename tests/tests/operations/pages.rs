@@ -1,4 +1,4 @@
-//! Runs the recipes of the documents. Only the node's folder and port differ.
+//! Runs the shell recipes in the documentation, changing only the node's folder and port.
 
 use std::os::unix::fs::MetadataExt as _;
 

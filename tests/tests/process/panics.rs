@@ -1,4 +1,5 @@
-//! A panic in any thread stops the whole process gracefully. Otherwise the node would look healthy but commit nothing.
+//! A panic in any thread must stop the whole process gracefully. Otherwise the node would look healthy but commit
+//! nothing.
 
 use std::time::{Duration, Instant};
 
@@ -10,11 +11,13 @@ use txfamilies::sign_batch;
 
 use crate::shim;
 
-/// The node's own deadline for stopping after a fault, and the extra time that a busy machine may need.
+/// `STOPPING` is the node's own deadline for stopping after a fault. `SLOWNESS` is the extra time allowed for a busy
+/// machine.
 const STOPPING: Duration = Duration::from_secs(20);
 const SLOWNESS: Duration = Duration::from_secs(40);
 
-/// Starts a node whose threads panic or hang, as the variables say, once [`trigger_panic`] is called.
+/// Starts a node with the shim. `variables` select the thread that panics when [`trigger_panic`] is called, and
+/// optionally a thread that hangs.
 fn start(home: &Home, variables: &[(&str, &str)]) -> Node {
     let trigger = home.scratch("trigger");
     let trigger = [("SHIM_TRIGGER", trigger.to_str().unwrap())];
@@ -82,6 +85,6 @@ fn the_process_stops_after_a_panic_even_if_another_thread_hangs() {
     let ended = trigger_panic(&home, node);
     assert_eq!(ended.code, Some(1), "{ended:?}");
     assert!(ended.stderr.contains("the thread consensus panicked"), "{ended:?}");
-    assert!(begun.elapsed() >= STOPPING, "nothing hung: {:?}", begun.elapsed());
+    assert!(begun.elapsed() >= STOPPING, "no thread hung: the node stopped after {:?}", begun.elapsed());
     assert!(begun.elapsed() < STOPPING + SLOWNESS, "{:?}", begun.elapsed());
 }

@@ -18,7 +18,7 @@ fn stopping_does_not_wait_for_name_resolution() {
     let settings = home.path().join("etc/dgt.toml");
     let text = std::fs::read_to_string(&settings).unwrap();
     // Use host names for the peers only; the node's own addresses stay numeric.
-    let (own, peers) = text.split_once("peers").expect("a list of peers");
+    let (own, peers) = text.split_once("peers").expect("the settings should list peers");
     std::fs::write(&settings, format!("{own}peers{}", peers.replace("127.0.0.1", "localhost"))).unwrap();
     let node = Start::as_settled(home, &shim::with(home, &[("SHIM_RESOLVES", LOOKUP)])).serve();
     let begun = Instant::now();

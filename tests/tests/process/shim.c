@@ -1,4 +1,4 @@
-// Makes functions of the C library fail, hang or take long. Preloaded into the process under test only.
+// Makes C library functions fail, hang or run slowly. Preloaded only into the process under test.
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <errno.h>
@@ -10,15 +10,16 @@
 #include <time.h>
 #include <unistd.h>
 
-// Whether this thread's name starts with the variable's value.
+// Whether this thread's name starts with the value of the given environment variable.
 static int is_meant(const char *variable) {
     const char *thread = getenv(variable);
     char name[16];
     return thread && !prctl(PR_GET_NAME, name) && !strncmp(name, thread, strlen(thread));
 }
 
-// Hangs in the thread named by SHIM_HANGS. In the thread named by SHIM_PANICS it fails once, which makes Rust's clocks
-// panic; this happens on call number SHIM_CALL (default 1) after the file SHIM_TRIGGER appears.
+// Hangs in the thread named by SHIM_HANGS. Fails once in the thread named by SHIM_PANICS, which makes Rust's clock
+// functions panic. The call that fails is number SHIM_CALL (default 1), counted from when the file SHIM_TRIGGER
+// appears.
 int clock_gettime(clockid_t clock, struct timespec *time) {
     static __thread int calls;
     const char *call = getenv("SHIM_CALL"), *trigger = getenv("SHIM_TRIGGER");
@@ -32,7 +33,7 @@ int clock_gettime(clockid_t clock, struct timespec *time) {
     return syscall(SYS_clock_gettime, clock, time);
 }
 
-// Takes SHIM_RESOLVES seconds.
+// Delays each lookup by SHIM_RESOLVES seconds.
 int getaddrinfo(const char *node, const char *service, const struct addrinfo *hints, struct addrinfo **found) {
     int (*resolve)(const char *, const char *, const struct addrinfo *, struct addrinfo **);
     const char *seconds = getenv("SHIM_RESOLVES");

@@ -7,7 +7,7 @@ use tests::binary::run;
 use tests::node::Home;
 use tests::{packages, workspace};
 
-/// The command prefix, for [`tests::node::Start`], that runs a program with the shim and these variables.
+/// Returns a command prefix for [`tests::node::Start`] that preloads the shim and sets these environment variables.
 pub(crate) fn with(home: &Home, variables: &[(&str, &str)]) -> Vec<OsString> {
     packages::require("cc", "gcc");
     let source = workspace::root().join("tests/tests/process/shim.c");

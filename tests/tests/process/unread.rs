@@ -42,7 +42,7 @@ impl Unread {
         Self { process, client: Client::new(&format!("http://{api}")), admin: format!("http://{admin}/log") }
     }
 
-    /// Fills the node's log queue, and checks that it commits before and after.
+    /// Fills the node's log queue, and checks that the node commits a batch both before and after.
     fn check_progress(&self) {
         let commit = |name| self.client.commit(&sign_batch(&key(Curve::Ed25519, "alice"), &[set(name, 1)]));
         wait("the node answers", || self.client.try_get("/healthz").map_err(|error| error.to_string()));
@@ -59,7 +59,7 @@ impl Unread {
         let pid = Pid::from_child(&self.process);
         kill_process(pid, Signal::TERM).unwrap();
         let status = wait("the process ends", || {
-            self.process.try_wait().map_err(|error| error.to_string())?.ok_or_else(|| "it runs".to_owned())
+            self.process.try_wait().map_err(|error| error.to_string())?.ok_or_else(|| "running".to_owned())
         });
         assert!(status.success(), "{status}");
         assert!(begun.elapsed() < STOP, "{:?}", begun.elapsed());

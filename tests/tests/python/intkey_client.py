@@ -2,7 +2,7 @@
 
 Usage: intkey_client.py URL
 
-The answers must match those of Hyperledger Sawtooth 1.2: structure, keys, order, titles, messages and types.
+The responses must match those of Hyperledger Sawtooth 1.2: structure, keys, order, titles, messages and types.
 """
 
 import base64
@@ -94,7 +94,7 @@ def submit(*batches):
 
 
 def decide(one):
-    """Submits a batch, follows the link in the answer, and waits for the batch's final status."""
+    """Submits a batch, follows the link in the response, and waits for the batch's final status."""
     answer = submit(one)
     assert answer.status == 202, answer.text
     statuses = Answer(answer.json()["link"] + "&wait=30").json()["data"]
@@ -133,9 +133,9 @@ def encoded(state):
 
 
 class Ledger(unittest.TestCase):
-    """Starts with three blocks of one batch each, and one with a rejection. Tests that add blocks check only those.
+    """The setup commits three one-batch blocks and one with a rejection. A test that adds blocks checks only its own.
 
-    A network may commit empty blocks in between, which finalize their parents when there are no batches.
+    A network may also commit empty blocks in between, to finalize their parents when no batches are pending.
     """
 
     maxDiff = None
@@ -165,7 +165,7 @@ class Ledger(unittest.TestCase):
         return answer.json()
 
     def pinned(self, path):
-        """Pins a path to the head after the first blocks, so that blocks of other tests do not matter."""
+        """Pins a request to the head that setUpClass recorded, so that it ignores blocks added by other tests."""
         return f"{path}{'&' if '?' in path else '?'}head={self.head}"
 
     def assert_error(self, answer, status, code, title, message):
@@ -301,7 +301,7 @@ class Ledger(unittest.TestCase):
         self.assertEqual(self.blocks[0]["header"]["previous_block_id"], "0" * 16)
         last = self.numbers[self.committed[-1].header_signature]
         above = [block for number, block in self.blocks.items() if number > last]
-        self.assertNotEqual(above, [], "a rejected batch must get a block, too")
+        self.assertNotEqual(above, [], "a rejected batch must also produce a block")
         for block in above:
             self.assertEqual(block["batches"], [], "a rejected batch must not be listed")
             state_root = self.blocks[last]["header"]["state_root_hash"]
@@ -337,7 +337,7 @@ class Ledger(unittest.TestCase):
         self.assertEqual([block["header"]["block_num"] for block in older["data"]], ["2", "1", "0"])
 
     def follow(self, path):
-        """Returns all items of a list, page by page, while the chain grows."""
+        """Fetches all items of a list page by page, committing a batch between pages so that the chain grows."""
         items, page = [], self.get(path)
         head = page["head"]
         while True:
@@ -376,7 +376,7 @@ class Ledger(unittest.TestCase):
         })
         ids = [newest[1]["header_signature"], UNKNOWN_ID, newest[2]["header_signature"]]
         answer = self.get(self.pinned(f"/batches?id={','.join(ids)}"))
-        self.assertEqual(answer["data"], newest[1:], "known batches in the order of the request")
+        self.assertEqual(answer["data"], newest[1:], "known batches must be listed in the requested order")
         link = f"{URL}/batches?head={self.head}&start={ids[0]}&limit=100&id={','.join(ids)}"
         self.assertEqual(answer["link"], link)
         path = f"/batches/{first}"
@@ -474,7 +474,7 @@ class Ledger(unittest.TestCase):
         # A single node has no peers; in a network all nodes are linked.
         self.assertEqual(status["data"]["peers"], [{"endpoint": peer} for peer in peers["data"]])
 
-    # Errors and the format of answers
+    # Errors and response format
 
     def test_errors_have_the_codes_titles_and_messages_of_sawtooth(self):
         item = "Blockchain items are identified by 128 character hex-strings. A submitted block, batch, or transaction id was invalid: "

@@ -7,7 +7,7 @@ use tests::node::{Home, Start};
 use tests::testnet::wait;
 use txfamilies::sign_batch;
 
-/// A batch that sets a new name.
+/// A batch with one intkey transaction that sets `name`.
 pub(crate) fn batch(name: &str) -> proto::Batch {
     sign_batch(&key(Curve::Ed25519, "alice"), &[set(name, 1)])
 }
@@ -27,7 +27,7 @@ pub(crate) fn wait_same_head(replica: &Client, source: &Client) {
     });
 }
 
-/// Waits until the response to a GET contains the words, and returns it.
+/// Polls `path` until the response body contains `words`, and returns that body.
 pub(crate) fn wait_for_words(client: &Client, path: &str, words: &str) -> String {
     wait(&format!("{path} says {words}"), || {
         let text = client.try_get(path).unwrap().text;
@@ -39,7 +39,7 @@ pub(crate) fn wait_ready(client: &Client) {
     wait_for_words(client, "/readyz", "\"ready\"");
 }
 
-/// Compares two stopped nodes with the stock tools, and verifies the replica's files, certificates included.
+/// Compares two stopped nodes using the stock LMDB tools, and verifies the replica's files, including the certificates.
 pub(crate) fn assert_equal(replica: &Home, source: &Home) {
     lmdb::require_tools();
     for name in [BLOCK, MERKLE, RECEIPTS] {

@@ -1,4 +1,4 @@
-//! Kills, cut connections and forks.
+//! Replicas that face killed processes, truncated responses and forked chains.
 
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};
@@ -123,6 +123,6 @@ fn a_source_that_trickles_bytes_does_not_hold_the_replica_back() {
         std::thread::sleep(Duration::from_secs(1));
         connection.write_all(b"x").is_err()
     });
-    assert!(is_dropped, "the replica is still reading");
+    assert!(is_dropped, "the replica did not drop the slow connection");
     wait_same_head(replica.client(), node.client());
 }

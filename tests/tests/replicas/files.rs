@@ -8,7 +8,7 @@ use tests::stopped;
 
 use crate::common::{assert_equal, batch, follow, wait_for_words, wait_same_head};
 
-/// Archives a node into the folder `fifo` beside it.
+/// Builds the command that archives a node's chain into the scratch folder `fifo`.
 fn archive(home: &Home, node: &Node) -> Command {
     let mut command = home.command();
     command.args(["archive", "fifo", "--from", node.client().url(), "--home"]).arg(home.path());
@@ -47,7 +47,7 @@ fn a_truncated_and_a_missing_file_are_named_and_waited_for() {
     assert_eq!(replica.stop().matches(&problems).count(), 1, "the problems must be logged once");
     let mut again = archive(&home, &node);
     node.stop();
-    assert!(run(&mut again).failed(1).contains("no source works"));
+    assert!(run(&mut again).failed(1).contains("all sources failed"));
     assert_equal(&replica_home, &home);
 }
 

@@ -1,4 +1,5 @@
-//! Runs the commands of docs/replicas.md. Only the ports differ, and `stats.example` is a folder on this machine.
+//! Runs the commands in docs/replicas.md, changing only the ports. A local folder stands in for the host
+//! `stats.example`.
 
 use std::net::TcpListener;
 use std::os::unix::fs::symlink;
@@ -14,7 +15,7 @@ use crate::common::{assert_equal, batch, wait_for_words, wait_ready, wait_same_h
 
 const SSHD: &str = "/usr/sbin/sshd";
 
-/// A network of four, and a second machine for a replica.
+/// A four-node network, and a folder that simulates a second machine for the replica.
 struct Sites {
     network: Testnet,
     stats: Home,
@@ -32,7 +33,7 @@ impl Sites {
         Self { network, stats }
     }
 
-    /// The commands of a section of the page, each as a shell script.
+    /// Returns the commands under `heading` in docs/replicas.md, each as a shell script.
     fn recipe<const N: usize>(&self, heading: &str) -> [String; N] {
         let page = std::fs::read_to_string(workspace::root().join("docs/replicas.md")).unwrap();
         let section = page.split("\n## ").find(|section| section.starts_with(heading)).unwrap();
@@ -48,7 +49,8 @@ impl Sites {
         Start::under(&self.stats, &["sh", "-c", script].map(Into::into)).serve()
     }
 
-    /// Makes `ssh stats.example` reach a private server through a pipe. Returns `false` if there is no sshd.
+    /// Makes `ssh stats.example` connect through a pipe to this test's own sshd. Returns `false` if sshd is not
+    /// installed.
     #[allow(clippy::print_stderr, reason = "a skipped test prints the reason")]
     fn set_up_ssh(&self) -> bool {
         if !Path::new(SSHD).exists() {

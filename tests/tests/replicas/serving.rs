@@ -1,4 +1,4 @@
-//! What clients and operators see of a replica.
+//! How a replica behaves towards clients and operators.
 
 use rustix::process::Signal;
 use tests::client::Outcome;
@@ -31,7 +31,7 @@ fn a_request_for_a_run_waits_for_its_block() {
 fn a_replica_of_a_replica_serves_reads_and_forwards_writes() {
     let [home, near_home, far_home] = std::array::from_fn(|_| Home::new());
     let node = home.start();
-    // More blocks than fit into one run.
+    // Commit more blocks than fit into one run.
     (0..8).for_each(|round| stopped::fill(&node, &format!("{round}.")));
     let near = follow(&near_home, &home, node.client().url()).serve();
     let far = follow(&far_home, &home, near.client().url()).serve();

@@ -1,4 +1,4 @@
-//! The rules of bgt. The original family let anybody move any balance; here the owner must sign.
+//! The rules of bgt. The original family let anybody move any balance, but this one requires the owner's signature.
 
 use ledger_types::family::{ApplyError, Context, FamilyDescription, TransactionFamily};
 use ledger_types::proto::families::BgtTokenInfo;

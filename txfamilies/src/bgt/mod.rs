@@ -1,5 +1,5 @@
-//! bgt 1.0: demo tokens. A name is a wallet with a balance. The signer who creates a wallet owns it, and only the owner
-//! can change or spend its balance.
+//! bgt 1.0: demo tokens. Each wallet has a name and a balance. The signer who creates a wallet owns it. Only the owner
+//! can increment or decrement its balance, or transfer from it.
 
 mod address;
 mod apply;

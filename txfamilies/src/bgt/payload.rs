@@ -79,7 +79,7 @@ impl Payload {
         Ok(Self { verb, name: named_value::name(name)?, value: named_value::value(value)? })
     }
 
-    /// A transaction with this payload, and the wallets' addresses as inputs and outputs.
+    /// Builds a transaction with this payload. Its inputs and outputs are the wallets' addresses.
     pub fn transaction(&self) -> UnsignedTransaction {
         let mut addresses = vec![address(&self.name)];
         if let Verb::Trans { to } = &self.verb {

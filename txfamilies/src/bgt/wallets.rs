@@ -1,5 +1,5 @@
-//! The value at a wallet's address: a CBOR map from names to `BgtTokenInfo` messages. It holds several names only if
-//! their hashes collide.
+//! The value at a wallet's address: a CBOR map from names to `BgtTokenInfo` messages. The map contains several names
+//! only if their hashes collide.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use crate::message_map;
 
 pub type Wallets = BTreeMap<String, BgtTokenInfo>;
 
-/// Decodes the value at an address of the family.
+/// Decodes the value stored at a wallet's address.
 pub fn decode_wallets(bytes: &[u8]) -> Result<Wallets, ApplyError> {
     message_map::decode(bytes)
 }

@@ -1,4 +1,4 @@
-//! Addresses: namespace (3 bytes), hash of the name (8), part (1), order (8), hash of the key (15).
+//! The address layout: namespace (3 bytes), hash of the name (8), `part` (1), `order` (8), hash of the key (15).
 //!
 //! In the address of a container's definition, `part` and all later bytes are 0. In the addresses of its rows, `part`
 //! is between 1 and 255. It advances each time a container of this name is dropped, so that scans need not skip the
@@ -63,7 +63,8 @@ impl Definition {
         address
     }
 
-    /// The lowest address of rows whose key begins with this value. Only the first 8 bytes of a string count.
+    /// The lowest possible address of a row whose key begins with this value. Only the first 8 bytes of a string are
+    /// used.
     pub fn first_address(&self, first_of_key: &Value) -> Address {
         let order = match first_of_key {
             Value::Integer(number) => (number ^ i64::MIN).to_be_bytes(),
@@ -78,7 +79,7 @@ impl Definition {
         address
     }
 
-    /// The highest address of rows whose key begins with this value.
+    /// The highest possible address of a row whose key begins with this value.
     pub fn last_address(&self, first_of_key: &Value) -> Address {
         let mut address = self.first_address(first_of_key);
         address.0[KEY..].fill(0xff);
@@ -95,8 +96,8 @@ pub fn is_definition_address(address: &Address) -> bool {
     address.0.starts_with(&NAMESPACE_BYTES) && address.0[PART] == 0
 }
 
-/// The lowest address after all rows of the container to which `address` belongs. The first value from there on is the
-/// next definition, so containers can be listed without reading their rows.
+/// The lowest address past all rows of the container to which `address` belongs. A scan that starts at this address
+/// finds the next definition first, so containers can be listed without reading their rows.
 pub fn next_definition_address(address: &Address) -> Option<Address> {
     let name = u64::from_be_bytes(std::array::from_fn(|index| address.0[NAME + index]));
     let mut next = *address;

@@ -1,7 +1,7 @@
-//! The rules of the verbs.
+//! Validates and executes each verb.
 //!
-//! Every row that a transaction names is written or deleted, even if that leaves the state as it is. So the limit on a
-//! block's state changes also limits the rows that it reads.
+//! Every row that a transaction refers to is written or deleted, even if that does not change the state. As a result,
+//! the limit on a block's state changes also limits how many rows the block can read.
 
 use std::collections::BTreeSet;
 
@@ -55,14 +55,14 @@ impl TransactionFamily for ContainerFamily {
     }
 }
 
-/// One transaction's access to the container that it names.
+/// Gives one transaction access to the container named in its payload.
 struct ContainerAccess<'a> {
     context: &'a mut dyn Context,
     transaction: &'a Transaction,
     name: Identifier,
     of: Option<TransactionId>,
     now_ms: u64,
-    /// The rows that the transaction has named so far.
+    /// The addresses of the rows that the transaction has referred to so far.
     seen: BTreeSet<Address>,
 }
 
@@ -165,7 +165,7 @@ impl ContainerAccess<'_> {
         Ok(())
     }
 
-    /// The address of a key, and its row if it has one.
+    /// Returns the address for a key, and the row with that key if there is one.
     fn find(
         &mut self,
         definition: &Definition,

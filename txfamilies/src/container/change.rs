@@ -1,4 +1,4 @@
-//! What a committed transaction did to a container, for copies in other databases.
+//! The change that a committed transaction made to a container. It is used to update copies in other databases.
 
 use ledger_types::Transaction;
 use ledger_types::receipt::Receipt;

@@ -1,5 +1,6 @@
-//! The CBOR of values and lists. Decoding goes straight into the expected types and stops at each list's limit, because
-//! a generic tree of a large payload could take a hundred times its size.
+//! CBOR encoding of values and lists. Input is decoded directly into the expected types, and decoding fails as soon as
+//! a list exceeds its limit. Decoding a large payload into a generic tree could take a hundred times the payload's size
+//! in memory.
 #![allow(clippy::disallowed_types, reason = "the bits of floats are only copied")]
 
 use std::collections::BTreeSet;
@@ -20,7 +21,7 @@ fn expected<E>(what: &'static str) -> impl FnOnce(E) -> String {
 }
 
 impl<'a> TypedReader<'a> {
-    /// Reads one item that must fill the whole input.
+    /// Reads one item with `read`. Fails if any input remains.
     pub(super) fn whole<T>(
         bytes: &'a [u8],
         read: impl FnOnce(&mut Self) -> Result<T, String>,

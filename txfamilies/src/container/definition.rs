@@ -1,4 +1,4 @@
-//! What the state records about a container.
+//! The definition of a container, as recorded in the state.
 
 use std::collections::BTreeSet;
 
@@ -15,7 +15,7 @@ pub struct Definition {
     pub name: Identifier,
     /// The transaction that created the container.
     pub id: TransactionId,
-    /// The time of the block that created it.
+    /// The time of the block in which the container was created.
     pub created_ms: u64,
     /// How many earlier containers of this name were dropped.
     pub drops: u64,
@@ -88,7 +88,7 @@ impl Definition {
         }
     }
 
-    /// Rows with this time or an earlier one have expired. `None` if no row can have expired.
+    /// The expiry cutoff: rows with a timestamp at or before it have expired. `None` if no row can have expired.
     pub fn expiry_limit(&self, block_time_ms: u64) -> Option<i64> {
         let now = i64::try_from(block_time_ms).unwrap_or(i64::MAX);
         let limit = self.options.keep_ms.map(|keep| now.saturating_sub_unsigned(keep));

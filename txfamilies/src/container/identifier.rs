@@ -7,7 +7,7 @@ use std::str::FromStr;
 use super::limits::NAME_CHARACTERS;
 use super::value::quoted;
 
-/// A valid name. It keeps its letter case, but comparisons ignore it. It never contains quotes or spaces.
+/// A valid name. Its case is preserved, but comparisons are case-insensitive. It never contains quotes or spaces.
 #[derive(Clone, Debug)]
 pub struct Identifier(String);
 

@@ -1,4 +1,5 @@
-//! The limits of containers. They decide which transactions are rejected, so changing one needs a new protocol.
+//! The limits on containers. They determine which transactions are rejected, so changing a limit requires a new
+//! protocol version.
 
 /// The longest name that PostgreSQL accepts.
 pub const NAME_CHARACTERS: usize = 63;
@@ -10,10 +11,11 @@ pub const WRITERS: usize = 100;
 pub const RENAMES: usize = 100;
 /// The maximum size of a row as a CBOR array.
 pub const ROW_BYTES: usize = 64 * 1024;
-/// The maximum size of a key's values together, and of each indexed value.
+/// The maximum total size of a key's values. The same limit applies to each indexed value.
 pub const KEY_BYTES: usize = 1024;
 pub const ROWS_PER_TRANSACTION: usize = 1_000;
-/// How far an expiring row may be ahead of the block time. Otherwise a wrong clock could make rows that never expire.
+/// How far a row's timestamp may be ahead of the block time if the container's rows expire. Without this limit, a
+/// client with a wrong clock could create rows that never expire.
 pub const AHEAD_MS: u64 = 24 * 3_600_000;
 /// The longest retention period: 10,000 years, which is more than the whole range of timestamps.
 pub const KEEP_MS: u64 = 3_652_425 * 24 * 3_600_000;

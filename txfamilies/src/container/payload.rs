@@ -1,4 +1,4 @@
-//! The payload: a CBOR map with Verb, Name and the verb's own keys.
+//! The payload: a CBOR map with the keys `Verb` and `Name`, plus keys specific to the verb.
 
 use ledger_types::{PublicKey, TransactionId};
 
@@ -17,8 +17,8 @@ use crate::client::UnsignedTransaction;
 pub const FAMILY: &str = "container";
 pub const VERSION: &str = "1.0";
 
-/// A command for one container. `of` and `until_ms` protect against replay: anyone can post a rejected batch again,
-/// much later or on another network, and without them it could overwrite newer rows.
+/// A command for one container. `of` and `until_ms` protect against replay. Anyone can post a rejected batch again,
+/// much later or on another network. Without these fields, the replayed batch could overwrite newer rows.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Payload {
     pub name: Identifier,
@@ -41,10 +41,10 @@ pub enum Verb {
     Sweep(Vec<RowSuffix>),
 }
 
-/// Changes to a definition, applied in the order of the fields. `None` changes nothing.
+/// Changes to a definition, applied in field order. Fields that are `None` change nothing.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Alteration {
-    /// Pairs of old and new name. All apply at once, so two columns can swap names.
+    /// Pairs of old and new column names. All renames happen at once, so two columns can swap names.
     pub rename: Vec<(Identifier, Identifier)>,
     pub add: Vec<Column>,
     /// The complete list of indexed columns.

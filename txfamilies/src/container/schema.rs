@@ -1,4 +1,4 @@
-//! The columns and the key of a container, and the check of rows against them.
+//! A container's columns and key, and the validation of rows against them.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -40,17 +40,17 @@ impl Column {
     }
 }
 
-/// Valid columns with a valid key. A column keeps its position and type for the container's life.
+/// A validated list of columns and a key. A column keeps its position and type for the lifetime of the container.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TableSchema {
     columns: Vec<Column>,
     key: Vec<usize>,
-    /// The number of columns up to the last one that is NOT NULL.
+    /// The number of columns up to and including the last NOT NULL column.
     required: usize,
 }
 
 impl TableSchema {
-    /// The key's columns become NOT NULL.
+    /// Validates the columns and the key, and marks the key's columns as NOT NULL.
     pub fn new(columns: Vec<Column>, key: &[Identifier]) -> Result<Self, String> {
         let key = key.iter().map(|name| position_in(&columns, name)).collect::<Result<_, _>>()?;
         Self::with_key_at(columns, key)
@@ -109,7 +109,8 @@ impl TableSchema {
         }
     }
 
-    /// Returns the row as it is stored: in the columns' types, and without NULLs at its end.
+    /// Validates a row and returns it in stored form: values are converted to the column types, and trailing NULLs are
+    /// removed.
     pub fn check_row(&self, mut row: Row) -> Result<Row, RowError> {
         if row.len() > self.columns.len() {
             return Err(format!(
@@ -183,7 +184,7 @@ pub struct RowError {
 }
 
 impl RowError {
-    /// The message with its place in front, as in `row 17, value: "abc" is not a DOUBLE`.
+    /// Formats the error with its location as a prefix, as in `row 17, value: "abc" is not a DOUBLE`.
     pub fn at(&self, place: impl fmt::Display) -> String {
         format!("{place}{} {self}", if self.column.is_some() { ',' } else { ':' })
     }

@@ -1,6 +1,6 @@
-//! The values in the state: a definition is a CBOR map, and a row is an array. Both record how often a container of
-//! this name has been dropped. A row whose count differs from the definition's belongs to a dropped container, and is
-//! treated as absent even before it is swept.
+//! The values in the state: a definition is a CBOR map, and a row is an array. Both record how many times a container
+//! with this name has been dropped. If a row's count differs from the definition's, the row belongs to a dropped
+//! container and is treated as absent even before it is swept.
 
 use super::codec::{TypedReader, encode_row, signed};
 use super::definition::{Definition, public_key};
@@ -39,7 +39,7 @@ impl DefinitionSlot {
         }
     }
 
-    /// Whether a row under this slot's prefix is visible to readers. Rows that are not can be swept.
+    /// Whether a row under this slot's prefix is visible to readers. Invisible rows can be swept.
     pub fn holds(&self, row: &StoredRow, block_time_ms: u64) -> bool {
         matches!(self, Self::Live(definition) if definition.holds(row, block_time_ms))
     }
@@ -90,7 +90,7 @@ impl Definition {
         row.drops == self.drops && !self.has_expired(&row.values, block_time_ms)
     }
 
-    /// The encoding of a [`DefinitionSlot`] with this definition.
+    /// Encodes this definition as a [`DefinitionSlot`].
     pub fn encode(&self) -> Vec<u8> {
         let own = map! {
             "Name" => &self.name,
@@ -126,7 +126,7 @@ impl StoredRow {
     }
 }
 
-/// The bytes that a row or key takes in a payload.
+/// The size of a row or key in a payload, in bytes.
 pub fn encoded_len(row: &[Value]) -> usize {
     encode_row(row).len()
 }

@@ -1,4 +1,4 @@
-//! Timestamps: milliseconds since 1970 in UTC, and their text in ISO 8601.
+//! Timestamps: milliseconds since 1970 in UTC, and their conversion to and from ISO 8601 text.
 
 use std::ops::RangeInclusive;
 

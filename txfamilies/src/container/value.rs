@@ -1,4 +1,4 @@
-//! Values and the types of columns.
+//! Values and column types.
 #![allow(
     clippy::disallowed_types,
     reason = "floats are only stored, compared and converted, which is deterministic"
@@ -11,7 +11,7 @@ use data_encoding::{HEXLOWER, HEXLOWER_PERMISSIVE};
 
 use super::timestamp;
 
-/// Values in the order of the columns, or of the key. Values that are missing at the end are NULL.
+/// The values of a row in column order, or of a key in key order. Missing trailing values are NULL.
 pub type Row = Vec<Value>;
 
 #[derive(Clone, Debug, PartialEq)]
@@ -27,7 +27,7 @@ pub enum Value {
 }
 
 impl Value {
-    /// The bytes that count towards [`KEY_BYTES`](super::limits::KEY_BYTES).
+    /// The number of bytes that the value counts towards [`KEY_BYTES`](super::limits::KEY_BYTES).
     pub(super) fn size(&self) -> usize {
         match self {
             Self::Text(text) => text.len(),
@@ -36,7 +36,8 @@ impl Value {
         }
     }
 
-    /// Describes the value in a rejection. Floats are not printed, because their text depends on the library.
+    /// Describes the value for a rejection message. Floats are not printed, because their formatting depends on the
+    /// library.
     pub(super) fn describe(&self) -> String {
         match self {
             Self::Null => "NULL".to_owned(),
@@ -48,7 +49,7 @@ impl Value {
         }
     }
 
-    /// The same number as a finite double, with -0 turned into 0.
+    /// Converts a number to a double, turning -0 into 0. Returns `None` unless the result is exact and finite.
     fn exact_double(&self) -> Option<f64> {
         let double = match *self {
             Self::Integer(number) => {
@@ -62,7 +63,8 @@ impl Value {
     }
 }
 
-/// Quotes the start of a text in ASCII. Unlike `{:?}`, it uses no Unicode tables, so it is safe in rejections.
+/// Quotes the first 64 characters of a string, escaped to ASCII. Unlike `{:?}`, this does not depend on Unicode tables,
+/// so it is safe to use in rejections.
 pub(super) fn quoted(text: &str) -> String {
     let mut characters = text.chars();
     let start: String = characters.by_ref().take(64).flat_map(char::escape_default).collect();
@@ -151,7 +153,8 @@ impl ColumnType {
         format!("{value} is not {} {self}", if self == Self::Integer { "an" } else { "a" })
     }
 
-    /// Parses the form that [`Self::to_text`] writes, and any form of a [`timestamp`].
+    /// Parses text in the format that [`Self::to_text`] writes. A timestamp may have any format that [`timestamp`]
+    /// accepts.
     pub fn parse(self, text: &str) -> Result<Value, String> {
         let value = match self {
             Self::Bool => text.to_ascii_lowercase().parse().ok().map(Value::Bool),
@@ -179,14 +182,15 @@ impl ColumnType {
         })
     }
 
-    /// A value of this type as JSON. Integers beyond 2^53 become text, because JavaScript would round them.
+    /// A value of this type as JSON. Integers whose magnitude exceeds 2^53 become strings, because JavaScript would
+    /// round them.
     pub fn to_json(self, value: &Value) -> serde_json::Value {
         match *value {
             Value::Bool(value) => value.into(),
             Value::Integer(number) if self != Self::Timestamp && number.unsigned_abs() <= 1 << 53 => {
                 number.into()
             }
-            // Widening through the text keeps 0.1 from becoming 0.10000000149.
+            // Widen to `f64` via decimal text, so that 0.1 does not become 0.10000000149.
             Value::Float(number) => number.to_string().parse::<f64>().ok().into(),
             Value::Double(number) => number.into(),
             _ => self.to_text(value).into(),

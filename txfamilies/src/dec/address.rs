@@ -9,7 +9,7 @@ use super::names::{AccountId, Label, TokenId};
 /// The first 6 hex characters of SHA-512("dec").
 pub const NAMESPACE: &str = "c2939e";
 const NAMESPACE_BYTES: [u8; 3] = [0xc2, 0x93, 0x9e];
-/// The scope of all records that the legacy client knows.
+/// The scope of every record that the legacy client (DGT's `dec` command) uses.
 pub(super) const DID: &str = "did:notary:30563010:000000000";
 pub(super) const COIN_NAME: &str = "_DEC_EMISSION_KEY_";
 

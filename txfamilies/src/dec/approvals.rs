@@ -9,9 +9,9 @@ use super::names::{AccountId, Label};
 use super::violation::{Violation, require};
 
 pub(super) const DAY_MS: u64 = 86_400_000;
-/// How long approvals and votes stay valid, and how long a used transfer id cannot be reused.
+/// How long approvals and votes stay valid, and how long it takes until a transfer id can be reused.
 pub(super) const WEEK_MS: u64 = 7 * DAY_MS;
-/// The maximum time for which a command can be valid.
+/// The maximum validity period of a command.
 pub(super) const MAX_VALID_MS: u64 = DAY_MS;
 const MAX_SIGNERS: usize = 16;
 const PENDING_PER_SIGNER: usize = 100;
@@ -37,9 +37,9 @@ impl Signers {
     }
 }
 
-/// The current signers and their terms of office. A term is identified by the number of the appointment that began it.
-/// An approval counts only during the term in which it was given, so reappointing a key does not revive its old
-/// approvals.
+/// The current signers and their terms of office. Appointments are numbered, and a term is identified by the
+/// appointment that started it. An approval counts only during the term in which it was given, so reappointing a key
+/// does not revive its old approvals.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Board {
     pub needed: usize,
@@ -73,7 +73,7 @@ impl Tally {
     }
 }
 
-/// Who sends a command, and when.
+/// The signer of a command, with the command's transaction and timestamps.
 #[derive(Clone, Copy)]
 pub(super) struct Approver {
     pub(super) signer: AccountId,
@@ -89,7 +89,7 @@ pub(super) fn digest(content: &impl BorshSerialize) -> [u8; 32] {
     sha256(&[&borsh::to_vec(content).expect("invariant: writing to a vector does not fail")]).0
 }
 
-/// A command that waits for more approvals.
+/// A command that is waiting for more approvals.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct PendingCommand {
     pub(super) digest: [u8; 32],
@@ -126,7 +126,8 @@ pub struct Approvals {
 }
 
 impl Approvals {
-    /// Counts an approval. If the tally is complete, the transfer id is used up and the command must be executed.
+    /// Counts an approval. If that completes the tally, the transfer id is marked as used and the caller must execute
+    /// the command.
     pub(super) fn approve(
         &mut self,
         board: &Board,
@@ -155,9 +156,9 @@ impl Approvals {
         Ok(tally)
     }
 
-    /// Withdraws an approval. Also voids the signer's earlier approvals that have not been counted, because anyone
-    /// could replay an approval that was rejected. If the payer needs only one approval, marks the transfer id as used
-    /// instead.
+    /// Withdraws an approval. Also voids any approval that the signer signed earlier but that has not been counted,
+    /// because anyone could replay a rejected approval. If the payer needs only one approval, marks the transfer id as
+    /// used instead.
     pub(super) fn cancel(&mut self, board: &Board, by: &Approver, tid: &Label) -> Result<(), Violation> {
         self.admit(board, by)?;
         self.check_unused(tid, by)?;
@@ -173,7 +174,7 @@ impl Approvals {
         Ok(())
     }
 
-    /// Drops what no longer counts: lapsed approvals, those of replaced signers, and old transfer ids and cancellations.
+    /// Removes stale entries: expired approvals, approvals by replaced signers, and old transfer ids and cancellations.
     pub fn prune(&mut self, board: &Board, now_ms: u64) {
         self.pending.retain(|_, pending| {
             pending.approved_by.retain(|signer, term| board.terms.get(signer) == Some(term));

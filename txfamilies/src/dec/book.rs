@@ -25,7 +25,7 @@ pub(super) struct Book<'a> {
 struct BookDraft {
     slots: BTreeMap<Address, BookSlot>,
     events: Vec<Event>,
-    /// The sums of the new records minus those of the records that they replace.
+    /// The net change in supply: the totals of the new records minus the totals of the records that they replace.
     difference: Supply,
 }
 
@@ -56,7 +56,7 @@ impl<'a> Book<'a> {
         Ok(self.get(&RecordName::Coin)?.ok_or(Violation::NoCoin)?)
     }
 
-    /// The account's record, or a new one if it has none.
+    /// Returns the account's record, or a new record if none exists.
     pub(super) fn account(&mut self, id: AccountId) -> Applied<Account> {
         match self.get(&RecordName::Account(id))? {
             Some(account) => Ok(account),

@@ -1,5 +1,5 @@
-//! What a transaction asks for. Signers approve the hash of these types' Borsh encoding, and records contain some of
-//! them, so the order of fields and variants must not change.
+//! The commands that a transaction can carry. The order of fields and variants must not change: signers approve the
+//! hash of a command's Borsh encoding, and some of these types are stored in records.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -14,9 +14,9 @@ use super::violation::Violation;
 
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize)]
 pub enum Command {
-    /// A vote for issuing the coin.
+    /// A vote to issue the coin.
     Emission(Box<Charter>),
-    /// A vote for replacing the coin's admin, issuers or signers.
+    /// A vote to replace the coin's admin, issuers or signers.
     Appoint(Appointment),
     /// An issuer's approval of a payment from a pool.
     Payout {
@@ -44,13 +44,13 @@ pub enum Command {
         target: AccountId,
         invoice: Invoice,
     },
-    /// An owner's approval of an action of the account.
+    /// An owner's approval of an action by the account.
     Order(Order),
     /// Withdraws an owner's approval of the payload's transfer id.
     Cancel,
 }
 
-/// An action of an account. It is executed once enough owners have approved it.
+/// An action by an account. It is executed once enough owners have approved it.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize)]
 pub enum Order {
     Options(AccountOptions),
@@ -97,7 +97,8 @@ pub enum Order {
         to: AccountId,
         quantity: Quantity,
     },
-    /// No rule reads `price`. It tells both parties of an [`Offer`](super::Offer) what the seller asked for.
+    /// The rules ignore `price`. It only records the seller's asking price for both parties to an
+    /// [`Offer`](super::Offer).
     TokenTransfer {
         token: TokenId,
         to: AccountId,
@@ -150,9 +151,9 @@ pub struct Charter {
     pub total: Decimal,
     /// A unit is 10^-`decimals` coins.
     pub decimals: u8,
-    /// In percent of the total.
+    /// The foundation pool's share of the total, in percent.
     pub foundation_share: Decimal,
-    /// In percent of the total.
+    /// The minting pool's share of the total, in percent.
     pub minting_share: Decimal,
     /// How many times coins may be burnt.
     pub burns: u64,
@@ -164,12 +165,12 @@ pub struct Charter {
     pub signers: Signers,
     /// The highest payment limit that an account's owners may set; 0 means no maximum.
     pub limit: Decimal,
-    /// The shortest spend period that owners may set, in seconds.
+    /// The shortest spend period (the minimum time between an account's payments) that owners may set, in seconds.
     pub spend_period: u64,
     pub details: CoinDetails,
 }
 
-/// What wallets show about the coin. No rule reads it.
+/// Information about the coin for wallets to display. The rules ignore it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct CoinDetails {
     pub symbol: Option<Label>,
@@ -179,7 +180,7 @@ pub struct CoinDetails {
     pub fee: Option<Decimal>,
     pub tips: BTreeMap<Label, Decimal>,
     pub mint_param: BTreeMap<Label, Decimal>,
-    /// The public keys of the issuers that the emission listed by public key rather than by account.
+    /// The issuers' public keys, for those issuers that the `Emission` command listed by key rather than by account id.
     pub issuer_keys: BTreeMap<AccountId, String>,
 }
 

@@ -10,7 +10,7 @@ use super::violation::{Violation, require};
 
 /// The largest amount. The sum of two amounts always fits a `u64`.
 pub(super) const MAX_UNITS: u64 = i64::MAX as u64;
-/// Every number with this many significant digits survives the conversion to a double and back.
+/// Any decimal number with at most this many significant digits survives conversion to a double and back.
 const DOUBLE_DIGITS: usize = 15;
 /// Enough for the decimal text of any double.
 const TEXT_BYTES: usize = 400;
@@ -20,7 +20,7 @@ const TEXT_BYTES: usize = 400;
 pub struct Decimal {
     digits: u64,
     scale: u16,
-    /// The number was decoded from a double and has so many digits that it may differ from what the user typed.
+    /// Whether the number was decoded from a double and has so many digits that it may differ from what the user typed.
     is_imprecise: bool,
 }
 
@@ -34,7 +34,7 @@ impl Decimal {
         Self { digits, scale, is_imprecise: false }
     }
 
-    /// The exact number of units of 10^-`decimals`.
+    /// Converts the number to units of 10^-`decimals`. Fails unless the conversion is exact.
     pub fn units(self, decimals: u8) -> Result<u64, Violation> {
         require!(self.scale <= decimals.into(), TooFine { decimals });
         let units = self.truncated(decimals).ok_or(Violation::OutOfRange)?;
@@ -42,7 +42,7 @@ impl Decimal {
         Ok(units)
     }
 
-    /// As [`Self::units`], for an amount that must not be zero.
+    /// Like [`Self::units`], but fails if the amount is zero.
     pub fn positive_units(self, decimals: u8) -> Result<u64, Violation> {
         require!(self.digits > 0, Zero);
         self.units(decimals)

@@ -10,15 +10,15 @@ use super::names::AccountId;
 pub const APPROVAL_EVENT: &str = "dec/approval";
 const BALANCE_EVENT: &str = "dec/balance";
 
-/// A change of an account's balance. A transaction emits at most one per account. The changes form a linked list, so
-/// the history needs no index: the account's record points to the latest transaction, and each change to the previous
-/// one.
+/// A change to an account's balance. A transaction emits at most one per account. The changes form a linked list, so
+/// the history needs no index: the account's record points to the latest transaction, and each change points to the
+/// previous one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BalanceChange {
     pub account: AccountId,
-    /// In coins, with a minus sign if the balance fell.
+    /// The amount in coins, with a minus sign if the balance fell.
     pub change: String,
-    /// In coins, after the change.
+    /// The new balance in coins.
     pub balance: String,
     /// The other party: an account, or the name of a pool.
     pub with: String,

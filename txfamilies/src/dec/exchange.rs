@@ -1,9 +1,10 @@
-//! An exchange of tokens for coins in one batch. The family has no rule for it. It is safe because of what the two
-//! parties sign:
+//! An exchange of tokens for coins in one batch: the seller's token transfer, then the buyer's payment. The family has
+//! no special rule for exchanges. Their safety comes from what the two parties sign:
 //! - Both transactions name the seller as batcher, so the buyer cannot post the transfer without the payment.
-//! - The payment depends on the transfer, so the seller cannot post it alone.
+//! - The payment depends on the transfer, so the seller cannot post the payment alone.
 //! - Both set `now`, so each is either executed or rejected, and never left waiting for more approvals.
-//! - The payment's transfer id is derived from the transfer, so the buyer pays at most once for it.
+//! - The payment's transfer id (its idempotency key) is derived from the id of the seller's transaction, so the buyer
+//!   pays at most once per offer.
 
 use ledger_types::{NetworkId, Transaction};
 
@@ -14,7 +15,7 @@ use super::payload::Payload;
 use super::rules::CLOCK_SKEW_MS;
 use crate::client::UnsignedTransaction;
 
-/// The maximum age of an offer. It is far below the week after which a transfer id can be reused, so an old offer
+/// The maximum age of an offer. A transfer id can be reused after a week; this limit is far shorter, so an old offer
 /// cannot be paid twice.
 const OLDEST_MS: u64 = 3_600_000;
 
@@ -31,7 +32,8 @@ pub struct Offer {
 }
 
 impl Offer {
-    /// Checks that it is safe to pay for a transfer. The error says what is wrong with it.
+    /// Parses a seller's transfer as an offer, and checks that it is safe to pay for. The error says what is wrong with
+    /// the transfer.
     pub fn read(transfer: Transaction, network: NetworkId, now_ms: u64) -> Result<Self, &'static str> {
         let (payload, seller) = part(&transfer)?;
         let Command::Order(Order::TokenTransfer { token, to: buyer, quantity, price: Some(price) }) =
@@ -53,7 +55,8 @@ impl Offer {
         Ok(Self { transfer, seller, buyer, token, quantity, price, payload })
     }
 
-    /// The buyer's payment. The buyer must sign it with the transfer's signer as batcher. It expires with the offer.
+    /// The buyer's payment, which expires with the offer. The buyer must sign it, naming the transfer's signer as
+    /// batcher.
     pub fn payment(&self) -> UnsignedTransaction {
         self.payment_payload().transaction(self.buyer).after(self.transfer.id.to_string())
     }
@@ -89,11 +92,11 @@ impl Offer {
 
     /// The payment's transfer id.
     pub fn tid(&self) -> Label {
-        self.transfer.id.to_string()[..64].parse().expect("invariant: a transfer id may have 64 bytes")
+        self.transfer.id.to_string()[..64].parse().expect("invariant: 64 bytes fit in a transfer id")
     }
 }
 
-/// The payload and the acting account of either transaction.
+/// Validates the transfer or the payment, and returns its payload and acting account.
 fn part(transaction: &Transaction) -> Result<(Payload, AccountId), &'static str> {
     // A transaction's id is its signature. Without this check, the seller could copy the signature of another
     // transaction onto the transfer, and that other transaction would satisfy the payment's dependency.

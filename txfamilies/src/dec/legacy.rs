@@ -9,7 +9,8 @@ use super::records::{Account, Coin, DecRecord, Owners, Target};
 use crate::cbor::Item;
 use crate::cbor_writer::{map, merged};
 
-/// `dec tokeninfo` shows these two parameters of DGT's minting. They have no effect here.
+/// Two minting parameters of the original DGT. `dec tokeninfo` displays them, but they have no effect in this
+/// implementation.
 const MINT_PERIOD: u64 = 120;
 const MINT_DELAY_MS: u64 = 3 * DAY_MS;
 

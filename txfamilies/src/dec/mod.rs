@@ -1,11 +1,12 @@
-//! dec 1.0: the money of a network. It has one coin that is issued once, accounts with one or several owners, holds,
-//! things for sale, and the members' tokens. The `dec` command of DGT, called the legacy client here, works with it.
+//! dec 1.0: a network's money. The family provides a single coin that is issued once, accounts with one or more owners,
+//! holds (escrow), things for sale, and the members' tokens. It is compatible with the original DGT's `dec` command,
+//! which these modules call the legacy client.
 //!
 //! A transaction passes through these modules:
-//! - `payload` decodes a [`Command`] and checks its form.
+//! - `payload` decodes a [`Command`] and checks that it is well-formed.
 //! - `rules` decides who may act, and executes the command in a `book`, a draft of the changes.
 //! - `book` checks that the draft neither creates nor loses coins or tokens, and writes it to state.
-//! - `stored` encodes each of the `records`, together with the copy that `legacy` derives for the legacy client.
+//! - `stored` encodes each record (see `records`), together with a copy that `legacy` derives for the legacy client.
 
 mod address;
 mod approvals;

@@ -11,7 +11,7 @@ use sha3::{Digest as _, Keccak256};
 
 use super::violation::{Violation, require};
 
-/// The coin's name in payloads and state of the legacy client.
+/// The coin's name in the legacy client's payloads and state records.
 pub(super) const COIN_CODE: &str = "DEC";
 
 /// 20 bytes of a public key's hash, followed by a 2-byte checksum. The ids of aliases and targets have the same form.
@@ -23,12 +23,12 @@ impl AccountId {
         Self::of_text(&key.to_string())
     }
 
-    /// The id of the target that a key creates under a name.
+    /// The id of the target (a thing for sale) that `creator` creates under `name`.
     pub fn of_target(creator: &PublicKey, name: &Label) -> Self {
         Self::of_text(&format!("{creator}.{}", name.as_str()))
     }
 
-    /// The id of an alias, or of a public key in hex.
+    /// Derives an id from an alias, or from a public key in hex.
     pub fn of_text(text: &str) -> Self {
         Self::with_checksum(&Keccak256::digest(text)[12..])
     }

@@ -1,5 +1,6 @@
-//! The records in state. Amounts are whole units, and times are milliseconds of block time. Records are stored in
-//! their Borsh encoding, so the order of fields and variants must not change.
+//! The records stored in state. Amounts are integers in the smallest unit of the coin or token, and times are block
+//! times in milliseconds. Records are stored in their Borsh encoding, so the order of fields and variants must not
+//! change.
 
 use std::collections::BTreeMap;
 
@@ -65,9 +66,9 @@ pub struct Coin {
     pub signers: Board,
     pub issued_ms: u64,
     pub total: u64,
-    /// What each pool had at the emission, in the order of [`CoinPool::ALL`].
+    /// Each pool's balance at the emission, in the order of [`CoinPool::ALL`].
     pub shares: [u64; 3],
-    /// What each pool has now.
+    /// Each pool's current balance.
     pub pools: [u64; 3],
     pub burnt: u64,
     pub burns_left: u64,
@@ -89,7 +90,8 @@ impl Coin {
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct CoinVotes(pub BTreeMap<AccountId, PendingCommand>);
 
-/// The issuers' approvals of one transfer id. They are kept out of the coin's record, which every payment reads.
+/// The issuers' approvals for the payout with this transfer id. They are stored separately from the coin's record,
+/// which every payment reads.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct PayoutApprovals {
     pub tid: Label,
@@ -151,7 +153,7 @@ impl Account {
         Decimal::of(units, self.decimals)
     }
 
-    /// Who approves the account's orders. The coin is read only for the consortium's account.
+    /// The signers who approve the account's orders. `coin` is called only for the consortium's account.
     pub fn signers<E>(&self, coin: impl FnOnce() -> Result<Coin, E>) -> Result<Board, E> {
         Ok(match &self.owners {
             Owners::Key => Board::of(&Signers::only(self.id)),
@@ -179,7 +181,7 @@ pub struct SpendLimits {
 }
 
 impl SpendLimits {
-    /// The limits with which the consortium's account begins, as in DGT.
+    /// The initial limits of the consortium's account, as in the original DGT.
     fn of_consortium(decimals: u8) -> Self {
         Self { limit: 100_001 * 10_u64.pow(decimals.into()), spend_period: 1 }
     }
@@ -217,7 +219,7 @@ pub struct Hold {
     pub arbiter: Option<AccountId>,
     pub units: u64,
     pub until_ms: u64,
-    /// The transaction that made the hold.
+    /// The id of the transaction that created the hold.
     pub made_by: [u8; 64],
 }
 
@@ -236,7 +238,7 @@ impl Token {
     }
 }
 
-/// How much of a token an account has; for a unique token, how many items. Empty holdings are deleted.
+/// An account's balance of one token. For a unique token, this is the number of items. Empty holdings are deleted.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Holding {
     pub account: AccountId,

@@ -17,7 +17,7 @@ use crate::cbor_writer::{encode, map};
 struct DecTokenInfo {
     #[prost(string, tag = "1")]
     group_code: String,
-    /// Despite its name, an amount in whole coins.
+    /// The account's balance or the target's price, in whole coins. Despite its name, this is not a number of decimals.
     #[prost(uint32, tag = "4")]
     decimals: u32,
     #[prost(bytes, tag = "5")]

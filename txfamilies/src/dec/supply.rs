@@ -1,12 +1,12 @@
-//! The invariant of the family: accounts + holds + pools + burnt = total, and each token's holdings add up to its
-//! supply. It is linear, so it holds for the changes of one transaction as well as for the whole state.
+//! The family's invariant: `accounts + holds + pools + burnt = total`, and each token's holdings add up to its supply.
+//! These equations are linear, so they apply to the changes made by one transaction as well as to the whole state.
 
 use std::collections::BTreeMap;
 
 use super::names::TokenId;
 use super::records::DecRecord;
 
-/// Sums over records, in units.
+/// The amounts in a set of records, summed by category, in units.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Supply {
     pub total: i128,

@@ -1,4 +1,5 @@
-//! Every rule of the family with its error, in one table. The messages are hashed into blocks, so they must not change.
+//! One table of all the family's rules and their error messages. The messages are hashed into blocks, so they must not
+//! change.
 
 use std::fmt;
 
@@ -48,9 +49,9 @@ rules! {
             "The payload is not a CBOR map of at most 32 KiB"
         MissingField { field: &'static str } "All required fields are present. An optional field may be null."
             "The payload has no field {field}"
-        InvalidField { field: &'static str, expected: &'static str } "Each field has its type and range."
+        InvalidField { field: &'static str, expected: &'static str } "Each field has a valid type and value."
             "The field {field} must be {expected}"
-        AmbiguousField "A field that occurs in several layers of `Value` has one value."
+        AmbiguousField "A field that occurs in several layers of `Value` has the same value in each."
             "The payload has two different values for one field"
         UnknownVerb "The verb is one that `/tx_families` lists."
             "The family dec has no such verb"
@@ -80,7 +81,7 @@ rules! {
             "Amount has more than {decimals} decimals"
         Imprecise "A double has at most 15 significant digits, because longer input may have been rounded."
             "Amount has more than 15 significant digits; send it as text"
-        Zero "An amount that moves is not zero."
+        Zero "A transferred amount is not zero."
             "Amount must be more than 0"
         InvalidAccount "An account's checksum is correct."
             "An account is 0x and 44 lower-case hex characters that end with its checksum"
@@ -96,7 +97,7 @@ rules! {
             "The emission has already been made"
         NotAVoter "The keys that vote on settings decide on `emission` and `appoint`."
             "The signer is not one of the network's voters"
-        Shares "The sale pool gets what the other two pools leave."
+        Shares "The sale pool receives whatever is not allocated to the other two pools."
             "The shares of the foundation and minting pools add up to more than 100 percent"
         PoolTooLow { pool: CoinPool, has: Decimal, needs: Decimal } "A pool pays no more than it has."
             "The {pool} pool has {has}, not {needs}"
@@ -104,11 +105,11 @@ rules! {
             "The foundation pool pays only the consortium's account"
         NotTheConsortium "The signers of the consortium's account burn coins."
             "Only the consortium's account can burn coins"
-        NoBurnsLeft "The emission sets how often coins can be burnt."
+        NoBurnsLeft "The emission sets how many times coins can be burnt."
             "All burns that the emission allows have been made"
         NoFaucet "The faucet needs the setting `dgt.dec.faucet`."
             "This network has no faucet"
-        FaucetLimit { most: Decimal } "That setting limits each request."
+        FaucetLimit { most: Decimal } "`dgt.dec.faucet` limits the amount per request."
             "The faucet gives at most {most} at once"
     }
     "Accounts and payments" {
@@ -120,13 +121,13 @@ rules! {
             "The consortium's account cannot be opened"
         NoAccount { account: AccountId } "`opts` needs an account that was opened or has received a payment."
             "There is no account {account}"
-        LimitBound { bound: Decimal } "An account's limit is within its bound. Only without a bound may it be 0, for no limit."
+        LimitBound { bound: Decimal } "An account's limit is within its bound. It may be 0 (no limit) only if it has no bound."
             "The limit must be more than 0 and at most {bound}"
         PeriodBound { bound: u64 } "An account's spend period is within its bound."
             "The spend period must be at least {bound} s"
-        Frozen { account: AccountId } "A frozen account can receive, but neither act nor sell."
+        Frozen { account: AccountId } "A frozen account can receive funds, but cannot act or sell."
             "The account {account} is frozen"
-        SwitchedOff "Coins and tokens leave only an account that is on."
+        SwitchedOff "An account that is switched off cannot send coins or tokens."
             "The account is switched off"
         BalanceTooLow { has: Decimal, needs: Decimal } "An account pays no more coins or tokens than it has."
             "The account has {has}, not {needs}"
@@ -134,35 +135,35 @@ rules! {
             "The amount is above the account's limit of {limit}"
         TooSoon { period: u64 } "Payments and holds are at least the account's spend period apart."
             "The account made its last payment less than {period} s ago"
-        NotTheAdmin "The coin's admin governs accounts and makes aliases."
+        NotTheAdmin "The coin's admin governs accounts and creates aliases."
             "Only the coin's admin can do this"
-        Ungovernable "The admin governs only the accounts of users."
+        Ungovernable "The admin governs only ordinary users' accounts."
             "The admin can govern neither the consortium's account nor its own"
-        AliasTaken "An alias never leads to a second account, even after it is disabled."
+        AliasTaken "An alias is never reassigned to another account, even after it is disabled."
             "The alias is taken"
         NoAlias "Only an alias in use can be disabled."
             "There is no such alias"
     }
     "Approvals" {
-        InvalidSigners "Owners, issuers and signers are m of n different accounts."
+        InvalidSigners "Owners, issuers and signers each form an m-of-n group of distinct accounts."
             "There must be 1 to 16 different signers, of whom at least 1 and at most all are needed"
         NotASigner "Only current owners approve for an account, and only current issuers for a pool."
             "The signer is not authorized for this account"
         NoTid "`burn`, `cancel` and commands that need several approvals have a transfer id."
             "This command needs a transfer id"
-        TidUsed { tid: Label } "A payer uses a transfer id once in 7 days. The three pools count as one payer."
+        TidUsed { tid: Label } "A payer cannot reuse a transfer id for 7 days. The three pools count as one payer."
             "The transfer id {tid} has already been used"
         TooManyTids "An account uses at most 1,000 transfer ids in 7 days."
             "The account has used 1000 transfer ids in the last 7 days"
-        DifferentCommand { tid: Label } "All owners approve the same command, within 7 days of the first."
+        DifferentCommand { tid: Label } "Owners approve the same command, within 7 days of the first approval."
             "The transfer id {tid} belongs to a different pending command"
         ApprovedTwice "Each signer's approval counts only once."
             "The signer has already approved this"
-        TooManyPending "An owner can begin at most 100 commands that wait for approvals."
+        TooManyPending "An owner can be the initiator of at most 100 pending commands."
             "The signer has begun 100 commands that still wait for approvals"
         NotNow { approvals: usize, needed: usize } "A command with `now` never waits for more approvals."
             "The command must be executed now, but has only {approvals} of {needed} approvals"
-        Cancelled "Where several must approve, `cancel` also voids the signer's earlier, uncounted approvals."
+        Cancelled "If several approvals are needed, `cancel` also voids the signer's earlier, uncounted ones."
             "The approval was not signed after the signer's latest cancellation"
     }
     "Sales" {
@@ -172,17 +173,17 @@ rules! {
             "The target already exists"
         NoTarget "`invoice` and `pay` need an existing target."
             "There is no such target"
-        SharedTarget "Only an account that belongs to its own key can create or buy a target."
+        SharedTarget "Only an account owned solely by its own key can create or buy a target."
             "A target must belong to an account with one key"
         NotTheSeller "A target's owner writes its invoice."
             "The signer does not own the target"
-        NotForSale "A purchase needs an invoice that has not expired, and uses it up."
+        NotForSale "A purchase requires and consumes an unexpired invoice."
             "The target is not for sale"
         WrongPayee "The buyer pays the target's owner."
             "The owner of the target must be paid"
         WrongPrice { price: Decimal } "The buyer pays the exact price."
             "The price is {price}"
-        WrongInvoice "The buyer gives the invoice's number, if it has one."
+        WrongInvoice "If the invoice has a number, the buyer states it."
             "The invoice number does not match"
         WrongCustomer "An invoice that names a customer is only for that account."
             "The invoice is for another customer"
@@ -210,7 +211,7 @@ rules! {
             "There is no token {token}"
         NotTheIssuer "The account that defined a token mints it."
             "Only the token's issuer can mint it"
-        WrongKind "A command fits the token's kind."
+        WrongKind "A command's quantity matches the token's kind."
             "A fungible token needs an amount, and a unique token an item"
         AboveCap { cap: Decimal } "A token's supply stays within its cap."
             "The token's supply would exceed its cap of {cap}"
@@ -238,7 +239,7 @@ mod tests {
 
     /// `DGT_BLESS=1` updates the page. Review the diff before you commit it.
     #[test]
-    #[allow(clippy::disallowed_methods, reason = "this test is no part of the family")]
+    #[allow(clippy::disallowed_methods, reason = "this test never runs during block execution")]
     fn the_rules_page_matches_the_table() {
         let mut expected = String::from(PAGE_HEAD);
         for (topic, rules) in TOPICS {

@@ -40,8 +40,8 @@ impl TransactionFamily for IdentityFamily {
 }
 
 fn check_signer(context: &mut dyn Context, signer: &str) -> Result<(), ApplyError> {
-    // `Context::setting` would read the parent's state. As in Sawtooth, adding or removing a key must take effect
-    // immediately, even within a block.
+    // Read the current state directly, because `Context::setting` reads the parent block's state. As in Sawtooth,
+    // adding or removing a key must take effect immediately, even within a block.
     let value = context.get(&setting::address(ALLOWED_KEYS))?;
     let allowed = value.and_then(|value| setting::value_of(ALLOWED_KEYS, &value)).unwrap_or_default();
     if allowed_keys(&allowed).any(|key| key == signer) {
@@ -73,12 +73,12 @@ fn set_role(context: &mut dyn Context, role: Role) -> Result<(), ApplyError> {
     Ok(context.set(address, list.encode_to_vec().into())?)
 }
 
-/// The list at an address, which several names may share.
+/// Loads the list of policies or roles at an address. It is a list because several names may map to the same address.
 fn load<L: Message + Default>(context: &mut dyn Context, address: &Address) -> Result<L, ApplyError> {
     L::decode(context.get(address)?.unwrap_or_default()).map_err(|_| unreadable_state())
 }
 
-/// Adds an item to a list that is sorted by name, or replaces the one with its name.
+/// Inserts an item into a list that is sorted by name, replacing any item with the same name.
 fn insert_sorted<T>(list: &mut Vec<T>, item: T, name: fn(&T) -> &str) {
     match list.binary_search_by(|other| name(other).cmp(name(&item))) {
         Ok(index) => list[index] = item,

@@ -1,10 +1,11 @@
-//! `sawtooth_identity` 1.0: stores the policies and roles by which the ledger decides who may submit batches. Only
-//! keys in the setting `sawtooth.identity.allowed_keys` may write them. They can be replaced, but not deleted.
+//! `sawtooth_identity` 1.0: stores the policies and roles that the ledger uses to decide who may submit batches. Only
+//! the keys listed in the setting `sawtooth.identity.allowed_keys` may write. Policies and roles can be replaced, but
+//! not deleted.
 
 mod apply;
 mod payload;
 
-// The ledger reads policies and roles too, so it defines their addresses.
+// The addresses of policies and roles are defined by the ledger, because it reads them too.
 pub use ledger_types::identity::{FAMILY, NAMESPACE, policy_address, role_address};
 
 pub use apply::IdentityFamily;

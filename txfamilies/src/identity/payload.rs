@@ -66,7 +66,8 @@ impl Payload {
         }
     }
 
-    /// A transaction with this payload, and the inputs and outputs that `sawtooth identity` declares.
+    /// Builds a transaction with this payload. It declares the same inputs and outputs as the `sawtooth identity`
+    /// command.
     pub fn transaction(&self) -> UnsignedTransaction {
         let (read, written) = match self {
             Self::Policy(policy) => (None, policy_address(&policy.name)),

@@ -1,4 +1,4 @@
-//! intkey 1.0: named integers, Sawtooth's usual benchmark load. As in Sawtooth, anybody may change any name.
+//! intkey 1.0: named integers, Sawtooth's usual benchmark workload. As in Sawtooth, anybody may change any value.
 
 mod address;
 mod apply;

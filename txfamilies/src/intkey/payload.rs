@@ -64,7 +64,7 @@ impl Payload {
         Ok(Self { verb, name: named_value::name(name)?, value: named_value::value(value)? })
     }
 
-    /// A transaction with this payload, and the name's address as input and output.
+    /// Builds a transaction with this payload. It declares the name's address as both input and output.
     pub fn transaction(&self) -> UnsignedTransaction {
         UnsignedTransaction::new("intkey", "1.0", &[address(&self.name)], self.encode())
     }

@@ -54,7 +54,7 @@ fn propose(
     if proposal.setting != setting::AUTHORIZED_KEYS {
         return Ok(());
     }
-    // Proposals may still be open from when the threshold was higher.
+    // The authorized keys have changed, so update any proposals that are still open from when the threshold was higher.
     let mut ballot = OpenProposals::read(context)?;
     if ballot.is_empty() {
         return Ok(());
@@ -73,7 +73,7 @@ fn vote(
     let mut ballot = OpenProposals::read(context)?;
     let (outcome, proposal) = ballot.vote(proposal_id, voter, accept, electorate)?;
     if outcome == Outcome::Accepted {
-        // The keys, the threshold and the settings may have changed since the proposal was made.
+        // Check again: the keys, the threshold and the settings may have changed since the proposal was made.
         electorate.check_change(context, &proposal.setting, &proposal.value)?;
         enact(context, proposal_id, &proposal)?;
         if proposal.setting == setting::AUTHORIZED_KEYS {

@@ -1,8 +1,8 @@
 //! Open proposals and the votes on them. The setting `sawtooth.settings.vote.proposals` stores them as a
 //! `SettingCandidates` message in base64.
 //!
-//! The size is bounded so that there is always room for a vote. Otherwise one authorized key could fill the setting,
-//! and no proposal could ever be decided again.
+//! The size of the open proposals is limited so that there is always room for another vote. Otherwise one authorized
+//! key could fill the setting, and no proposal could ever be decided again.
 
 use data_encoding::BASE64;
 use ledger_types::family::{ApplyError, Context};
@@ -17,8 +17,8 @@ use super::entries;
 
 /// The maximum number of proposals that can be open at the same time.
 pub const OPEN_PROPOSALS: usize = 32;
-/// The size limit for open proposals and their votes, checked only when a proposal is added. Later votes may
-/// exceed it. Even with 100 votes on each of 32 proposals, the stored value stays below two thirds of the
+/// The size limit for open proposals and their votes. It is checked only when a proposal is added, so later votes may
+/// push the size past it. Even with 100 votes on each of 32 proposals, the stored value stays below two thirds of the
 /// limit for a state value.
 pub const OPEN_PROPOSALS_BYTES: usize = 256 * 1024;
 
@@ -102,8 +102,8 @@ impl OpenProposals {
         Ok((outcome, proposal))
     }
 
-    /// Adapts the open proposals to new authorized keys: removes the votes of other keys, then closes proposals on
-    /// which every key has voted.
+    /// Updates the open proposals after the authorized keys have changed. Removes votes from keys that are no longer
+    /// authorized, then closes proposals on which every authorized key has voted.
     pub(super) fn adopt(&mut self, electorate: &Electorate) {
         for candidate in &mut self.0.candidates {
             candidate.votes.retain(|vote| electorate.is_member(&vote.public_key));

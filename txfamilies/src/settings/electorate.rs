@@ -11,7 +11,7 @@ use crate::topology;
 pub(super) struct Electorate {
     /// The authorized public keys in hex, as the setting lists them.
     pub(super) keys: Vec<String>,
-    /// How many keys must accept a proposal to apply it, or reject it to close it.
+    /// The number of accepting votes that applies a proposal. The same number of rejecting votes closes it.
     pub(super) threshold: usize,
 }
 
@@ -28,7 +28,7 @@ impl Electorate {
         Ok(Self { keys: authorized_keys(&keys).map(str::to_owned).collect(), threshold })
     }
 
-    /// Whether a key may propose and vote. Anybody may while there are no authorized keys.
+    /// Whether a key may propose and vote. While there are no authorized keys, any key may do so.
     pub(super) fn admits(&self, key: &str) -> bool {
         self.keys.is_empty() || self.is_member(key)
     }

@@ -1,13 +1,14 @@
 //! `sawtooth_settings` 1.0 (also `dgt_settings`): authorized keys propose values for settings and vote on them.
 //!
-//! - While there are no authorized keys, anybody may set them, but no other setting. Afterwards only authorized keys
-//!   may propose and vote.
-//! - With a threshold of 1, a proposal applies at once. With a higher one it stays open, and its proposer counts as
-//!   accepting it. It applies when as many keys as the threshold accept it. It is closed when as many reject it, or
-//!   when every key has voted.
-//! - A key that is no longer authorized loses its votes. If every remaining key has voted on a proposal, it is closed.
-//! - A value that would halt the chain, or leave nobody able to change settings, is rejected both when it is proposed
-//!   and when it would apply.
+//! - While there are no authorized keys, anybody may set the list of authorized keys, but no other setting. Afterwards
+//!   only authorized keys may propose and vote.
+//! - With a threshold of 1, a proposal applies at once. With a higher threshold it stays open, and its proposer counts
+//!   as the first accepting vote. It applies when the accepting votes reach the threshold. It is closed without effect
+//!   when the rejecting votes reach the threshold, or when every key has voted.
+//! - A key that is no longer authorized loses its votes. A proposal on which every remaining key has voted is then
+//!   closed.
+//! - A value is rejected if it would halt the chain or leave nobody able to change settings. This is checked both when
+//!   the value is proposed and when it is about to apply.
 
 mod apply;
 mod ballot;
@@ -16,7 +17,7 @@ mod entries;
 mod payload;
 mod values;
 
-// The ledger reads settings too, so it defines their addresses.
+// The addresses of settings are defined by the ledger, because it reads them too.
 pub use ledger_types::setting::{NAMESPACE, address};
 
 pub use apply::SettingsFamily;

@@ -1,5 +1,5 @@
-//! The values that a setting may have. Without these checks, one invalid value could halt the chain for good: no block
-//! would be large enough, or nobody could vote.
+//! Validates the values of settings. Without these checks, one invalid value could halt the chain permanently, for
+//! example by making blocks too small for any transaction or by leaving nobody able to vote.
 
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
@@ -15,14 +15,15 @@ pub const AUTHORIZED_KEYS_MAX: usize = 100;
 /// The maximum length of a setting's key.
 pub const KEY_BYTES: usize = 256;
 
-/// Settings that only genesis sets. From protocol 2 on, members propose changes to the topology instead.
+/// Settings that can be set only at genesis. Under protocol 2 and later, members can still modify the topology, but by
+/// proposing a change rather than a new value.
 pub(super) const FIXED_AT_GENESIS: [&str; 3] = [setting::TOPOLOGY, ALGORITHM_NAME, ALGORITHM_VERSION];
 
 /// The upper bound of the batches-per-block setting.
 const BATCHES: u64 = 100_000;
 
-/// The integer settings with their valid ranges. The smallest block size still fits any ordinary settings transaction.
-/// The range of `delta_max_ms` keeps it above the delays of a slow network.
+/// The integer settings with their valid ranges. Any ordinary settings transaction still fits in the smallest allowed
+/// block. The lower bound of `delta_max_ms` keeps that setting above the latency of a slow network.
 const RANGES: [(&str, RangeInclusive<u64>); 6] = [
     (setting::MAX_BATCHES_PER_BLOCK, 1..=BATCHES),
     (setting::BLOCK_MAX_BYTES, 64 * 1024..=limits::BLOCK_BYTES as u64),
@@ -32,7 +33,7 @@ const RANGES: [(&str, RangeInclusive<u64>); 6] = [
     (setting::KEEP_VERSIONS, 16..=u32::MAX as u64),
 ];
 
-/// Checks a value regardless of the other settings, by the rules of `protocol`.
+/// Checks a value against the rules of `protocol`, without considering other settings.
 ///
 /// # Errors
 /// The message becomes part of a rejection, so its wording must not change.
@@ -118,8 +119,8 @@ fn check_threshold(value: &str) -> Result<(), String> {
     }
 }
 
-/// The protocol can only be raised by one at a time, so that a network cannot skip a version that some of its nodes do
-/// not know.
+/// Checks that the protocol is raised by exactly one, so that a network cannot skip a version that some of its nodes do
+/// not support.
 fn check_raised(value: &str, protocol: Protocol) -> Result<(), String> {
     let next = protocol.number() + 1;
     match integer(value) {

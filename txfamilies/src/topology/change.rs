@@ -1,4 +1,4 @@
-//! A change of the committee, as members propose it, and the committee that results.
+//! A proposed change to the committee, and the computation of the resulting committee.
 
 use ledger_types::topology::{Cluster, NetKey, QuorumRule, Validator};
 use ledger_types::{PublicKey, Quorum, Topology, ValidatorId, VoteKey};
@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::endpoint::check_endpoint;
 
-/// The size limit of a proposal. All agreed changes together then fill at most half of a state value.
+/// The size limit of a proposal, chosen so that all agreed changes together fill at most half of a state value.
 const CHANGE_BYTES: usize = 32 << 10;
 
 /// The value of a proposal for `dgt.topology`. Its steps take effect together or not at all.
@@ -16,7 +16,7 @@ const CHANGE_BYTES: usize = 32 << 10;
 pub struct TopologyChange {
     #[serde(rename = "changes")]
     pub steps: Vec<ChangeStep>,
-    /// Allows a committee that has no quorum without its newcomers.
+    /// Allows the change even if the new committee cannot reach a quorum without its newcomers.
     #[serde(default)]
     pub force: bool,
 }
@@ -63,8 +63,8 @@ fn is_delegate_by_default() -> bool {
     true
 }
 
-/// Rejects serde's alternative encodings. Serde also reads an array as a struct, so `[[...], true]` would set `force`
-/// although the text that voters read never mentions it.
+/// Whether the JSON uses the documented form rather than one of serde's alternative encodings. Serde also reads an
+/// array as a struct, so `[[...], true]` would set `force` although the text shown to voters never mentions it.
 fn has_documented_form(json: &str) -> bool {
     let is_step =
         |step: &Value| step.as_object().is_some_and(|fields| !fields.values().any(Value::is_object));
@@ -72,7 +72,7 @@ fn has_documented_form(json: &str) -> bool {
     change["changes"].as_array().is_some_and(|steps| steps.iter().all(is_step))
 }
 
-/// The validators of `next` whose vote keys `current` does not have.
+/// The validators in `next` whose vote keys are not in `current`.
 pub fn newcomers<'a>(
     current: &'a Topology,
     next: &'a Topology,
@@ -95,7 +95,7 @@ impl TopologyChange {
         serde_json::to_string(self).expect("invariant: a change always serializes")
     }
 
-    /// The committee after this change, or why the change is refused.
+    /// Returns the committee that results from this change, or the reason why the change is invalid.
     pub fn apply_to(&self, current: &Topology) -> Result<Topology, String> {
         let mut clusters = current.clusters().to_vec();
         let mut rule = current.rule();
@@ -129,7 +129,7 @@ impl TopologyChange {
     }
 }
 
-/// What `add` and `replace` have in common.
+/// The fields that the `add` and `replace` steps have in common.
 struct NewMachine<'a> {
     name: &'a str,
     vote_key: &'a VoteKey,
@@ -167,7 +167,7 @@ impl ChangeStep {
                 return Err(format!("The {kind} key of {name} is not a valid ed25519 public key"));
             }
         }
-        // Two machines must not share a vote key, or the old machine could answer for the new one.
+        // Two machines must not share a vote key, or the old machine could impersonate the new one.
         if current.validators().any(|(_, known)| known.vote_key == *vote_key && known.net_key != *net_key) {
             return Err(format!(
                 "The vote key of {name} is in use with another net key: a new machine needs a new one"

@@ -2,7 +2,7 @@
 
 use std::net::Ipv6Addr;
 
-/// The longest DNS name.
+/// The maximum length of a DNS name.
 const HOST_BYTES: usize = 253;
 
 /// Whether the text is `HOST:PORT`, where the host is a DNS name, an IPv4 address, or an IPv6 address in brackets.

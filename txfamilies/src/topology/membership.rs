@@ -1,4 +1,4 @@
-//! The value at the address of `dgt.topology`, and the ways in which it changes.
+//! The state value at the address of `dgt.topology`, and the operations that modify it.
 
 use std::collections::BTreeMap;
 
@@ -12,16 +12,16 @@ use serde::{Deserialize, Serialize};
 use super::change::{TopologyChange, committee_of, named, newcomers};
 use super::endpoint::check_endpoint;
 
-/// The maximum number of waiting agreed changes. Adding another evicts the oldest.
+/// The maximum number of agreed changes that may wait to take effect. Adding another evicts the oldest.
 pub const AGREED_CHANGES: usize = 16;
-/// The longest time for which a node may declare itself ready.
+/// The maximum lifetime of a node's declaration of readiness.
 pub const READY_MS: u64 = 600_000;
 /// The minimum interval between two key rotations of a validator. Rotations are rate-limited because each ends an epoch
 /// without a vote.
 pub const ROTATION_INTERVAL_MS: u64 = 600_000;
 
-// Keys of further entries at the address of `dgt.topology`. Only this module can write them: a vote on one of these
-// keys would write to another address.
+// Keys of the extra entries that are stored at the address of `dgt.topology`. Only this module can write these entries:
+// a settings vote on one of the keys would write to the key's own address instead.
 const AGREED: &str = "dgt.topology.agreed";
 const ADDRESSES: &str = setting::TOPOLOGY_ADDRESSES;
 const ROTATED: &str = "dgt.topology.rotated";
@@ -32,13 +32,14 @@ pub struct Membership {
     pub committee: Topology,
     /// The waiting changes, oldest first. Each is valid for `committee`.
     pub agreed: Vec<AgreedChange>,
-    /// `HOST:PORT` by name. A validator from the network file has none until it declares one.
+    /// Each validator's `HOST:PORT`, by name. A validator from the network file has no entry until it declares an
+    /// address.
     pub addresses: BTreeMap<String, String>,
     /// The block time of each validator's last rotation, by name.
     pub rotated_ms: BTreeMap<String, u64>,
 }
 
-/// A change that the members have accepted, and that waits for the nodes to declare themselves ready.
+/// A change that the members have accepted. It takes effect once enough nodes have declared themselves ready.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AgreedChange {
     /// The id of its proposal.
@@ -61,7 +62,7 @@ impl AgreedChange {
 }
 
 impl Membership {
-    /// `None` if the value has no valid committee.
+    /// Returns `None` if the value is malformed or contains no committee.
     pub fn decode(state_value: &[u8]) -> Option<Self> {
         fn or_default<T: DeserializeOwned + Default>(json: Option<&str>) -> Option<T> {
             json.map_or_else(|| Some(T::default()), |json| serde_json::from_str(json).ok())
@@ -76,10 +77,10 @@ impl Membership {
         })
     }
 
-    /// The new state value. It keeps any other settings that share the address.
+    /// Encodes the membership as a replacement for `state_value`, keeping any other settings that share the address.
     pub(super) fn encode_over(&self, state_value: &[u8]) -> Vec<u8> {
         fn entry(key: &str, value: &impl Serialize) -> Entry {
-            let value = serde_json::to_string(value).expect("invariant: all keys of these maps are text");
+            let value = serde_json::to_string(value).expect("invariant: all map keys serialize as strings");
             Entry { key: key.to_owned(), value }
         }
         let mut entries = vec![
@@ -99,7 +100,7 @@ impl Membership {
         self.agreed.iter().filter_map(|agreed| Some((agreed, agreed.change.apply_to(&self.committee).ok()?)))
     }
 
-    /// The committee that a proposed change leads to, or why it is refused.
+    /// Validates a proposed change, and returns the committee that would result from it.
     pub fn check(&self, change: &TopologyChange) -> Result<Topology, String> {
         let next = change.apply_to(&self.committee)?;
         let (replaced, others): (Vec<_>, Vec<_>) =
@@ -157,7 +158,8 @@ impl Membership {
             self.addresses.insert(name.to_owned(), address.to_owned());
             self.rotated_ms.remove(name);
         }
-        // The other changes now lead to different committees than those for which nodes declared themselves ready.
+        // Nodes declared themselves ready for a particular committee. The remaining changes now lead to different
+        // committees, so those declarations are void.
         self.agreed.iter_mut().for_each(|other| other.ready.clear());
         Ok(self.install(next))
     }
@@ -206,8 +208,8 @@ impl Membership {
             .ok_or_else(|| format!("{node} is not the vote key of a validator"))
     }
 
-    /// Replaces the committee. Drops the records of departed validators and the agreed changes that are no longer
-    /// valid.
+    /// Replaces the committee. Removes the addresses and rotation times of departed validators, and drops any agreed
+    /// change that is no longer valid.
     fn install(&mut self, next: Topology) -> Vec<DroppedChange> {
         let is_listed = |name: &String| next.validators().any(|(_, validator)| validator.name == *name);
         self.addresses.retain(|name, _| is_listed(name));

@@ -10,10 +10,10 @@ use crate::client::UnsignedTransaction;
 
 pub const FAMILY: &str = "dgt_topology";
 
-/// What a node signs with its vote key.
+/// A statement that a node signs with its vote key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Declaration {
-    /// The node is up to date and has links to a quorum of the committee that an agreed change leads to.
+    /// The node is ready for an agreed change: it is up to date, and has links to a quorum of the resulting committee.
     Ready {
         /// The id of the change's proposal.
         change: String,

@@ -10,7 +10,7 @@ use crate::cbor::{Item, read_payload, read_tree};
 use crate::client::UnsignedTransaction;
 use crate::named_value::required;
 
-/// The maximum size of a value. It bounds the memory that decoding an envelope takes.
+/// The maximum size of a payload's value. This bounds the memory needed to decode an envelope.
 const VALUE_BYTES: usize = 64 * 1024;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

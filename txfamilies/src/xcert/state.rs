@@ -15,7 +15,7 @@ pub fn address(owner: &str) -> Address {
     named_value::address(NAMESPACE, owner)
 }
 
-/// Decodes the value at an address of the family: certificates by owner.
+/// Decodes the state value at an xcert address into a map from owner to certificate.
 pub fn decode_certificates(bytes: &[u8]) -> Result<BTreeMap<String, X509CertInfo>, ApplyError> {
     message_map::decode(bytes)
 }

@@ -1,5 +1,5 @@
-//! A game, and the text that stores all games at one address: `name,board,state,player1,player2` for each, sorted and
-//! joined with `|`.
+//! A game and its stored form. Each game is encoded as `name,board,state,player1,player2`. Games that share an address
+//! are sorted and joined with `|`.
 
 use std::collections::BTreeMap;
 
@@ -49,7 +49,8 @@ impl Game {
         Self { board, state: GameState::P1Next, player1: String::new(), player2: String::new() }
     }
 
-    /// Marks a space, 1 to 9, for a player. The first two moves decide who the players are; one key may be both.
+    /// Marks a space (1 to 9) for a player. The first two moves determine the players; the same key may play both
+    /// sides.
     pub(super) fn take(&mut self, space: u8, player: &str) -> Result<(), ApplyError> {
         let (mark, mine) = match self.state {
             GameState::P1Next => ("X", &self.player1),

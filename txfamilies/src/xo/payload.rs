@@ -17,7 +17,7 @@ pub enum Action {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Payload {
-    /// The name of the game: not empty, without `,` and `|`.
+    /// The name of the game. It must not be empty or contain `,` or `|`.
     pub name: String,
     pub action: Action,
 }

@@ -1,4 +1,5 @@
-//! Keys, signatures, messages and addresses are equal to those of real clients, recorded in tests/vectors/signing.json.
+//! Checks that keys, signatures, messages and addresses match those recorded from real clients in
+//! `tests/vectors/signing.json`.
 
 use data_encoding::HEXLOWER;
 use ledger_types::proto::client as proto;
@@ -28,11 +29,11 @@ fn bytes(value: &Value) -> Vec<u8> {
     HEXLOWER.decode(text(value).as_bytes()).expect("hex")
 }
 
-/// The private key in the vectors that belongs to a public key.
+/// Looks up the private key for a public key in the vectors.
 fn private_key(vectors: &Value, public: &str) -> PrivateKey {
     let keys = list(vectors, "keys").iter();
     let secret = keys.filter(|key| key["public"] == public).map(|key| bytes(&key["private"])).next();
-    let secret = secret.and_then(|secret| secret.try_into().ok()).expect("a key of the vectors");
+    let secret = secret.and_then(|secret| secret.try_into().ok()).expect("the vectors contain this key");
     PrivateKey::from_bytes(Curve::Secp256k1, secret).expect("a valid key")
 }
 

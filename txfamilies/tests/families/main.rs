@@ -20,7 +20,7 @@ use txfamilies::settings::propose;
 use txfamilies::{MemoryContext, UnsignedTransaction, registry};
 
 pub(crate) fn key(number: u8) -> PrivateKey {
-    PrivateKey::from_bytes(Curve::Ed25519, [number; 32]).expect("any bytes make an ed25519 key")
+    PrivateKey::from_bytes(Curve::Ed25519, [number; 32]).expect("any 32 bytes are an ed25519 key")
 }
 
 /// The hex public key of [`key`].
@@ -38,14 +38,14 @@ pub(crate) fn under_protocol_2() -> MemoryContext {
     context
 }
 
-/// Signs and applies a transaction. Returns the message of the error if it is rejected.
+/// Signs and applies a transaction. Returns the error message if the transaction is rejected.
 pub(crate) fn apply(
     context: &mut MemoryContext,
     signer: u8,
     transaction: &UnsignedTransaction,
 ) -> Result<(), String> {
     let signed = transaction.sign(&key(signer), &key(signer).public_key());
-    let transaction = Transaction::from_proto(signed).expect("the builder makes valid transactions");
+    let transaction = Transaction::from_proto(signed).expect("the builder creates valid transactions");
     context.apply(&registry(), &transaction).map_err(|error: ApplyError| error.to_string())
 }
 

@@ -1,4 +1,5 @@
-//! The rules and messages of intkey and bgt, and random transactions compared with plain maps.
+//! Tests the rules and error messages of intkey and bgt. Also runs random transactions against models built on plain
+//! maps.
 
 use std::collections::BTreeMap;
 
@@ -54,7 +55,7 @@ fn intkey_state_has_the_format_of_other_implementations() {
     assert_eq!(bytes.as_ref(), b"\xa1\x65alpha\x19\x01\x2c");
 }
 
-/// A transaction with any payload, for the address of the intkey name "x".
+/// An intkey transaction with the given raw payload. It declares the address of the name "x".
 fn raw(payload: Vec<u8>) -> UnsignedTransaction {
     UnsignedTransaction::new("intkey", "1.0", &[intkey::address("x")], payload)
 }

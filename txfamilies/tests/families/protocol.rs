@@ -10,7 +10,7 @@ use crate::{apply, public};
 /// A context in a network's first block, with one authorized key.
 fn governed() -> MemoryContext {
     let mut context = MemoryContext::new(0);
-    apply(&mut context, 1, &propose(AUTHORIZED_KEYS, &public(1), "")).expect("the first key");
+    apply(&mut context, 1, &propose(AUTHORIZED_KEYS, &public(1), "")).expect("the first key can be set");
     context
 }
 
@@ -34,7 +34,7 @@ fn under_protocol_1_any_value_is_stored_and_only_2_has_an_effect() {
     }
     propose_protocol(&mut context, "2").unwrap();
     assert_eq!(protocol(&context), Ok(Protocol::V2));
-    // The rest of the block still runs under protocol 1, which the parent's state selects.
+    // The rest of the block still runs under protocol 1, because the parent block's state determines the protocol.
     propose_protocol(&mut context, "5").unwrap();
     assert_eq!(protocol(&context), Ok(Protocol::V1));
 }
@@ -50,7 +50,7 @@ fn from_protocol_2_on_a_vote_can_only_raise_it_by_one() {
     }
     assert_eq!(protocol(&context), Ok(Protocol::V2));
     propose_protocol(&mut context, "3").unwrap();
-    assert!(propose_protocol(&mut context, "4").is_err(), "one step per block");
+    assert!(propose_protocol(&mut context, "4").is_err(), "the protocol may be raised only once per block");
     assert_eq!(protocol(&context), Err(UnknownProtocol { needed: 3 }));
     assert_eq!(context.begin_block(), Err(UnknownProtocol { needed: 3 }));
 }
@@ -67,7 +67,7 @@ fn a_restriction_of_families_can_be_lifted_from_protocol_2_on() {
     apply(&mut context, 1, &lift).unwrap();
 }
 
-/// Gives the payload's map an indefinite length, as the Jackson library does.
+/// Re-encodes the payload's CBOR map with indefinite length, as the Jackson library encodes maps.
 fn with_indefinite_length(transaction: UnsignedTransaction) -> UnsignedTransaction {
     let payload = [&[0xbf], &transaction.payload[1..], &[0xff]].concat();
     UnsignedTransaction { payload: payload.into(), ..transaction }

@@ -1,4 +1,4 @@
-//! The rules of the settings family, one test for each.
+//! One test for each rule of the settings family.
 
 use ledger_types::setting::{
     APPROVAL_THRESHOLD, AUTHORIZED_KEYS, KEEP_VERSIONS, PROPOSALS, TOPOLOGY, address, value_of,
@@ -27,15 +27,15 @@ fn governed(numbers: &[u8], threshold: u32) -> MemoryContext {
     let mut context = MemoryContext::new(0);
     let by = numbers[0];
     apply(&mut context, by, &propose(AUTHORIZED_KEYS, &keys(numbers.iter().copied()), ""))
-        .expect("first keys");
+        .expect("the initial authorized keys can be set");
     apply(&mut context, by, &propose(APPROVAL_THRESHOLD, &threshold.to_string(), ""))
-        .expect("first threshold");
+        .expect("the initial threshold can be set");
     context
 }
 
 fn open_proposals(context: &MemoryContext) -> usize {
-    let value = value(context, PROPOSALS).expect("the ballot is stored");
-    decode_candidates(&value).expect("the ballot is readable").candidates.len()
+    let value = value(context, PROPOSALS).expect("the list of open proposals is stored");
+    decode_candidates(&value).expect("the list of open proposals is valid").candidates.len()
 }
 
 #[test]
@@ -62,7 +62,7 @@ fn without_authorized_keys_no_other_setting_can_be_set() {
 fn a_change_adds_an_event() {
     let mut context = governed(&[1], 1);
     apply(&mut context, 1, &propose("a.b", "1", "")).unwrap();
-    let [event] = context.events() else { panic!("one event") };
+    let [event] = context.events() else { panic!("expected exactly one event") };
     assert_eq!(event.event_type, "settings/update");
     assert_eq!(event.attributes, [("updated".to_owned(), "a.b".to_owned())]);
 }
@@ -103,7 +103,7 @@ fn a_proposal_is_checked_again_when_it_would_apply() {
         error("approval_threshold must be less than or equal to number of authorized_keys")
     );
     apply(&mut context, 2, &vote(APPROVAL_THRESHOLD, &id, false)).unwrap();
-    assert_eq!(open_proposals(&context), 0, "every key has voted");
+    assert_eq!(open_proposals(&context), 0, "the proposal should close once every key has voted");
 }
 
 #[test]
@@ -134,7 +134,7 @@ fn a_value_that_would_halt_the_chain_is_rejected() {
     let mut context = governed(&[1, 2], 2);
     let expected = format!("{KEEP_VERSIONS} must be an integer from 16 to 4294967295");
     assert_eq!(apply(&mut context, 1, &propose(KEEP_VERSIONS, "0", "")), Err(expected));
-    assert!(value(&context, PROPOSALS).is_none(), "the proposal was not opened");
+    assert!(value(&context, PROPOSALS).is_none(), "the proposal should not have been opened");
 }
 
 #[test]
@@ -172,7 +172,7 @@ fn a_removed_key_loses_its_votes() {
     apply(&mut context, 3, &vote("a", &proposal_id("a", "1", ""), true)).unwrap();
     assert_eq!(value(&context, "a").as_deref(), Some("1"));
     apply(&mut context, 2, &vote("b", &proposal_id("b", "1", ""), false)).unwrap();
-    assert_eq!(open_proposals(&context), 0, "both remaining keys have voted");
+    assert_eq!(open_proposals(&context), 0, "the proposal should close once both remaining keys have voted");
 }
 
 #[test]
@@ -180,7 +180,7 @@ fn a_proposal_is_closed_when_every_remaining_key_has_voted() {
     let mut context = governed(&[1, 2, 3], 2);
     apply(&mut context, 1, &propose("a", "1", "")).unwrap();
     apply(&mut context, 2, &vote("a", &proposal_id("a", "1", ""), false)).unwrap();
-    assert_eq!(open_proposals(&context), 1, "key 3 has not voted yet");
+    assert_eq!(open_proposals(&context), 1, "the proposal should stay open until key 3 has voted");
     apply(&mut context, 1, &propose(AUTHORIZED_KEYS, &keys([1, 2]), "")).unwrap();
     apply(&mut context, 2, &vote(AUTHORIZED_KEYS, &proposal_id(AUTHORIZED_KEYS, &keys([1, 2]), ""), true))
         .unwrap();

@@ -61,7 +61,7 @@ impl Actor {
 #[derive(Clone, Debug)]
 enum Step {
     Propose(Actor, Change, u8),
-    /// A vote on a proposal made so far, counted back from the newest.
+    /// A vote on an earlier proposal. The index counts back from the newest proposal.
     Vote(Actor, usize, bool),
 }
 
@@ -142,10 +142,10 @@ fn value(context: &MemoryContext, key: &str) -> Option<String> {
     value_of(key, context.state().get(&address(key))?)
 }
 
-/// The ids of the open proposals in state, with the votes: whether each key accepts.
+/// The open proposals in state, by id. Each has a map from a voter's key to whether that voter accepted.
 fn stored(context: &MemoryContext) -> BTreeMap<String, BTreeMap<String, bool>> {
     let value = value(context, PROPOSALS).unwrap_or_default();
-    let candidates = decode_candidates(&value).expect("the ballot is readable").candidates;
+    let candidates = decode_candidates(&value).expect("the list of open proposals is valid").candidates;
     let votes = candidates.into_iter().map(|candidate| {
         let votes = candidate.votes.into_iter().map(|vote| (vote.public_key, vote.vote == 1));
         (candidate.proposal_id, votes.collect())
@@ -184,12 +184,12 @@ fn step() -> impl Strategy<Value = Step> {
     ]
 }
 
-/// State and model with the same initial settings.
+/// Creates a state and a model with the same initial settings.
 fn start(keys: BTreeSet<u8>, threshold: usize) -> (MemoryContext, Model) {
     let first = *keys.first().expect("at least one key");
     let mut context = MemoryContext::new(0);
     for change in [Change::Keys(keys.clone()), Change::Threshold(threshold)] {
-        apply(&mut context, first, &propose(change.key(), &change.value(), "")).expect("first settings");
+        apply(&mut context, first, &propose(change.key(), &change.value(), "")).expect("setup succeeds");
     }
     (context, Model { keys, threshold, ..Model::default() })
 }

@@ -13,7 +13,7 @@ fn stored(context: &MemoryContext) -> String {
     String::from_utf8(context.state()[&address("g")].to_vec()).expect("games are text")
 }
 
-/// Starts a game in which players 1 and 2 take the spaces in turn.
+/// Starts a game in which players 1 and 2 alternately take the given spaces.
 fn play(spaces: &[u8]) -> MemoryContext {
     let mut context = MemoryContext::new(0);
     run(&mut context, 1, Action::Create).expect("a new game");

@@ -25,15 +25,15 @@ const SECOND: u64 = 4;
 const KEEP_ALIVE: u64 = 5 * SECOND;
 /// The number of blocks in an event.
 const BLOCKS: usize = 10;
-/// How long a view that has ended is held back, so that its late votes are included.
+/// The delay between the end of a view and its `view` event, which allows late votes to be included.
 const LATE_VOTES: Duration = Duration::from_millis(100);
-/// This long after its proposal, a view is reported even if it has not ended. The time counts from the proposal because
-/// the last view of an idle network has no proposal and never ends.
+/// A view that has not ended is reported this long after its proposal. Counting from the proposal excludes the last
+/// view of an idle network, which has no proposal and never ends.
 const STUCK: Duration = Duration::from_secs(2);
-/// Smaller changes of a peer's clock offset are noise.
+/// Clock offsets of peers are compared at this granularity, because smaller changes are noise.
 const CLOCK_STEP_MS: i64 = 100;
 
-/// The newest event of each kind, encoded. Empty if there has been none.
+/// The newest encoded event of each kind. A field is empty until the first event of its kind.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub(crate) struct LiveEvents {
     status: Bytes,
@@ -124,6 +124,7 @@ fn view_event(api: &ApiState) -> Option<Bytes> {
 }
 
 fn event(name: &str, data: &impl Serialize) -> Bytes {
-    let data = serde_json::to_string(data).expect("invariant: shapes have string keys and always serialize");
+    let data =
+        serde_json::to_string(data).expect("invariant: response types have string keys and always serialize");
     format!("event: {name}\ndata: {data}\n\n").into()
 }

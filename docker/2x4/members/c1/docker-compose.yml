@@ -1,4 +1,4 @@
-# The nodes of cluster c1, for its member's machine. They need, in this folder:
+# The nodes of cluster c1, for its member's machine. This folder must contain:
 # - .env with the machine of each other cluster, in lines such as C2_HOST=node.example
 # - network/network.toml, the network file that all members agreed on
 # `docker-compose run --rm c1-1 init` creates the keys of a node; run it for each one.

@@ -1,7 +1,8 @@
 //! Long-running maintenance, done in small steps between blocks so that query results stay current.
 //!
-//! Definitions and rows are copied from the state at the file's own height. Blocks are applied to incomplete tables,
-//! too, so whatever has been copied stays correct, and no old state has to be kept for a long copy.
+//! Definitions and rows are copied from the ledger state at the height that the SQL file has reached. New blocks are
+//! also applied to tables that are still being copied. Copied rows therefore stay up to date, and a long copy does not
+//! require the ledger to keep old state.
 
 use ledger::reader::{ReadError, StateQuery};
 use ledger_types::{Address, AddressPrefix};
@@ -17,18 +18,18 @@ use crate::catalog::CatalogEntry;
 
 /// How many rows are read from the state at once. At the maximum row size, they take 16 MiB.
 const ROWS_IN_MEMORY: usize = 256;
-/// How often expired rows are deleted, in block time. Queries do not see expired rows even before they are deleted.
+/// How often expired rows are deleted, in block time. Expired rows that await deletion are hidden from queries.
 const EXPIRY_INTERVAL_MS: u64 = 60_000;
 
 impl FileUpdate<'_> {
-    /// Does a portion of each chore. Returns whether any of them had work.
+    /// Does a bounded amount of work on each maintenance task. Returns whether any task had work to do.
     pub(super) fn do_chores(&mut self) -> Result<bool, FileError> {
         let copied = match self.position.scan_from {
             Some(from) => self.copy_definition(from).map(|()| true),
             None => self.admit().and_then(|admitted| Ok(self.copy_rows()? || admitted)),
         };
         let copied = match copied {
-            // The file has to catch up with the ledger first.
+            // The ledger no longer has the state at the file's height. Copying resumes once the file has caught up.
             Err(FileError::Ledger(ReadError::NoState { .. })) => true,
             other => other?,
         };
@@ -58,7 +59,8 @@ impl FileUpdate<'_> {
         Ok(true)
     }
 
-    /// Evicts the newest container's table to make room for an older container. A newer one never evicts an older one.
+    /// Evicts the newest container's table to make room for `older`. Only a container newer than `older` can be
+    /// evicted.
     fn make_room_for(&self, older: &Definition) -> rusqlite::Result<bool> {
         let condition = "number NOT NULL AND (created_ms, name) > (?, ?)
                          AND NOT EXISTS (SELECT 1 FROM _tables WHERE discarded)
@@ -69,8 +71,8 @@ impl FileUpdate<'_> {
         table.map_or(Ok(false), |table| self.discard(&table).map(|()| true))
     }
 
-    /// Copies a portion of rows from the state. The newest table goes first, so that a new container does not wait for
-    /// the copy of a large one.
+    /// Copies a limited number of rows from the state. The newest table is copied first, so that a new container does
+    /// not have to wait until a large one has been copied.
     fn copy_rows(&self) -> Result<bool, FileError> {
         let entry = CatalogEntry::first(self.db, "copy_from NOT NULL ORDER BY _tables.number DESC", [])?;
         let Some(table) = entry.as_ref().and_then(|entry| RowTable::of(self.db, entry)) else {

@@ -13,14 +13,14 @@ pub enum FileError {
     Io(#[from] std::io::Error),
     #[error("invalid data in the ledger: {0}")]
     InvalidData(String),
-    #[error("less than {} MiB are free on the disk, and they are reserved for the ledger", .0 >> 20)]
+    #[error("less than {} MiB are free on the disk; this space is reserved for the ledger", .0 >> 20)]
     NoRoom(u64),
     #[error("the file was deleted")]
     Deleted,
 }
 
 impl FileError {
-    /// Whether the cause lies in the file's contents, so that only a new file helps.
+    /// Whether the file itself is damaged or missing, so that it must be rebuilt.
     pub fn needs_rebuild(&self) -> bool {
         use ErrorCode::{
             CannotOpen, DatabaseBusy, DiskFull, OperationInterrupted, OutOfMemory, SystemIoFailure,

@@ -33,7 +33,7 @@ const FREE_BYTES: u64 = 8 * RESERVE_BYTES;
 /// Overlapping queries keep SQLite from reusing its write-ahead log. Once the log exceeds this size, the writer waits
 /// for those queries to end.
 const LOG_BYTES: u64 = 512 << 20;
-/// A large cache and infrequent checkpoints cut the cost of an SQL index by a third.
+/// A large cache and infrequent checkpoints reduce the cost of maintaining an SQL index by a third.
 const PRAGMAS: &str = "PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;
                        PRAGMA cache_size = -65536; PRAGMA wal_autocheckpoint = 16384";
 
@@ -46,14 +46,15 @@ pub struct QueryFile {
 }
 
 impl QueryFile {
-    /// Whether the ledger has, or had, any container.
+    /// Whether any container has ever been created on the ledger.
     pub fn is_needed(reader: &Reader) -> Result<bool, FileError> {
         let height = reader.head().height;
         let first = StateQuery { prefix: namespace(), height, start: None, reverse: false, limit: 1 };
         Ok(!reader.state_range(&first)?.is_empty())
     }
 
-    /// Opens the file in a folder. If it is missing, damaged, or not on the ledger's chain, a new one is begun.
+    /// Opens the SQL file in `folder`. Creates a new one if it is missing, is damaged, or does not match the ledger's
+    /// chain.
     pub fn open(folder: &Path, reader: Reader, limits: TableLimits) -> Result<Self, FileError> {
         let existing = match open_existing(folder, &reader) {
             Err(error) if error.needs_rebuild() => None,
@@ -73,7 +74,7 @@ impl QueryFile {
         })
     }
 
-    /// Makes long statements fail as soon as `should_stop` returns true or the disk is nearly full.
+    /// Makes long-running statements fail as soon as `should_stop` returns true or the disk is nearly full.
     pub fn interrupt_when(
         &mut self,
         mut should_stop: impl FnMut() -> bool + Send + 'static,
@@ -86,8 +87,8 @@ impl QueryFile {
         self.position.height
     }
 
-    /// Applies some blocks and does a portion of each pending maintenance task (`chores`). Returns whether there may be
-    /// more to do.
+    /// Applies some blocks and does a bounded amount of work on each pending maintenance task (see `chores`). Returns
+    /// whether there may be more to do.
     pub fn step(&mut self) -> Result<bool, FileError> {
         check_room(&self.folder)?;
         if self.log_bytes()? > LOG_BYTES {
@@ -114,7 +115,7 @@ impl QueryFile {
         Ok(had_chores || position.height < head)
     }
 
-    /// Builds all missing indexes, however long that takes. Returns them as `container (column)`.
+    /// Builds all missing indexes, however long that takes. Returns a `container (column)` label for each index built.
     pub fn reindex(&mut self) -> Result<Vec<String>, FileError> {
         let mut built = Vec::new();
         let mut done = 0;
@@ -164,7 +165,7 @@ fn create(folder: &Path, reader: &Reader) -> Result<(Connection, FilePosition), 
     tracing::info!(height = head.height, "building {FILE_NAME} from the state");
     let header = reader
         .header(head.height)?
-        .ok_or_else(|| FileError::InvalidData("the head is missing".to_owned()))?;
+        .ok_or_else(|| FileError::InvalidData("the head block's header is missing".to_owned()))?;
     let position = FilePosition {
         height: head.height,
         head: head.id,

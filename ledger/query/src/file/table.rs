@@ -30,7 +30,7 @@ impl<'a> RowTable<'a> {
         Ok(table)
     }
 
-    /// Adds the columns that the table lacks, and schedules the update of its indexes and expiry.
+    /// Adds the columns that the table lacks, and schedules an index update and a check for expired rows.
     pub(super) fn alter(&self, old_width: usize) -> Result<()> {
         let width = self.definition.schema.columns().len();
         for position in old_width..width {
@@ -70,7 +70,7 @@ impl<'a> RowTable<'a> {
         delete_some(self.db, self.number, &key_of(self.definition), &condition, most)
     }
 
-    /// Returns the row count, capped at `most`, and the total size of one column in those rows.
+    /// Returns the row count, capped at `most`, and the total size in bytes of column `position` in the counted rows.
     pub(super) fn measure(&self, position: usize, most: usize) -> Result<(usize, usize)> {
         let sizes = format!("SELECT octet_length(c{position}) AS bytes FROM _{} LIMIT {most}", self.number);
         let sql = format!("SELECT count(*), ifnull(sum(bytes), 0) FROM ({sizes})");
@@ -96,7 +96,7 @@ impl<'a> RowTable<'a> {
         self.db.execute_batch(&format!("CREATE INDEX {name} ON _{} (c{position})", self.number))
     }
 
-    /// The key's first column needs no index, because the table is sorted by it.
+    /// The positions of the columns to index. The first key column needs no index, because the table is sorted by it.
     fn wanted_indexes(&self) -> impl Iterator<Item = usize> {
         let (columns, key) = (self.definition.schema.columns(), self.definition.schema.key());
         (0..columns.len()).filter(|position| columns[*position].indexed && *position != key[0])

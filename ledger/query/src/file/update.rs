@@ -1,4 +1,4 @@
-//! Applies committed blocks to the file.
+//! Applies committed blocks to the SQL file.
 
 use ledger::Reader;
 use ledger_types::receipt::Receipt;
@@ -17,9 +17,9 @@ const ADDED_COLUMNS: usize = 8;
 /// Limits how long the work on one container can delay queries on the others.
 #[derive(Clone, Copy, Debug)]
 pub struct TableLimits {
-    /// The maximum number of tables. The oldest containers get theirs first.
+    /// The maximum number of tables. The oldest containers have priority.
     pub tables: usize,
-    /// The limit on the columns of all tables together.
+    /// The maximum total number of columns across all tables.
     pub columns: usize,
     /// How many rows are copied or deleted at a time.
     pub portion: usize,
@@ -40,7 +40,7 @@ pub(super) fn weight(value: &[u8]) -> usize {
     1 + value.len() / BYTES_PER_ROW
 }
 
-/// One write transaction on the file.
+/// One write transaction on the SQL file.
 pub(super) struct FileUpdate<'a> {
     pub(super) db: &'a Connection,
     pub(super) reader: &'a Reader,
@@ -50,7 +50,7 @@ pub(super) struct FileUpdate<'a> {
 }
 
 impl FileUpdate<'_> {
-    /// Applies whole blocks until it reaches the ledger's head or has done `limits.portion` of work.
+    /// Applies whole blocks until the file reaches the ledger's head or `limits.portion` units of work are done.
     pub(super) fn apply_blocks(&mut self) -> Result<(), FileError> {
         let mut work = 0;
         while work < self.limits.portion
@@ -63,7 +63,7 @@ impl FileUpdate<'_> {
         Ok(())
     }
 
-    /// Returns the number of changes to containers, weighted by their size.
+    /// Applies one block. Returns the number of changes to containers, weighted by their size.
     fn apply_block(&mut self, header: &BlockHeader) -> Result<usize, FileError> {
         let receipts = self.receipts_in(&namespace(), header.height)?;
         if receipts.is_empty() {
@@ -83,8 +83,8 @@ impl FileUpdate<'_> {
         Ok(changes.map(|change| weight(change.value.as_deref().unwrap_or_default())).sum())
     }
 
-    /// The receipts of a block that change state in `namespace`. Most blocks change no container, and their receipts
-    /// show this at a much lower cost than decoding the block.
+    /// Returns those receipts of a block that change state in `namespace`. Most blocks change no container, and
+    /// checking the receipts is much cheaper than decoding the block.
     fn receipts_in(&self, namespace: &AddressPrefix, height: u64) -> Result<Vec<Receipt>, FileError> {
         let mut receipts = Vec::new();
         self.reader.for_each_receipt(height, |bytes| {
@@ -114,7 +114,7 @@ impl FileUpdate<'_> {
             }
             (ContainerChange::Put(_, rows), Some(table)) => table.put(rows),
             (ContainerChange::Deleted(_, keys), Some(table)) => table.delete(keys),
-            // The rows are copied from the state when the container gets a table.
+            // The container has no table yet. Once it has one, its rows are copied from the state.
             (ContainerChange::Put(..) | ContainerChange::Deleted(..), None) => Ok(()),
             (ContainerChange::Dropped(name), table) => {
                 table.map_or(Ok(()), |table| self.discard(&table))?;
@@ -134,7 +134,7 @@ impl FileUpdate<'_> {
         }
     }
 
-    /// Detaches a table from its container. Its rows are deleted later, in portions.
+    /// Detaches a table from its container. The table's rows are deleted later, a limited number at a time.
     pub(super) fn discard(&self, table: &RowTable<'_>) -> rusqlite::Result<()> {
         self.db.execute("UPDATE _containers SET number = NULL WHERE number = ?", [table.number])?;
         self.db.execute("UPDATE _tables SET discarded = 1 WHERE number = ?", [table.number]).map(drop)

@@ -21,7 +21,7 @@ pub enum SelectError {
 }
 
 impl SelectError {
-    /// Classifies an error of the user's statement.
+    /// Classifies an error caused by the user's statement.
     pub(super) fn of_statement(error: rusqlite::Error) -> Self {
         use ErrorCode::{AuthorizationForStatementDenied, OutOfMemory, SystemIoFailure, TooBig};
         match error.sqlite_error_code() {

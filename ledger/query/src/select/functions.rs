@@ -1,4 +1,4 @@
-//! GridDB's functions on times. All compute in UTC, and return NULL if an argument is NULL.
+//! GridDB's time functions. They all work in UTC, and return NULL if any argument is NULL.
 
 use jiff::civil::{DateTime, datetime};
 use jiff::{SignedDuration, Span, Unit};
@@ -79,7 +79,8 @@ fn difference(unit: TimeUnit, later: i64, earlier: i64) -> Computed<i64> {
     })
 }
 
-/// The start of the interval that contains `time`. Intervals have `count` units, and one begins `offset` units after 1970.
+/// The start of the interval that contains `time`. Intervals are `count` units long, and are aligned so that one begins
+/// `offset` units after the Unix epoch.
 fn range_start(time: i64, count: i64, unit: TimeUnit, offset: i64) -> Computed<String> {
     if count <= 0 {
         return Err("the interval must be positive".into());

@@ -1,4 +1,4 @@
-//! Answers a query. The file is opened read-only, and an authorizer permits nothing but reading.
+//! Runs queries on the SQL file. The file is opened read-only, and an authorizer permits only reads.
 
 mod error;
 mod functions;
@@ -30,8 +30,8 @@ pub fn limit_memory(bytes: u64) -> Result<(), SelectError> {
     Ok(Connection::open_in_memory()?.pragma_update(None, "hard_heap_limit", bytes.cast_signed())?)
 }
 
-/// Runs a query on one snapshot of the file. There is no time limit, because SQLite cannot interrupt a slow call of a
-/// function. Run untrusted queries in a process that can be killed.
+/// Runs a query on one snapshot of the file. There is no time limit, because SQLite cannot interrupt a slow function
+/// call. Run untrusted queries in a process that can be killed.
 pub fn select(
     file: &Path,
     sql: &str,

@@ -11,7 +11,7 @@ use super::error::SelectError;
 use crate::catalog::FilePosition;
 use crate::sqlite::BOOL;
 
-/// A result beyond these limits is an error, because a truncated result could be mistaken for a complete one.
+/// A result that exceeds these limits is an error, because a truncated result could be mistaken for a complete one.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct AnswerLimits {
     pub rows: usize,
@@ -62,7 +62,7 @@ impl ResultSet {
         Ok(Self { columns, rows, height: position.height, head: position.head })
     }
 
-    /// A header line, then the rows. Text is always quoted, which tells the empty string from NULL.
+    /// Formats a header line, then the rows. Text is always quoted, to distinguish the empty string from NULL.
     pub fn to_csv(&self) -> String {
         let field = |value: &Json| match value {
             Json::Null => String::new(),

@@ -1,4 +1,4 @@
-//! Translates GridDB's additions to SQL into SQLite's dialect. Safety does not depend on this module.
+//! Translates GridDB's SQL extensions into SQLite's dialect. The restrictions on queries do not rely on this module.
 
 use crate::lexer::{Lexeme, split};
 
@@ -72,8 +72,8 @@ fn group_by_ranges(lexemes: &[Lexeme<'_>], texts: &mut [String]) -> Result<(), S
 /// `FROM t WHERE w GROUP BY RANGE(c) EVERY (...)` becomes
 /// `FROM (SELECT range_start(c, ...) AS c, * FROM t WHERE w) AS t GROUP BY c ORDER BY c`.
 ///
-/// The subquery makes `c` mean the start of the interval everywhere outside it. With a plain `GROUP BY
-/// range_start(c, ...)`, `SELECT c, max(value)` would return the time of the maximum.
+/// Outside the subquery, `c` then refers to the start of the interval. With a plain `GROUP BY range_start(c, ...)`,
+/// `SELECT c, max(value)` would instead return the time of the row with the maximum.
 fn group_by_range(lexemes: &[Lexeme<'_>], texts: &mut [String], group: usize) -> Result<(), String> {
     let (column, arguments, rest) = range_clause(&lexemes[group + 4..]).ok_or(RANGE_USAGE)?;
     if strip(rest, &["FILL"]).is_some() {
@@ -89,7 +89,7 @@ fn group_by_range(lexemes: &[Lexeme<'_>], texts: &mut [String], group: usize) ->
     let from =
         before.find(|index| is_any(index, &["FROM"]) && is_from(lexemes, *index)).ok_or(RANGE_USAGE)?;
     let tables = from..(from..group).find(|index| is_any(index, &["WHERE"])).unwrap_or(group);
-    // The subquery would silently confuse columns that have the same name in both tables.
+    // With a join, the subquery would silently mix up columns that have the same name in both tables.
     if tables.clone().any(|index| is_any(&index, &["JOIN", ","])) {
         return Err("GROUP BY RANGE takes one table: put the join into a subquery or WITH".to_owned());
     }

@@ -1,5 +1,5 @@
-//! The temporary views through which a query sees containers. They supply the names and hide expired rows, so neither
-//! renaming nor expiry has to wait for a change of the file.
+//! The temporary views through which a query sees containers. The views supply the table and column names and hide
+//! expired rows, so renaming and expiry take effect without rewriting the tables.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,8 +10,8 @@ use super::error::SelectError;
 use crate::catalog::CatalogEntry;
 use crate::lexer::Lexeme;
 
-/// Creates a view for each container name in the query. Returns the containers that cannot be read yet, with the
-/// reasons. This is not an error by itself, because the name may refer to a column instead.
+/// Creates a view for each container name in the query. Returns the containers that cannot be read yet, each with the
+/// reason. An unreadable container is not necessarily an error, because the query may use its name for a column.
 pub(super) fn create(
     db: &Connection,
     query: &[Lexeme<'_>],
@@ -46,8 +46,8 @@ fn view(definition: &Definition, number: i64, block_time_ms: u64) -> String {
     let mut sql =
         format!("CREATE TEMP VIEW \"{}\" AS SELECT {} FROM _{number}", definition.name, columns.join(", "));
     if let Some(limit) = definition.expiry_limit(block_time_ms) {
-        // Use a collation that differs from the key's. Otherwise the planner might seek to this bound instead of a
-        // tighter one in the user's query.
+        // Use a collation that differs from the key's, so that the planner cannot use this bound for an index seek. It
+        // might otherwise prefer this bound to a tighter one in the user's query.
         sql += &format!(
             " WHERE c{} > '{}' COLLATE BINARY",
             definition.schema.key()[0],

@@ -16,7 +16,7 @@ pub enum DumpError {
     Exists { path: PathBuf },
     #[error("{}: another process has it open", path.display())]
     Open { path: PathBuf },
-    #[error("{}: holds {found} records after loading {expected}", path.display())]
+    #[error("{}: contains {found} records, but the dump has {expected}", path.display())]
     Count { path: PathBuf, expected: u64, found: u64 },
     #[error(transparent)]
     Lock(#[from] LockError),

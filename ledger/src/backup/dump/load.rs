@@ -31,9 +31,9 @@ pub struct LoadReport {
     pub asked_map_bytes: Option<u64>,
 }
 
-/// Creates a file from a dump. It is written as `TARGET.tmp`, checked, synced and renamed, so the target is either
-/// unchanged or complete. The caller must ensure that no node starts meanwhile. Calls `progress` with the number of
-/// records processed.
+/// Creates a file from a dump. The file is written as `TARGET.tmp`, checked, synced and renamed, so the target is
+/// either unchanged or complete. The caller must ensure that no node starts during the load. Calls `progress` with the
+/// number of records processed.
 ///
 /// # Errors
 /// After an error the target is unchanged, and `TARGET.tmp` is removed.
@@ -56,8 +56,8 @@ pub fn load<R: BufRead>(
     let mut file = open(map_bytes)?;
     let mut chunk = Chunk::default();
     while chunk.fill(&mut dump)? {
-        // The file records its map size, which never shrinks. So start with the size in the dump and grow when
-        // necessary.
+        // The file records its map size, which can never shrink. So start with the size from the dump's header, and
+        // double it only when the map is full.
         while !chunk.append_to(&file)? {
             drop(file);
             map_bytes = map_bytes.saturating_mul(2);
@@ -72,7 +72,7 @@ pub fn load<R: BufRead>(
     }
     file.sync()?;
     drop(file);
-    unfinished.publish().map_err(DumpError::io(target, "putting the new file in place"))?;
+    unfinished.publish().map_err(DumpError::io(target, "moving the new file into place"))?;
     Ok(LoadReport {
         records: expected,
         map_bytes,
@@ -94,7 +94,7 @@ fn check_target(target: &Path, replace: Replace) -> Result<(), DumpError> {
         }
         Ok(_) => {}
     }
-    match is_open_somewhere(target).map_err(io("looking for readers"))? {
+    match is_open_somewhere(target).map_err(io("checking whether the file is open"))? {
         true => Err(DumpError::Open { path: target.to_owned() }),
         false => Ok(()),
     }

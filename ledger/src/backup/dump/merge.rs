@@ -6,7 +6,7 @@ use std::path::Path;
 use super::{DumpError, DumpReader, Replace, load};
 use crate::store::{File, FileOptions, pages};
 
-/// What to do with a record whose key is also in the dump.
+/// What to do with an existing record whose key is also in the dump.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Existing {
     Overwrite,

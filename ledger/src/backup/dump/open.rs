@@ -9,7 +9,7 @@ use flate2::bufread::MultiGzDecoder;
 use super::{DumpError, DumpReader};
 
 const BUFFER_BYTES: usize = 1 << 20;
-/// The first bytes of a gzip file. A dump starts with a letter.
+/// The first bytes of a gzip file. An uncompressed dump cannot match them, because it starts with a letter.
 const GZIP_MAGIC: &[u8] = &[0x1f, 0x8b];
 
 /// Opens a dump, compressed or not. Without a path, reads standard input.

@@ -1,4 +1,4 @@
-//! Reads dumps strictly: anything that no dump tool writes is an error with its line number.
+//! A strict dump reader. Input that no dump tool would write is reported as an error, with its line number.
 
 use std::io::{BufRead, Read as _};
 
@@ -31,8 +31,8 @@ pub struct DumpReader<R> {
 }
 
 impl<R: BufRead> DumpReader<R> {
-    /// Reads the header. `name` identifies the dump in errors. The input must be a hexadecimal dump of a main
-    /// database without duplicates.
+    /// Reads the header. `name` identifies the dump in errors. The input must be a hexadecimal dump of LMDB's main
+    /// (unnamed) database, without duplicate keys.
     pub fn new(name: impl Into<String>, input: R) -> Result<Self, DumpError> {
         let mut lines = DumpLines { name: name.into(), input, line: Vec::new(), number: 0 };
         let DumpHeader { map_bytes, ignored } = DumpHeader::read(&mut lines)?;
@@ -40,7 +40,7 @@ impl<R: BufRead> DumpReader<R> {
         Ok(Self { lines, map_bytes, ignored, key, previous, value, records: 0, is_done: false })
     }
 
-    /// The map size that the header asks for.
+    /// The map size specified in the header.
     pub fn map_bytes(&self) -> Option<u64> {
         self.map_bytes
     }
@@ -55,7 +55,7 @@ impl<R: BufRead> DumpReader<R> {
         self.records
     }
 
-    /// The next record, in strictly ascending order of keys. `None` confirms that the dump is complete.
+    /// Returns the next record. Keys are strictly ascending. `None` means that the dump has ended and is complete.
     pub fn next_record(&mut self) -> Result<Option<KeyValue<'_>>, DumpError> {
         if self.is_done {
             return Ok(None);
@@ -76,7 +76,7 @@ impl<R: BufRead> DumpReader<R> {
                 .lines
                 .error("the key is not greater than the previous one: the records are out of order"));
         }
-        let line = self.lines.next(2 * MAX_VALUE_BYTES + 1, "the value of the key before it")?;
+        let line = self.lines.next(2 * MAX_VALUE_BYTES + 1, "the value for the preceding key")?;
         decode(line, &mut self.value).map_err(|reason| self.lines.error(reason))?;
         self.records += 1;
         Ok(Some((&self.key, &self.value)))
@@ -131,7 +131,7 @@ impl DumpHeader {
             }
             ("format" | "type", other) => return Err(format!("{name}={other} is not supported")),
             ("database", _) => {
-                return Err("a dump of a named database, which dgt files do not have".to_owned());
+                return Err("the dump is of a named database; dgt files have no named databases".to_owned());
             }
             (
                 "duplicates" | "dupsort" | "reversekey" | "integerkey" | "dupfixed" | "integerdup"
@@ -153,7 +153,7 @@ impl DumpHeader {
     }
 }
 
-/// Decodes the line of a key or a value.
+/// Decodes a line that contains a key or a value.
 fn decode(line: &[u8], bytes: &mut Vec<u8>) -> Result<(), &'static str> {
     let Some(digits) = line.strip_prefix(b" ") else { return Err("a record's line must start with a space") };
     if digits.len() % 2 != 0 {

@@ -25,7 +25,7 @@ impl Encoding {
         }
     }
 
-    /// Appends the line of a key or a value.
+    /// Appends a key or a value as one line.
     pub(super) fn push_line(self, text: &mut Vec<u8>, bytes: &[u8]) {
         match self {
             Self::Hex | Self::Gzip => push_hex_line(text, bytes),
@@ -34,7 +34,7 @@ impl Encoding {
     }
 }
 
-/// Appends the line of a key or a value in hexadecimal. Record digests are computed from these lines.
+/// Appends a key or a value as one hexadecimal line. Record digests are computed from these lines.
 pub(in crate::backup) fn push_hex_line(text: &mut Vec<u8>, bytes: &[u8]) {
     text.push(b' ');
     push_hex(text, bytes);

@@ -12,9 +12,9 @@ use crate::store::{File, FileOptions, FileStats, HeldFile, KeyValue, pages, seal
 
 const BUFFER_BYTES: usize = 256 << 10;
 
-/// Writes all records of a file, byte for byte like `mdb_dump -n`. Calls `progress` with the number of records written
-/// and the total. Writes nothing to the file's folder but LMDB's lock file, which is removed afterwards. Returns the
-/// number of records.
+/// Writes all records of a file. The output is identical to that of `mdb_dump -n`. Calls `progress` with the number of
+/// records written and the total. Writes nothing to the file's folder but LMDB's lock file, which is removed
+/// afterwards. Returns the number of records.
 pub fn dump(
     path: &Path,
     encoding: Encoding,
@@ -38,8 +38,8 @@ fn write_dump(
     encode(&DumpSource { name: file.name(), stats: view.stats()?, for_each }, encoding, out, progress)
 }
 
-/// Like [`dump`], for a file that may be written meanwhile. Fails if a page or a record is damaged. `replace`
-/// is a key, and the value to dump in place of the stored one.
+/// Like [`dump`], for a file that may be modified during the dump. Fails if a page or a record is damaged. If `replace`
+/// is `Some((key, value))`, the dump has `value` for that key instead of the stored value.
 pub fn write_held_dump(
     file: &HeldFile<'_>,
     replace: Option<KeyValue<'_>>,

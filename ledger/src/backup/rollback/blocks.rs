@@ -30,7 +30,7 @@ pub(super) fn truncate(blocks: &NumberedStore, to: &Head, after: &Lineage) -> Re
     finish(writer, (file, FileKind::Block), to, after.current())
 }
 
-/// Deletes the index records of a block that were written above a height.
+/// Deletes those index records of `block` that were written at a height above `height`.
 fn delete_places(writer: &mut Writer<'_>, block: &Block, height: u64) -> Result<(), StoreError> {
     let mut delete =
         |key: StoreKey, written: u64| if written > height { writer.delete(&key).map(drop) } else { Ok(()) };

@@ -6,8 +6,9 @@
 //! because the block store is behind the network file. When the rollback is run again, the ids show which stores still
 //! need to be rolled back.
 //!
-//! In a store with several files, that transaction reopens the file that contains the agreed block. From then on, the
-//! later files are no longer part of the store, even if the process dies before it has removed them.
+//! If a store has several files, its transaction runs on the file that contains the agreed block and makes that file
+//! the newest one again. Once it commits, the later files are no longer part of the store, even if the process dies
+//! before removing them.
 
 mod blocks;
 mod receipts;
@@ -34,7 +35,7 @@ pub trait Votes {
     /// Whether an intact record is kept after a rollback to block `last`.
     fn outlives(&self, key: &[u8], record: Bytes, last: &BlockHeader) -> bool;
 
-    /// The first records under the new network id, for a chain that ends with block `last`.
+    /// The initial records to write under the new network id, for a chain that ends with block `last`.
     fn fresh(&self, last: &BlockHeader) -> Vec<(Vec<u8>, Vec<u8>)>;
 }
 
@@ -45,7 +46,7 @@ pub struct Rollbacks {
     receipts: NumberedStore,
     options: FileOptions,
     consensus: ConsensusFile,
-    /// The rollbacks that the block store records.
+    /// The rollbacks recorded in the block store.
     stored: Lineage,
     head: Head,
     _lock: FileLock,
@@ -58,11 +59,11 @@ pub struct Undone {
     pub to: BlockHeader,
     /// The epoch in which the network continues. `None` stands for epoch 0.
     pub epoch: Option<Epoch>,
-    /// Blocks that are removed.
+    /// The number of blocks removed.
     pub blocks: u64,
-    /// Committed batches in these blocks.
+    /// The number of committed batches in the removed blocks.
     pub batches: u64,
-    /// Transactions in these batches.
+    /// The number of transactions in those batches.
     pub transactions: u64,
 }
 
@@ -109,7 +110,7 @@ impl Rollbacks {
         let Rollback { height, block } = *rollback;
         if height > self.head.height {
             return Err(LedgerError::Rollback(format!(
-                "this node's newest block is {}, below height {height}. Start the node first: this adds \
+                "this node's newest block is {}, below height {height}. Start the node so that it commits \
                  all blocks that it knows to be final. If that is not enough, roll all nodes back to a lower \
                  block, or empty this node's data folder and start it with the network file of a node that \
                  was rolled back",
@@ -184,13 +185,13 @@ impl Rollbacks {
     }
 }
 
-/// Refuses to write to a closed file that the operator has archived or protected.
+/// Fails if the rollback would write to a closed file that the operator has archived or made read-only.
 fn check_reopening(store: &NumberedStore, height: u64) -> Result<(), LedgerError> {
     let Some(closed) = store.closed().nth(store.index_at(height)) else { return Ok(()) };
     let path = closed.file.path();
     if path.is_symlink() || rustix::fs::access(path, rustix::fs::Access::WRITE_OK).is_err() {
         return Err(LedgerError::Rollback(format!(
-            "{} has block {height} and will be written again, but it is a symbolic link or read-only: replace it \
+            "{} contains block {height} and must be modified, but it is a symbolic link or read-only: replace it \
              with a writable copy first",
             closed.name
         )));
@@ -198,8 +199,8 @@ fn check_reopening(store: &NumberedStore, height: u64) -> Result<(), LedgerError
     Ok(())
 }
 
-/// Completes the rollback of a store in its transaction: writes the new network id, and makes `to` the head unless the
-/// store ends below it.
+/// Completes and commits a store's rollback transaction: writes the new network id, and makes `to` the head unless the
+/// store's head is already lower.
 fn finish(
     mut writer: Writer<'_>,
     (file, kind): (&File, FileKind),

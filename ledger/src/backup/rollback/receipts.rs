@@ -9,7 +9,7 @@ use super::finish;
 use crate::place::{Head, TransactionPlace};
 use crate::store::{File, FileKind, NumberedStore, StoreError, schema};
 
-/// Removes the records of the blocks above `to`. The newest file of `chain` must be the one that has `to`.
+/// Removes the records of the blocks above `to`. Block `to` must be in the newest file of `chain`.
 pub(super) fn truncate(
     file: &File,
     chain: &NumberedStore,
@@ -47,8 +47,8 @@ pub(super) fn truncate(
     finish(writer, (file, FileKind::Receipts), to, network_id)
 }
 
-/// Whether the stored rejection of a batch is from a block above a height. Even if such a block rejected the batch, the
-/// stored rejection may be an older one, since the receipt store can lag behind the block store.
+/// Whether the stored rejection of `batch` comes from a block above `height`. The receipt store can lag behind the
+/// block store, so it may still have an older rejection even though a block above `height` rejected the batch.
 fn is_of_above(file: &File, batch: &BatchId, height: u64) -> Result<bool, StoreError> {
     let record = file.read()?.get_copy(&schema::rejection(batch))?;
     let of = record.and_then(|record| record.first_chunk().copied()).map(u64::from_be_bytes);

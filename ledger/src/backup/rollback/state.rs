@@ -9,8 +9,8 @@ use crate::state::{presence, tree};
 use crate::state_file::{self, StateView};
 use crate::store::{File, FileKind, Snapshot, StoreError, Writer, schema};
 
-/// Checks that the state at a block matches its header. Does nothing if the store ends below the block or no longer
-/// keeps that state.
+/// Checks that the state at a block matches the state root in the block's header. Does nothing if the store's head is
+/// below the block, or if the store no longer keeps that state.
 pub(super) fn check_root(file: &File, header: &BlockHeader) -> Result<(), crate::chain::LedgerError> {
     let height = header.height;
     if Head::of(file)?.is_none_or(|head| head.height < height) {
@@ -54,7 +54,7 @@ pub(super) fn truncate(file: &File, to: &Head, network_id: NetworkId) -> Result<
     finish(writer, (file, FileKind::Merkle), to, network_id)
 }
 
-/// Deletes a table's records, starting at a key.
+/// Deletes all records from the key `from` to the end of that key's table.
 fn delete_table_from(view: &Snapshot<'_>, writer: &mut Writer<'_>, from: &[u8]) -> Result<(), StoreError> {
     let tag = from[0];
     let mut next = from.to_vec();

@@ -17,7 +17,7 @@ use crate::testing::{NETWORK, commit, history, options, put, several};
 use crate::{GenesisBlock, Ledger};
 
 const MAP_BYTES: usize = 1 << 26;
-/// Tags in the vote store of these tests: the proof of a block, and a vote.
+/// Key tags that these tests use in the vote store: one for block proofs and one for votes.
 const PROOF: u8 = 0x20;
 const VOTE: u8 = 0x02;
 
@@ -113,15 +113,15 @@ fn a_rolled_back_node_equals_one_that_never_went_further() {
         check_clean(folder.path(), &after, to.height);
         let of_votes: Vec<u8> =
             records(folder.path(), FileKind::Consensus).iter().map(|(key, _)| key[0]).collect();
-        assert_eq!(of_votes, [&[0, 0x06][..], &vec![PROOF; height]].concat(), "votes are gone, proofs stay");
+        assert_eq!(of_votes, [&[0, 0x06][..], &vec![PROOF; height]].concat(), "only proofs should survive");
         assert_eq!(start(folder.path(), &after).unwrap().id, ids[height]);
         let refusal = start(folder.path(), &NETWORK.into()).unwrap_err();
         assert!(matches!(refusal, LedgerError::RolledBack { .. }), "{refusal}");
     }
 }
 
-/// The index records of a block may be written up to 63 blocks later, so some of them are removed although the block
-/// stays.
+/// The index records of a block may be written up to 63 blocks later, so a rollback can remove index records of a block
+/// that it keeps.
 #[test]
 fn index_records_written_above_the_height_are_removed() {
     let of_height = |height: u32| {
@@ -142,7 +142,7 @@ fn index_records_written_above_the_height_are_removed() {
     }
 }
 
-/// Runs the first steps of a rollback, as if the process had died after them.
+/// Runs only the first `count` steps of a rollback, as if the process had then died.
 fn first_steps(folder: &Path, count: usize, to: &Rollback) {
     let after = Lineage::from(NETWORK).then(*to);
     let files = Rollbacks::open(folder, MAP_BYTES, &NETWORK.into()).unwrap();

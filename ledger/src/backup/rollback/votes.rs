@@ -6,8 +6,8 @@ use ledger_types::BlockHeader;
 use super::Votes;
 use crate::store::{ConsensusFile, RecordChange, StoreError, schema};
 
-/// The records to delete and the initial records to write. Damaged records are deleted: they prove nothing, and their
-/// votes are void.
+/// Returns the records to delete and the initial records to write. Damaged records are deleted too: a damaged proof is
+/// useless, and a vote is void anyway.
 pub(super) fn changes(
     file: &ConsensusFile,
     last: &BlockHeader,

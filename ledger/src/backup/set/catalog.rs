@@ -9,7 +9,7 @@ use super::error::SetError;
 use super::manifest::Manifest;
 use crate::durable::unless_missing;
 
-/// A set on the disk. Only its manifest has been read.
+/// A backup set on disk. Only its manifest has been read.
 #[derive(Clone, Debug)]
 pub struct StoredSet {
     pub folder: PathBuf,
@@ -21,8 +21,8 @@ impl StoredSet {
         Ok(Self { folder: folder.to_owned(), manifest: Manifest::read(folder)? })
     }
 
-    /// The finished sets in a folder, oldest first. Skips unreadable ones, and symbolic links such as `latest`, which
-    /// would count a set twice.
+    /// The finished sets in a folder, oldest first. Skips unreadable sets. Also skips symbolic links such as `latest`,
+    /// so that no set is counted twice.
     pub fn all_in(parent: &Path) -> Result<Vec<Self>, SetError> {
         let entries = match fs::read_dir(parent) {
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
@@ -55,8 +55,8 @@ impl StoredSet {
         self.manifest.names().flat_map(|name| self.folder.join(name).metadata()).map(|file| file.len()).sum()
     }
 
-    /// Deletes the set's files, and the folder unless somebody has put other files there. The manifest goes last, so
-    /// an interrupted deletion can be repeated.
+    /// Deletes the set's files, and then its folder unless it contains other files. The manifest is the last file to be
+    /// deleted, so an interrupted deletion can be retried.
     pub fn delete(self) -> Result<(), SetError> {
         // Strip any trailing slash, which would make the check follow a symbolic link.
         if self.folder.components().as_path().is_symlink() {
@@ -73,8 +73,8 @@ impl StoredSet {
     }
 
     /// Deletes this network's oldest sets in the same parent folder until `keep` remain, including this one. Returns
-    /// the deleted folders. Incomplete sets are not counted. Sets with more blocks than this one are kept, because the
-    /// node may have lost those blocks.
+    /// the deleted folders. Incomplete sets are not counted. Sets with more blocks than this one are kept, because they
+    /// may contain blocks that the node has lost.
     pub fn delete_older(&self, keep: NonZeroUsize) -> Result<Vec<PathBuf>, SetError> {
         let mut others = Self::beside(&self.folder)?;
         others.retain(|set| {

@@ -12,10 +12,10 @@ use super::progress::{OnProgress, SetProgress};
 use crate::backup::FileDigest;
 use crate::backup::dump::{DATA_END, open_dump, push_hex_line};
 
-/// How much is read between two progress reports.
+/// The number of bytes read between two progress reports.
 const REPORT_BYTES: usize = 1 << 20;
 
-/// Checks that a folder has a complete set, whose files match the manifest.
+/// Checks that a folder contains a complete set and that the files match the manifest.
 pub fn check_set(folder: &Path, progress: &mut OnProgress<'_>) -> Result<Manifest, SetError> {
     let manifest = Manifest::read(folder)?;
     if let Some(path) = manifest.names().map(|name| folder.join(name)).find(|path| !path.is_file()) {
@@ -43,7 +43,7 @@ pub(super) fn check_dump(
     }
 }
 
-/// Returns the digest of a dump's records, as `dgt digest` computes it for the file.
+/// Returns the digest of a dump's records. It equals the result of `dgt digest` for the original file.
 pub(super) fn digest_of_dump(
     folder: &Path,
     name: &str,

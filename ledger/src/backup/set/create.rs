@@ -1,4 +1,4 @@
-//! Creates full sets, of a stopped or a running node.
+//! Creates full backup sets of a stopped or running node.
 
 use std::cell::Cell;
 use std::fs;
@@ -46,8 +46,8 @@ impl NewSet<'_> {
         SetWriter { new: self, draft, vote_record: None, progress }.write(files.hold()?)
     }
 
-    /// Backs up a ledger that keeps committing. `vote_record` is a key of the vote store and the value to save in place
-    /// of its current one.
+    /// Backs up a ledger while it continues to commit blocks. If `vote_record` is `Some((key, value))`, the dump of the
+    /// vote store has `value` for that key instead of the stored value.
     pub fn of_running(
         &self,
         ledger: &Ledger,
@@ -94,8 +94,8 @@ impl SetWriter<'_, '_> {
     }
 
     fn save_all(&mut self, mut held: Vec<MomentFile<'_>>) -> Result<Vec<SetFile>, SetError> {
-        // A file grows while its snapshot is held, because LMDB cannot reuse freed pages. So dump the files that free
-        // the most pages first, and read no dump back until all snapshots are released.
+        // A file grows while its snapshot is held, because LMDB cannot reuse freed pages. So start with the files that
+        // free pages fastest, and read the dumps back only after all snapshots are released.
         let order = [FileKind::Consensus, FileKind::Merkle, FileKind::Block, FileKind::Receipts];
         held.sort_by_key(|file| {
             (file.closed.is_some(), order.iter().position(|kind| *kind == file.name.kind))
@@ -119,8 +119,8 @@ impl SetWriter<'_, '_> {
         Ok(saved)
     }
 
-    /// Links the dump of a closed file from the newest set that has one. The dump is checked first, or its damage would
-    /// spread to all later sets. Returns `None` if the file must be dumped.
+    /// Reuses the dump of a closed file by hard-linking it from the newest set that has one. The dump is checked first,
+    /// so that damage cannot spread to all later sets. Returns `None` if the file must be dumped.
     fn link(&mut self, file: &MomentFile<'_>, earlier: &[StoredSet]) -> Result<Option<SetFile>, SetError> {
         let dump = self.new.dump_name(file.name);
         let records = file.records.stats().entries as u64;
@@ -148,7 +148,7 @@ impl SetWriter<'_, '_> {
         let latest = Cell::new(SetProgress::records("writing", &name, 0, 0));
         let mut count = |done, total| latest.set(SetProgress { done, total, ..latest.get() });
         let mut output = DumpOutput {
-            file: fs::File::create_new(&path).map_err(SetError::io(&path, "making"))?,
+            file: fs::File::create_new(&path).map_err(SetError::io(&path, "creating"))?,
             unsynced_bytes: 0,
             report: || (self.progress)(latest.get()),
         };
@@ -158,7 +158,7 @@ impl SetWriter<'_, '_> {
     }
 }
 
-/// A dump is synced in parts of this size. One huge sync would hold up the votes of a node on the same disk.
+/// A dump is synced in chunks of this size. One huge sync would delay the votes of a node that uses the same disk.
 const SYNC_BYTES: usize = 32 << 20;
 
 /// Writes a dump file and reports progress before each write. The write fails if the caller has cancelled the backup.

@@ -15,7 +15,7 @@ pub struct CreatedSet {
     pub linked_bytes: u64,
 }
 
-/// `FOLDER.tmp`. Dropping it removes it, so an error leaves no set.
+/// A set that is being written to `FOLDER.tmp`. The folder is removed on drop, so an error leaves no partial set.
 pub(super) struct SetDraft {
     folder: TempFolder,
     target: PathBuf,
@@ -35,7 +35,7 @@ impl SetDraft {
         if !is_free {
             return Err(SetError::Exists { path: target.to_owned(), advice: "; choose a new folder" });
         }
-        let folder = TempFolder::create(&temp_path(target)).map_err(SetError::io(target, "making"))?;
+        let folder = TempFolder::create(&temp_path(target)).map_err(SetError::io(target, "creating"))?;
         Ok(Self { folder, target: target.to_owned(), linked_bytes: 0 })
     }
 
@@ -45,7 +45,7 @@ impl SetDraft {
 
     /// Adds a hard link to a file of another set.
     pub(super) fn link(&mut self, set: &Path, name: &str) -> io::Result<()> {
-        // Linking a symbolic link would make this set depend on its target.
+        // Resolve symbolic links first. A hard link to a symbolic link would leave this set dependent on the target.
         let original = set.join(name).canonicalize()?;
         let bytes = original.metadata()?.len();
         fs::hard_link(original, self.path().join(name))?;
@@ -53,10 +53,10 @@ impl SetDraft {
         Ok(())
     }
 
-    /// The files must already be synced.
+    /// Writes the manifest and gives the folder its final name. The set's other files must already be synced.
     pub(super) fn publish(self, manifest: Manifest) -> Result<CreatedSet, SetError> {
         manifest.write(self.path())?;
-        self.folder.publish(&self.target).map_err(SetError::io(&self.target, "naming the set"))?;
+        self.folder.publish(&self.target).map_err(SetError::io(&self.target, "moving the set into place"))?;
         Ok(CreatedSet { set: StoredSet { folder: self.target, manifest }, linked_bytes: self.linked_bytes })
     }
 }

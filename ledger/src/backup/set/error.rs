@@ -26,18 +26,18 @@ pub enum SetError {
     #[error("{}: missing; the set is incomplete", path.display())]
     Partial { path: PathBuf },
     #[error(
-        "{}: {} records with digest {}, but the manifest says {} with {}: the dump is damaged or \
+        "{}: has {} records with digest {}, but the manifest says {} records with digest {}: the dump is damaged or \
          from another set",
         path.display(), found.records, found.sha256, expected.records, expected.sha256
     )]
     Differs { path: PathBuf, expected: FileDigest, found: FileDigest },
     #[error("{}: does not match the manifest: the file is damaged or from another set", path.display())]
     RunsDiffer { path: PathBuf },
-    #[error("{}: both sets must be on one file system that has hard links: {source}", path.display())]
+    #[error("{}: both sets must be on the same file system, which must support hard links: {source}", path.display())]
     NoLink { path: PathBuf, source: std::io::Error },
     #[error("{}: names that end with .tmp are reserved for unfinished sets", path.display())]
     ReservedName { path: PathBuf },
-    #[error("{}: is a symbolic link; name the set itself", path.display())]
+    #[error("{}: is a symbolic link; specify the set's real path", path.display())]
     Symlink { path: PathBuf },
     #[error("the backup was aborted: {0}")]
     Aborted(String),

@@ -1,4 +1,4 @@
-//! Creates incremental sets: links to the files of an earlier set, plus runs with the blocks since then.
+//! Creates incremental sets: hard links to the files of an earlier set, plus runs that contain the newer blocks.
 
 use std::path::Path;
 
@@ -17,7 +17,7 @@ pub struct IncrementalSet {
 }
 
 impl IncrementalSet {
-    /// Checks the set `base` and links its files.
+    /// Checks the set `base` and hard-links its files into the new set.
     pub fn begin(new: &NewSet<'_>, base: &Path, progress: &mut OnProgress<'_>) -> Result<Self, SetError> {
         let mut draft = SetDraft::begin(new.folder)?;
         let manifest = Manifest { time: new.time.clone(), ..check_set(base, progress)? };
@@ -31,7 +31,7 @@ impl IncrementalSet {
         self.draft.path()
     }
 
-    /// Adds a synced file in [`Self::folder`], whose runs continue the set up to `head`.
+    /// Adds a file of runs that extends the set up to `head`. The file must already be in [`Self::folder`] and synced.
     pub fn add_runs(
         &mut self,
         file: String,

@@ -16,7 +16,8 @@ pub(super) const FORMAT: &str = "dgt-backup-1";
 /// The size limit for a manifest, enough for 100,000 files.
 const MAX_BYTES: u64 = 16 << 20;
 
-/// The contents of a backup set. Unknown fields are refused, so that no program restores only a part of a newer set.
+/// Describes a backup set. Unknown fields are refused, so that an older program cannot restore only part of a set in a
+/// newer format.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Manifest {
@@ -53,7 +54,7 @@ pub struct SetFile {
     pub closed: Option<Hash>,
 }
 
-/// The blocks that follow the dumps.
+/// The blocks that an incremental set adds on top of its dumps.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Increment {
@@ -133,7 +134,7 @@ impl Manifest {
         }
         // All files are in the set's folder, so a name must not point outside it.
         if let Some(name) = self.names().find(|name| Path::new(name).file_name() != Some(name.as_ref())) {
-            return Err(format!("{name:?} is not the name of a dump"));
+            return Err(format!("{name:?} is not a plain file name"));
         }
         let listed: BTreeSet<FileName> = self.files.iter().map(|entry| entry.file).collect();
         if listed.len() != self.files.len() {
@@ -154,5 +155,5 @@ fn write_name<S: Serializer>(name: &FileName, serializer: S) -> Result<S::Ok, S:
 
 fn read_name<'de, D: Deserializer<'de>>(deserializer: D) -> Result<FileName, D::Error> {
     let name = String::deserialize(deserializer)?;
-    FileName::parse(&name).ok_or_else(|| serde::de::Error::custom(format!("{name:?} is not a dgt file")))
+    FileName::parse(&name).ok_or_else(|| serde::de::Error::custom(format!("{name:?} is not a dgt file name")))
 }

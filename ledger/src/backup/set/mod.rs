@@ -1,11 +1,12 @@
-//! Backup sets. A set is a folder with dumps of a node's files from the same moment, and a manifest that describes
-//! them. An incremental set also has files of runs with later blocks.
+//! Backup sets. A set is a folder with dumps of a node's files, all taken at the same moment, and a manifest that
+//! describes them. An incremental set also contains later blocks, stored as files of runs.
 //!
-//! The dumps have the format of `mdb_dump -n`, so the stock LMDB tools can load them, too. The manifest is written
-//! last, after the files were read back from the disk. Then the folder gets its final name, so a set is either complete
-//! or does not exist.
+//! The dumps are in the format of `mdb_dump -n`, so the standard LMDB tools can load them, too. The manifest is written
+//! last, after the files have been read back from disk. Only then is the folder renamed to its final name, so a set is
+//! either complete or does not exist.
 //!
-//! Sets share unchanged files through hard links. No set refers to another, so each can be copied or deleted alone.
+//! Sets share unchanged files through hard links. No set refers to another, so each can be copied or deleted
+//! independently.
 
 mod catalog;
 mod check;

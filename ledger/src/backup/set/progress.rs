@@ -2,7 +2,7 @@
 
 use super::error::SetError;
 
-/// How far the work on one file has come.
+/// The progress of the work on one file.
 #[derive(Clone, Copy, Debug)]
 pub struct SetProgress<'a> {
     /// For example `writing`.
@@ -13,7 +13,7 @@ pub struct SetProgress<'a> {
     pub total: u64,
 }
 
-/// Receives progress reports. An error stops the creation or the check of a set.
+/// Receives progress reports. Returning an error cancels the creation or check of the set.
 pub type OnProgress<'a> = dyn FnMut(SetProgress<'_>) -> Result<(), SetError> + 'a;
 
 impl<'a> SetProgress<'a> {

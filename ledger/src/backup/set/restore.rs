@@ -31,12 +31,12 @@ pub struct Restoring<'a> {
     pub replace: bool,
 }
 
-/// New files made from a set, not yet in place. Dropping this removes them.
+/// The files loaded from a set, still in the staging folder. They are removed on drop.
 pub struct Staged {
     manifest: Manifest,
     data: PathBuf,
     folder: TempFolder,
-    // Declared last: held until the files are in place or removed.
+    // Declared last, so that the lock is held until the files have been moved into place or removed.
     _lock: FileLock,
 }
 
@@ -52,11 +52,11 @@ impl Restoring<'_> {
             let found = manifest.network_id;
             return Err(SetError::OtherNetwork { path, found, expected });
         }
-        fs::create_dir_all(self.data).map_err(SetError::io(self.data, "making"))?;
+        fs::create_dir_all(self.data).map_err(SetError::io(self.data, "creating"))?;
         let lock = FileLock::take(&self.data.join("node.lock"))?;
         self.check_target()?;
         let folder = self.data.join(STAGING);
-        let folder = TempFolder::create(&folder).map_err(SetError::io(&folder, "making"))?;
+        let folder = TempFolder::create(&folder).map_err(SetError::io(&folder, "creating"))?;
         let staged = Staged { manifest, data: self.data.to_owned(), folder, _lock: lock };
         for file in &staged.manifest.files {
             let dump = open_dump(Some(&self.set.join(&file.dump)))?;
@@ -76,7 +76,7 @@ impl Restoring<'_> {
             if !self.replace {
                 return Err(SetError::Exists { path, advice: "; --replace overwrites it with the set" });
             }
-            if is_open_somewhere(&path).map_err(SetError::io(&path, "looking for readers of"))? {
+            if is_open_somewhere(&path).map_err(SetError::io(&path, "checking whether the file is open"))? {
                 return Err(crate::backup::DumpError::Open { path }.into());
             }
         }
@@ -90,15 +90,15 @@ impl Staged {
         self.folder.path()
     }
 
-    /// Moves the new files into place. `block-01.lmdb` is removed first and put back last, so a node
-    /// refuses to start on an incomplete set.
+    /// Moves the new files into place. `block-01.lmdb` is removed first and put back last, so a node refuses to start
+    /// after an interrupted restore.
     pub fn publish(self) -> Result<Manifest, SetError> {
         let first = FileName::first(FileKind::Block);
         let mut new = names_in(self.folder())?;
         new.sort_by_key(|name| (*name == first, name.kind != FileKind::Consensus));
-        // Remove the old block and receipts files. Include the names of the new files, because a lost file of that name
-        // may have left its filter behind. The state and vote stores stay until they are replaced: without any file,
-        // the folder would look like that of a new node.
+        // Remove the old block and receipts files. Do the same for the names of the new files: even if no old file has
+        // that name, its filter may still exist. Keep the state and vote stores until they are replaced, because an
+        // empty folder would be mistaken for that of a new node.
         let stale = [vec![first], names_in(&self.data)?, new.clone()].concat();
         for name in stale.iter().filter(|name| matches!(name.kind, FileKind::Block | FileKind::Receipts)) {
             name.remove_from(&self.data).map_err(SetError::io(&name.path_in(&self.data), "removing"))?;
@@ -107,7 +107,7 @@ impl Staged {
             let from = name.path_in(self.folder());
             let to = name.path_in(&self.data);
             // Sync each rename before the next, so that they reach the disk in order.
-            rename(&from, &to).map_err(SetError::io(&to, "putting the new file in place"))?;
+            rename(&from, &to).map_err(SetError::io(&to, "moving the new file into place"))?;
         }
         Ok(self.manifest)
     }

@@ -37,7 +37,7 @@ impl<'a> Audit<'a> {
         &self.view
     }
 
-    /// Counts correct records of a table.
+    /// Adds `records` to the number of verified records in the table `tag`.
     pub(super) fn count(&mut self, tag: u8, records: u64) {
         *self.seen.entry(tag).or_default() += records;
     }
@@ -65,11 +65,11 @@ impl<'a> Audit<'a> {
         Ok(())
     }
 
-    /// Checks the file's head against the block of its height.
+    /// If the file's head is at the height of `expected`, checks that the two are equal.
     pub(super) fn expect_head(&self, expected: &Head) -> Result<(), StoreError> {
         match self.head {
             Some(head) if head.height == expected.height && head != *expected => {
-                Err(self.damaged("head".to_owned(), "differs from the block of its height"))
+                Err(self.damaged("head".to_owned(), "does not match the block at that height"))
             }
             _ => Ok(()),
         }
@@ -88,7 +88,7 @@ impl<'a> Audit<'a> {
         for (tag, found) in found {
             let expected = self.seen.get(&tag).copied().unwrap_or(0);
             if found != expected {
-                let reason = format!("the table holds {found} records, but the blocks produce {expected}");
+                let reason = format!("the table has {found} records, but the blocks produce {expected}");
                 return Err(self.damaged(format!("0x{tag:02x}.."), reason));
             }
         }

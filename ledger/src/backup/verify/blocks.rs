@@ -11,10 +11,10 @@ use crate::place::{BatchPlace, Head, TransactionPlace};
 use crate::roots;
 use crate::store::{File, FileKind, NumberedStore, StoreError, lineage, schema};
 
-/// Checks the blocks from block 0 up.
+/// Checks the blocks in order, starting at block 0.
 pub(super) struct BlockCheck<'a> {
     store: &'a NumberedStore,
-    /// One for each file.
+    /// One audit per file.
     audits: Vec<Audit<'a>>,
     lineage: &'a Lineage,
     epochs: EpochCheck,
@@ -43,14 +43,15 @@ impl<'a> BlockCheck<'a> {
         let audit = &self.audits[index];
         let record = audit.get(&key, name)?;
         let Some((id, _)) = record.split_first_chunk::<64>() else {
-            return Err(audit.damaged(name(), "shorter than an id"));
+            return Err(audit.damaged(name(), "too short to contain a block id"));
         };
         let id = BlockId(*id);
         let block =
             Block::decode(record.slice(64..)).map_err(|error| audit.damaged(name(), error.to_string()))?;
         self.check_header(height, &id, &block).map_err(|reason| audit.damaged(name(), reason))?;
         self.audits[index].count(key[0], 1);
-        // Later files hold copies of the epoch records, and of the head record until they get a block of their own.
+        // Each later file has a copy of the epoch records. Until it receives its first block, it also has a copy of the
+        // head record.
         let audits = &mut self.audits[index..];
         let head = Head { height, id, state_root: block.header.state_root };
         audits.iter().try_for_each(|audit| audit.expect_head(&head))?;
@@ -66,16 +67,16 @@ impl<'a> BlockCheck<'a> {
         let rules = [
             (block.id() == *id, "the header does not hash to the id"),
             (header.height == height, "the header has a different height"),
-            (header.parent == self.parent, "the parent is not the block below"),
+            (header.parent == self.parent, "the parent is not the previous block"),
             (header.network_id == self.lineage.of_height(height), "the header belongs to another network"),
             (
                 self.lineage.agreed(height).is_none_or(|agreed| agreed == *id),
-                "not the block of the agreed rollback",
+                "not the block that the members agreed to roll back to",
             ),
-            (entries_root(&block.entries) == header.entries_root, "the entries differ from entries_root"),
+            (entries_root(&block.entries) == header.entries_root, "the entries do not hash to entries_root"),
             (
                 u64::from(header.receipt_count) == transactions as u64,
-                "receipt_count differs from the entries",
+                "receipt_count does not match the number of transactions",
             ),
         ];
         rules.iter().find(|(holds, _)| !holds).map_or(Ok(()), |(_, reason)| Err(*reason))
@@ -113,8 +114,8 @@ impl<'a> BlockCheck<'a> {
         self.audits[self.store.index_at(written)].expect(&id.key(), place.stored().as_ref(), name)
     }
 
-    /// Checks that block 0 was made from a network's genesis. Its state and receipts roots are only checked by
-    /// replaying it.
+    /// Checks that block 0 was created from `genesis`. The block's state root and receipts root are checked only when
+    /// it is replayed.
     pub(super) fn check_genesis(&self, block: &Block, genesis: &GenesisBlock) -> Result<(), StoreError> {
         let header = &block.header;
         let entries: Vec<Entry> = genesis.batches.iter().map(|batch| Entry::Batch(batch.share())).collect();
@@ -124,11 +125,11 @@ impl<'a> BlockCheck<'a> {
         if same {
             Ok(())
         } else {
-            Err(self.audits[0].damaged("block 0".to_owned(), "not made from this network's genesis"))
+            Err(self.audits[0].damaged("block 0".to_owned(), "not created from this network's genesis"))
         }
     }
 
-    /// Completes the check and returns the epochs from 1 on. Call it after the head block.
+    /// Completes the check and returns all epochs except epoch 0. Call it after checking the head block.
     pub(super) fn finish(self) -> Result<Vec<Epoch>, StoreError> {
         let epochs = self.epochs.finish(&self.audits[self.store.count() - 1])?;
         self.audits.into_iter().try_for_each(Audit::finish)?;
@@ -137,7 +138,7 @@ impl<'a> BlockCheck<'a> {
     }
 }
 
-/// Begins the audit of a file, which must record the rollbacks that led to its network id.
+/// Starts the audit of a file, and checks that the file records every rollback that led to its network id.
 fn audit_with_rollbacks<'a>(file: &'a File, lineage: &Lineage) -> Result<Audit<'a>, StoreError> {
     let mut audit = Audit::new(file)?;
     let network_id = schema::network_of(file, FileKind::Block)?;

@@ -1,4 +1,5 @@
-//! Checks that each block names its epoch and committee, and that the block store records every new committee.
+//! Checks that each block specifies the right epoch and committee, and that the block store records every new
+//! committee.
 
 use ledger_types::{BlockHeader, ConfigHash, Epoch};
 
@@ -32,7 +33,7 @@ impl EpochCheck {
         Ok(())
     }
 
-    /// Checks the newest file's format version, and returns the epochs from 1 on.
+    /// Checks the newest file's format version, and returns all epochs except epoch 0.
     pub(super) fn finish(self, audit: &Audit<'_>) -> Result<Vec<Epoch>, StoreError> {
         let found = schema::format_of(audit.view())?;
         let expected =

@@ -1,5 +1,4 @@
-//! Checks the vote store: every record must be intact, and each height's finalization must be for the block of that
-//! height.
+//! Checks the vote store: every record must be intact, and every finalization must match the chain in the block store.
 
 use bytes::Bytes;
 use ledger_types::{BlockId, Epoch};
@@ -12,7 +11,8 @@ use crate::store::{StoreError, schema};
 pub struct Finalized {
     /// The height in the record's key.
     pub height: u64,
-    /// The height of the block that the certificate finalizes: the same, or that of a descendant.
+    /// The height of the finalized block: either `height` itself, or a greater one if the certificate is for a
+    /// descendant.
     pub block_height: u64,
     /// The id of that block.
     pub block: BlockId,
@@ -36,19 +36,19 @@ impl CheckedChain {
 
 /// Decodes and verifies records of the vote store. The consensus crate implements this.
 pub trait CertificateCheck {
-    /// Checks an intact record. Returns its content if it is the finalization of a height.
+    /// Checks an intact record. Returns the decoded record if it is a finalization, and `None` otherwise.
     ///
     /// # Errors
-    /// Why the record is invalid, or why its certificate proves nothing.
+    /// Returns the reason if the record is invalid or its certificate proves nothing.
     fn check(&self, key: &[u8], record: Bytes, chain: &CheckedChain) -> Result<Option<Finalized>, String>;
 }
 
 /// The number of finalizations found.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct FinalityCheck {
-    /// For blocks in the block store.
+    /// Finalizations of blocks that are in the block store.
     pub(super) committed: u64,
-    /// For blocks that the next start will write.
+    /// Finalizations of blocks above the head, which the node writes at its next start.
     pub(super) ahead: u64,
 }
 
@@ -61,9 +61,9 @@ pub(super) fn check(
     let Files { consensus, committed, lineage } = files;
     let head = chain.height;
     let file = consensus.file();
-    // Anyone can append a boundary that names their own keys. So a committee is trusted only if the previous committee
-    // finalized that boundary, or the members agreed on a rollback to it or to a descendant. The scan below visits
-    // finalizations in ascending order of height.
+    // Anyone can append a boundary block whose new committee consists of their own keys. So a committee is trusted only
+    // if the previous committee finalized the boundary, or if the members agreed to roll back to the boundary or one of
+    // its descendants. The scan below visits finalizations in ascending order of height.
     let agreed = lineage.origin().map(|origin| origin.height).filter(|height| *height <= head);
     let mut unproven = chain.epochs.iter().skip_while(|epoch| Some(epoch.height) <= agreed).peekable();
     let mut finality = FinalityCheck::default();
@@ -79,7 +79,7 @@ pub(super) fn check(
         if found.block_height < found.height {
             return Err(damaged(format!("it finalizes only height {}", found.block_height)));
         }
-        // Blocks above the head are not in the block store yet: the next start writes them.
+        // Blocks above the head are not in the block store yet: the node writes them at its next start.
         if found.block_height <= head {
             let blocks = committed.block.at(found.block_height).read()?;
             let stored = blocks.get(&schema::block_by_height(found.block_height))?;

@@ -1,5 +1,6 @@
-//! Detects stores that `mdb_load` merged with an older dump. This is the most frequent cause of unexpected records:
-//! `mdb_load` adds the records of a dump to those of an existing file, so everything written after the dump stays.
+//! Detects stores into which `mdb_load` has merged an older dump. This is the most frequent cause of unexpected
+//! records: `mdb_load` adds a dump's records to an existing file, so the records written after the dump was taken
+//! remain.
 
 use super::files::Files;
 use crate::chain::LedgerError;

@@ -9,8 +9,8 @@
 //! results. Before all this, the pages of the files and the seals of all records are checked without LMDB,
 //! which a damaged page could crash ([`crate::store::pages`]).
 //!
-//! A crash may leave records that the next start has to write. This is not corruption: the receipt store and the state
-//! store may lag behind the blocks, and finalizations may be ahead of them.
+//! After a crash, some records may be missing until the node's next start writes them. This is not corruption: the
+//! receipt store and the state store may lag behind the blocks, and finalizations may be ahead of the blocks.
 
 mod audit;
 mod blocks;

@@ -55,7 +55,7 @@ impl<'a> ReceiptCheck<'a> {
         }
         if roots::root(&leaves) != block.header.receipts_root {
             let record = format!("receipts of block {}", head.height);
-            return Err(self.audit.damaged(record, "receipts_root differs"));
+            return Err(self.audit.damaged(record, "they do not hash to receipts_root"));
         }
         block.rejections().try_for_each(|rejection| self.rejection(head.height, rejection))?;
         if self.store.index_at(head.height + 1) > self.store.index_at(head.height) {
@@ -84,7 +84,8 @@ impl<'a> ReceiptCheck<'a> {
         Ok((receipt, encoded))
     }
 
-    /// A batch may be rejected more than once. A file has only its newest rejection.
+    /// Checks the record of a rejection. A batch may be rejected more than once, but a file keeps only the newest
+    /// rejection of each batch.
     fn rejection(&mut self, height: u64, rejection: &Rejection) -> Result<(), StoreError> {
         let name = || format!("rejection of batch {}", rejection.batch);
         let key = schema::rejection(&rejection.batch);
@@ -102,7 +103,7 @@ impl<'a> ReceiptCheck<'a> {
         self.audit.expect(&key, &expected.finish(), name)
     }
 
-    /// Completes the check. Call it after the head block.
+    /// Completes the check. Call it after checking the head block.
     pub(super) fn finish(self) -> Result<(), StoreError> {
         self.check_no_later_rejection()?;
         self.audit.finish()?;

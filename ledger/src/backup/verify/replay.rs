@@ -1,8 +1,7 @@
-//! Replays every block. Each block starts from the state that its parent left in the store, so blocks do not wait for
-//! each other.
+//! Replays every block. Each block starts from its parent's stored state, so blocks can be replayed in parallel.
 //!
-//! The results must match the header, and the resulting records must be those in the stores. The check of all records
-//! has already shown that there are no others.
+//! The results must match the header, and the resulting records must equal the stored ones. The preceding verification
+//! step has already shown that the stores contain no extra records.
 
 use std::sync::Arc;
 
@@ -19,8 +18,8 @@ use crate::store::{File, Snapshot, StoreError, schema};
 
 /// The number of blocks between two calls of `progress`.
 const BLOCKS_AT_ONCE: u64 = 256;
-/// The maximum number of blocks above the state store's head that are executed on top of each other in memory. A crash
-/// leaves at most a few dozen such blocks.
+/// Blocks above the state store's head are replayed as a stack of in-memory layers. This is the maximum number of
+/// layers. After a crash, the state store lags by at most a few dozen blocks.
 const MOST_LAYERS: usize = 1_000;
 
 /// Replays the blocks and returns the height reached. This is the head, unless the state store lags too far behind it.
@@ -38,7 +37,8 @@ pub(super) fn check(
     let stored = state_head.map_or(0, |head| head.height.saturating_add(1));
     let oldest = state_file::oldest(&files.committed.merkle.read()?)?;
     let mut next = if oldest > 0 { oldest.saturating_add(1) } else { 0 };
-    // Blocks up to the state store's head replay in parallel. Later ones are layered on that head in memory.
+    // Blocks up to the state store's head are replayed in parallel. Later blocks are replayed one by one, each on top
+    // of the previous result in memory.
     while next < heights.min(stored) {
         let end = heights.min(stored).min(next + BLOCKS_AT_ONCE);
         let results: Vec<_> = (next..end).into_par_iter().map(|height| replay.on_parent(height)).collect();

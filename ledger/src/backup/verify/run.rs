@@ -20,7 +20,7 @@ use crate::store::{File, FileKind, FileLock};
 pub struct VerifyOptions<'a> {
     /// The data directory of a stopped node.
     pub directory: PathBuf,
-    /// The genesis that block 0 must be made from. Without it, block 0 determines the network.
+    /// The genesis from which block 0 must have been created. If `None`, block 0 determines the network.
     pub genesis: Option<&'a GenesisBlock>,
     /// Checks finalizations. Without it, only the seals of the vote store are checked.
     pub certificates: Option<&'a dyn CertificateCheck>,
@@ -38,10 +38,10 @@ pub enum VerifyStep {
     Execution,
 }
 
-/// What an intact ledger contains.
+/// A summary of a ledger that passed verification.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Summary {
-    /// Pages of all files.
+    /// The total number of pages in all files.
     pub pages: u64,
     pub head: Head,
     /// The epoch of the next block.
@@ -56,10 +56,10 @@ pub struct Summary {
     pub state_values: u64,
     /// The number of heights with a finalization (block 0 never has one). `None` if certificates were not checked.
     pub finalizations: Option<u64>,
-    /// Finalized heights above the head of the block store, which the next start writes.
+    /// The number of finalized blocks above the block store's head. The node writes them at its next start.
     pub finalized_ahead: u64,
-    /// The head of the receipt store. If it is below that of the block store, or `None`, the next start replays
-    /// blocks.
+    /// The height of the receipt store's head. If it is `None` or below the block store's head, the node replays the
+    /// missing blocks at its next start.
     pub receipts_height: Option<u64>,
     /// Like `receipts_height`, for the state store.
     pub state_height: Option<u64>,
@@ -69,8 +69,8 @@ pub struct Summary {
     pub executed_height: Option<u64>,
 }
 
-/// Verifies the files of a stopped node and returns the first error. Writes nothing but LMDB's lock files, which are
-/// removed afterwards. Calls `progress` with the step, how much of it is done, and its total.
+/// Verifies the files of a stopped node, stopping at the first error. Writes nothing but LMDB's lock files, which are
+/// removed afterwards. Calls `progress` with the current step, the amount done, and the total for that step.
 pub fn verify(
     options: &VerifyOptions<'_>,
     progress: &mut dyn FnMut(VerifyStep, u64, u64),

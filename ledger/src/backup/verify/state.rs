@@ -1,7 +1,8 @@
-//! Checks the state store: roots, tree nodes, values, presence records, and the lists of what became unreachable.
+//! Checks the state store: roots, tree nodes, values, presence records, and the lists of unreachable records.
 //!
-//! Heights above the oldest kept one are compared with the previous height. At the oldest kept height the whole tree
-//! is checked. For lower heights, the store holds only the records still reachable from that tree.
+//! The store keeps the state of every height starting at `oldest`. At `oldest`, the whole tree is checked. Each later
+//! height is compared with the previous one. For earlier heights, the store has only the records that are still
+//! reachable from the tree at `oldest`.
 
 use std::collections::BTreeMap;
 
@@ -33,7 +34,7 @@ impl<'a> StateCheck<'a> {
             audit.count(schema::STATE_OLDEST[0], 1);
         }
         if audit.head().is_none_or(|head| head.height < oldest) && oldest > 0 {
-            return Err(audit.damaged("oldest version".to_owned(), "above the head"));
+            return Err(audit.damaged("oldest version".to_owned(), "it is above the store's head"));
         }
         Ok(Self { audit, oldest, leaves: 0, old_values: 0 })
     }
@@ -46,7 +47,8 @@ impl<'a> StateCheck<'a> {
         self.oldest
     }
 
-    /// Checks what a block wrote and compares it with `changes`, the state changes in its receipts, if there are any.
+    /// Checks the records that a block wrote. If the state changes from the block's receipts are available (`changes`),
+    /// the records must match them too.
     pub(super) fn check(&mut self, head: &Head, changes: Option<&BlockChanges>) -> Result<(), StoreError> {
         if !self.audit.reaches(head.height) {
             return Ok(());
@@ -78,7 +80,7 @@ impl<'a> StateCheck<'a> {
         }
     }
 
-    /// The hashes of the values that a height wrote.
+    /// Returns the hashes of the values written at `height`.
     fn values(&mut self, height: u64) -> Result<BTreeMap<Address, Hash>, StoreError> {
         let mut values = BTreeMap::new();
         let prefix = schema::state_values(height);
@@ -109,7 +111,7 @@ impl<'a> StateCheck<'a> {
         let added = change.added.iter().map(|(key, leaf)| (*key, leaf.value_hash));
         if !hashes.collect::<BTreeMap<_, _>>().into_iter().eq(added) {
             let record = format!("values of height {height}");
-            return Err(self.audit.damaged(record, "the state tree has other values"));
+            return Err(self.audit.damaged(record, "they do not match the state tree"));
         }
         let stale = self.stale(height)?;
         let lost = |values: &[(u64, Address)]| {
@@ -146,8 +148,8 @@ impl<'a> StateCheck<'a> {
         Ok(())
     }
 
-    /// Checks the remaining records of a height at or below the oldest kept one. At the oldest kept height, also
-    /// checks the whole tree.
+    /// Checks the records that pruning left at `height`, which is at most `oldest`. At `oldest` itself, also checks the
+    /// whole tree.
     fn check_old(
         &mut self,
         height: u64,
@@ -170,7 +172,7 @@ impl<'a> StateCheck<'a> {
         self.audit.count(schema::STATE_VERSION, whole.nodes);
         self.leaves = whole.leaves;
         if self.old_values != whole.leaves {
-            let reason = format!("it has {} leaves for {} values", whole.leaves, self.old_values);
+            let reason = format!("it has {} leaves, but there are {} values", whole.leaves, self.old_values);
             return Err(self.audit.damaged(format!("state tree of height {height}"), reason));
         }
         Ok(())
@@ -186,11 +188,11 @@ impl<'a> StateCheck<'a> {
         }
     }
 
-    /// Reads the list of what a height made unreachable and checks its encoding.
+    /// Reads the list of records that became unreachable at `height`, and checks the list's encoding.
     fn stale(&mut self, height: u64) -> Result<Stale, StoreError> {
         let mut stale = Stale::default();
         let mut parts = Vec::new();
-        let name = |part: usize| format!("part {part} of what height {height} made unreachable");
+        let name = |part: usize| format!("part {part} of the unreachable records at height {height}");
         loop {
             let number =
                 u32::try_from(parts.len()).expect("invariant: fewer than 2^32 parts fit into memory");
@@ -233,18 +235,20 @@ impl<'a> StateCheck<'a> {
             if self.oldest > 0 && version <= self.oldest {
                 old += 1;
                 if !is_present || !in_tree(&address, self.oldest)? {
-                    return Err(damaged("not needed by the oldest state tree that is kept"));
+                    return Err(damaged("obsolete and should have been pruned"));
                 }
             }
             Ok(())
         })?;
         if present != self.leaves {
-            let reason = format!("it has {} leaves for {present} addresses", self.leaves);
+            let reason =
+                format!("it has {} leaves, but {present} addresses are marked as present", self.leaves);
             return Err(self.audit.damaged(format!("state tree of height {}", head.height), reason));
         }
         if self.oldest > 0 {
             if old != self.old_values {
-                let reason = format!("it has {} leaves for {old} addresses", self.old_values);
+                let reason =
+                    format!("it has {} leaves, but {old} addresses are marked as present", self.old_values);
                 return Err(self.audit.damaged(format!("state tree of height {}", self.oldest), reason));
             }
             self.audit.count(schema::STATE_PRESENCE, old);
@@ -253,7 +257,7 @@ impl<'a> StateCheck<'a> {
     }
 
     fn not_lost(&self, height: u64) -> StoreError {
-        let record = format!("list of what height {height} made unreachable");
+        let record = format!("list of unreachable records at height {height}");
         self.audit.damaged(record, "does not match the state tree")
     }
 

@@ -39,9 +39,9 @@ impl Random {
 /// A network setting that transactions of the workload read and change.
 const SETTING: &str = "load.setting";
 
-/// Runs its payload: a list of steps of 37 bytes, each with an operation, an address and a number. Written values
-/// depend on everything read before. A payload that begins with `v` sets an address to a value of any length
-/// instead.
+/// A test family whose payload is a list of 37-byte steps, each with an operation, an address and a number. The values
+/// it writes depend on everything it has read so far. A payload that begins with `v` instead sets one address to a
+/// value of any length.
 struct Steps;
 
 impl TransactionFamily for Steps {
@@ -75,7 +75,7 @@ impl TransactionFamily for Steps {
                 b'i' => _ = context.get(&address).is_err() && context.delete(address).is_err(),
                 b'e' => context.add_event("read", Vec::new(), Bytes::copy_from_slice(&read.0))?,
                 b'r' if read.0[0] < step[36] => return Err(ApplyError::invalid(format!("read {read}"))),
-                b'p' if read.0[0] < step[36] => panic!("a step of a test"),
+                b'p' if read.0[0] < step[36] => panic!("deliberate panic in the test family"),
                 _ => {}
             }
         }
@@ -95,7 +95,7 @@ impl FamilyRegistry for Families {
     }
 }
 
-/// An unsigned transaction: signatures are verified before execution, not by it.
+/// An unsigned transaction. Execution does not verify signatures; that happens earlier.
 #[derive(Clone)]
 struct Made {
     id: String,
@@ -120,7 +120,7 @@ pub(super) struct Load {
 impl Load {
     pub(super) fn new(seed: u64) -> Self {
         let mut random = Random(seed);
-        // Each differs from an earlier one in a single byte, so common prefixes of every length occur.
+        // Each address differs from an earlier one in a single byte, so common prefixes of every length occur.
         let mut addresses = vec![Address([0; 35])];
         for _ in 0..ADDRESSES {
             let mut address = *random.pick(&addresses);
@@ -156,7 +156,7 @@ impl Load {
         self.made.extend(transactions.iter().cloned());
         let id = match self.batches.is_empty() || !self.random.once_in(64) {
             true => self.fresh_id(),
-            // One signature for two messages, which a signer can craft.
+            // Reuse an earlier batch's id: a signer can craft one signature that is valid for two messages.
             false => self.random.pick(&self.batches).id.to_string(),
         };
         batch(id, transactions)

@@ -6,7 +6,7 @@ use ledger_types::{AddressPrefix, Batch};
 use super::load::{Load, Random, declaring};
 use crate::execute::plan::{Access, Declared, Group, groups, overlaps};
 
-/// What a batch declares, as text.
+/// A batch's declarations, as text.
 struct Said {
     inputs: Vec<String>,
     outputs: Vec<String>,
@@ -69,15 +69,19 @@ fn conflicting_batches_are_in_one_group() {
         let groups = Declared::of(&batches).groups(batches.len());
         let mut places = groups.concat();
         places.sort_unstable();
-        assert_eq!(places, (0..batches.len()).collect::<Vec<_>>(), "every batch is in one group");
+        assert_eq!(
+            places,
+            (0..batches.len()).collect::<Vec<_>>(),
+            "every batch must be in exactly one group"
+        );
         assert!(groups.iter().all(|group| group.is_sorted()));
         for needed in by_definition(&batches) {
             let is_within = |group: &Group| needed.iter().all(|place| group.contains(place));
-            assert!(groups.iter().any(is_within), "seed {seed}: {needed:?} was split in {groups:?}");
+            assert!(groups.iter().any(is_within), "seed {seed}: {needed:?} was split across {groups:?}");
         }
         apart += usize::from(groups.len() > 1);
     }
-    assert!(apart > 500, "{apart} of 1,000 loads were split");
+    assert!(apart > 500, "only {apart} of 1,000 workloads had more than one group");
 }
 
 #[test]
@@ -109,12 +113,13 @@ fn the_number_of_joins_is_bounded_by_the_declarations() {
     let mut random = Random(7);
     let mut loads: Vec<Vec<Access>> = Vec::new();
     let access = |text: &str, is_output, batch| Access { prefix: text.parse().unwrap(), is_output, batch };
-    // Prefixes of one address of every length, read by many batches; then outputs below all of them.
+    // Many batches read prefixes of one address, of every length. Then other batches write addresses that all these
+    // prefixes cover.
     let mut nested: Vec<Access> =
         (0..2_000).map(|batch| access(&"00".repeat(batch % 35), false, batch)).collect();
     nested.extend((0..256).map(|end| access(&format!("{}{end:02x}", "00".repeat(34)), true, 2_000 + end)));
     loads.push(nested.clone());
-    // The same, with an output that covers all of them.
+    // The same accesses, plus an output that covers all of them.
     nested.push(access("", true, 5_000));
     loads.push(nested);
     loads.push((0..4_000).map(|batch| access("", batch % 2 == 0, batch)).collect());
@@ -128,7 +133,7 @@ fn the_number_of_joins_is_bounded_by_the_declarations() {
         load.sort_unstable();
         let mut joins = 0;
         overlaps(&load, |_, _| joins += 1);
-        assert!(joins <= 2 * load.len(), "{joins} for {} accesses", load.len());
+        assert!(joins <= 2 * load.len(), "{joins} joins for {} accesses", load.len());
     }
 }
 
@@ -139,5 +144,5 @@ fn batches_with_too_many_declarations_are_not_planned() {
     let batches = [declaring(1, &many, &[]), declaring(2, &["ff"], &["ff"])];
     let batches: Vec<&Batch> = batches.iter().map(|batch| &**batch).collect();
     assert_eq!(groups(&batches), [vec![0, 1]]);
-    assert_eq!(Declared::of(&batches).groups(2).len(), 2, "the batches do not conflict");
+    assert_eq!(Declared::of(&batches).groups(2).len(), 2, "these batches must not conflict");
 }

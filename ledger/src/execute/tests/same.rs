@@ -1,4 +1,4 @@
-//! Executes workloads both sequentially and in parallel. More than a third of their batches conflict.
+//! Executes workloads both sequentially and in parallel. At least 30% of their batches conflict.
 
 use std::sync::Arc;
 
@@ -130,8 +130,7 @@ fn proposal(case: &Case) -> Vec<ProposedEntry> {
     entries.collect()
 }
 
-/// Invalid proposals: with an additional candidate, with a repeated entry, in another order, and with another
-/// outcome.
+/// Four invalid variants of the proposal: an extra candidate, a repeated entry, reversed order, and changed outcomes.
 fn invalid_proposals(case: &Case) -> Vec<Vec<ProposedEntry>> {
     let valid = proposal(case);
     let mut invalid = vec![valid.clone(), valid.clone(), valid.clone(), valid.clone()];
@@ -186,11 +185,11 @@ fn parallel_execution_gives_the_same_result_as_sequential_execution() {
                 assert_eq!(
                     matches!(refused, Err(CheckError::OtherEntries)),
                     is_other_list,
-                    "{name}: another list of entries"
+                    "{name}: expected OtherEntries if and only if the entries root differs"
                 );
                 let results = [&in_turn, &at_once].map(|executor| check(executor, parent, &header, &invalid));
                 let [a, b] = results.map(|result| result.map(|it| it.id).map_err(|error| error.to_string()));
-                assert_eq!(a, b, "{name}: an invalid proposal");
+                assert_eq!(a, b, "{name}: sequential and parallel checks disagree on an invalid proposal");
                 detected += usize::from(a.is_err());
             }
             let all = case.batches();
@@ -213,11 +212,11 @@ fn parallel_execution_gives_the_same_result_as_sequential_execution() {
     assert!(split * 2 > CHAINS * BLOCKS, "only {split} blocks had more than one group");
     assert!(detected > batches / 20, "only {detected} invalid proposals were detected");
     let least = batches / 50;
-    assert!([valid, rejected, deferred, left].iter().all(|count| *count > least), "every outcome occurs");
+    assert!([valid, rejected, deferred, left].iter().all(|count| *count > least), "an outcome is too rare");
 }
 
-/// Overlapping outputs need no order: no batch sees them, and the block takes the changes in the order of its
-/// batches.
+/// Batches whose outputs overlap can run in any order: neither reads the other's writes, and the block applies the
+/// changes in batch order.
 #[test]
 fn batches_with_overlapping_outputs_may_run_in_parallel() {
     let executor = executor(3, by_definition);
@@ -241,7 +240,7 @@ fn changes_a_block(plan: Plan) -> bool {
     })
 }
 
-/// Plans with only a part of the declarations.
+/// Plans after `omit` has removed some of the declarations.
 fn plan_of(batches: &[&Batch], omit: impl Fn(&mut Declared)) -> Vec<Group> {
     let mut declared = Declared::of(batches);
     omit(&mut declared);
@@ -259,6 +258,6 @@ fn a_planner_that_ignores_a_kind_of_conflict_is_detected() {
         ("wide prefixes", |all| plan_of(all, |it| it.accesses.retain(|it| it.prefix.as_bytes().len() > 34))),
     ];
     for (what, mutant) in mutants {
-        assert!(changes_a_block(mutant), "a planner without {what}");
+        assert!(changes_a_block(mutant), "a planner that ignores {what} was not detected");
     }
 }

@@ -46,7 +46,7 @@ impl Chain {
         heights.flat_map(|height| TransactionPlace::all(&self.blocks[height as usize]))
     }
 
-    /// The expected index records when the block of this height is the newest.
+    /// The expected index records when the chain ends at height `head`.
     fn records(&self, head: u64) -> BTreeMap<Vec<u8>, Vec<u8>> {
         let mut records = BTreeMap::new();
         for (place, batch) in self.batches(0..=head) {
@@ -59,7 +59,7 @@ impl Chain {
         records
     }
 
-    /// Looks up all ids of this chain in a ledger that holds a prefix of it.
+    /// Looks up all ids of this chain in a ledger that contains only its first blocks, or all of them.
     fn check_found(&self, ledger: &Ledger) {
         let reader = ledger.reader();
         let head = ledger.head().height;
@@ -188,12 +188,12 @@ fn unknown_ids_need_no_search_in_the_file_and_known_ids_are_found() {
         known[0]
     };
     (0..100).for_each(|_| commit(&ledger));
-    assert!(knows_all(&ledger), "a ledger that grew from block 0 knows all ids");
+    assert!(knows_all(&ledger), "the id filter must be complete in a newly created ledger");
     chain.check_found(&ledger);
     drop(ledger);
 
     let ledger = open(folder.path());
-    assert!(!knows_all(&ledger), "some ids are only in the file");
+    assert!(!knows_all(&ledger), "the id filter must be incomplete after reopening");
     chain.check_found(&ledger);
     let asked = Cell::new(0);
     ledger
@@ -202,7 +202,7 @@ fn unknown_ids_need_no_search_in_the_file_and_known_ids_are_found() {
             asked.get() < 100
         })
         .unwrap_err();
-    assert!(!knows_all(&ledger), "loading was stopped");
+    assert!(!knows_all(&ledger), "the id filter must be incomplete after an interrupted load");
     chain.check_found(&ledger);
     // Commit blocks during the load. They move records from memory to the file, both behind and ahead of the loader's
     // position.
@@ -254,7 +254,7 @@ fn verification_detects_a_duplicate_transaction() {
     };
     let batch = (1..).map(|number| put(number, b"twice")).find(is_late).unwrap();
     commit(&ledger, std::slice::from_ref(&batch));
-    // Simulates a fault that commits the batch a second time.
+    // Clear the in-memory index to simulate a fault that lets the batch be committed a second time.
     *ledger.reader().committed().recent.0.write() = Places::default();
     let again = commit(&ledger, &[batch]);
     assert_eq!(again.block().batches().count(), 1);

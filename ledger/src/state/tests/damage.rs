@@ -14,7 +14,7 @@ use crate::state::key::NodeKey;
 use crate::state::node::TreeNode;
 use crate::state::{StateError, tree};
 
-/// Reads a version in every way and returns the errors. A panic fails the test.
+/// Runs every kind of tree operation on a version and returns the errors. A panic fails the test.
 fn read_all(nodes: &BTreeMap<Vec<u8>, Bytes>, version: u64, changes: &Changes) -> Vec<StateError> {
     let mut errors = Vec::new();
     errors.extend(tree::root(nodes, version).err());
@@ -75,7 +75,7 @@ fn any_forgery() -> impl Strategy<Value = Forgery> {
     ]
 }
 
-/// The same node with one child changed, or the value of a leaf.
+/// Tampers with a node: changes one child of a branch, or the value hash of a leaf.
 fn forged(node: TreeNode, at: &Index, forgery: Forgery) -> TreeNode {
     match node {
         TreeNode::Branch(branch) => {
@@ -83,7 +83,7 @@ fn forged(node: TreeNode, at: &Index, forgery: Forgery) -> TreeNode {
             let mut present: Vec<_> = children.iter_mut().filter(|place| place.is_some()).collect();
             let at = at.index(present.len());
             let place = &mut *present[at];
-            *place = match (forgery, place.expect("an existing child")) {
+            *place = match (forgery, place.expect("only occupied slots were selected")) {
                 (Forgery::Kind, Child::Leaf(leaf, hash)) => Some(Child::Branch(leaf.version, hash)),
                 (Forgery::Kind, Child::Branch(version, hash)) => {
                     Some(Child::leaf(Leaf { version, key_hash: hash, value_hash: hash }))
@@ -215,7 +215,7 @@ fn a_child_whose_hash_differs_from_its_parents_entry_is_named() {
     history.commit(&ADDRESSES.iter().map(|address| (*address, Some(Bytes::from("a")))).collect());
     let root = NodeKey::root(0);
     let Ok(TreeNode::Branch(honest)) = TreeNode::decode(&root, &history.nodes[&*root.encode()]) else {
-        panic!("many addresses make a branch")
+        panic!("the root of a tree with many addresses must be a branch")
     };
     let mut seen = 0;
     for (nibble, child) in honest.iter() {

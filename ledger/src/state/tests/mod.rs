@@ -1,4 +1,4 @@
-//! Random histories of blocks, checked against a plain map, for all tests of the state.
+//! Shared helpers for the state tests: random block histories, and a plain map to check them against.
 
 mod damage;
 mod oracle;
@@ -24,8 +24,9 @@ use super::{TreeUpdate, presence as presences, tree as trees};
 type Changes = BTreeMap<Address, Option<Bytes>>;
 type Content = BTreeMap<Address, Bytes>;
 
-/// Addresses in two namespaces. The key hashes of the last five share their first 16 bits with that of the first
-/// address, so the tree has branches with a single branch below them, and several levels collapse at once.
+/// Test addresses in two namespaces. The key hashes of the last five share their first 16 bits with the first address's
+/// key hash. This produces branches whose only child is another branch, so that a deletion can collapse several levels
+/// at once.
 static ADDRESSES: LazyLock<Vec<Address>> = LazyLock::new(|| {
     let numbered = |n: u32| {
         let mut address = Address([if n.is_multiple_of(2) { 0x1c } else { 0x5b }; Address::LEN]);
@@ -103,7 +104,7 @@ impl History {
     }
 }
 
-/// The root by definition: a binary tree over the sorted key hashes.
+/// Computes the root directly from its definition, as a binary tree over the sorted key hashes.
 fn naive_root(content: &Content) -> Hash {
     fn subtree(leaves: &[(Hash, Hash)], depth: usize) -> Hash {
         match leaves {

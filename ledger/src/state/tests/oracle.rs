@@ -1,4 +1,4 @@
-//! The `jmt` crate as an independent implementation of the tree. Ours has the same hashing rules.
+//! Uses the `jmt` crate as a test oracle. It is an independent implementation with the same hashing rules as our tree.
 
 use std::collections::BTreeMap;
 

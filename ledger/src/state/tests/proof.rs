@@ -15,7 +15,8 @@ fn prove(history: &History, version: u64, address: &Address) -> StateProof {
     tree::prove(&history.nodes, version, address).unwrap()
 }
 
-/// The sibling hashes of a `jmt` proof. Its encoding has an optional leaf of 64 bytes, then typed siblings.
+/// Extracts the sibling hashes from a Borsh-encoded `jmt` proof. The encoding has an optional 64-byte leaf, followed by
+/// the siblings, each tagged with its type.
 fn sibling_hashes(borsh: &[u8]) -> Vec<Hash> {
     let mut rest = if borsh[0] == 0 { &borsh[1..] } else { &borsh[65..] };
     rest = &rest[4..];
@@ -149,12 +150,12 @@ fn all_kinds_of_proof_occur() {
 fn an_empty_sibling_has_only_one_encoding() {
     let explicit = [&[1, 0, 1, 0x80][..], &EMPTY_ROOT.0].concat();
     assert!(StateProof::decode(explicit.into()).is_err());
-    assert!(StateProof::decode(vec![1, 0, 1, 0x40].into()).is_err(), "nonzero padding bits");
+    assert!(StateProof::decode(vec![1, 0, 1, 0x40].into()).is_err(), "nonzero padding bits must be invalid");
     assert!(StateProof::decode(vec![1, 1, 1].into()).is_err(), "257 siblings");
     assert!(StateProof::decode(vec![1, 0, 1, 0].into()).is_ok());
 }
 
-/// An absence proof with another address's leaf below `siblings` empty siblings.
+/// An absence proof that ends at the given leaf and has `siblings` siblings, all of them empty.
 fn encoded(key_hash: Hash, value_hash: Hash, siblings: usize) -> StateProof {
     let count = u16::try_from(siblings).unwrap().to_be_bytes();
     let bitmap = vec![0; siblings.div_ceil(8)];
@@ -170,7 +171,7 @@ fn an_absence_proof_needs_another_leaf_on_the_path_of_the_address() {
     let itself = encoded(own, value_hash, 0);
     assert_eq!(itself.verify(&root, address, None), Err(ProofError::OffPath));
 
-    // A tree with a leaf that is not on its own path, so only the check of the path can reject the proof.
+    // Build a tree with a misplaced leaf. The hashes match, so only the path check can reject the proof.
     let strange = hashing::key_hash(other);
     let shared = hashing::common_bits(&own, &strange);
     let leaf = hashing::leaf(&strange, &value_hash);

@@ -47,7 +47,7 @@ proptest! {
             top.commit(&update);
             for (key, branch) in update.top() {
                 let Some(kept) = top.get(key) else {
-                    prop_assert!(is_scarce && key.depth() == 4, "the node is cached");
+                    prop_assert!(is_scarce && key.depth() == 4, "the node is missing from the cache");
                     continue;
                 };
                 prop_assert_eq!(&*kept, branch);

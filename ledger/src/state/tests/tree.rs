@@ -1,4 +1,4 @@
-//! Updates of the tree and what they make unreachable.
+//! Tree updates, and the nodes and values that they make unreachable.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroU64;
@@ -52,7 +52,7 @@ fn changes_without_effect_keep_the_root_hash_and_write_a_root_node() {
 fn the_root_matches_a_known_answer() {
     let changes: Changes = (0..3).map(|n: u8| (Address([n; 35]), Some(vec![n; 2].into()))).collect();
     let update = tree::update(&BTreeMap::new(), 0, &changes).unwrap();
-    // Computed from the hashing rules by another program.
+    // An independent program computed this root from the hashing rules.
     let expected = "2d0ebc2cb56e63e5cc0537315070714bba4d2b89766ae9ca78f5e13e554bfca3";
     assert_eq!(update.root.to_string(), expected);
 }
@@ -114,7 +114,7 @@ proptest! {
         let oldest = oldest.min(history.head());
         let mut nodes = history.nodes.clone();
         for key in history.updates.iter().take(oldest as usize + 1).flat_map(|update| &update.stale) {
-            prop_assert!(nodes.remove(&*key.encode()).is_some(), "a node becomes stale only once");
+            prop_assert!(nodes.remove(&*key.encode()).is_some(), "a node must become stale only once");
         }
         let kept: BTreeSet<_> =
             (oldest..=history.head()).flat_map(|version| reachable(&history.nodes, version)).collect();
@@ -126,7 +126,7 @@ proptest! {
         let oldest = oldest.min(history.head());
         let mut values = history.values.clone();
         for key in history.updates.iter().take(oldest as usize + 1).flat_map(|update| &update.stale_values) {
-            prop_assert!(values.remove(key).is_some(), "a value becomes stale only once");
+            prop_assert!(values.remove(key).is_some(), "a value must become stale only once");
         }
         let mut kept = BTreeMap::new();
         for (version, content) in history.versions().filter(|(version, _)| *version >= oldest) {

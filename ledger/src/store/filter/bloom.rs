@@ -37,7 +37,7 @@ impl Default for FilterSeed {
 pub(super) struct BloomHash(u64);
 
 impl BloomHash {
-    /// Mixes both numbers with the finalizer of SplitMix64.
+    /// Mixes the fingerprint and the seed with the SplitMix64 finalizer.
     pub(super) fn of(id: Fingerprint, seed: FilterSeed) -> Self {
         let hash = id.0 ^ seed.0;
         let hash = (hash ^ (hash >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);

@@ -2,15 +2,16 @@
 
 use super::bloom::{BLOCK_BITS, BloomBlock, BloomHash, FilterSeed, Fingerprint};
 
-/// Bits per id. About one of 200 unknown ids is reported as present.
+/// Bits per id, for a false positive rate of about 1 in 200.
 const BITS: usize = 12;
 /// The number of blocks in the first part (half a megabyte). Each further part has four times as many.
 const FIRST_BLOCKS: usize = 1 << 14;
-/// The maximum number of blocks of a part, 128 MiB. Once such a part is full, further ids only raise the
-/// false positive rate.
+/// The maximum number of blocks in a part (128 MiB). Once a part of this size is full, further ids are still added to
+/// it, which raises the false positive rate.
 const MOST_BLOCKS: usize = 1 << 22;
 
-/// Takes 1.5 bytes per id, up to four times as much just after it grew, and never more than 171 MiB.
+/// A Bloom filter that grows by adding parts. It uses 1.5 bytes per id, four to five times as much just after growing,
+/// and never more than 171 MiB.
 #[derive(Default)]
 pub(in crate::store) struct GrowingFilter {
     seed: FilterSeed,

@@ -1,5 +1,5 @@
-//! Compact sets of ids with false positives but no false negatives. Nearly all ids that are looked up are new, and the
-//! filter of a file recognizes most of them without a search in the file.
+//! Compact sets of ids with false positives but no false negatives. Nearly all lookups are for new ids, and a file's
+//! filter rules out most of them without searching the file.
 
 mod bloom;
 mod file_ids;

@@ -1,8 +1,8 @@
 //! The filter of a closed file, stored beside it (`ledger/FORMAT.md`).
 //!
-//! A false negative would let a transaction be committed twice. So the header names the file that the filter was made
-//! from, and the seal of each page covers the header and the page's number. A page that cannot be read or does not
-//! match its seal counts as containing every id.
+//! A false negative would let a transaction be committed twice. To prevent this, the header identifies the file that
+//! the filter was built from, and each page has a seal: a checksum that also covers the header and the page's number. A
+//! page that cannot be read or does not match its seal is treated as containing every id.
 
 use std::fs;
 use std::io::{self, Write as _};
@@ -16,7 +16,7 @@ use ledger_types::Hash;
 use super::bloom::{BLOCK_BITS, BloomBlock, BloomHash, FilterSeed, Fingerprint};
 use crate::durable::TempFile;
 
-/// Bits per id, for a false positive rate of about 1 in 5,000. It must be low because a lookup checks up to 255
+/// Bits per id, for a false positive rate of about 1 in 5,000. The rate must be low because a lookup checks up to 255
 /// filters.
 const BITS: usize = 24;
 const MAGIC: &[u8; 8] = b"dgt-ids1";
@@ -70,7 +70,8 @@ pub(in crate::store) struct StoredFilter {
 }
 
 impl StoredFilter {
-    /// Reads only the header. `None` unless this is the filter of the file with this identity.
+    /// Opens a filter, reading only its header. Returns `None` unless the filter was built from the file with this
+    /// `identity`.
     pub(in crate::store) fn open(path: &Path, identity: Hash, cache_bytes: usize) -> Option<Self> {
         let file = fs::File::open(path).ok()?;
         let mut found = [0; HEADER_BYTES];
@@ -99,7 +100,7 @@ impl StoredFilter {
         self.with_page(page, |page| hash.is_in(&page[block])).unwrap_or(true)
     }
 
-    /// Fills the cache in the order of the file, which is faster than the random order of lookups.
+    /// Fills the cache by reading pages sequentially, which is faster than the random reads that lookups cause.
     pub(in crate::store) fn preload(&self, go_on: &dyn Fn() -> bool) {
         for number in (0..self.cache.len()).take_while(|_| go_on()) {
             self.with_page(number, |_| ());
@@ -170,7 +171,8 @@ impl FilterWriter {
         }
     }
 
-    /// Call it after all ids were added. Publishes the filter, or returns the writer if it needs another pass.
+    /// Ends a pass; call it once all ids have been added. Publishes the filter if it is complete, and otherwise returns
+    /// the writer for another pass.
     pub(in crate::store) fn end_pass(mut self) -> io::Result<Option<Self>> {
         for page in &mut self.window {
             let mut bytes: Vec<u8> = page.as_flattened().iter().flat_map(|word| word.to_be_bytes()).collect();

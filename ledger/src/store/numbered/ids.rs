@@ -1,5 +1,5 @@
-//! Finds records by id, with a filter for each file. A file without a usable filter is searched, so filters affect only
-//! speed.
+//! Finds records by id, using one filter per file. A file without a usable filter is always searched, so filters affect
+//! only speed.
 
 use std::io::ErrorKind;
 use std::sync::{Arc, LazyLock};
@@ -12,7 +12,7 @@ use crate::memory;
 use crate::store::filter::{FileIds, FilterWriter, Fingerprint, GrowingFilter, StoredFilter};
 use crate::store::{File, RESERVE_BYTES, StoreError, free_bytes};
 
-/// The memory in which a store may keep the filters of its closed files: a quarter of what is available.
+/// The memory that a store may use to cache the filters of its closed files: a quarter of the available memory.
 static CACHE_BYTES: LazyLock<usize> = LazyLock::new(|| memory::limit_bytes().unwrap_or(1 << 30) as usize / 4);
 
 impl NumberedStore {
@@ -26,7 +26,7 @@ impl NumberedStore {
         Ok(None)
     }
 
-    /// The files that may have an id, newest first.
+    /// The files that may contain an id, newest first.
     pub(crate) fn candidates(&self, key: &[u8]) -> Vec<&File> {
         debug_assert!(self.kind.is_id(key), "filters contain only ids");
         let id = Fingerprint::of(key);
@@ -40,7 +40,8 @@ impl NumberedStore {
     pub(crate) fn load_ids(&self, go_on: &dyn Fn() -> bool) -> Result<(), StoreError> {
         let index = self.count() - 1;
         if matches!(self.ids.read()[index], FileIds::InMemory { older: None, .. }) {
-            // Fill a separate filter, without holding the lock: this thread may have a low priority.
+            // Fill a separate filter without holding the lock, because this thread may have a low priority and would
+            // stall other threads.
             let mut loaded = GrowingFilter::default();
             self.get(index).for_each_id(go_on, |key| loaded.add(Fingerprint::of(key)))?;
             if let FileIds::InMemory { older, .. } = &mut self.ids.write()[index] {
@@ -67,7 +68,7 @@ impl NumberedStore {
         Ok(())
     }
 
-    /// Checks that each stored filter contains all ids of its file. Only a filter with forged seals can fail this
+    /// Checks that each stored filter contains all ids of its file. Only a filter with forged checksums can fail this
     /// check.
     pub(crate) fn check_filters(&self) -> Result<(), StoreError> {
         for (index, closed) in self.closed().enumerate() {
@@ -111,7 +112,8 @@ impl NumberedStore {
     }
 
     fn write_filter(&self, closed: &NumberedFile, go_on: &dyn Fn() -> bool) -> Result<(), StoreError> {
-        // Check the file first: a filter built from a damaged file could lack ids, even after the file is restored.
+        // Check the file while counting its ids. A filter built from a damaged file could lack ids, and would remain in
+        // use after the file is restored.
         let mut ids = 0;
         closed.file.hold()?.for_each_stored(|key, _| {
             ids += usize::from(self.kind.is_id(key));
@@ -136,7 +138,8 @@ impl NumberedStore {
 impl NumberedFile {
     fn for_each_id(&self, go_on: &dyn Fn() -> bool, mut visit: impl FnMut(&[u8])) -> Result<(), StoreError> {
         for tag in self.name.kind.id_tags() {
-            // Use a separate snapshot for each key range, since a snapshot keeps old pages alive.
+            // Use a separate snapshot for each key range, because a long-lived snapshot prevents freed pages from being
+            // reused.
             for first in 0..=u8::MAX {
                 self.file.read()?.for_each(&[*tag, first], |key, _| {
                     visit(key);

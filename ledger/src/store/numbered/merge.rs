@@ -7,8 +7,8 @@ use super::NumberedStore;
 use crate::store::{File, KeyValue, StoreError};
 
 impl NumberedStore {
-    /// Calls `visit` with each stored record whose key starts with `prefix`, in key order. If several files have a key,
-    /// it is visited once, with the newest record; `shadowed` gets the key and each older file.
+    /// Calls `visit` with each stored record whose key starts with `prefix`, in key order. If a key occurs in several
+    /// files, only the newest record is visited, and `shadowed` is called with the key for each of the older files.
     pub(crate) fn for_each_merged(
         &self,
         prefix: &[u8],

@@ -1,8 +1,8 @@
 //! The block store and the receipt store, each a series of numbered files.
 //!
-//! A file has the records that were written at a range of heights. Only the newest file is written; the others are
-//! closed. The store's content is the union of its files, in which the newest record of a key wins. This is exactly
-//! what a single file would contain.
+//! Each file contains the records written by a range of blocks. Only the newest file is written to; the others are
+//! closed. The store's content is the union of its files, and the newest record of a key wins. This is exactly what a
+//! single file would contain.
 //!
 //! Crash recovery follows one rule: **a store ends with its first file that is not marked as closed.** Starting the
 //! next file and rolling back into an earlier one are therefore atomic: each takes effect with the LMDB transaction
@@ -31,8 +31,8 @@ use crate::place::Head;
 pub(crate) struct NumberedStore {
     directory: PathBuf,
     kind: FileKind,
-    /// The first `count` slots are filled. A file never moves and stays mapped, so snapshots of it remain valid while
-    /// it is being closed, and nobody waits for them.
+    /// The first `count` slots are filled. A file stays in its slot and stays mapped, so its snapshots remain valid
+    /// while it is being closed, and closing it does not have to wait for them.
     slots: Vec<OnceLock<Box<NumberedFile>>>,
     count: AtomicUsize,
     /// The filter of each file.
@@ -69,12 +69,12 @@ impl NumberedStore {
         self.get(self.count() - 1)
     }
 
-    /// The file that is being written. It has the store's head, and all its rollbacks and epochs.
+    /// The file that is being written. It contains the store's head and all of the store's rollbacks and epochs.
     pub(crate) fn newest(&self) -> &File {
         &self.last().file
     }
 
-    /// The index of the file with the records that are written at a height.
+    /// The index of the file that contains, or will contain, the records written at `height`.
     pub(crate) fn index_at(&self, height: u64) -> usize {
         let later = &self.slots[1..self.count()];
         later.partition_point(|slot| slot.get().is_some_and(|file| file.first_height <= height))
@@ -89,7 +89,7 @@ impl NumberedStore {
         read_block(self.at(height), height)
     }
 
-    /// Only the opener and the single writer call this.
+    /// Appends a file. Called only while the store is being opened, or by its single writer.
     fn push(&self, file: NumberedFile, ids: FileIds) {
         let index = self.count();
         assert!(self.slots[index].set(Box::new(file)).is_ok(), "invariant: a store has one writer");
@@ -103,8 +103,9 @@ impl NumberedFile {
         Head::of(&self.file)?.ok_or_else(|| StoreError::damaged(self.file.name(), "head", "missing"))
     }
 
-    /// A hash that identifies a closed file's contents, which are determined by its heights, the chain and the
-    /// network's rollbacks. The record count is included to distinguish an incomplete copy from the original.
+    /// A hash that identifies a closed file's contents. The file's height range, the chain and the network's rollbacks
+    /// determine these contents. The hash also covers the record count, to distinguish an incomplete copy from the
+    /// original.
     pub(crate) fn identity(&self) -> Result<Hash, StoreError> {
         let kind = self.name.kind;
         let network_id = schema::network_of(&self.file, kind)?;

@@ -1,5 +1,5 @@
-//! Opens the files of a store and checks that they fit together. This reads only a few pages of each closed file, and
-//! writes nothing.
+//! Opens the files of a store and checks that they are consistent with each other. This reads only a few pages of each
+//! closed file, and writes nothing.
 
 use std::path::Path;
 use std::sync::OnceLock;
@@ -32,7 +32,7 @@ impl NumberedStore {
         Ok(blocks)
     }
 
-    /// The receipt store may be behind the blocks, and may then have fewer files.
+    /// Opens the receipt store. It may lag behind the block store, and may then have fewer files.
     pub(crate) fn open_receipts(blocks: &Self, open: OpenNewest<'_>) -> Result<Self, StoreError> {
         let last_height = |missing: FileName| {
             let partner = blocks.iter().find(|partner| partner.name.number == missing.number)?;
@@ -44,7 +44,7 @@ impl NumberedStore {
         Ok(receipts)
     }
 
-    /// `last_height` tells where a missing file ends, if other files show it.
+    /// `last_height` returns the last height of a missing file, if the other files reveal it.
     fn open(
         directory: &Path,
         kind: FileKind,
@@ -85,7 +85,8 @@ impl NumberedStore {
         }
     }
 
-    /// Checks the network ids of all files but the newest. Each has the id that the network had when it was closed.
+    /// Checks the network ids of all files except the newest. A closed file keeps the id that the network had when the
+    /// file was closed.
     fn check_networks(&self, blocks: &Self) -> Result<(), StoreError> {
         if self.count() == 1 && self.leftovers.is_empty() {
             return Ok(());
@@ -106,7 +107,8 @@ impl NumberedStore {
         self.leftovers.iter().try_for_each(|name| self.check_leftover(*name, &earlier))
     }
 
-    /// A file past the end of the store may be deleted only if it was never used, or if a rollback undid it.
+    /// Checks that a file past the end of the store is safe to delete: either it was never used, or a rollback
+    /// discarded its blocks.
     fn check_leftover(&self, name: FileName, earlier_ids: &[NetworkId]) -> Result<(), StoreError> {
         let file = open_closed(&name.path_in(&self.directory))?;
         let is_unused = name == self.last().name.next() && self.is_unused(&file)?;
@@ -117,7 +119,8 @@ impl NumberedStore {
         Err(StoreError::Mismatch { name: self.last().name, other: name, reason })
     }
 
-    /// Whether a file has nothing but copies of records of the newest file.
+    /// Whether a file contains only the records that it inherited on creation, and is not ahead of the store's newest
+    /// file.
     fn is_unused(&self, file: &File) -> Result<bool, StoreError> {
         let height = |file| Ok::<_, StoreError>(Head::of(file)?.map(|head| head.height));
         let view = file.read()?;
@@ -147,7 +150,8 @@ impl NumberedStore {
     }
 }
 
-/// Opens a file read-only and without a lock if it is closed, and with `open` otherwise.
+/// Opens a file with `open`, unless it is closed and has a successor. In that case it is opened read-only and without a
+/// lock.
 fn open_file(path: &Path, has_successor: bool, open: OpenNewest<'_>) -> Result<File, StoreError> {
     if has_successor {
         let file = open_closed(path)?;
@@ -158,7 +162,7 @@ fn open_file(path: &Path, has_successor: bool, open: OpenNewest<'_>) -> Result<F
     open(path)
 }
 
-/// Checks the length before opening, because operators copy closed files and a copy may be truncated.
+/// Opens a closed file. Checks its length first, because operators copy closed files and a copy may be truncated.
 fn open_closed(path: &Path) -> Result<File, StoreError> {
     pages::check_length(path)?;
     File::open_closed(path)

@@ -42,7 +42,7 @@ fn assert_refused(folder: &Path, words: &str) {
     assert_eq!(FileName::all_in(folder).unwrap(), before);
 }
 
-/// What the ledger answers about each id of its chain, and about a repeated transaction of each early block.
+/// The results of looking up each id in the chain, and of resubmitting a transaction from each early block.
 fn answers(ledger: &Ledger) -> Vec<String> {
     let (reader, mut answers) = (ledger.reader(), Vec::new());
     for height in 0..=reader.head().height {
@@ -74,7 +74,7 @@ fn several_files_answer_like_one_whatever_happens_to_their_filters() {
     verified(folder.path()).unwrap();
     let expected = answers(&open(single.path(), 0).unwrap());
     let ledger = open(folder.path(), SMALL).unwrap();
-    assert_eq!(files_searched_for_a_new_id(&ledger), 1, "stored filters work at once");
+    assert_eq!(files_searched_for_a_new_id(&ledger), 1, "stored filters were not used right after opening");
     assert!(answers(&ledger) == expected);
     drop(ledger);
 
@@ -150,7 +150,7 @@ fn pairs_begin_while_readers_hold_the_files() {
 #[test]
 fn the_last_pair_is_never_closed() {
     let folder = tempfile::tempdir().unwrap();
-    // Restarts keep the number of open files below the usual limit.
+    // Reopen the ledger every 20 blocks, to keep the number of open files below the usual limit.
     for _ in 0..13 {
         let options = OpenOptions { file_bytes: TINY, check_bytes: 0, ..options(folder.path()) };
         let ledger = Ledger::open(&options).unwrap();
@@ -205,7 +205,7 @@ fn an_older_copy_and_a_file_of_another_node_are_refused() {
     }
 }
 
-/// After a crash that left a new file behind, an older version of dgt may have continued in the first pair.
+/// A crash may leave a new, unused file behind, and an older version of dgt may then keep writing to the first pair.
 #[test]
 fn an_unused_file_is_dropped_even_if_its_predecessor_went_on() {
     let (crashed, continued) = (chain_of(2, 0), chain_of(4, 0));
@@ -230,7 +230,7 @@ fn a_rebuild_closes_receipts_with_their_blocks_and_can_be_resumed() {
     assert_eq!(contents(), before);
     assert!(target.exists() && !link.is_symlink());
 
-    // The files of a rebuild that was killed after block 2.
+    // Recreate the files that a rebuild leaves behind if it is killed after block 2.
     let partial = chain_of(2, TINY);
     (4..=6).for_each(|number| receipts(number).remove_from(folder.path()).unwrap());
     copy("txn-receipts-03.lmdb", &partial, &folder);

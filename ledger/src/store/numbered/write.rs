@@ -1,4 +1,4 @@
-//! Changes a store: writes records, begins the next file, and returns to an earlier one.
+//! Changes a store: writes records, starts the next file, and reopens an earlier file for a rollback.
 
 use std::path::Path;
 
@@ -9,7 +9,7 @@ use crate::store::{File, FileKind, FileOptions, StoreError, Writer, free_space, 
 
 /// A write transaction that also keeps the file's filter up to date.
 pub(crate) struct StoreWriter<'w, 'a> {
-    /// For records whose keys are not ids.
+    /// The underlying writer. Use it directly only for records whose keys are not ids.
     pub(crate) file: &'w mut Writer<'a>,
     kind: FileKind,
     ids: Vec<Fingerprint>,
@@ -25,7 +25,8 @@ impl StoreWriter<'_, '_> {
 }
 
 impl NumberedStore {
-    /// Changes the newest file, like [`File::change`]. New ids are in its filter before readers can see them.
+    /// Changes the newest file, like [`File::change`]. New ids are added to the file's filter before readers can see
+    /// their records.
     pub(crate) fn change(
         &self,
         change: impl Fn(&mut StoreWriter<'_, '_>) -> Result<(), StoreError>,
@@ -45,12 +46,12 @@ impl NumberedStore {
         let height = last.head()?.height;
         last.file.sync()?;
         let file = create_successor(&last.file, &name.path_in(&self.directory))?;
-        // Until this mark is durable, recovery treats the new file as a leftover and removes it.
+        // Until the closed mark is durable, recovery treats the new file as a leftover and removes it.
         schema::mark_closed(&last.file)?;
         last.file.sync()?;
         last.file.retire();
         self.push(NumberedFile { name, file, first_height: height + 1 }, FileIds::empty());
-        tracing::info!(file = last.file.name(), from = last.first_height, to = height, "closed");
+        tracing::info!(file = last.file.name(), from = last.first_height, to = height, "closed a file");
         Ok(())
     }
 
@@ -68,9 +69,9 @@ impl NumberedStore {
         Ok(self)
     }
 
-    /// Completes what a crash interrupted. Call it before the first write.
+    /// Completes any file switch or rollback that a crash interrupted. Call it before the first write.
     pub(crate) fn recover(&mut self) -> Result<(), StoreError> {
-        // The mark of a file that was closed just before the process died may not be on the disk yet.
+        // If the process died just after closing a file, the closed mark may not have reached the disk yet.
         if let Some(NumberedFile { name, file, .. }) = self.closed().last()
             && self.last().head()?.height < self.last().first_height
         {
@@ -89,7 +90,8 @@ impl NumberedStore {
     }
 }
 
-/// Creates the next file with the records that it inherits. It gets its name only when it is durable.
+/// Creates the next file, with the records that it inherits from `previous`. The file has a temporary name until it is
+/// durable.
 fn create_successor(previous: &File, path: &Path) -> Result<File, StoreError> {
     // Check for space first: LMDB maps its new lock file, and writing to that map on a full disk would kill the
     // process.

@@ -13,7 +13,7 @@ pub trait PageSource {
         Ok(self.len()? == 0)
     }
 
-    /// Fills the buffer with the bytes from an offset on, or fails if the source is too short.
+    /// Fills `buffer` with the bytes starting at `offset`. Fails if the source is too short.
     fn read_exact_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<()>;
 }
 
@@ -68,20 +68,20 @@ impl<'a> Image<'a> {
         self.bytes / self.page_size as u64
     }
 
-    /// Reads a part of the file that belongs to `page`.
+    /// Reads `len` bytes at `offset`. `page` is the page number to report in errors.
     pub(super) fn bytes(&self, page: u64, offset: u64, len: usize) -> Result<Vec<u8>, StoreError> {
         if offset.checked_add(len as u64).is_none_or(|end| end > self.bytes) {
-            return Err(self.damaged(page, "the file ends before it"));
+            return Err(self.damaged(page, "it extends past the end of the file"));
         }
         let mut buffer = vec![0; len];
         self.source.read_exact_at(&mut buffer, offset).map_err(|error| unreadable(self.name, error))?;
         Ok(buffer)
     }
 
-    /// Reads a page and checks that its header has this number.
+    /// Reads a page and checks that the page number in its header is `number`.
     pub(super) fn page(&self, number: u64) -> Result<RawPage, StoreError> {
         if number >= self.pages() {
-            return Err(self.damaged(number, "the file ends before it"));
+            return Err(self.damaged(number, "it extends past the end of the file"));
         }
         let page = RawPage::new(self.bytes(number, number * self.page_size as u64, self.page_size)?);
         if page.number() != number {
@@ -96,10 +96,10 @@ impl<'a> Image<'a> {
 }
 
 pub(super) fn unreadable(file: &str, error: io::Error) -> StoreError {
-    StoreError::Failed { file: file.to_owned(), operation: "reading the pages of", source: error.into() }
+    StoreError::Failed { file: file.to_owned(), operation: "reading pages", source: error.into() }
 }
 
-/// A bit for each page that is in use.
+/// A bitmap of the pages that are in use.
 pub(super) struct Used {
     words: Vec<u64>,
     last_page: u64,
@@ -107,7 +107,7 @@ pub(super) struct Used {
 
 impl Used {
     pub(super) fn new(image: &Image<'_>, last_page: u64, meta_page: u64) -> Result<Self, StoreError> {
-        // Free pages may lie beyond the end of the file. Each takes 8 bytes in the free list, so the file's size limits
+        // Free pages may be past the end of the file. Each takes 8 bytes in the free list, so the file's size limits
         // their number.
         let most = image.pages().saturating_add(image.bytes / 8);
         if last_page < META_PAGES - 1 || last_page > most {
@@ -127,7 +127,7 @@ impl Used {
         if page < META_PAGES || page > self.last_page {
             return Err(image.damaged(
                 from,
-                format!("it refers to page {page}, but the last page is {}", self.last_page),
+                format!("it refers to page {page}, outside the valid range 2 to {}", self.last_page),
             ));
         }
         let bit = 1u64 << (page % 64);

@@ -18,10 +18,11 @@ pub struct HeldFile<'a> {
 }
 
 impl File {
-    /// Holds the newest state, even while the file is being written.
+    /// Returns a view of the newest state. Works even while the file is being written.
     pub fn hold(&self) -> Result<HeldFile<'_>, StoreError> {
         let source = self.source()?;
-        // The hold protects all pages but the meta page, which is reused two commits later. Retry if that has happened.
+        // `hold_pages` protects every page except the meta page, which is overwritten two commits later. Retry if that
+        // happens before the meta page is read.
         let attempt = || {
             let hold = self.hold_pages()?;
             let state = Pages::of(self.name(), &source, Some(hold.transaction_id()))?.snapshot;
@@ -31,8 +32,8 @@ impl File {
         attempt().or_else(|_| attempt()).or_else(|_| attempt())
     }
 
-    /// Checks the pages and seals of the newest state. Calls `go_on` for each record and stops with an error when it
-    /// returns `false`.
+    /// Checks the pages and record checksums of the newest state. Calls `go_on` for each record and stops with an error
+    /// when it returns `false`.
     pub fn check_pages(&self, go_on: &dyn Fn() -> bool) -> Result<PageCount, StoreError> {
         self.hold()?.for_each_stored(|_, _| self.unless_stopped(go_on))
     }
@@ -45,7 +46,8 @@ impl File {
         self.error("checking", std::io::Error::from(ErrorKind::Interrupted).into())
     }
 
-    /// The file that LMDB has open. Its path may lead elsewhere by now, since operators move closed files.
+    /// A handle to the file that LMDB has open. Reopening by path could give a different file, since operators move
+    /// closed files.
     pub(in crate::store) fn source(&self) -> Result<std::fs::File, StoreError> {
         self.env.try_clone_inner_file().map_err(|source| self.error("reading", source))
     }
@@ -60,7 +62,8 @@ impl HeldFile<'_> {
         self.stats
     }
 
-    /// Calls `visit` for each record as it is stored, in key order, and checks all pages and seals on the way.
+    /// Calls `visit` with each record in its stored form, in key order. Checks all pages and record checksums along the
+    /// way.
     pub fn for_each_stored<E: From<StoreError>>(
         &self,
         mut visit: impl FnMut(&[u8], &[u8]) -> Result<(), E>,

@@ -8,13 +8,13 @@ const MAGIC: u32 = 0xBEEF_C0DE;
 const DATA_VERSION: u32 = 1;
 /// The page flag of meta pages.
 const META: u16 = 0x08;
-/// The root of an empty tree.
+/// The root page number that marks an empty tree.
 const NO_PAGE: u64 = u64::MAX;
 /// The number of meaningful bytes in a meta page.
 const BYTES: usize = 152;
 /// The page sizes that LMDB supports.
 const PAGE_SIZES: std::ops::RangeInclusive<u32> = 512..=0x8000;
-/// Flags of the free list. It has integer keys, and LMDB keeps the MDB_NOSUBDIR flag of the environment in the same
+/// The flags of the free list: it has integer keys. LMDB also stores the environment's MDB_NOSUBDIR flag in the same
 /// field.
 const FREE_FLAGS: u16 = 0x08;
 const NO_SUB_DIR: u16 = 0x4000;
@@ -48,7 +48,7 @@ pub(super) struct FileState {
     pub(super) follows_empty: bool,
 }
 
-/// Reads the state that a transaction wrote, or the newest one.
+/// Reads the state written by `transaction`, or the newest state if it is `None`.
 pub(super) fn snapshot(image: &mut Image<'_>, transaction: Option<u64>) -> Result<FileState, StoreError> {
     let first = RawPage::new(image.bytes(0, 0, BYTES)?);
     let page_size = word32(first.bytes(), 40);
@@ -62,15 +62,16 @@ pub(super) fn snapshot(image: &mut Image<'_>, transaction: Option<u64>) -> Resul
     };
     let metas = [read(0)?, read(1)?];
     let [even, odd] = metas.map(|meta| meta.transaction);
-    // Both numbers are 0 in a file that has never been written to.
+    // Both transaction ids are 0 in a file that has never been written to.
     let is_pair = even.is_multiple_of(2) && (odd % 2 == 1 || odd == 0) && even.abs_diff(odd) <= 1;
     if !is_pair && transaction.is_none() {
         return Err(image.damaged(0, format!("transactions {even} and {odd} are not consecutive")));
     }
     let wanted = transaction.unwrap_or(even.max(odd));
-    // If both numbers are equal, LMDB uses the first page.
+    // If both transaction ids are equal, LMDB uses the first meta page.
     let found = (0..META_PAGES).zip(metas).find(|(_, meta)| meta.transaction == wanted);
-    let (page, meta) = found.ok_or_else(|| image.damaged(0, format!("no state of transaction {wanted}")))?;
+    let (page, meta) =
+        found.ok_or_else(|| image.damaged(0, format!("no meta page has transaction {wanted}")))?;
     let before = metas[(page ^ 1) as usize];
     let follows_empty = before.transaction.checked_add(1) == Some(wanted) && before.records.root.is_none();
     Ok(FileState { meta, page, follows_empty })
@@ -87,9 +88,9 @@ fn parse(page: &RawPage, page_size: u32) -> Result<Meta, &'static str> {
         (word32(bytes, 20) == DATA_VERSION, "unsupported LMDB data version"),
         (word64(bytes, 24) == 0, "it requests a fixed map address"),
         (word32(bytes, 40) == page_size, "the meta pages have different page sizes"),
-        (free_flags & !NO_SUB_DIR == FREE_FLAGS, "invalid flags of the free list"),
+        (free_flags & !NO_SUB_DIR == FREE_FLAGS, "the free list has invalid flags"),
         (word32(bytes, 88) == 0 && record_flags == 0, "the main database has flags"),
-        (word64(bytes, 32) / u64::from(page_size) > last_page, "the map is smaller than the pages"),
+        (word64(bytes, 32) / u64::from(page_size) > last_page, "the map is too small to hold all pages"),
     ];
     if let Some((_, reason)) = rules.iter().find(|(holds, _)| !holds) {
         return Err(reason);

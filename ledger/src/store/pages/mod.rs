@@ -1,14 +1,15 @@
 //! Checks the pages of an LMDB file without LMDB.
 //!
 //! LMDB trusts its file: it follows any page number into its memory map, so one bad byte can crash the process. This
-//! check trusts nothing. It uses ordinary reads and checks every number before using it, and its memory is bounded by
-//! the size of the file. A bad page is an error with the page's number, never a crash, so no child process is needed.
+//! check trusts nothing. It uses ordinary reads and checks every number before using it, and its memory use is bounded
+//! by the size of the file. A bad page causes an error that names the page, never a crash, so the check does not need
+//! to run in a child process.
 //!
 //! It checks the newest state of the file:
 //!
 //! - Both meta pages are valid.
 //! - Every page is used exactly once: by the records, by the free list, or as a free page.
-//! - Every page has its own number, the right kind and valid bounds, and its nodes fill it without gaps or overlaps.
+//! - Every page has the right page number and kind, and valid bounds. Its nodes fill it without gaps or overlaps.
 //! - Keys ascend, within pages and between them.
 //! - The depth and all counts match the meta page.
 //!
@@ -33,14 +34,14 @@ use self::tree::{KeyOrder, Tree};
 use super::schema;
 use super::{FileKind, StoreError, existing_files, seal};
 
-/// The pages of an intact file. Each is counted in exactly one of `records`, `free_list` and `free`, except the meta
-/// pages.
+/// The page counts of an intact file. Every page except the meta pages is counted in exactly one of `records`,
+/// `free_list` and `free`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct PageCount {
     pub page_size: u64,
-    /// All pages, including the meta pages. Free pages may lie beyond the end of the file.
+    /// All pages, including the meta pages and any free pages past the end of the file.
     pub all: u64,
-    /// Branch pages, leaf pages, and overflow pages.
+    /// Pages that hold records: branch, leaf and overflow pages.
     pub records: u64,
     /// Pages that hold the free list.
     pub free_list: u64,
@@ -48,8 +49,8 @@ pub struct PageCount {
     pub entries: u64,
 }
 
-/// Checks the pages and seals of a file that is not being written to. Calls `progress` with the size of each record.
-/// Returns the first error.
+/// Checks the pages and seals (record checksums) of a file that is not being written to. Calls `progress` with the size
+/// of each record. Stops at the first error.
 pub fn check(path: &Path, progress: &mut dyn FnMut(u64)) -> Result<PageCount, StoreError> {
     let (name, file) = open(path)?;
     let mut check_seal = check_seals(&name);
@@ -69,7 +70,7 @@ pub fn check_structure(path: &Path) -> Result<PageCount, StoreError> {
 pub(super) fn check_length(path: &Path) -> Result<(), StoreError> {
     let (name, file) = open(path)?;
     let pages = Pages::of(&name, &file, None)?;
-    // Only the full check can tell whether the pages beyond the end are all free.
+    // Pages past the end of the file are harmless if they are all free, which only the full check can tell.
     if pages.snapshot.meta.last_page >= pages.image.pages() {
         pages.walk(&mut |_, _, _| Ok(()))?;
     }
@@ -86,7 +87,7 @@ pub(crate) fn check_stores(directory: &Path, kinds: &[FileKind]) -> Result<(), S
     Ok(())
 }
 
-/// Opens a file and returns the name that errors use for it.
+/// Opens a file. Also returns the file name to use in errors.
 fn open(path: &Path) -> Result<(String, std::fs::File), StoreError> {
     let name = super::env::file_name(path);
     match std::fs::File::open(path) {
@@ -102,8 +103,9 @@ pub struct Pages<'a> {
 }
 
 impl<'a> Pages<'a> {
-    /// Reads the meta pages. If the file may be written meanwhile, `transaction` must be the id of an open read
-    /// transaction; otherwise the newest state is used. Fails if that state has been overwritten.
+    /// Reads the meta pages and selects the state written by `transaction`, or the newest state if it is `None`. If the
+    /// file may be written concurrently, pass the id of an open read transaction. Fails if that transaction's meta page
+    /// has been overwritten.
     pub fn of(
         name: &'a str,
         source: &'a dyn PageSource,
@@ -145,8 +147,8 @@ impl<'a> Pages<'a> {
     }
 }
 
-/// Returns a visitor that checks seals. It checks nothing in a file of another format version, which is refused when it
-/// is opened.
+/// Returns a visitor that checks seals. The visitor checks nothing in a file with an unsupported format version, since
+/// opening such a file fails anyway.
 fn check_seals(name: &str) -> impl FnMut(u64, &[u8], &[u8]) -> Result<(), StoreError> + use<> {
     let name = name.to_owned();
     let mut is_sealed = false;
@@ -190,9 +192,9 @@ impl FreeList<'_> {
         Ok(())
     }
 
-    /// Checks that `transaction` is the newest in the free list: every transaction frees the previous root, unless
-    /// there was none. This detects an older meta page whose corrupted transaction number makes it look like the
-    /// newest.
+    /// Checks that `transaction` is the newest one in the free list. It must be, because every transaction frees the
+    /// previous root page, if there was one. This detects an older meta page whose corrupted transaction id makes it
+    /// look like the newest.
     fn check_newest(&self, transaction: u64, follows_empty: bool, meta_page: u64) -> Result<(), StoreError> {
         let frees_nothing = transaction <= 1 || follows_empty;
         match self.newest {

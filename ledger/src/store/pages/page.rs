@@ -1,24 +1,25 @@
-//! A page: its header and its nodes.
+//! Parses an LMDB page: its header and its nodes (LMDB's term for the entries of a page).
 
 /// The number of meta pages, which are the first pages of a file.
 pub(super) const META_PAGES: u64 = 2;
-/// Length of a page header: number u64, unused u16, flags u16, then `lower` u16 and `upper` u16, or in an overflow
-/// page the number of pages u32. The offsets of the nodes follow, up to `lower`.
+/// The length of a page header. Its fields are the page number (u64), an unused u16, the flags (u16), and `lower` and
+/// `upper` (u16 each), which bound the free space. An overflow page has a page count (u32) instead of the last two. The
+/// offsets of the nodes follow the header and end at `lower`.
 pub(super) const HEADER: usize = 16;
-/// Length of a node header: the low and the high u16 of the data's length, flags u16, length of the key u16. In a
-/// branch, the first three fields are the number of the child page.
+/// The length of a node header. It has four u16 fields: the low and high halves of the data length, the flags, and the
+/// key length. In a branch page, the first three fields together hold the child's page number.
 const NODE_HEADER: usize = 8;
 const BRANCH: u16 = 0x01;
 const LEAF: u16 = 0x02;
 const OVERFLOW: u16 = 0x04;
 /// Node flag: the node's data is the number of an overflow page.
 const LARGE: u16 = 0x01;
-/// The length of the longest key.
+/// The maximum key length.
 const KEY_BYTES: usize = 511;
 
 pub(super) struct RawPage(Vec<u8>);
 
-/// What a node refers to or holds.
+/// The content of a node: a child's page number or a value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Content<'a> {
     Child(u64),
@@ -55,7 +56,7 @@ impl RawPage {
         word16(&self.0, 10)
     }
 
-    /// The number of pages of a large value, if this is the first of them.
+    /// The number of overflow pages that a large value occupies; `None` unless this page is the first of them.
     pub(super) fn large_pages(&self) -> Option<u32> {
         (self.flags() == OVERFLOW).then(|| word32(&self.0, 12))
     }
@@ -70,7 +71,7 @@ impl RawPage {
         let lower = usize::from(word16(&self.0, 12));
         let upper = usize::from(word16(&self.0, 14));
         if lower < HEADER || lower % 2 != 0 || lower > upper || upper > self.0.len() {
-            return Err("invalid bounds of the free space");
+            return Err("its free space has invalid bounds");
         }
         let offsets = (HEADER..lower).step_by(2).map(|at| usize::from(word16(&self.0, at)));
         let nodes = offsets.map(|offset| self.node(offset, is_leaf)).collect::<Option<Vec<_>>>();

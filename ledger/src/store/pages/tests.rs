@@ -20,7 +20,7 @@ fn open(path: &Path) -> File {
     File::open(path, options).unwrap()
 }
 
-/// A file that many commits have written: with updates, deletes and large values.
+/// A file written by many commits, which include updates, deletes and large values.
 struct Sample {
     _folder: TempDir,
     path: PathBuf,
@@ -132,7 +132,7 @@ fn a_check_sees_one_state_while_the_file_is_written() {
     assert!(file.check_pages(&|| false).unwrap_err().to_string().contains("checking"));
 }
 
-/// What LMDB reads from a file that passed the check.
+/// Reads all records through LMDB. The file must have passed the page check.
 fn read_by_lmdb(path: &Path) -> Records {
     let mut records = Records::new();
     let visit = |key: &[u8], value: &[u8]| {
@@ -201,7 +201,7 @@ fn swapped_zeroed_truncated_and_stale_pages_are_detected() {
             match read(&bytes) {
                 Err(_) => {}
                 Ok((_, records)) if records == sample.records => *unseen += 1,
-                // Without its new meta page a commit has not happened, and LMDB returns the previous state.
+                // If the new meta page is lost, the commit never happened, and LMDB returns the previous state.
                 Ok((_, records)) => {
                     assert!(page < 2 && records == older_records, "page {page}: unexpected state");
                 }
@@ -212,7 +212,7 @@ fn swapped_zeroed_truncated_and_stale_pages_are_detected() {
     // Only the two meta pages and free pages may change unnoticed. A stale page often equals the current one.
     let [zeroed, swapped, _stale] = unseen;
     assert!(zeroed.max(swapped) <= 2 + count.free, "{unseen:?} of {count:?}");
-    assert!(!is_sound(newer[..newer.len() / 2].to_vec()), "half of the file");
+    assert!(!is_sound(newer[..newer.len() / 2].to_vec()), "a file cut in half passed the check");
     assert!(!is_sound(Vec::new()) && !is_sound(vec![0; 8192]) && !is_sound(newer[..100].to_vec()));
 }
 

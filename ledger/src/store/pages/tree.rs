@@ -10,7 +10,7 @@ use crate::store::StoreError;
 /// Called with the page number, the key and the stored value of a record.
 pub type Visit<'a> = dyn FnMut(u64, &[u8], &[u8]) -> Result<(), StoreError> + 'a;
 
-/// The depth of the deepest tree that LMDB can read.
+/// The maximum tree depth that LMDB can read.
 const MOST_LEVELS: u16 = 32;
 
 /// How keys are compared.
@@ -57,7 +57,7 @@ impl<'a> Tree<'a> {
         Self { image, described, order }
     }
 
-    /// Visits every record in key order. `from` is the meta page.
+    /// Visits every record in key order. `from` is the number of the meta page that describes the tree.
     pub(super) fn walk(
         &self,
         used: &mut Used,
@@ -65,7 +65,9 @@ impl<'a> Tree<'a> {
         visit: &mut Visit<'_>,
     ) -> Result<PageCounts, StoreError> {
         if self.described.depth > MOST_LEVELS {
-            return Err(self.image.damaged(from, format!("a tree has {} levels", self.described.depth)));
+            return Err(self
+                .image
+                .damaged(from, format!("a tree is too deep: {} levels", self.described.depth)));
         }
         let mut walk = PageWalk { tree: self, used, visit, found: PageCounts::default() };
         if let Some(root) = self.described.root {
@@ -87,7 +89,7 @@ impl<'a> Tree<'a> {
         }
     }
 
-    /// Whether a page's keys ascend and are within its bounds. `first` is the index of the first significant key.
+    /// Whether a page's keys ascend and are within its bounds. Keys before index `first` are ignored.
     fn is_in_order(&self, nodes: &[PageEntry<'_>], first: usize, bounds: Bounds<'_>) -> bool {
         let keys = nodes.get(first..).unwrap_or_default();
         let is_below = |a: &[u8], b: &[u8]| self.compare(a, b) == Ordering::Less;
@@ -135,16 +137,16 @@ impl PageWalk<'_, '_> {
         (self.visit)(page, key, value)
     }
 
-    /// Reads a value from overflow pages, of which only the first has a header. There may be more pages than the value
-    /// needs now.
+    /// Reads a value from its overflow pages. Only the first of them has a header. The value may occupy more pages than
+    /// its current length requires.
     fn large(&mut self, number: u64, from: u64, len: u32) -> Result<Vec<u8>, StoreError> {
         let image = self.tree.image;
         self.used.take(image, number, from)?;
         let first = image.page(number)?;
-        let pages = first.large_pages().ok_or_else(|| image.damaged(number, "not a page of large values"))?;
+        let pages = first.large_pages().ok_or_else(|| image.damaged(number, "not an overflow page"))?;
         let needed = (HEADER as u64 + u64::from(len)).div_ceil(image.page_size() as u64);
         if u64::from(pages) < needed {
-            return Err(image.damaged(number, format!("{pages} pages for a value of {len} bytes")));
+            return Err(image.damaged(number, format!("{pages} pages cannot hold a value of {len} bytes")));
         }
         for further in 1..u64::from(pages) {
             self.used.take(image, number + further, from)?;

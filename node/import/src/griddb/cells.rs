@@ -1,4 +1,5 @@
-//! GridDB's types, and its cells: either a value, or `@TYPE:FILE` for a value in a file of its own.
+//! GridDB's column types and CSV cells. A cell contains either a value or `@TYPE:FILE`, which refers to a value stored
+//! in a separate file.
 
 use std::fs::File;
 use std::io::Read as _;
@@ -43,7 +44,8 @@ impl GridDbType {
         }
     }
 
-    /// Containers lack some of GridDB's types and store such values as a STRING. Returns the format of that text.
+    /// The text format in which values of this type are stored in a STRING column, because dgt's containers lack the
+    /// type. `None` if they support it.
     pub(super) fn text_format(self) -> Option<&'static str> {
         match self {
             Self::Scalar(_) => None,
@@ -70,7 +72,8 @@ pub(super) struct ExportFolder<'a> {
 }
 
 impl ExportFolder<'_> {
-    /// Refuses paths and symbolic links. With them, somebody else's export could publish the user's private files.
+    /// Opens a file in the export's folder. Refuses symbolic links and names that contain `/`, because a malicious
+    /// export could use them to publish the user's private files.
     pub(super) fn open(&self, name: &str) -> Result<File, String> {
         let path = self.path.join(name);
         let failed = |error| format!("reading {}: {error}", quoted(name));
@@ -105,7 +108,7 @@ impl ExportFolder<'_> {
         let mut bytes = Vec::new();
         match self.open(name)?.take(ROW_BYTES as u64 + 1).read_to_end(&mut bytes) {
             Ok(..=ROW_BYTES) => Ok(bytes),
-            Ok(_) => Err(format!("{} exceeds the {ROW_BYTES} bytes that a row can have", quoted(name))),
+            Ok(_) => Err(format!("{} exceeds the row size limit of {ROW_BYTES} bytes", quoted(name))),
             Err(error) => Err(format!("reading {}: {error}", quoted(name))),
         }
     }

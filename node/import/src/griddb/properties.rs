@@ -1,4 +1,4 @@
-//! Translates GridDB's description of a container.
+//! Translates GridDB's description of a container into a dgt schema.
 
 use serde::Deserialize;
 use txfamilies::container::limits::INDEXED_COLUMNS;
@@ -7,7 +7,7 @@ use txfamilies::container::{Column, ColumnType, TableSchema};
 use super::cells::GridDbType;
 use crate::source::quoted;
 
-/// The key that is added to a collection without one.
+/// The name of the key column that is added to a collection that has no key.
 const ROW_NUMBER: &str = "row_no";
 
 #[derive(Default, Deserialize)]
@@ -88,7 +88,7 @@ impl GridDbProperties {
         Err(format!("not the _properties.json of a GridDB export: {reason}"))
     }
 
-    /// Includes the database, unless it is the default one.
+    /// The container's name, prefixed with its database unless that is the default database.
     pub(super) fn name(&self) -> String {
         match self.database.as_deref().filter(|database| !database.eq_ignore_ascii_case("public")) {
             Some(database) => format!("{database}.{}", self.container),
@@ -111,7 +111,7 @@ impl GridDbProperties {
 
     pub(super) fn files(&self) -> Result<Vec<String>, String> {
         if let Some(other) = self.container_file_type.as_ref().filter(|it| !it.eq_ignore_ascii_case("csv")) {
-            return Err(format!("the export has the format {}; export it as CSV instead", quoted(other)));
+            return Err(format!("the export's format is {}; export it as CSV instead", quoted(other)));
         }
         Ok(match &self.time_interval_info[..] {
             [] => self.container_file.iter().flat_map(OneOrMore::as_slice).cloned().collect(),
@@ -123,7 +123,7 @@ impl GridDbProperties {
         self.column_set.iter().map(|column| column.r#type)
     }
 
-    /// Builds the schema, and adds a note for each difference from GridDB's container.
+    /// Builds the schema, and adds a note for each way in which it differs from the GridDB container.
     pub(super) fn schema(&self, notes: &mut Vec<String>) -> Result<TableSchema, String> {
         let mut columns = Vec::new();
         for ColumnProperties { column_name, r#type, not_null } in &self.column_set {
@@ -147,7 +147,7 @@ impl GridDbProperties {
         for (earlier, column) in wanted.enumerate() {
             column.indexed = earlier < INDEXED_COLUMNS;
             if !column.indexed {
-                notes.push(format!("{} gets no index, because the limit is {INDEXED_COLUMNS}", column.name));
+                notes.push(format!("{} is not indexed: the limit is {INDEXED_COLUMNS} indexes", column.name));
             }
         }
         TableSchema::new(columns, &key)

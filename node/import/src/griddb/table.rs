@@ -14,11 +14,11 @@ use crate::source::{ImportError, SourceRow, quoted};
 use crate::time::TimeOptions;
 
 pub struct GridDbTable {
-    /// The name in GridDB, which allows more characters, so it may not be a valid name on the ledger.
+    /// The container's name in GridDB. It may be invalid on the ledger, which allows fewer characters in names.
     pub name: String,
     pub schema: TableSchema,
     pub options: TableOptions,
-    /// How the container will differ from GridDB's.
+    /// Notes on how the imported container will differ from the original in GridDB.
     pub notes: Vec<String>,
     files: Vec<String>,
     properties: Rc<GridDbProperties>,
@@ -44,16 +44,16 @@ impl GridDbTable {
         let options = TableOptions { keep_ms: properties.keep_ms(&mut notes)?, ..TableOptions::default() };
         options.check(&schema)?;
         let files = properties.files()?;
-        notes.extend(files.is_empty().then(|| "the export names no file with rows".to_owned()));
+        notes.extend(files.is_empty().then(|| "the export lists no data file".to_owned()));
         Ok(Self { name: properties.name(), schema, options, notes, files, properties, export })
     }
 
-    /// Whether the key is only the position of a row in this export.
+    /// Whether the container has no key of its own, so that each row's position in the export serves as its key.
     pub fn numbers_rows(&self) -> bool {
         self.schema.columns().len() > self.properties.types().len()
     }
 
-    /// Passes each row to `visit`, with the name of its file in `folder`.
+    /// Reads the data files in `folder`, and calls `visit` with the file name and the row for each row.
     pub fn read<E: From<ImportError>>(
         &self,
         folder: &Path,
@@ -81,27 +81,28 @@ impl GridDbTable {
         Ok(())
     }
 
-    /// The rows between this container's label and the next label.
+    /// The rows between this container's label (the line `"$","NAME"`) and the next label.
     fn section(
         &self,
         mut records: CsvRecords<'_>,
     ) -> Result<impl Iterator<Item = Result<CsvRecord, ImportError>>, ImportError> {
-        let missing = || format!("no line with \"$\" begins the rows of {}", quoted(&self.name));
+        let missing = || format!("found no \"$\" line that starts the rows of {}", quoted(&self.name));
         while !label(&records.next().ok_or_else(missing)??).is_some_and(|it| self.properties.has_label(it)) {}
         let section =
             records.take_while(|record| !record.as_ref().is_ok_and(|record| self.ends_section(record)));
         Ok(section.filter(|record| !record.as_ref().is_ok_and(|record| self.is_comment(record))))
     }
 
-    /// Whether a record is a label. A data row such as `"$","dollar"` looks like one, so a record that is as wide as a
-    /// row counts only if it names a container of the export.
+    /// Whether a record is a label. A data row such as `"$","dollar"` looks like a label, so a record with as many
+    /// cells as a row is treated as a label only if it names a container in the export.
     fn ends_section(&self, record: &CsvRecord) -> bool {
         label(record).is_some_and(|label| {
             !self.has_width_of_row(record) || self.export.iter().any(|it| it.has_label(label))
         })
     }
 
-    /// Comments begin with `#`. So may the first value of a row, so a record that is as wide as a row is not a comment.
+    /// Comments begin with `#`. A row's first value can also begin with `#`, so a record with as many cells as a row is
+    /// never treated as a comment.
     fn is_comment(&self, record: &CsvRecord) -> bool {
         matches!(&record.cells[..], [only] if only.text.starts_with('#')) && !self.has_width_of_row(record)
     }

@@ -43,7 +43,10 @@ fn containers_share_a_file_and_rows_may_look_like_headers() {
             "plant.signs NULL|NULL|2"
         ]
     );
-    assert_says(&rows(folder.path(), &collection("sign", "string")).unwrap_err().to_string(), "no line with");
+    assert_says(
+        &rows(folder.path(), &collection("sign", "string")).unwrap_err().to_string(),
+        "starts the rows",
+    );
 }
 
 #[test]

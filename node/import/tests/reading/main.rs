@@ -17,7 +17,7 @@ fn schema(kind: ColumnType) -> TableSchema {
     TableSchema::new(columns.into(), &["id".parse().unwrap()]).unwrap()
 }
 
-/// The values separated by `|`, or the error.
+/// Formats a row as its values separated by `|`, or as its error.
 fn describe(schema: &TableSchema, row: SourceRow) -> String {
     match row.values {
         Ok(values) => {
@@ -29,7 +29,7 @@ fn describe(schema: &TableSchema, row: SourceRow) -> String {
     }
 }
 
-/// A line for each row, or the error of the whole file.
+/// Reads a CSV file. Returns one line per row, or the error that aborted the import.
 fn read(kind: ColumnType, file: impl AsRef<[u8]>, options: &CsvOptions) -> String {
     let (schema, mut file) = (schema(kind), Cursor::new(file));
     let lines = CsvTable::survey(&mut file, &schema, options).and_then(|table| {
@@ -40,5 +40,5 @@ fn read(kind: ColumnType, file: impl AsRef<[u8]>, options: &CsvOptions) -> Strin
 
 #[track_caller]
 fn assert_says(text: &str, words: &str) {
-    assert!(text.contains(words), "{words:?} is missing in {text:?}");
+    assert!(text.contains(words), "{words:?} is missing from {text:?}");
 }

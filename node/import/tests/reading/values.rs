@@ -1,11 +1,11 @@
-//! Numbers, times and other values: read correctly, or not at all.
+//! Tests that numbers, times and other values are either read correctly or refused.
 
 use import::{CsvOptions, TimeOptions};
 use txfamilies::container::ColumnType::{self, Blob, Bool, Byte, Double, Float, Long, Timestamp};
 
 use crate::{assert_says, read};
 
-/// Reads a column whose cells are separated by `&`, and returns the result for the first.
+/// Reads `cells`, separated by `&`, as one column. Returns the result for the first cell.
 fn first(kind: ColumnType, cells: &str, options: &CsvOptions) -> String {
     let rows = read(kind, format!("id;the_value\n1;{}", cells.replace('&', "\n1;")), options);
     rows.lines().next().unwrap().trim_start_matches("1|").to_owned()
@@ -58,7 +58,7 @@ fn nothing_is_guessed_or_rounded() {
         (Byte, "128", "is not a BYTE"),
         (Timestamp, "01.02.2024", "add --dates dmy or --dates mdy"),
         (Timestamp, "13/1/2024&1/13/2024", "different formats"),
-        (Timestamp, "31.12.24", "year of two digits; add --dates"),
+        (Timestamp, "31.12.24", "two-digit year; add --dates"),
         (Timestamp, "29.02.2023", "is not"),
         (Timestamp, "45657", "is not"),
         (Timestamp, "2024-01-01 13:00 PM", "is not"),

@@ -9,7 +9,7 @@ pub(super) fn parse(argument: &str) -> ConnectResult<KeywordValues> {
     match ["postgresql://", "postgres://"].iter().find_map(|scheme| argument.strip_prefix(scheme)) {
         Some(rest) => parse_uri(rest),
         None if argument.split_once("://").is_some_and(|(scheme, _)| !scheme.contains('=')) => {
-            Err(ConnectError::permanent("a database's URI must begin with postgresql:// or postgres://"))
+            Err(ConnectError::permanent("a database URI must begin with postgresql:// or postgres://"))
         }
         None if argument.contains('=') => parse_pairs(argument),
         None if argument.is_empty() => Ok(KeywordValues::new()),
@@ -28,7 +28,7 @@ fn parse_pairs(mut rest: &str) -> ConnectResult<KeywordValues> {
     Ok(values)
 }
 
-/// Splits a text into its first value, without quotes and escapes, and the rest.
+/// Parses the value at the start of `text`. Returns it unquoted and unescaped, along with the remaining text.
 fn take_value(text: &str) -> ConnectResult<(String, &str)> {
     let is_quoted = text.starts_with('\'');
     let mut chars = text[usize::from(is_quoted)..].chars();
@@ -73,7 +73,8 @@ fn host_and_port(server: &str) -> ConnectResult<(&str, &str)> {
     let Some(rest) = server.strip_prefix('[') else { return Ok(split(server, ':')) };
     let parts = rest.split_once("]:").or_else(|| Some((rest.strip_suffix(']')?, "")));
     let parts = parts.filter(|(address, _)| !address.is_empty());
-    parts.ok_or_else(|| ConnectError::permanent("an IPv6 address in a URI has the form [::1] or [::1]:5432"))
+    parts
+        .ok_or_else(|| ConnectError::permanent("an IPv6 address in a URI must look like [::1] or [::1]:5432"))
 }
 
 fn split(text: &str, separator: char) -> (&str, &str) {

@@ -13,7 +13,7 @@ use super::servers::DatabaseServer;
 use super::session::{DatabaseSession, SessionKind};
 use super::tls::{Encryption, TlsPolicy};
 
-// With libpq's defaults, a feed would wait for hours for a server that has vanished.
+// These defaults differ from libpq's, with which a feed would wait for hours for a server that has vanished.
 const CONNECT_TIMEOUT_SECONDS: i32 = 30;
 const KEEPALIVE_IDLE_SECONDS: i32 = 60;
 const KEEPALIVE_INTERVAL_SECONDS: i32 = 10;
@@ -93,7 +93,7 @@ impl Destination {
         // Do not fall back to an unencrypted connection just because the server is not ready.
         let session =
             async { first_success(attempts, |error| !error.is_temporary()).await?.require(kind).await };
-        let timed_out = |_| ConnectError::temporary(format!("no answer within {} s", self.timeout.as_secs()));
+        let timed_out = |_| ConnectError::temporary(format!("timed out after {} s", self.timeout.as_secs()));
         tokio::time::timeout(self.timeout, session).await.map_err(timed_out)?
     }
 

@@ -4,7 +4,7 @@ use std::error::Error;
 use std::fmt::Display;
 use std::io::{self, ErrorKind};
 
-/// tokio-postgres identifies this error only by its text.
+/// This error must be matched by its text, because tokio-postgres offers no other way to identify it.
 const SERVER_LACKS_TLS: &str = "error performing TLS handshake: server does not support TLS";
 
 pub(super) type ConnectResult<T> = Result<T, ConnectError>;
@@ -64,7 +64,8 @@ impl From<tokio_postgres::Error> for ConnectError {
     }
 }
 
-/// The server's message, or else the error with its cause. The error alone displays only its kind.
+/// Describes an error by the server's message if there is one, or else by the error and its cause. The error's own
+/// `Display` output shows only its kind.
 pub fn explain(error: &tokio_postgres::Error) -> String {
     match (error.as_db_error(), error.source()) {
         (Some(from_server), _) => from_server.message().to_owned(),

@@ -9,7 +9,7 @@ use super::error::{ConnectError, ConnectResult};
 
 const LARGEST_MIB: u64 = 64;
 
-/// Reads a file without its byte-order mark. It returns bytes because libpq does not require UTF-8.
+/// Reads a file and strips any byte-order mark. Returns bytes, because libpq does not require UTF-8.
 pub(super) fn read(path: &Path) -> ConnectResult<Vec<u8>> {
     let mut bytes = Vec::new();
     let read = File::open(path).and_then(|file| file.take((LARGEST_MIB << 20) + 1).read_to_end(&mut bytes));

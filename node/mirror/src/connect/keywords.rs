@@ -38,7 +38,7 @@ const SUPPORTED: Keywords = &[
     ("user", Some("PGUSER")),
 ];
 
-/// Accepted without effect, so that the feed can share a service with other programs.
+/// Accepted but ignored, so that the feed can share a service file entry with other programs.
 const IGNORED: Keywords = &[
     ("client_encoding", None),
     ("gsslib", None),
@@ -60,7 +60,7 @@ pub(super) fn all() -> impl Iterator<Item = (&'static str, Option<&'static str>)
     [SUPPORTED, IGNORED, UNSUPPORTED].into_iter().flatten().copied()
 }
 
-/// Checks a parameter's name, and translates the spellings of JDBC and old versions of libpq.
+/// Checks a parameter's name, and translates the spellings used by JDBC and by old versions of libpq.
 pub(super) fn parameter(name: &str, value: &str) -> ConnectResult<(&'static str, String)> {
     let (name, value) = match (name, value) {
         ("ssl", "true") | ("requiressl", "1") => ("sslmode", "require"),

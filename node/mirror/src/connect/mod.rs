@@ -1,7 +1,7 @@
-//! Finds and connects to a database by the rules of libpq, so that what works for psql works for the feed.
+//! Finds a database and connects to it by libpq's rules, so that settings that work for psql also work for the feed.
 //!
-//! `parameters` merges the argument (`conninfo`), the `service_file` and the environment. [`Destination`] checks
-//! the result and tries its `servers` in turn, with the `password_file` and `tls`.
+//! `parameters` merges the command-line argument (parsed by `conninfo`), the `service_file` and the environment.
+//! [`Destination`] checks the result and tries its `servers` in order, using `password_file` and `tls` to log in.
 
 mod conninfo;
 mod destination;

@@ -54,7 +54,7 @@ impl ConnectionParameters {
         self.text(keyword).map_or_else(|| self.home.join(default_in_home), PathBuf::from)
     }
 
-    /// A number, or `None` if it is zero or less, which turns its feature off.
+    /// Reads a numeric parameter. Returns `None` for zero or a negative value, which disables the feature.
     pub(super) fn positive(&self, keyword: &str, default: i32) -> ConnectResult<Option<u32>> {
         let parse =
             |text: &str| text.trim().parse().map_err(|_| invalid_value(keyword, text, "a whole number"));
@@ -83,7 +83,7 @@ fn from_environment(variable: VariableLookup<'_>) -> KeywordValues {
     deprecated.into_iter().chain(current).collect()
 }
 
-/// The user's service file and the system's.
+/// The paths of the user's service file and the system-wide one.
 fn service_files(variable: VariableLookup<'_>, home: &Path) -> ConnectResult<[PathBuf; 2]> {
     let own = match variable("PGSERVICEFILE").map(PathBuf::from) {
         Some(path) if !path.exists() => {

@@ -28,7 +28,8 @@ impl PasswordFile {
     }
 }
 
-/// The rest of a line whose first field matches. As in libpq, the colons of an IPv6 address need no escapes.
+/// If the line's first field matches `wanted`, returns the rest of the line. As in libpq, the colons in an IPv6 address
+/// need not be escaped.
 fn strip_field<'a>(line: &'a [u8], wanted: &str) -> Option<&'a [u8]> {
     let strip_byte = |rest: &'a [u8], byte| rest.strip_prefix(b"\\").unwrap_or(rest).strip_prefix(&[byte]);
     line.strip_prefix(b"*:").or_else(|| wanted.bytes().try_fold(line, strip_byte)?.strip_prefix(b":"))

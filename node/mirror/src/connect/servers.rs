@@ -1,4 +1,4 @@
-//! The servers that the lists `host`, `hostaddr` and `port` name.
+//! Builds the list of servers from the comma-separated parameters `host`, `hostaddr` and `port`.
 
 use std::fmt;
 use std::net::IpAddr;
@@ -9,7 +9,7 @@ use tokio_postgres::Config;
 use super::error::{ConnectError, ConnectResult};
 use super::parameters::{ConnectionParameters, invalid_value};
 
-/// The socket folder of Debian's and Red Hat's packages.
+/// The socket folder used by the Debian and Red Hat packages of PostgreSQL.
 const DEFAULT_HOST: &str = "/var/run/postgresql";
 const DEFAULT_PORT: u16 = 5432;
 
@@ -17,7 +17,7 @@ const DEFAULT_PORT: u16 = 5432;
 pub(super) struct DatabaseServer {
     /// A name, an address, or the folder of a Unix socket.
     host: String,
-    /// Replaces the lookup of `host`.
+    /// If set, this address is used and `host` is not resolved.
     address: Option<IpAddr>,
     pub(super) port: u16,
 }
@@ -34,7 +34,7 @@ impl DatabaseServer {
         for (keyword, length) in [("hostaddr", addresses.len()), ("port", ports.len())] {
             if length != 0 && length != count {
                 return Err(ConnectError::permanent(format!(
-                    "{keyword} needs one value per host: {count}, not {length}"
+                    "{keyword} needs one value per host: expected {count}, found {length}"
                 )));
             }
         }
@@ -70,7 +70,7 @@ impl DatabaseServer {
         if self.host == DEFAULT_HOST { "localhost" } else { &self.host }
     }
 
-    /// One server for each address of this one.
+    /// Resolves the host name, and returns a copy of this server for each address found.
     pub(super) async fn look_up(&self) -> ConnectResult<Vec<Self>> {
         if self.address.is_some() || self.is_socket() {
             return Ok(vec![self.clone()]);

@@ -30,7 +30,7 @@ fn read_section(service: &str, path: &Path) -> ConnectResult<Option<KeywordValue
     for (line, number) in lines.take_while(|(line, _)| !line.starts_with('[')) {
         let place = format!("{}, line {number}", path.display());
         let (keyword, value) = parse_line(line).map_err(|error| error.context(place))?;
-        // Unlike in a connection string, the first value counts.
+        // If a keyword is repeated, the first value wins, unlike in a connection string.
         values.entry(keyword).or_insert(value);
     }
     Ok(Some(values))

@@ -9,12 +9,12 @@ use tokio_postgres::{AsyncMessage, Client, Config, SimpleQueryMessage, Socket};
 
 use super::error::{ConnectError, ConnectResult, explain};
 
-/// Dropping the client closes the connection.
+/// A connection to a database. Dropping `client` closes it.
 pub struct DatabaseSession {
     pub client: Client,
     /// Signalled by NOTIFY, and when the connection ends. Signals are merged, so they cannot pile up.
     pub notifications: Arc<Notify>,
-    /// Such as `consortium on db.example:5432 as feed, verify-full`.
+    /// Describes the connection, for example `consortium on db.example:5432 as feed, verify-full`.
     pub description: String,
 }
 
@@ -29,7 +29,7 @@ pub(super) enum SessionKind {
 }
 
 impl SessionKind {
-    /// The values of `target_session_attrs`, with the kinds that each accepts, best first.
+    /// The values of `target_session_attrs`, each with the session kinds that it accepts, in order of preference.
     pub(super) const CHOICES: [(&str, &[Self]); 6] = [
         ("any", &[Self::Any]),
         ("read-write", &[Self::ReadWrite]),

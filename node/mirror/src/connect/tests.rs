@@ -1,5 +1,5 @@
-//! Tests of the cases that the comparison with psql in `tests/tests/feed` cannot cover, because that test must not
-//! connect to default addresses.
+//! Tests cases that `tests/tests/feed` cannot cover. The tests there compare the feed with psql, and must not connect
+//! to default addresses.
 
 use super::conninfo;
 use super::parameters::ConnectionParameters;

@@ -16,7 +16,7 @@ use super::files;
 use super::parameters::ConnectionParameters;
 use super::trust::{Authorities, ServerTrust};
 
-/// The value of `sslrootcert` that stands for the operating system's authorities.
+/// The value of `sslrootcert` that selects the operating system's root certificates.
 const SYSTEM_ROOTS: &str = "system";
 
 #[derive(Clone, Copy)]
@@ -59,7 +59,7 @@ impl TlsPolicy {
     pub(super) fn new(parameters: &ConnectionParameters) -> ConnectResult<Self> {
         let mode = match (parameters.text("sslrootcert"), parameters.choice("sslmode", &MODES)?) {
             (Some(SYSTEM_ROOTS), None | Some(TlsMode::VerifyFull)) => TlsMode::VerifyFull,
-            // Public authorities issue certificates to anyone, so trusting them is safe only if the name is checked.
+            // Public CAs issue certificates to anyone, so trusting them is safe only if the host name is checked.
             (Some(SYSTEM_ROOTS), Some(_)) => {
                 return Err(ConnectError::permanent("sslrootcert=system needs sslmode=verify-full"));
             }
@@ -85,7 +85,7 @@ impl TlsPolicy {
         }
     }
 
-    /// Reads the files. Returns the client and a description of what it verifies.
+    /// Reads the certificate and key files. Returns the TLS client and a description of what it verifies.
     pub(super) fn connector(&self) -> ConnectResult<(MakeRustlsConnect, &'static str)> {
         let trust = self.trust()?;
         let description = trust.description();
@@ -125,7 +125,7 @@ impl TlsPolicy {
     fn identity(&self) -> ConnectResult<SingleCertAndKey> {
         let key = read_key(&self.key).map_err(|error| error.context("sslkey"))?;
         let key = ring::sign::any_supported_type(&key).map_err(|error| files::unusable(&self.key, error))?;
-        // Unlike `with_client_auth_cert`, this accepts X.509 version 1.
+        // Unlike `with_client_auth_cert`, `CertifiedKey::new` accepts X.509 version 1 certificates.
         Ok(CertifiedKey::new(read_pem("sslcert", &self.certificate)?, key).into())
     }
 }
@@ -158,5 +158,7 @@ fn read_key(path: &Path) -> ConnectResult<PrivateKeyDer<'static>> {
     }
     let bytes = files::read(path)?;
     let key = PrivateKeyDer::from_pem_slice(&bytes).or_else(|_| PrivateKeyDer::try_from(bytes));
-    key.map_err(|_| files::unusable(path, "it has no unencrypted private key; openssl pkey decrypts one"))
+    key.map_err(|_| {
+        files::unusable(path, "it has no unencrypted private key; decrypt the key with openssl pkey")
+    })
 }

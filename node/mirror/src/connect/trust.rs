@@ -1,8 +1,8 @@
 //! Verifies a server's certificate.
 //!
-//! rustls applies the rules of the web. They exclude three kinds of certificate that libpq accepts and that are
-//! common on database servers: self-signed ones, X.509 version 1, and those that name the host only in the common
-//! name. This module adds them, and leaves everything else to rustls.
+//! rustls applies the Web PKI rules. These exclude three kinds of certificate that libpq accepts and that are common on
+//! database servers: self-signed ones, X.509 version 1, and those that name the host only in the common name. This
+//! module adds support for all three, and leaves everything else to rustls.
 
 use std::sync::{Arc, LazyLock};
 
@@ -61,7 +61,7 @@ impl Authorities {
         let mut store = RootCertStore::empty();
         store.add_parsable_certificates(encoded);
         if store.is_empty() {
-            return Err(ConnectError::permanent("sslrootcert has no certificate that is valid now"));
+            return Err(ConnectError::permanent("sslrootcert contains no currently valid certificate"));
         }
         let has_revocations = !revocations.is_empty();
         let verifier =
@@ -89,7 +89,7 @@ impl Authorities {
             }
         }
         match self.verifier.verify_server_cert(der, chain, host, &[], now) {
-            // A name mismatch counts as success: rustls checks the name only after it has accepted the chain.
+            // `check_name` handles names, so ignore a mismatch. rustls reports one only after accepting the chain.
             Ok(_) | Err(Error::InvalidCertificate(CertificateError::NotValidForNameContext { .. })) => Ok(()),
             Err(error) => Err(error),
         }
@@ -210,7 +210,8 @@ fn has_name_constraints(authority: &Certificate) -> bool {
     !matches!(authority.tbs_certificate.get::<NameConstraints>(), Ok(None))
 }
 
-/// The common name, unless an alternative name of the host's kind (DNS or IP) takes its place.
+/// The certificate's common name. Returns `None` if the certificate has a subject alternative name of the same kind as
+/// `host` (DNS or IP), which takes precedence.
 fn common_name(server: &Certificate, host: &ServerName<'_>) -> Option<String> {
     let is_same_kind = |name: &GeneralName| match host {
         ServerName::IpAddress(_) => matches!(name, GeneralName::IpAddress(_)),

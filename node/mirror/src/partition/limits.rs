@@ -1,7 +1,8 @@
 //! The range of keys in each partition.
 //!
-//! Limits are handled as numbers: a character code as it is, and letters and digits as a number in base 36, which
-//! sorts like the text. So two ranges are adjacent if one begins at the other's end plus one.
+//! Limits are handled as numbers. A character code is used as is. A string of letters and digits is read as a base-36
+//! number, which sorts in the same order as the string. Two ranges are therefore adjacent if one begins at the other's
+//! end plus one.
 
 use std::cmp::Ordering;
 
@@ -15,20 +16,22 @@ const LIMITS: [&str; 2] = ["MinLimit", "MaxLimit"];
 /// The part of a key that selects its partition.
 #[derive(Clone, Copy)]
 pub(super) enum KeySlice {
-    /// Characters, compared without case.
+    /// A substring, compared case-insensitively.
     Text { start: u16, length: usize },
     /// The code of one character.
     Code { start: u16 },
 }
 
 impl KeySlice {
-    /// The slice on which all sections must agree, since a table has one partition key.
+    /// Reads the key slice from the sections. They must all specify the same slice, since a table has only one
+    /// partition key.
     pub(super) fn of(sections: &[PartitionSection<'_>]) -> PartitionResult<Self> {
         let start = common(sections, "LimitStartPos", |section| {
             Ok([section.parse("LimitStartPos", "0 to 65535", |text| text.parse().ok())?.unwrap_or(0)])
         })?;
-        let start = start
-            .ok_or_else(|| PartitionError("there is no partition; each begins with a line [NAME]".into()))?;
+        let start = start.ok_or_else(|| {
+            PartitionError("no partitions are defined; begin each with a [NAME] line".into())
+        })?;
         if common(sections, "IsHashed", |section| Ok([section.flag("IsHashed")? == Some(true)]))?
             == Some(true)
         {
@@ -46,8 +49,8 @@ impl KeySlice {
         Ok(Self::Text { start, length: length.unwrap_or(1) })
     }
 
-    /// The partition key as a template for SQL's `format`, which inserts the column. The collation makes it
-    /// independent of the server's locale.
+    /// The partition key expression, as a template into which SQL's `format` inserts the column name. The explicit
+    /// collation makes the expression independent of the server's locale.
     pub(super) fn expression(self) -> String {
         match self {
             Self::Text { start, length } => {
@@ -96,7 +99,7 @@ impl KeySlice {
         if min <= max { Ok((min, max)) } else { Err(section.error("MinLimit is above MaxLimit")) }
     }
 
-    /// Sorts the sections and rejects gaps and overlaps. Returns each with its lowest value.
+    /// Sorts the sections by range, and fails on gaps and overlaps. Returns each section with its lower limit.
     pub(super) fn arrange<'a>(
         self,
         sections: &'a [PartitionSection<'a>],
@@ -130,7 +133,7 @@ impl KeySlice {
     }
 }
 
-/// The value that `read` finds in the sections, which must be the same everywhere.
+/// Returns the value that `read` extracts from the sections. Fails unless it is the same in all of them.
 fn common<T: Copy + PartialEq, I: IntoIterator<Item = T>>(
     sections: &[PartitionSection<'_>],
     what: &str,
@@ -141,8 +144,9 @@ fn common<T: Copy + PartialEq, I: IntoIterator<Item = T>>(
         for value in read(section)? {
             let (expected, name) = *first.get_or_insert((value, section.name));
             if value != expected {
-                return Err(section
-                    .error(format!("{what} differs from that in {name}, but must be the same everywhere")));
+                return Err(section.error(format!(
+                    "{what} differs from partition {name}, but must be the same in all partitions"
+                )));
             }
         }
     }

@@ -1,8 +1,8 @@
 //! Turns a zkDB configuration into PostgreSQL's range partitions.
 //!
-//! `sections` reads the file, `limits` checks that the partitions cover all keys once, and `storage` reads where
-//! each is kept. The resulting [`PartitionPlan`] is the argument of `replace_table.sql`, which does the work in the
-//! database, where the table's columns are known.
+//! `sections` parses the file, `limits` checks that the partitions cover every key exactly once, and `storage` reads
+//! where each partition is stored. The resulting [`PartitionPlan`] is the input to `replace_table.sql`. That script
+//! does the work inside the database, where the table's columns are known.
 
 mod limits;
 mod plan;

@@ -8,7 +8,7 @@ use super::storage;
 
 pub struct PartitionPlan {
     slice: KeySlice,
-    /// At least one, in the order of their keys.
+    /// Sorted by key range, and never empty.
     partitions: Vec<PlannedPartition>,
     warnings: Vec<String>,
 }
@@ -53,7 +53,8 @@ impl PartitionPlan {
         )
     }
 
-    /// A row of the script's table `planned`. The outer bounds are open, so that every key has a partition.
+    /// A row for the script's `planned` table. The first partition has no lower bound and the last has no upper bound,
+    /// so every key belongs to a partition.
     fn row(&self, index: usize) -> Value {
         let bound = |index| {
             self.partitions
@@ -69,7 +70,7 @@ impl PartitionPlan {
     }
 }
 
-/// An SQL string that means the same whatever `standard_conforming_strings` is.
+/// Quotes `text` as an SQL string literal whose meaning does not depend on `standard_conforming_strings`.
 fn literal(text: &str) -> String {
     format!("E'{}'", text.replace('\\', r"\\").replace('\'', "''"))
 }

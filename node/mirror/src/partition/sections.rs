@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt::Display;
 
 const MOST_PARTITIONS: usize = 256;
-/// Leaves room for the table's name within PostgreSQL's 63 bytes.
+/// The length limit of a partition name. It leaves room for the table name in a 63-byte PostgreSQL identifier.
 const LONGEST_NAME: usize = 30;
 const KEYS: [&str; 12] = [
     "MinLimit",
@@ -75,7 +75,7 @@ pub(super) struct PartitionFile<'a> {
 impl<'a> PartitionFile<'a> {
     pub(super) fn parse(text: &'a str) -> PartitionResult<Self> {
         let mut file = Self::default();
-        // `trim` also removes the no-break spaces of text copied from a web page.
+        // `trim` also removes non-breaking spaces, which are common in text copied from a web page.
         for (line, number) in text.lines().flat_map(|line| line.split('\r')).map(str::trim).zip(1..) {
             let line = without_comment(line);
             let added = match (
@@ -104,7 +104,7 @@ impl<'a> PartitionFile<'a> {
         let is_allowed = |c: char| c.is_ascii_alphanumeric() || "_-.".contains(c);
         if !(1..=LONGEST_NAME).contains(&name.len()) || !name.chars().all(is_allowed) {
             return Err(format!(
-                "the name {name:?} must have 1 to {LONGEST_NAME} characters of A-Z a-z 0-9 _ - ."
+                "the name {name:?} must have 1 to {LONGEST_NAME} characters from A-Z a-z 0-9 _ - ."
             ));
         }
         if self.has_section(name) {

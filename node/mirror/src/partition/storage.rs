@@ -1,4 +1,4 @@
-//! Where a partition is kept.
+//! Reads where a partition is stored.
 
 use std::num::NonZeroU16;
 use std::path::{Component, Path, PathBuf};
@@ -7,11 +7,11 @@ use serde_json::{Value, json};
 
 use super::sections::{PartitionResult, PartitionSection};
 
-/// Pairs of keys that exclude each other. `Home` is a folder on the database's own server.
+/// Pairs of mutually exclusive keys. `Home` is a folder on the database server itself.
 const CONFLICTS: [(&str, &str); 4] =
     [("Home", "Tablespace"), ("Home", "Host"), ("Home", "Server"), ("Host", "Server")];
 
-/// Checks a section's keys for disk and server, and returns them as fields for `replace_table.sql`.
+/// Checks a section's disk and server settings, and returns them as fields for `replace_table.sql`.
 pub(super) fn read(section: &PartitionSection<'_>) -> PartitionResult<Value> {
     check_combination(section)?;
     Ok(json!({
@@ -37,7 +37,7 @@ fn check_combination(section: &PartitionSection<'_>) -> PartitionResult<()> {
     }
 }
 
-/// A path as PostgreSQL reports a tablespace's location.
+/// Normalizes a path to the form in which PostgreSQL reports a tablespace's location.
 fn normal_path(text: &str) -> Option<PathBuf> {
     let path = Path::new(text);
     let is_plain = path.is_absolute() && path.components().all(|part| part != Component::ParentDir);

@@ -8,7 +8,7 @@ fn parse(words: &str) -> Result<PartitionPlan, String> {
 #[test]
 fn mistakes_are_rejected_with_the_partition_or_line() {
     for (configuration, expected) in [
-        ("", "there is no partition"),
+        ("", "no partitions are defined"),
         ("[a] MinLimit=a", r#"gap before a: no partition takes "0""#),
         ("[a] IsHashed=Yes MaxLimit=254", r#"gap after a: no partition takes "255""#),
         ("[a] MaxLimit=7f [b] MinLimit=80", r#"gap between a and b: no partition takes "7g""#),
@@ -17,7 +17,7 @@ fn mistakes_are_rejected_with_the_partition_or_line() {
         ("[a] MaxLimit=é", "partition a: MaxLimit is \"é\""),
         ("[a] MaxLimit=zzzzzzzzzzzzzzzzzzzzzzzzz", "up to 24 letters"),
         ("[a] IsHashed=Yes MaxLimit=256", "must be 0 to 255"),
-        ("[a] IsHashed=Yes [b]", "partition b: IsHashed differs from that in a"),
+        ("[a] IsHashed=Yes [b]", "partition b: IsHashed differs from partition a"),
         ("[a] LimitStartPos=1 [b]", "partition b: LimitStartPos differs"),
         ("[a] [A]", "line 2: partition A is defined twice"),
         ("[a] Home=/a home=/b", "line 3: Home is set twice"),

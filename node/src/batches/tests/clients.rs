@@ -94,7 +94,7 @@ fn a_stopping_node_does_not_wait_for_submissions() {
     assert!(submitted.as_mut().now_or_never().is_none());
     drop(submitted);
     stops(intake);
-    assert_eq!(Arc::strong_count(&bench.admission), 1, "nothing holds the pool or the files");
+    assert_eq!(Arc::strong_count(&bench.admission), 1, "queued jobs must not keep the pool or files alive");
     drop(release);
 }
 

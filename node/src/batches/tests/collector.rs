@@ -10,7 +10,7 @@ use super::Bench;
 use crate::quota::Permit;
 use crate::testing::{batch, forged, net_key};
 
-/// The ids of the batches that were found, in the given order.
+/// Runs the collector, and returns the ids of the batches that it found, in the order of `wanted`.
 fn collect(bench: &Bench, wanted: &[BatchId], sent: Bytes) -> Vec<BatchId> {
     let changed = bench.changed.clone();
     let collector = Collector::new(bench.admission.clone(), move || _ = changed.send(()));
@@ -27,7 +27,7 @@ fn an_arriving_batch_is_verified_at_once() {
         let held = bench.admission.arriving.hold(net_key(from), vec![batch], &Arc::new(Permit::unlimited()));
         assert_eq!(held.len(), 1);
     };
-    // A faulty peer sends a forged batch under the same id.
+    // A faulty peer sends a forged batch under a wanted id.
     hold(2, forged(&one));
     assert_eq!(collect(&bench, &wanted, Bytes::new()), []);
     assert!(bench.admission.arriving.offence(net_key(2)).unwrap().contains("signature"));
@@ -45,7 +45,11 @@ fn only_the_wanted_batches_of_a_peer_are_taken() {
     let bench = Bench::new();
     let (wanted, stranger) = (batch(1), batch(2));
     let sent = batch_list::encode([&*stranger, &*wanted, &forged(&wanted)]);
-    assert_eq!(collect(&bench, &[wanted.id], sent), [wanted.id], "the second copy is not even verified");
+    assert_eq!(collect(&bench, &[wanted.id], sent), [wanted.id], "the forged duplicate must be ignored");
     assert!(bench.pool.contains(&wanted.id) && !bench.pool.contains(&stranger.id));
-    assert_eq!(collect(&bench, &[wanted.id], Bytes::new()), [wanted.id], "it is in the pool now");
+    assert_eq!(
+        collect(&bench, &[wanted.id], Bytes::new()),
+        [wanted.id],
+        "the batch is now found in the pool"
+    );
 }

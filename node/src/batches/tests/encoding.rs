@@ -1,4 +1,4 @@
-//! The encoding of the batch lists that nodes send each other, with batches as clients sign them.
+//! Tests of the encoding of the batch lists that nodes exchange. Each batch stays exactly as its client signed it.
 
 use bytes::Bytes;
 use ledger_types::batch_list::{decode, encode};

@@ -37,7 +37,7 @@ async fn frames_that_no_honest_peer_sends_are_errors() {
     // A forgery is detected asynchronously: the sender's next frame is refused, and other batches are unaffected.
     let refused = intake.take(net_key(3), Bytes::new()).await.unwrap_err();
     assert!(refused.contains("signature") && refused.contains(&batch(2).id.to_string()), "{refused}");
-    intake.take(net_key(3), Bytes::new()).await.expect("reported only once");
+    intake.take(net_key(3), Bytes::new()).await.expect("an offence should be reported only once");
     assert!(bench.pool.contains(&good.id) && bench.pool.size().0 == 1);
 }
 
@@ -70,12 +70,12 @@ fn the_arriving_batches_of_a_peer_are_bounded() {
     let most = u32::try_from(ARRIVING_FRAMES).unwrap();
     for number in 0..most {
         let taken = intake.take(net_key(2), frame(number)).now_or_never();
-        assert_eq!(taken, Some(Ok(())), "{number}: the link does not wait for the signature");
+        assert_eq!(taken, Some(Ok(())), "frame {number}: the link must not wait for verification");
     }
     let mut waiting = Box::pin(intake.take(net_key(2), frame(most)));
     assert!(waiting.as_mut().now_or_never().is_none());
     let other = intake.take(net_key(3), frame(most + 1)).now_or_never();
-    assert_eq!(other, Some(Ok(())), "another peer is not held up");
+    assert_eq!(other, Some(Ok(())), "another peer must not be blocked");
     assert_eq!(bench.pool.size().0, 0);
     drop(release);
     bench.admission.arriving.settle();
@@ -96,9 +96,9 @@ fn batches_are_admitted_even_if_their_link_goes_down() {
     let frame = batch_list::encode([&*large]);
     assert!(frame.len() > SMALL_FRAME_BYTES, "{} bytes", frame.len());
     let taken = intake.take(net_key(2), frame).now_or_never();
-    assert_eq!(taken, None, "the call is cancelled while another thread decodes the frame");
+    assert_eq!(taken, None, "the call should still be waiting for the decoding thread when it is cancelled");
     drop(go_on);
-    bench.changes.recv().expect("the pool changes");
+    bench.changes.recv().expect("the engine should be notified of the new batch");
     assert!(bench.pool.contains(&large.id));
     bench.admission.arriving.settle();
 }
@@ -125,7 +125,7 @@ fn a_stopping_node_does_not_wait_for_arriving_batches() {
     let frame = batch_list::encode([&*batch(1)]);
     assert_eq!(intake.take(net_key(2), frame).now_or_never(), Some(Ok(())));
     stops(intake);
-    assert_eq!(Arc::strong_count(&bench.admission), 1, "nothing holds the pool or the files");
+    assert_eq!(Arc::strong_count(&bench.admission), 1, "queued jobs must not keep the pool or files alive");
     drop(release);
 }
 
@@ -151,7 +151,10 @@ fn a_late_copy_of_a_decided_batch_is_not_tried_again() {
     let intake = intake(&bench);
     assert_eq!(intake.take(net_key(2), frame).now_or_never(), Some(Ok(())));
     bench.admission.arriving.settle();
-    assert!(bench.pool.contains(&rejected_batch(1).id), "a later copy counts as a retry");
+    assert!(
+        bench.pool.contains(&rejected_batch(1).id),
+        "a copy that arrives after LATE_MS counts as a retry"
+    );
     assert!(bench.pool.contains(&batch(2).id));
     assert_eq!(bench.pool.size().0, 2);
 }

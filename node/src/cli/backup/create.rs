@@ -22,7 +22,8 @@ use crate::{backup, clock, wiring};
 #[derive(Debug, Args)]
 #[command(group = ArgGroup::new("node").args(["url", "home", "directory"]))]
 pub(in crate::cli) struct Create {
-    /// The folder for the backup set, which must not exist yet; with --url, its name in the node's backup folder.
+    /// The folder to create for the backup set; it must not exist yet. With --url, the set's name in the node's backup
+    /// folder.
     set: PathBuf,
     #[command(flatten)]
     place: Place,
@@ -31,7 +32,7 @@ pub(in crate::cli) struct Create {
     /// Compress the dumps with gzip.
     #[arg(long)]
     compress: bool,
-    /// Write only the blocks above this earlier set, and link its files.
+    /// Create an incremental set: hard-link the files of this earlier set, and write only the newer blocks.
     #[arg(long, value_name = "SET")]
     since: Option<PathBuf>,
     /// Afterwards, delete all but the newest N sets of this network in the same folder.

@@ -1,4 +1,4 @@
-//! `dgt backup`: backup sets, each with all files of a node's ledger.
+//! `dgt backup`: manages backup sets. Each set contains all files of a node's ledger.
 
 mod create;
 mod list;
@@ -18,16 +18,16 @@ use report::{print_manifest, with_progress};
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Backup {
-    /// Back up a stopped node, or with --url a running one. Keys are never included.
+    /// Back up a stopped node, or a running one with --url. Keys are never included.
     Create(create::Create),
     /// Check that a backup set is complete and unchanged.
     Verify {
         /// The folder of the backup set.
         set: PathBuf,
     },
-    /// Verify a backup set like `dgt verify`, then restore the files of a stopped node from it.
+    /// Verify a backup set as `dgt verify` would, then restore a stopped node's files from it.
     Restore(restore::Restore),
-    /// List backup sets and the networks and heights in their manifests.
+    /// List backup sets, with the network and height from each manifest.
     List {
         /// Backup sets, or folders that contain them.
         #[arg(required_unless_present = "url", conflicts_with = "url")]
@@ -35,7 +35,7 @@ pub(super) enum Backup {
         #[command(flatten)]
         admin: OptionalAdmin,
     },
-    /// Delete a backup set. No other set depends on it.
+    /// Delete a backup set. Other sets are never affected.
     Delete {
         /// The folder of the backup set; with --url, its name.
         set: PathBuf,

@@ -1,4 +1,4 @@
-//! Asks a running node for a backup.
+//! Requests a backup from a running node.
 
 use std::io::IsTerminal as _;
 use std::path::Path;
@@ -16,8 +16,9 @@ const POLL: Duration = Duration::from_millis(250);
 
 pub(super) fn name_of(set: &Path) -> Result<SafeName> {
     let name = set.to_string_lossy();
-    name.parse()
-        .map_err(|rule| anyhow!("{name}: with --url, a set is a name in the node's backup folder; {rule}"))
+    name.parse().map_err(|rule| {
+        anyhow!("{name}: with --url, pass the set's name in the node's backup folder; {rule}")
+    })
 }
 
 pub(super) fn create(client: &AdminClient, request: &BackupRequest) -> Result<CreatedBackup> {

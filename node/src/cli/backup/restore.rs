@@ -23,7 +23,7 @@ pub(in crate::cli) struct Restore {
     /// Replace existing files.
     #[arg(long)]
     replace: bool,
-    /// Do not verify the chain, only the digests of the backup set.
+    /// Check only the backup set's digests, and skip verifying the chain.
     #[arg(long)]
     no_verify: bool,
 }
@@ -47,7 +47,7 @@ impl Restore {
         Ok(())
     }
 
-    /// Builds the files up to the newest block of the set.
+    /// Rebuilds the ledger's files in a staging folder, up to the set's newest block.
     fn stage(&self, data: &Path, network: Option<&Genesis>, progress: &mut OnProgress<'_>) -> Result<Staged> {
         let set = StoredSet::open(&self.set)?;
         let network_id = network.map(|genesis| genesis.lineage.current());
@@ -55,8 +55,8 @@ impl Restore {
         if set.manifest.increment.is_none() {
             return Ok(restoring.stage(progress)?);
         }
-        let genesis =
-            network.context("an incremental set needs the node's etc/network.toml: restore that first")?;
+        let genesis = network
+            .context("an incremental set needs the node's etc/network.toml: restore that file first")?;
         let staged = restoring.stage(progress)?;
         let ledger = open_existing(staged.folder(), genesis)?;
         backup::apply_runs(&set, ledger, genesis, progress).with_context(|| self.failure())?;

@@ -14,7 +14,7 @@ use crate::cli::progress::Progress;
 /// The maximum number of bad lines to report when the import fails.
 const EXPLAINED: u64 = 20;
 
-/// The numbers of rows that an import does not write.
+/// Counts of the rows that an import skips, by reason.
 #[derive(Default)]
 pub(super) struct SkippedRows {
     pub(super) unchanged: u64,
@@ -72,7 +72,7 @@ impl<'a> RowChecker<'a> {
         rejects.add(&row.text)
     }
 
-    /// Returns the row's problem, if it has one.
+    /// Stages a row for upload, unless it has expired or is a duplicate. Returns an error description if it is invalid.
     fn stage(&mut self, values: Row, line: u64) -> Result<Option<RowError>> {
         let definition = self.definition;
         if definition.has_expired(&values, self.now_ms) {
@@ -105,13 +105,14 @@ impl<'a> RowChecker<'a> {
         compared.map(|()| CheckedRows { staged: self.staged, skipped: self.skipped })
     }
 
-    /// Merges the staged rows with those on the ledger, so that a repeated import sends only what is missing.
+    /// Unstages the rows that are already on the ledger unchanged, so that a repeated import sends only what is
+    /// missing.
     fn skip_unchanged(&mut self, nodes: &Failover) -> Result<()> {
         let (prefix, all) = (self.definition.rows_prefix(), self.staged.count());
         let (mut next, mut limit, mut compared) = (self.staged.first_from(&Address::ZERO)?, 1, 0);
         while let Some(from) = next {
             let page = nodes.retry(|node| {
-                // A node that is catching up may still have rows that have since been changed.
+                // Require a ready node: one that is catching up may return outdated rows.
                 node.get("/readyz", &[])?;
                 remote::values(node, prefix, from, limit)
             })?;
@@ -119,7 +120,7 @@ impl<'a> RowChecker<'a> {
             for (address, value) in &page.values {
                 shared += usize::from(self.compare(address, value)? != Comparison::Absent);
             }
-            // Request small pages while few of the fetched rows are also in the file.
+            // Keep the pages small as long as few of the fetched rows also occur in the import file.
             limit = (shared * 10).clamp(10, remote::LARGEST_PAGE);
             compared += shared as u64;
             self.progress.show("compare", "rows", compared, Some(all));

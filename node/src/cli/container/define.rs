@@ -18,18 +18,18 @@ use crate::keys::read_public;
 pub(in crate::cli) struct CreateContainer {
     /// The container's name.
     name: Identifier,
-    /// The columns as in SQL, such as "ts TIMESTAMP, meter STRING, value DOUBLE, PRIMARY KEY (ts, meter)".
+    /// The columns in SQL syntax, such as "ts TIMESTAMP, meter STRING, value DOUBLE, PRIMARY KEY (ts, meter)".
     columns: String,
-    /// Let rows expire at this age, such as 90d. The key must begin with a TIMESTAMP.
+    /// Expire rows at this age, such as 90d. The primary key must begin with a TIMESTAMP column.
     #[arg(long, value_name = "AGE", default_value = "forever")]
     keep: KeepTime,
     /// Index a column for SQL queries; may be repeated.
     #[arg(long, value_name = "COLUMN", value_delimiter = ',')]
     index: Vec<Identifier>,
-    /// Never let rows be changed or deleted.
+    /// Forbid changing or deleting rows.
     #[arg(long)]
     insert_only: bool,
-    /// Who else may write: a public key, its file, or '*' for anyone; may be repeated.
+    /// A writer besides the owner: a public key, a public key file, or '*' for anyone; may be repeated.
     #[arg(long, value_name = "KEY")]
     writer: Vec<String>,
     #[command(flatten)]
@@ -69,16 +69,16 @@ pub(in crate::cli) struct AlterContainer {
     /// Remove an index; may be repeated.
     #[arg(long, value_name = "COLUMN", value_delimiter = ',')]
     drop_index: Vec<Identifier>,
-    /// Let rows expire at this age, such as 90d, or keep them `forever`.
+    /// Expire rows at this age, such as 90d, or keep them `forever`.
     #[arg(long, value_name = "AGE")]
     keep: Option<KeepTime>,
-    /// Add a writer: a public key, its file, or '*' for anyone; may be repeated.
+    /// Add a writer: a public key, a public key file, or '*' for anyone; may be repeated.
     #[arg(long, value_name = "KEY")]
     writer: Vec<String>,
     /// Remove a writer; may be repeated.
     #[arg(long, value_name = "KEY")]
     drop_writer: Vec<String>,
-    /// Hand the container over to a public key, or the key in a file.
+    /// Transfer the container to a new owner: a public key or a public key file.
     #[arg(long, value_name = "KEY")]
     owner: Option<String>,
     #[command(flatten)]
@@ -103,7 +103,7 @@ impl AlterContainer {
         writer.send(out, &writer.payload_for(&definition, Verb::Alter(alteration)))
     }
 
-    /// All indexed columns by their new names, if the indexes change.
+    /// The names of all indexed columns after the alteration, or `None` if no index is added or removed.
     fn indexes(&self, schema: &TableSchema) -> Result<Option<Vec<Identifier>>> {
         if self.index.is_empty() && self.drop_index.is_empty() {
             return Ok(None);
@@ -131,7 +131,7 @@ impl DropContainer {
     }
 }
 
-/// Milliseconds, or `None` for no expiry.
+/// How long rows are kept, in milliseconds, or `None` if they never expire.
 #[derive(Clone, Copy, Debug)]
 struct KeepTime(Option<u64>);
 
@@ -172,8 +172,8 @@ fn changed_writers(writers: &Writers, added: &[String], removed: &[String]) -> R
 }
 
 fn public_key(text: &str) -> Result<PublicKey> {
-    // A private key looks like a public one, and would be published for good.
+    // A private key could be mistaken for a public one, and would then be published on the ledger permanently.
     ensure!(!text.ends_with(".priv"), "{text} is a private key; use the .pub file");
     let key = text.parse().or_else(|_| read_public(Path::new(text)));
-    key.with_context(|| format!("{text:?} is neither a public key nor the file of one"))
+    key.with_context(|| format!("{text:?} is neither a public key nor a public key file"))
 }

@@ -1,4 +1,4 @@
-//! `dgt container put` and `delete`, and values on the command line.
+//! `dgt container put` and `delete`, and the parsing of column values given on the command line.
 
 use std::fmt::Display;
 use std::io::Write;
@@ -15,7 +15,7 @@ use crate::cli::bgt::Signing;
 pub(in crate::cli) struct PutRow {
     /// The container's name.
     name: Identifier,
-    /// The values; other columns become NULL. Times are in ISO 8601 or `now`, blobs in hex.
+    /// The column values; omitted columns become NULL. Give times in ISO 8601 or as `now`, and blobs in hex.
     #[arg(required = true, value_name = "COLUMN=VALUE", value_parser = pair::<Identifier, String>)]
     values: Vec<(Identifier, String)>,
     #[command(flatten)]
@@ -30,7 +30,7 @@ impl PutRow {
         let mut row = vec![Value::Null; schema.columns().len()];
         for (name, text) in &self.values {
             let at = position(schema, name)?;
-            ensure!(row[at] == Value::Null, "the column {name} has two values");
+            ensure!(row[at] == Value::Null, "the column {name} was given more than once");
             row[at] = match &schema.columns()[at] {
                 Column { kind: ColumnType::Timestamp, .. } if text == "now" => {
                     Value::Integer(now_ms.cast_signed())
@@ -46,7 +46,7 @@ impl PutRow {
 pub(in crate::cli) struct DeleteRow {
     /// The container's name.
     name: Identifier,
-    /// The row's key: one value for each of its columns.
+    /// The row's key: one value for each key column.
     #[arg(required = true, value_name = "VALUE", allow_negative_numbers = true)]
     row: Vec<String>,
     #[command(flatten)]
@@ -90,7 +90,7 @@ pub(super) fn position(schema: &TableSchema, name: &Identifier) -> Result<usize>
 
 /// Parses `LEFT=RIGHT`.
 pub(super) fn pair<L: FromStr<Err: Display>, R: FromStr<Err: Display>>(text: &str) -> Result<(L, R), String> {
-    let (left, right) = text.split_once('=').ok_or("the = is missing")?;
+    let (left, right) = text.split_once('=').ok_or("expected two parts separated by =")?;
     let left = left.parse().map_err(|error| format!("{error}"))?;
     Ok((left, right.parse().map_err(|error| format!("{error}"))?))
 }

@@ -1,4 +1,4 @@
-//! Repeats requests while nodes are down or busy.
+//! Retries requests while nodes are down or busy.
 
 use std::cell::Cell;
 use std::time::{Duration, Instant};
@@ -10,7 +10,7 @@ use crate::cli::bgt::Signing;
 use crate::cli::client::{Connection, ErrorAnswer};
 use crate::reason::reason;
 
-/// The wait after all nodes have failed.
+/// How long to wait before retrying once all nodes have failed.
 const PAUSE: Duration = Duration::from_millis(250);
 
 // The options of commands that send many batches.
@@ -31,7 +31,7 @@ pub(super) struct BulkSigning {
 #[error("the batch {0} is not committed yet")]
 pub(super) struct StillPending(pub(super) String);
 
-/// Nodes of one network, of which one is in use.
+/// Connections to several nodes of the same network. One is used at a time.
 pub(super) struct Failover {
     nodes: Vec<Connection>,
     current: Cell<usize>,
@@ -39,7 +39,8 @@ pub(super) struct Failover {
 }
 
 impl Failover {
-    /// Fails at once if no node answers, because then the URL is probably wrong. Also returns the node's status.
+    /// Connects, and also returns the node's status. Fails without retrying if no node responds, because the URL is
+    /// then probably wrong.
     pub(super) fn connect(signing: &Signing, fallbacks: &[String]) -> Result<(Self, serde_json::Value)> {
         let mut nodes = vec![signing.connection.clone()];
         nodes.extend(fallbacks.iter().cloned().map(Connection::new));
@@ -48,7 +49,7 @@ impl Failover {
         Ok((Self { patience: Duration::from_secs(signing.wait), ..impatient }, status))
     }
 
-    /// Tries the nodes in turn until the request succeeds, fails for good, or the time is up.
+    /// Tries one node after another until the request succeeds, fails permanently, or times out.
     pub(super) fn retry<T>(&self, mut request: impl FnMut(&Connection) -> Result<T>) -> Result<T> {
         let (start, first) = (Instant::now(), self.current.get());
         let mut has_warned = false;

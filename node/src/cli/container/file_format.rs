@@ -1,4 +1,4 @@
-//! The flags that describe the file of an import.
+//! The flags that describe the format of an import file.
 
 use clap::Args;
 use import::{CsvOptions, DateOrder, DecimalSign, LocalZone, TextEncoding, TimeOptions};
@@ -12,10 +12,10 @@ pub(super) struct TimeFlags {
     /// The order of day, month and year: dmy, mdy or ymd [default: detected for each column].
     #[arg(long, value_name = "ORDER")]
     dates: Option<DateOrder>,
-    /// The zone of times that name none, such as Europe/Berlin or +01:00 [default: UTC].
+    /// The time zone for times that do not specify one, such as Europe/Berlin or +01:00 [default: UTC].
     #[arg(long, value_name = "ZONE", allow_hyphen_values = true)]
     timezone: Option<LocalZone>,
-    /// Cut off times after the millisecond instead of refusing them.
+    /// Truncate times to milliseconds instead of refusing more precise ones.
     #[arg(long)]
     truncate_times: bool,
 }
@@ -29,25 +29,25 @@ impl From<TimeFlags> for TimeOptions {
 #[derive(Clone, Debug, Default, PartialEq, Args)]
 #[command(next_help_heading = "CSV files")]
 pub(super) struct CsvFlags {
-    /// The decimal sign: comma or point [default: detected for each column].
+    /// The decimal separator: comma or point [default: detected for each column].
     #[arg(long, value_name = "SIGN")]
     decimal: Option<DecimalSign>,
     /// The character encoding, such as windows-1250 [default: UTF-8, UTF-16 or Windows-1252, as detected].
     #[arg(long, value_name = "NAME")]
     encoding: Option<TextEncoding>,
-    /// A text that means NULL, such as N/A; may be repeated.
+    /// A string to read as NULL, such as N/A; may be repeated.
     #[arg(long, value_name = "TEXT", allow_hyphen_values = true)]
     null: Vec<String>,
-    /// The value of a column that the file lacks; may be repeated.
+    /// A constant value for a column that is missing from the file; may be repeated.
     #[arg(long, value_name = "COLUMN=VALUE", value_parser = pair::<Identifier, String>)]
     set: Vec<(Identifier, String)>,
-    /// Import the cells under a heading into a column with another name; may be repeated.
+    /// Import the CSV column with this heading into a container column with a different name; may be repeated.
     #[arg(long, value_name = "HEADING=COLUMN", value_parser = pair::<String, Identifier>)]
     map: Vec<(String, Identifier)>,
-    /// Leave out the cells under a heading; may be repeated.
+    /// Skip the CSV column with this heading; may be repeated.
     #[arg(long, value_name = "HEADING")]
     ignore: Vec<String>,
-    /// The columns of a file that has no header, separated by commas.
+    /// The column names for a file without a header, separated by commas.
     #[arg(long, value_name = "NAMES", value_delimiter = ',')]
     columns: Vec<String>,
 }

@@ -103,7 +103,8 @@ impl ImportRows {
             })?;
             checker.finish(&writer.nodes)
         };
-        // Check all containers before writing any. Only one is staged at a time, so all but the first are read twice.
+        // Check all containers before writing any. Only one is staged at a time, so every container except the first is
+        // read twice.
         if self.rejects.is_none() {
             targets[1..].iter().try_for_each(|(table, target)| check(table, &target.definition).map(drop))?;
         }

@@ -27,9 +27,9 @@ pub(super) enum ContainerCommand {
     List(read::ListContainers),
     /// Show a container's columns, owner and options.
     Show(read::ShowContainer),
-    /// List rows, or show the row with a key.
+    /// List rows, or show the row with a given key.
     Rows(read::ListRows),
-    /// Write one row. It replaces the whole row with the same key.
+    /// Write one row. An existing row with the same key is replaced entirely.
     Put(edit::PutRow),
     /// Delete one row.
     Delete(edit::DeleteRow),

@@ -1,7 +1,7 @@
 //! Keeps several batches in flight, and tracks each until it is committed.
 //!
-//! A batch commits once, however often it is posted, so after a failure the same signed batches are simply posted again.
-//! They may commit in any order, and therefore must not share a row.
+//! A batch commits only once, no matter how often it is posted, so after a failure the same signed batches are simply
+//! posted again. Batches may commit in any order, so no two may write the same row.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -15,18 +15,18 @@ use super::writer::ContainerWriter;
 use crate::cli::client::Connection;
 use crate::cli::submit::{self, BatchRejected};
 
-/// The maximum number of batches in flight. They fill three blocks, so that the network never waits for the client, but
-/// leave room in the pool for other clients.
+/// The maximum number of batches in flight. This is enough to fill three blocks, so that the network never waits for
+/// the client, and still leaves room in the pool for other clients.
 const WINDOW: usize = 30;
 const POLL: Duration = Duration::from_secs(5);
-/// When a put is repeated, rows that expire within this time are left out, so that it is not rejected again.
+/// A retried put omits rows that will expire within this time, so that it is not rejected again.
 const EXPIRY_MARGIN_MS: u64 = 5_000;
 
 pub(super) struct BatchPipeline<'a> {
     writer: &'a ContainerWriter,
-    /// The container to which rows are put.
+    /// The container that the rows are written to.
     target: Option<&'a Definition>,
-    /// Batches with their numbers of rows, oldest first.
+    /// The batches in flight, oldest first, each with its row count.
     pending: VecDeque<(proto::Batch, usize)>,
     pub(super) committed_rows: u64,
 }
@@ -42,7 +42,7 @@ impl<'a> BatchPipeline<'a> {
         pipeline.drain(|_| ())
     }
 
-    /// Waits while the window is full.
+    /// Signs and submits a payload. If the window is full, first waits for the oldest batch.
     pub(super) fn push(&mut self, payload: &Payload) -> Result<()> {
         while self.pending.len() >= WINDOW {
             self.settle_oldest()?;

@@ -24,7 +24,7 @@ const CONTAINERS: &[Column] = &[
     Column { key: "owner", heading: "OWNER" },
 ];
 
-/// A container in the answers of the REST interface.
+/// A container as the REST interface describes it.
 #[derive(Deserialize)]
 struct ListedContainer {
     name: String,
@@ -47,7 +47,7 @@ struct ListedColumn {
 
 impl ListedContainer {
     fn of(item: &Value) -> Result<Self> {
-        Self::deserialize(item).context("the answer does not describe a container")
+        Self::deserialize(item).context("the response does not describe a container")
     }
 
     /// How long rows are kept, in the largest unit that gives a whole number.
@@ -129,10 +129,10 @@ impl ShowContainer {
 struct ChosenRows {
     /// The container's name.
     name: Identifier,
-    /// The lowest value of the key's first column.
+    /// Only rows whose first key column is at least this value.
     #[arg(long, value_name = "VALUE", allow_negative_numbers = true)]
     from: Option<String>,
-    /// The highest value of the key's first column.
+    /// Only rows whose first key column is at most this value.
     #[arg(long, value_name = "VALUE", allow_negative_numbers = true)]
     to: Option<String>,
     #[command(flatten)]
@@ -140,7 +140,7 @@ struct ChosenRows {
 }
 
 impl ChosenRows {
-    /// The container, and the block at which it was read.
+    /// Fetches the container's description, and the id of the block as of which it was read.
     fn container(&self, head: Option<&str>) -> Result<(ListedContainer, String)> {
         let query = Vec::from_iter(head.map(|head| ("head", head)));
         let answer = self.connection.get(&format!("/containers/{}", self.name), &query)?;
@@ -169,7 +169,7 @@ fn list_for(out: &mut dyn Write, format: Format, container: ListedContainer) -> 
 }
 
 fn cells(item: &Value) -> Result<Row> {
-    let values = item["values"].as_array().context("the answer has a row without values")?;
+    let values = item["values"].as_array().context("the response has a row without values")?;
     Ok(values.iter().cloned().map(Cell::Json).collect())
 }
 
@@ -177,7 +177,7 @@ fn cells(item: &Value) -> Result<Row> {
 pub(in crate::cli) struct ListRows {
     #[command(flatten)]
     chosen: ChosenRows,
-    /// The key of one row: a value for each of its columns.
+    /// Show only the row with this key: one value for each key column.
     #[arg(value_name = "VALUE", allow_negative_numbers = true, conflicts_with_all = ["from", "to", "start"])]
     row: Vec<String>,
     /// Print a proof of the row, or of its absence, for `dgt verify-proof`.

@@ -7,7 +7,7 @@ use txfamilies::container::{Definition, DefinitionSlot, Identifier};
 use crate::cli::client::Connection;
 use crate::cli::item::{bytes_at, text_at};
 
-/// The maximum number of values that nodes put into a page by default.
+/// The default limit on the number of values that a node returns per page.
 pub(super) const LARGEST_PAGE: usize = 1_000;
 
 pub(super) fn slot(node: &Connection, name: &Identifier) -> Result<Option<DefinitionSlot>> {
@@ -28,7 +28,7 @@ pub(super) struct ValuePage {
     pub(super) next: Option<Address>,
 }
 
-/// The newest values under a prefix, from an address on.
+/// Fetches one page of the current values under `prefix`, starting at the address `from`.
 pub(super) fn values(
     node: &Connection,
     prefix: AddressPrefix,
@@ -37,9 +37,9 @@ pub(super) fn values(
 ) -> Result<ValuePage> {
     let (prefix, start, limit) = (prefix.to_string(), from.to_string(), limit.to_string());
     let page = node.get("/state", &[("address", &prefix), ("from", &start), ("limit", &limit)])?;
-    let items = page["data"].as_array().context("/state: the answer has no list")?;
+    let items = page["data"].as_array().context("/state: the response has no list")?;
     let values = items.iter().map(|item| Ok((text_at(item, "/address")?.parse()?, bytes_at(item, "/data")?)));
     let next: Option<Address> = page["paging"]["next_position"].as_str().map(str::parse).transpose()?;
-    ensure!(next.is_none_or(|next| next > from), "/state: the answer does not continue the list");
+    ensure!(next.is_none_or(|next| next > from), "/state: the response's next_position does not advance");
     Ok(ValuePage { values: values.collect::<Result<_>>()?, next })
 }

@@ -21,7 +21,7 @@ use crate::containers::sweepable;
 pub(in crate::cli) struct SweepRows {
     /// The container's name [default: all containers, including dropped ones].
     name: Option<Identifier>,
-    /// Sweep only the row with this key. This is rejected unless the row has expired.
+    /// Sweep only the row with this key. The sweep is rejected unless the row has expired.
     #[arg(value_name = "VALUE", allow_negative_numbers = true)]
     row: Vec<String>,
     #[command(flatten)]
@@ -64,8 +64,8 @@ fn sweep(writer: &ContainerWriter, slot: &DefinitionSlot) -> Result<u64> {
     if due_at(writer.now_ms()).next().transpose()?.is_none() {
         return Ok(0);
     }
-    // Rows expire by block time, which stands still on an idle network. Submit an empty sweep to get a new block with
-    // the current time.
+    // Rows expire by block time, which does not advance on an idle network. Submit an empty sweep to get a new block
+    // with the current time.
     BatchPipeline::commit_one(writer, &writer.payload(slot.name(), Verb::Sweep(Vec::new())))?;
     let newest = writer.nodes.retry(|node| node.get("/dag", &[("limit", "1")]))?;
     let mut due = due_at(number_at(&newest, "/data/0/time_ms")?).peekable();
@@ -80,7 +80,7 @@ fn sweep(writer: &ContainerWriter, slot: &DefinitionSlot) -> Result<u64> {
     Ok(pipeline.committed_rows)
 }
 
-/// All values under a prefix. The first page is small, because most scans end at the first row.
+/// Iterates over all values under a prefix. The first page is small, because most scans stop at the first row.
 fn scan(nodes: &Failover, prefix: AddressPrefix) -> impl Iterator<Item = Result<(Address, Vec<u8>)>> {
     let mut next = Some((Address::ZERO, 2));
     let pages = std::iter::from_fn(move || {

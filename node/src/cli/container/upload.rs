@@ -17,7 +17,7 @@ use crate::cli::progress::Progress;
 /// No more rows are added to a put once it reaches this size.
 const PUT_BYTES: usize = PAYLOAD_BYTES / 4;
 
-/// Returns when all rows are committed, and prints what became of them.
+/// Sends the rows, waits until all are committed, and prints how many were written and skipped.
 pub(super) fn upload(
     out: &mut dyn Write,
     writer: &ContainerWriter,

@@ -1,4 +1,4 @@
-//! Signs the transactions of containers.
+//! Signs and submits container transactions.
 
 use std::io::Write;
 use std::time::{Duration, Instant};
@@ -14,10 +14,10 @@ use crate::cli::bgt::Signing;
 use crate::cli::item::number_at;
 use crate::cli::submit;
 
-/// How long a signed transaction stays valid. Until then, anyone can post it again if it is rejected.
+/// How long a signed transaction stays valid. During this time, anyone can replay it if it was rejected.
 const VALID_MS: u64 = 3_600_000;
 
-/// A key, and the nodes that get its batches.
+/// A signing key, and the nodes to which the signed batches are submitted.
 pub(super) struct ContainerWriter {
     pub(super) nodes: Failover,
     key: PrivateKey,

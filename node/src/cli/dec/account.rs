@@ -21,9 +21,9 @@ const COLUMNS: &[Column] = &[
 
 #[derive(Debug, Subcommand)]
 pub(in crate::cli) enum Accounts {
-    /// Open the key's account. This is needed only to give it owners other than the key.
+    /// Open an account for the signing key. This is needed only if the account should have owners other than that key.
     Open {
-        /// The number of owners who must sign, followed by all owners. They cannot be changed later.
+        /// The number of owners who must sign, followed by the list of all owners. Neither can be changed later.
         #[arg(long, num_args = 2.., value_names = ["M", "ACCOUNT"])]
         owners: Vec<String>,
         #[command(flatten)]
@@ -31,7 +31,7 @@ pub(in crate::cli) enum Accounts {
         #[command(flatten)]
         key: AsKey,
     },
-    /// Change an account's limits, or switch it on or off.
+    /// Change an account's limits, or switch the account on or off.
     Set {
         #[command(flatten)]
         options: Options,
@@ -45,7 +45,7 @@ pub(in crate::cli) enum Accounts {
         #[command(flatten)]
         style: DocumentStyle,
     },
-    /// Print the account of a key or an alias.
+    /// Print the account id for a key or an alias.
     Id(Whose),
     /// List all accounts.
     List {
@@ -58,10 +58,10 @@ pub(in crate::cli) enum Accounts {
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Options {
-    /// The largest payment; 0 for no limit.
+    /// The maximum amount per payment; 0 for no limit.
     #[arg(long, value_name = "AMOUNT")]
     limit: Option<Decimal>,
-    /// The shortest time between two payments.
+    /// The minimum time between two payments.
     #[arg(long, value_name = "SECONDS")]
     spend_period: Option<u64>,
     /// Whether coins and tokens can leave the account.
@@ -87,7 +87,7 @@ impl Accounts {
             }
             Self::Set { options, owner } => {
                 let options = AccountOptions::from(options);
-                ensure!(options != AccountOptions::default(), "give --limit, --spend-period or --status");
+                ensure!(options != AccountOptions::default(), "pass --limit, --spend-period or --status");
                 owner.wallet()?.send(out, Order::Options(options))
             }
             Self::Show { whose, style } => {

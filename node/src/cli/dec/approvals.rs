@@ -17,9 +17,9 @@ use crate::clock::{utc, wall_ms};
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct ShowApprovals {
-    /// Only commands with this transfer id. Different payers may use the same id.
+    /// Show only commands with this transfer id. Different payers may use the same id.
     tid: Option<Label>,
-    /// Only commands of this account [default: those of the pools and of all accounts].
+    /// Show only this account's commands [default: the commands of all accounts and of the coin's pools].
     #[arg(long, visible_alias = "from", value_name = "ACCOUNT")]
     by: Option<String>,
     #[command(flatten)]

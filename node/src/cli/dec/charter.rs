@@ -1,5 +1,5 @@
-//! Parses the file with the coin's terms. An emission cannot be undone, so terms that affect the rules have no
-//! defaults.
+//! Parses the charter, the file that defines the coin's terms. Issuing the coin cannot be undone, so terms that affect
+//! its rules have no defaults.
 
 use std::path::Path;
 
@@ -53,7 +53,7 @@ impl TryFrom<toml::Value> for Number {
     }
 }
 
-/// Key files are relative to the file's folder.
+/// Reads a charter file. Paths to key files are relative to the charter's folder.
 pub(super) fn read(path: &Path) -> Result<Charter> {
     parse(&read_text_file(path)?, path.parent().unwrap_or(path)).with_context(|| path.display().to_string())
 }

@@ -36,20 +36,20 @@ pub(in crate::cli) enum Exchange {
         #[command(flatten)]
         owner: AsOwner,
     },
-    /// Check an offer, and show it with the token's issuer.
+    /// Check an offer, and show its terms and the token's issuer.
     Show {
-        /// What `offer` printed.
+        /// A file with the output of `offer`.
         file: PathBuf,
         #[command(flatten)]
         connection: Connection,
     },
-    /// As the buyer, print the offer with a signed payment. Nothing is posted.
+    /// As the buyer, print the offer together with a signed payment. Nothing is posted.
     Accept {
-        /// What `offer` printed.
+        /// A file with the output of `offer`.
         file: PathBuf,
         #[command(flatten)]
         deal: Deal,
-        /// The account that buys [default: the key's].
+        /// The buyer's account [default: the signing key's account].
         #[arg(long, visible_alias = "from", value_name = "ACCOUNT")]
         by: Option<String>,
         #[command(flatten)]
@@ -57,7 +57,7 @@ pub(in crate::cli) enum Exchange {
     },
     /// As the seller, check the payment and post both transactions.
     Settle {
-        /// What `accept` printed.
+        /// A file with the output of `accept`.
         file: PathBuf,
         #[command(flatten)]
         deal: Deal,
@@ -72,7 +72,7 @@ pub(in crate::cli) enum Exchange {
 pub(in crate::cli) struct Deal {
     #[command(flatten)]
     lot: Lot,
-    /// The agreed price of the whole lot. An offer with another lot or price is refused.
+    /// The agreed price of the whole lot. An offer with a different token, quantity or price is refused.
     #[arg(long, value_name = "AMOUNT")]
     price: Decimal,
 }
@@ -126,7 +126,7 @@ fn accept(out: &mut dyn Write, wallet: &Wallet<'_>, file: &Path, deal: &Deal) ->
     deal.check(&offer)?;
     eprintln!("{}", terms(wallet.node, &offer)?);
     eprintln!(
-        "the payment is valid until {}, with the transfer id {}",
+        "the payment is valid until {}; its transfer id is {}",
         utc(offer.payment_expires_ms()),
         offer.tid()
     );
@@ -146,7 +146,7 @@ fn settle(out: &mut dyn Write, wallet: &Wallet<'_>, file: &Path, deal: &Deal) ->
 fn checked(node: Lookup<'_>, transfer: &proto::Transaction) -> Result<Offer> {
     let offer = Offer::read(Transaction::from_proto(transfer.clone())?, node.network()?, wall_ms());
     let offer = offer.map_err(|problem| anyhow!("the offer is refused: {problem}"))?;
-    // Refuse a transfer that is already committed, or a seller could pass off an earlier delivery as a new one.
+    // Refuse a transfer that is already committed. Otherwise a seller could pass off an earlier delivery as a new one.
     let committed = node.0.get("/transactions", &[("id", &transfer.header_signature)])?;
     ensure!(committed["data"][0].is_null(), "the offer is refused: its tokens have already been transferred");
     Ok(offer)

@@ -13,7 +13,7 @@ use super::wallet::{AsKey, AsSigner, Wallet};
 
 #[derive(Debug, Subcommand)]
 pub(in crate::cli) enum Governance {
-    /// Vote for issuing the coin. It is issued once, when enough voters have sent the same terms.
+    /// Vote to issue the coin. It is issued only once, as soon as enough voters have voted for the same terms.
     #[command(after_help = concat!("An example of the file:\n\n", include_str!("coin.toml")))]
     Emission {
         /// The coin's terms, in TOML.
@@ -21,11 +21,11 @@ pub(in crate::cli) enum Governance {
         #[command(flatten)]
         key: AsKey,
     },
-    /// Vote for replacing the coin's admin, its issuers or the consortium's signers.
+    /// Vote to replace the coin's admin, its issuers or the consortium's signers.
     Appoint(Appoint),
-    /// Pay from a pool, as an issuer.
+    /// As an issuer, pay coins out of one of the coin's pools.
     Payout {
-        /// foundation, minting or sale.
+        /// The pool to pay from: foundation, minting or sale.
         pool: CoinPool,
         /// The amount.
         amount: Decimal,
@@ -35,7 +35,7 @@ pub(in crate::cli) enum Governance {
         #[command(flatten)]
         signer: AsSigner,
     },
-    /// Destroy coins of the foundation pool, as a signer of the consortium's account.
+    /// As a signer of the consortium's account, destroy coins in the foundation pool.
     Burn {
         /// The amount.
         #[arg(requires = "tid")]
@@ -43,9 +43,9 @@ pub(in crate::cli) enum Governance {
         #[command(flatten)]
         signer: AsSigner,
     },
-    /// Freeze an account or set its limit, as the coin's admin.
+    /// As the coin's admin, freeze an account or set its payment limit.
     Govern(Govern),
-    /// Give an account a name, as the coin's admin.
+    /// As the coin's admin, give an account an alias.
     Alias {
         /// The name, such as alice@example.org.
         name: Label,

@@ -1,4 +1,4 @@
-//! Reads the family's records from a node, and resolves account names.
+//! Reads the `dec` family's records from a node, and resolves account names.
 
 use std::path::Path;
 
@@ -22,7 +22,7 @@ impl Lookup<'_> {
         found.map(|answer| Ok(DecRecord::decode_as(&bytes_at(&answer, "/data")?)?)).transpose()
     }
 
-    /// Passes the records under a prefix to `take`, a page at a time. All pages are read as of one block.
+    /// Passes the records under a prefix to `take`, a page at a time. All pages are read as of the same block.
     pub(super) fn scan(
         self,
         prefix: AddressPrefix,
@@ -60,8 +60,8 @@ impl Lookup<'_> {
         Ok(account)
     }
 
-    /// Resolves the recipient of coins or tokens. Refuses the ids of targets and aliases: they look like accounts but
-    /// have no key, so anything sent to them is lost.
+    /// Resolves the recipient of coins or tokens. Refuses the id of a target (an item for sale) or of an alias. These
+    /// ids look like accounts but have no key, so anything sent to them is lost.
     pub(super) fn payee(self, name: &str) -> Result<AccountId> {
         let id = self.account(name)?;
         ensure!(
@@ -79,14 +79,14 @@ impl Lookup<'_> {
         name.map(|name| self.account(name)).transpose()
     }
 
-    /// Reads the words `M ACCOUNT...`; `None` if there are none.
+    /// Parses the arguments `M ACCOUNT...`, where M of the accounts must sign. Returns `None` if `words` is empty.
     pub(super) fn signers(self, words: &[String]) -> Result<Option<Signers>> {
         let Some((needed, members)) = words.split_first() else { return Ok(None) };
         Ok(Some(Signers {
             needed: needed
                 .parse()
                 .ok()
-                .with_context(|| format!("expected how many must sign, found {needed:?}"))?,
+                .with_context(|| format!("expected the number of required signatures, found {needed:?}"))?,
             members: members.iter().map(|name| self.account(name)).collect::<Result<_>>()?,
         }))
     }

@@ -24,19 +24,19 @@ pub(super) enum Dec {
     Payments(payments::Payments),
     #[command(flatten)]
     Reports(reports::Reports),
-    /// Show the commands that wait for approvals, and who has approved them.
+    /// Show the commands that are waiting for approvals, and who has approved them so far.
     Approvals(approvals::ShowApprovals),
     /// Open, change, show and list accounts.
     #[command(subcommand)]
     Account(account::Accounts),
-    /// Offer a thing for sale, and print its id.
+    /// Offer an item for sale, and print its id.
     Sell(sales::Sell),
-    /// Buy a thing from its owner.
+    /// Buy an item from its owner.
     Buy(sales::Buy),
     /// Define, mint, transfer, burn and show the members' tokens.
     #[command(subcommand)]
     Token(token::Tokens),
-    /// Exchange tokens for coins, so that both move or neither does.
+    /// Exchange tokens for coins atomically.
     #[command(subcommand)]
     Exchange(exchange::Exchange),
     #[command(flatten)]

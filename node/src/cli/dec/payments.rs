@@ -19,15 +19,16 @@ pub(in crate::cli) enum Payments {
         #[command(flatten)]
         owner: AsOwner,
     },
-    /// Set coins aside for goods that are delivered off the ledger.
+    /// Put coins in escrow (a hold) to pay for goods that are delivered outside the ledger.
     Hold {
         /// A name for the hold, such as an order number.
         name: Label,
-        /// The account that gets the coins if the hold is released.
+        /// The account that receives the coins if the hold is released.
         payee: String,
         /// The amount.
         amount: Decimal,
-        /// When the payer may take the coins back: 2030-01-31T12:00:00Z or, for a single owner, a duration such as 14d.
+        /// When the payer may take the coins back, such as 2030-01-31T12:00:00Z. An account with a single owner can
+        /// also use a duration such as 14d.
         #[arg(long, value_name = "TIME", value_parser = deadline)]
         until: u64,
         /// A third account, which can release or refund the hold.
@@ -36,24 +37,25 @@ pub(in crate::cli) enum Payments {
         #[command(flatten)]
         owner: AsOwner,
     },
-    /// Pay a hold to its payee, as payer or arbiter.
+    /// As the payer or arbiter, release a hold's coins to the payee.
     Release(Settle),
-    /// Pay a hold back, as payee or arbiter, or as payer once its time is up.
+    /// Return a hold's coins to the payer. The payee or arbiter can do this at any time, the payer only after the
+    /// deadline.
     Refund(Settle),
-    /// Withdraw an approval. For a single owner, void everything signed with a transfer id.
+    /// Withdraw an approval. If the account needs only one signature, void all commands signed with the transfer id.
     Cancel {
         /// The transfer id.
         tid: Label,
-        /// The account that acts [default: the key's].
+        /// The account to act for [default: the signing key's account].
         #[arg(long, visible_alias = "from", value_name = "ACCOUNT")]
         by: Option<String>,
-        /// The transfer id is that of a payout.
+        /// Cancel a payout from a pool instead of an account's command.
         #[arg(long, conflicts_with = "by")]
         payout: bool,
         #[command(flatten)]
         key: AsKey,
     },
-    /// Get coins in a test network that has the setting dgt.dec.faucet.
+    /// Get coins from the faucet of a test network. Requires the setting dgt.dec.faucet.
     Faucet {
         /// The recipient's account.
         to: String,
@@ -68,7 +70,7 @@ pub(in crate::cli) enum Payments {
 pub(in crate::cli) struct Settle {
     /// The hold's name.
     name: Label,
-    /// The account that made the hold [default: the one that acts].
+    /// The account that created the hold [default: the acting account].
     #[arg(long, value_name = "ACCOUNT")]
     payer: Option<String>,
     #[command(flatten)]
@@ -107,8 +109,9 @@ impl Settle {
         let wallet = self.owner.wallet()?;
         let (payer, name) = (wallet.account_or_own(self.payer.as_deref())?, self.name);
         let hold = wallet.node.record::<Hold>(&RecordName::Hold(payer, name.clone()))?;
-        let hold = hold
-            .with_context(|| format!("{payer} has no hold {name}; --payer names the account that made it"))?;
+        let hold = hold.with_context(|| {
+            format!("{payer} has no hold {name}; use --payer to name the account that created it")
+        })?;
         wallet.send(out, Order::Settle { how, name, payer, payee: hold.payee, made_by: Some(hold.made_by) })
     }
 }

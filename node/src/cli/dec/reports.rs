@@ -35,7 +35,7 @@ pub(in crate::cli) enum Reports {
         #[command(flatten)]
         style: DocumentStyle,
     },
-    /// List every change of an account's balance, newest first.
+    /// List all changes to an account's balance, newest first.
     #[command(mut_arg("reverse", |reverse| reverse.hide(true)))]
     History {
         #[command(flatten)]
@@ -45,7 +45,7 @@ pub(in crate::cli) enum Reports {
     },
     /// Show the coin with its supply and pools.
     Supply {
-        /// Add up all records, and fail unless the coins and every token match their supply.
+        /// Add up all records, and fail unless the sums match the supply of the coin and of every token.
         #[arg(long)]
         check: bool,
         #[command(flatten)]
@@ -58,9 +58,9 @@ pub(in crate::cli) enum Reports {
 /// The account that a command reads.
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Whose {
-    /// The account [default: the key's].
+    /// The account [default: the key's account].
     account: Option<String>,
-    /// File of the private key [default: ~/.dgt/keys/default.priv].
+    /// The private key file [default: ~/.dgt/keys/default.priv].
     #[arg(long, value_name = "FILE")]
     key: Option<PathBuf>,
     #[command(flatten)]
@@ -156,7 +156,7 @@ fn check_supply(out: &mut dyn Write, node: Lookup<'_>, format: DocumentFormat) -
 
 fn report_supply(out: &mut dyn Write, supply: &Supply, decimals: u8, format: DocumentFormat) -> Result<()> {
     let coins = |units: i128| -> Result<String> {
-        Ok(Decimal::of(units.try_into().context("the records have more coins than any total")?, decimals)
+        Ok(Decimal::of(units.try_into().context("the sum of the records' coins is out of range")?, decimals)
             .to_string())
     };
     let (total, accounts, holds) = (coins(supply.total)?, coins(supply.accounts)?, coins(supply.holds)?);

@@ -12,12 +12,12 @@ use super::wallet::{AsKey, AsSigner, deadline};
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Sell {
-    /// A name for the thing, or the id (0x...) of one that was bought.
+    /// A name for the item, or the id (0x...) of an item that you bought.
     target: Label,
     /// The price.
     #[arg(required_unless_present = "withdraw")]
     price: Option<Decimal>,
-    /// An invoice number, which the buyer must give.
+    /// An invoice number, which the buyer must provide.
     #[arg(long, value_name = "NUMBER")]
     invoice: Option<Label>,
     /// Sell only to this account.
@@ -37,7 +37,7 @@ pub(in crate::cli) struct Sell {
 pub(in crate::cli) struct Buy {
     /// The id that `sell` printed.
     target: AccountId,
-    /// The price. The purchase fails if the seller asks for another.
+    /// The price. The purchase fails if the seller's price is different.
     price: Decimal,
     /// The invoice number, if the seller set one.
     #[arg(long, value_name = "NUMBER")]

@@ -31,10 +31,10 @@ pub(in crate::cli) enum Tokens {
         /// The token consists of named items instead of amounts.
         #[arg(long, conflicts_with = "decimals")]
         unique: bool,
-        /// How many decimals its amounts have, up to 9.
+        /// The number of decimal places in the token's amounts, up to 9.
         #[arg(long, default_value_t = 0)]
         decimals: u8,
-        /// The largest supply.
+        /// The maximum supply.
         #[arg(long, value_name = "AMOUNT")]
         cap: Option<Decimal>,
         #[command(flatten)]
@@ -76,7 +76,7 @@ pub(in crate::cli) enum Tokens {
         #[command(flatten)]
         style: DocumentStyle,
     },
-    /// List all tokens, or the items of one.
+    /// List all tokens, or the items of a unique token.
     List {
         /// The id of a unique token.
         token: Option<TokenId>,
@@ -87,15 +87,15 @@ pub(in crate::cli) enum Tokens {
     },
 }
 
-/// An amount or an item of a token.
+/// An amount of a fungible token, or one item of a unique token.
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Lot {
     /// The token's id.
     pub(super) token: TokenId,
-    /// The amount of a fungible token.
+    /// The amount, for a fungible token.
     #[arg(required_unless_present = "item")]
     amount: Option<Decimal>,
-    /// The item of a unique token.
+    /// The item's name, for a unique token.
     #[arg(long, conflicts_with = "amount", value_name = "NAME")]
     item: Option<Label>,
 }

@@ -1,4 +1,4 @@
-//! Signs and submits commands, and reports what became of them.
+//! Signs and submits commands, and reports their outcome.
 
 use std::io::Write;
 use std::time::{Duration, UNIX_EPOCH};
@@ -21,7 +21,7 @@ use crate::clock::{utc, wall_ms};
 pub(in crate::cli) struct AsKey {
     #[command(flatten)]
     signing: Signing,
-    /// How long the command stays valid. During that time, anyone can post it again if it is rejected.
+    /// How long the signed command stays valid. If it is rejected, anyone can post it again during that time.
     #[arg(long, default_value_t = 300, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(1..=86_400))]
     valid: u64,
 }
@@ -29,10 +29,10 @@ pub(in crate::cli) struct AsKey {
 /// The options of a command that may need several approvals.
 #[derive(Debug, Args)]
 pub(in crate::cli) struct AsSigner {
-    /// A transfer id, which cannot be reused for 7 days. Co-signers each send the same command with the same id.
+    /// A transfer id, which cannot be reused for 7 days. All co-signers must send the same command with the same id.
     #[arg(long)]
     tid: Option<Label>,
-    /// Reject the command if it needs more approvals.
+    /// Have the command rejected instead of waiting, if it needs more approvals.
     #[arg(long)]
     now: bool,
     #[command(flatten)]
@@ -42,7 +42,7 @@ pub(in crate::cli) struct AsSigner {
 /// The options of a command that is sent on behalf of an account.
 #[derive(Debug, Args)]
 pub(in crate::cli) struct AsOwner {
-    /// The account that acts [default: the key's].
+    /// The account to act for [default: the signing key's account].
     #[arg(long, visible_alias = "from", value_name = "ACCOUNT")]
     by: Option<String>,
     #[command(flatten)]
@@ -95,12 +95,12 @@ impl<'a> Wallet<'a> {
         Ok(Self { by: self.node.optional_account(account)?, ..self })
     }
 
-    /// The account that acts.
+    /// The acting account: `by` if it is set, otherwise the key's own account.
     pub(super) fn account(&self) -> AccountId {
         self.by.unwrap_or_else(|| AccountId::of_key(&self.key.public_key()))
     }
 
-    /// The account with this name, or by default the one that acts.
+    /// Resolves `name` to an account. Defaults to the acting account.
     pub(super) fn account_or_own(&self, name: Option<&str>) -> Result<AccountId> {
         Ok(self.node.optional_account(name)?.unwrap_or_else(|| self.account()))
     }
@@ -132,7 +132,7 @@ impl<'a> Wallet<'a> {
         submit::submit(self.node.0, vec![batch])
             .and_then(|()| submit::report(out, self.node.0, std::slice::from_ref(&id), self.wait))
             .map_err(|error| anyhow!("{error:#}\nthe signed command stays valid until {expires}, and anyone who has it can post it again"))?;
-        // The batch is already committed, so only warn: an error could make a script pay again.
+        // The batch is already committed, so only warn. An error could cause a script to pay a second time.
         if !self.wait.is_zero()
             && let Err(error) = self.report_approvals(out, &first, &id)
         {

@@ -15,7 +15,7 @@ use crate::cli::place::next_start;
 use crate::home::Home;
 use crate::reason::reason;
 
-/// An upper bound on how many blocks the state store can be behind after a crash.
+/// An upper bound on the number of blocks by which the state store can lag after a crash.
 const BEHIND: u64 = 128;
 
 /// Checks that a stopped node's files are complete and readable, and belong to its network. Also returns the
@@ -50,7 +50,7 @@ pub(super) fn files(home: &Home, genesis: &Genesis) -> (Vec<Finding>, Option<Mem
         }
         // Not a problem: the next start completes the commit that a crash interrupted.
         Err(LedgerError::Behind { blocks, .. }) => (rules(&data, blocks).into_iter().collect(), None),
-        // `folder::folder` reports missing permissions.
+        // Missing permissions are already reported by `folder::folder`.
         Err(LedgerError::Lock(LockError::Io { .. })) => (Vec::new(), None),
         Err(error) => (vec![Finding::error(error.to_string(), fix_of(&error))], None),
     }
@@ -61,7 +61,7 @@ fn votes(data: &Path, genesis: &Genesis) -> Option<Finding> {
     match next_start(data, genesis) {
         Ok(None) => None,
         Ok(Some(advice)) => {
-            Some(Finding::warning("after the next start, the node will not vote at once", advice))
+            Some(Finding::warning("after the next start, the node will not vote immediately", advice))
         }
         Err(error) => {
             Some(Finding::error(reason(&error), "do what the message says, then run `dgt doctor` again"))
@@ -74,7 +74,7 @@ fn fix_of(error: &LedgerError) -> &'static str {
         LedgerError::Lock(_) => "stop that process, or wait until it ends",
         LedgerError::NotRolledBack { .. } | LedgerError::Ahead { .. } => "run the command in this message",
         LedgerError::Store(StoreError::OtherNetwork { .. }) => {
-            "the data or etc/network.toml is from another network: put back the two that belong together"
+            "the data or etc/network.toml is from another network: restore a copy that matches the other"
         }
         LedgerError::Store(StoreError::MissingFile { .. } | StoreError::Mismatch { .. }) => {
             "put back this node's own file, or restore a backup (docs/large-ledgers.md)"

@@ -11,11 +11,11 @@ use crate::keys::{ADMIN, KeyFiles};
 use crate::node_keys::{read, unreadable};
 use crate::vote_keys::VoteKeys;
 
-/// All permissions of owner, group and others.
+/// The permission bits for owner, group and others.
 const ALL: u32 = 0o777;
-/// All permissions of group and others.
+/// The permission bits for group and others.
 const STRANGERS: u32 = 0o077;
-/// A folder that new file systems contain. It does not belong to the node.
+/// A folder that is created with a new file system. It does not belong to the node.
 const OF_THE_DISK: &str = "lost+found";
 const EVERYBODY_READS: u32 = 0o004;
 const EVERYBODY_WRITES: u32 = 0o002;
@@ -56,9 +56,12 @@ pub(super) fn folder(home: &Home) -> Vec<Finding> {
     if let Some(first) = foreign.first() {
         let home = home.path().display();
         let what = match foreign.len() - 1 {
-            0 => format!("{} belongs to another user than the node", first.display()),
+            0 => format!("{} belongs to another user, not the node's user", first.display()),
             more => {
-                format!("{} and {more} other files belong to another user than the node", first.display())
+                format!(
+                    "{} and {more} other files belong to another user, not the node's user",
+                    first.display()
+                )
             }
         };
         findings.push(Finding::error(what, format!("chown -R {uid}:{gid} {home}")));
@@ -75,7 +78,7 @@ pub(super) fn folder(home: &Home) -> Vec<Finding> {
         );
         findings.push(Finding::warning(what, "run `dgt doctor` as the user that runs the node"));
     }
-    // Files owned by another user are already reported and would fail this check.
+    // Skip this check after an error. Files with the wrong owner would fail it and be reported twice.
     if findings.iter().all(|finding| finding.severity == Severity::Warning) {
         findings.extend(home.check_access().err().map(Finding::from));
     }
@@ -94,8 +97,8 @@ fn parts(home: &Home) -> Vec<(PathBuf, Metadata)> {
     all.filter_map(|path| Some((path.clone(), std::fs::symlink_metadata(&path).ok()?))).collect()
 }
 
-/// Checks that the keys are readable, by their owner only, and that each private key matches its public key. Whether a
-/// key is missing depends on the network, so `Identity` checks that.
+/// Checks that each key is readable, that only its owner can access a private key, and that each private key matches
+/// its public key. `Identity` checks for missing keys, because which keys are required depends on the network.
 pub(super) fn keys(home: &Home) -> Vec<Finding> {
     let mut findings = Vec::new();
     if let Ok(metadata) = std::fs::metadata(home.keys())

@@ -9,17 +9,19 @@ use super::report::Finding;
 use crate::config::Settings;
 use crate::home::Home;
 
-/// Files that a node opens before its first client connects: ledger, ports and links to a few peers.
+/// The file descriptors that a node needs before its first client connects, for the ledger, listening sockets and links
+/// to a few peers.
 const LEAST_FILES: u64 = 64;
-/// Files that a node opens besides client connections: ledger, links and logs.
+/// The file descriptors that a node needs for everything except client connections: the ledger, links and logs.
 const OTHER_FILES: u64 = 256;
-/// Files that a node keeps open for a closed pair and its filters. After a restart it needs half as many.
+/// The file descriptors that a node keeps open for each closed pair and its filter files. After a restart it needs half
+/// as many.
 const FILES_PER_PAIR: u64 = 8;
-/// The threads that a node starts regardless of the number of processors.
+/// The number of threads that a node starts regardless of the number of processors.
 const OTHER_THREADS: usize = 16;
 
-/// Checks the limits on open files, file size and address space: the node's if it is running, otherwise this
-/// process's.
+/// Checks the limits on open files, file size and address space. Uses the node's limits if it is running, and this
+/// process's limits otherwise.
 pub(super) fn limits(home: &Home, settings: &Settings, running: Option<Pid>) -> Vec<Finding> {
     let limit = |resource, name| match running {
         None => getrlimit(resource).current,
@@ -30,7 +32,7 @@ pub(super) fn limits(home: &Home, settings: &Settings, running: Option<Pid>) -> 
     let needed = settings.limits.connections as u64 + OTHER_FILES + closed_pairs * FILES_PER_PAIR;
     if let Some(limit) = limit(Resource::Nofile, "Max open files").filter(|limit| *limit < needed) {
         let what = format!(
-            "the limit of open files is {limit}, but {needed} are needed with {} clients",
+            "the limit on open files is {limit}, but {needed} are needed with {} clients",
             settings.limits.connections
         );
         let fix = format!(
@@ -45,13 +47,13 @@ pub(super) fn limits(home: &Home, settings: &Settings, running: Option<Pid>) -> 
         (
             Resource::Fsize,
             "Max file size",
-            "the limit of file size is {} MiB: the system kills the node when a file grows beyond it",
+            "the file size limit is {} MiB: the system kills the node when a file exceeds it",
             "set LimitFSIZE=infinity in the systemd unit, or run `ulimit -f unlimited` before `dgt start`",
         ),
         (
             Resource::As,
             "Max address space",
-            "the limit of address space is {} MiB: the node's files together cannot grow beyond it",
+            "the address space limit is {} MiB: the total size of the node's files cannot exceed it",
             "set LimitAS=infinity in the systemd unit, or run `ulimit -v unlimited` before `dgt start`",
         ),
     ] {
@@ -79,7 +81,7 @@ fn too_little_memory(limit: u64, wanted: u64) -> Option<Finding> {
         let wanted = wanted.div_ceil(1 << 20);
         let what = format!(
             "{limit} MiB of memory are available, but a ledger of this size needs {wanted} MiB: the node will \
-             be as slow as its disk"
+             be limited by the speed of its disk"
         );
         let fix = format!(
             "provide at least {wanted} MiB: raise MemoryMax= in the systemd unit or DGT_MEMORY of a Compose \
@@ -89,7 +91,7 @@ fn too_little_memory(limit: u64, wanted: u64) -> Option<Finding> {
     })
 }
 
-/// A limit of a process; `None` if it is unlimited or unknown.
+/// Reads the soft limit `name` of a process. Returns `None` if it is unlimited or unknown.
 fn limit_of(pid: Pid, name: &str) -> Option<u64> {
     let limits = std::fs::read_to_string(format!("/proc/{}/limits", pid.as_raw_nonzero())).ok()?;
     let line = limits.lines().find_map(|line| line.strip_prefix(name))?;

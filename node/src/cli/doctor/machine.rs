@@ -50,9 +50,9 @@ pub(super) fn ports(home: &Home, settings: &Settings) -> Vec<Finding> {
         Ok(None) => {}
         Ok(Some(what)) => findings.push(Finding::warning(
             what,
-            "set it to a loopback address, such as 127.0.0.1:8115, or set up both operators and TLS",
+            "use a loopback address such as 127.0.0.1:8115, or set up both operator tokens and TLS",
         )),
-        Err(error) => findings.push(Finding::error(reason(&error), "correct the file")),
+        Err(error) => findings.push(Finding::error(reason(&error), "correct the operators file")),
     }
     findings
 }
@@ -90,7 +90,7 @@ pub(super) fn disk(home: &Home, settings: &Settings, least_gib: u64) -> Vec<Find
         }
         Ok(free) if free < RESERVE_BYTES => {
             let what = format!(
-                "{} has {} MiB left on its disk; below {} the node stops voting",
+                "{} has {} MiB left on its disk; the node stops voting below {} MiB",
                 data.display(),
                 free >> 20,
                 RESERVE_BYTES >> 20
@@ -117,7 +117,8 @@ pub(super) fn disk(home: &Home, settings: &Settings, least_gib: u64) -> Vec<Find
     findings
 }
 
-/// Checks the disks of files that were moved, and that numbers are left for further pairs.
+/// Checks the disks of store files that were moved and replaced by symlinks. Also warns if file numbers are running
+/// out.
 fn numbered_files(data: &Path) -> Vec<Finding> {
     let paths = FileName::all_in(data).unwrap_or_default().into_iter().map(|name| name.path_in(data));
     let moved = paths.filter(|path| path.is_symlink()).filter_map(|link| {
@@ -129,14 +130,15 @@ fn numbered_files(data: &Path) -> Vec<Finding> {
     });
     let (pairs, most) = (FileName::newest_in(data, FileKind::Block).number, FileName::LAST_NUMBER);
     let few_left = (pairs > most / 10 * 9).then(|| {
-        let what =
-            format!("the ledger has {pairs} of at most {most} pairs of files; the last pair is never closed");
+        let what = format!(
+            "the ledger has {pairs} of at most {most} file pairs; the last pair will never be closed"
+        );
         Finding::warning(what, "raise store.file_mib (docs/large-ledgers.md)")
     });
     moved.chain(few_left).collect()
 }
 
-/// Checks that the data is on a local disk, which the locks and memory maps of LMDB need.
+/// Checks that the data is on a local disk, which LMDB needs for its locks and memory maps.
 fn file_system(data: &Path) -> Option<Finding> {
     let place = FileSystemKind::of(data);
     let what = place.trouble(data)?;

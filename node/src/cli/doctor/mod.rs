@@ -1,4 +1,4 @@
-//! `dgt doctor`: finds problems of a node and its machine, and says how to fix them.
+//! `dgt doctor`: finds problems with a node and its machine, and says how to fix them.
 //!
 //! It changes nothing, and works whether the node is running or not. It reports only what it can observe.
 
@@ -46,7 +46,7 @@ pub(super) struct Doctor {
     /// URL of another node's REST interface, to compare network, version and clock. Can be repeated.
     #[arg(long, value_name = "URL")]
     other: Vec<String>,
-    /// Warn if less space is free on the disk, in GiB.
+    /// Warn if the disk has less than this many GiB free.
     #[arg(long, default_value_t = 1, value_name = "GIB", value_parser = clap::value_parser!(u64).range(0..=1_000_000))]
     free_gib: u64,
     #[command(flatten)]
@@ -84,7 +84,7 @@ impl Doctor {
                 return Ok(report);
             }
         };
-        // The same check as at the next start.
+        // Run the same identity check that the next start will run.
         let identity = Identity::read(&home, &settings, self.network.as_deref(), Operator::Silent);
         let (seat, mut network) = match identity {
             Ok(identity) if identity.beginning() == Beginning::Nothing => (identity.seat, Vec::new()),
@@ -117,7 +117,11 @@ impl Doctor {
         let file = home.network_file();
         let file = self.network.as_ref().filter(|_| !file.exists()).unwrap_or(&file);
         let Ok(genesis) = read_network(file).and_then(|file| Ok(file.genesis()?)) else {
-            report.add("network", "no network file yet: the next start creates a network of one", network);
+            report.add(
+                "network",
+                "no network file yet: the next start creates a single-node network",
+                network,
+            );
             return Ok(report);
         };
         network.extend(
@@ -154,7 +158,7 @@ fn examine_running(report: &mut Report, settings: &Settings, genesis: &Genesis, 
     report.add("node", url, findings);
 }
 
-/// Checks what the next start needs.
+/// Checks that a stopped node has what it needs for its next start.
 fn examine_stopped(
     report: &mut Report,
     home: &Home,
@@ -184,7 +188,7 @@ fn outside(committee: &Topology, seat: &Seat) -> Finding {
     match ed25519(&seat.net_key).ok().and_then(|key| committee.find_by_net_key(&NetKey(key))) {
         Some(place) => Finding::warning(
             format!("the vote key that the newest block lists for {place} is not in the keys/ folder"),
-            "if the ledger is older than the last rotation, start the node; otherwise put that key back",
+            "if the ledger predates the last key rotation, start the node; otherwise restore that key",
         ),
         None => Finding::warning(
             "the node is not in the committee of its newest block: it has not joined yet, or has left",

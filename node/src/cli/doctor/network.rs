@@ -25,7 +25,7 @@ pub(super) fn unreachable(
             || host.trim_matches(['[', ']']).parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback())
     };
     let is_far = |address: &String| address.rsplit_once(':').is_some_and(|(host, _)| !is_local(host));
-    // Look up names only if this node's place is known, because otherwise `topology` may be outdated.
+    // Resolve peer names only if this node's place is known. If it is unknown, `topology` may be outdated.
     let place = |name: &str| own.and(names::find(topology, name));
     let is_own = |name: &str| own.is_some() && place(name) == own;
     let (name, address) = settings.peers.iter().find(|(name, address)| !is_own(name) && is_far(address))?;
@@ -37,9 +37,9 @@ pub(super) fn unreachable(
     Some(Finding::warning(what, fix))
 }
 
-/// Checks that the peers accept connections; only a running node can verify their identity. If this node has
-/// never been started (`has_begun` is false), its peers may not be running yet either. `declared` has the
-/// addresses on the ledger.
+/// Checks that the peers accept connections. Their identity is not checked, because only a running node can verify it.
+/// If this node has never been started (`has_begun` is false), its peers may not be running yet either. `declared`
+/// contains the addresses recorded on the ledger.
 pub(super) fn reach(
     topology: &Topology,
     declared: &BTreeMap<String, String>,
@@ -65,7 +65,7 @@ pub(super) fn reach(
         .map(|(id, reason)| {
             let what = format!("cannot reach {} {reason}", names::both(topology, *id));
             let fix =
-                "ask its member whether it is running; if it is, correct network.peers or the firewalls";
+                "ask its operator whether it is running; if it is, correct network.peers or the firewalls";
             Finding::warning(what, fix)
         })
         .collect();
@@ -79,8 +79,8 @@ pub(super) fn reach(
     findings
 }
 
-/// Why none of a peer's addresses accepts a connection. `None` if one does, or if no address is known, in which case
-/// the peer dials this node.
+/// Tries a peer's addresses, and returns the errors if none accepts a connection. Returns `None` if one accepts. Also
+/// returns `None` if no address is known, because the peer then dials this node.
 fn failure(addresses: BTreeSet<&String>) -> Option<String> {
     let reasons =
         addresses.into_iter().map(|address| Some(format!("at {address}: {}", connect(address).err()?)));

@@ -38,7 +38,7 @@ impl Finding {
 }
 
 impl From<Refusal> for Finding {
-    /// Converts a reason why `dgt start` would fail.
+    /// Converts an error that would stop `dgt start` into a finding.
     fn from(refusal: Refusal) -> Self {
         Self::error(refusal.what, refusal.fix)
     }
@@ -73,7 +73,7 @@ impl Report {
         self.errors
     }
 
-    /// Prints one line for each passed check and two for each finding, or a document.
+    /// Prints the report. The default format has one line for each passed check and two for each finding.
     pub(super) fn print(&self, out: &mut dyn Write, format: DocumentFormat) -> Result<()> {
         if format != DocumentFormat::Default {
             return print_document(out, format, &serde_json::to_value(self)?);

@@ -16,7 +16,7 @@ use crate::clusters;
 use crate::config::Settings;
 use crate::reason::reason;
 
-/// Timeout of a request.
+/// The timeout for a request.
 const PATIENCE: Duration = Duration::from_secs(5);
 /// How many blocks a node may be behind without a warning.
 const LAG: u64 = 100;
@@ -27,13 +27,13 @@ pub(super) fn url(settings: &Settings) -> String {
     format!("http://{}", reached(settings.api))
 }
 
-/// Checks the running node of this folder.
+/// Checks the node that is running from this folder.
 pub(super) fn own(url: &str, genesis: &Genesis) -> Vec<Finding> {
     let node = match status(url) {
         Ok((node, _)) => node,
         Err(error) => {
-            let fix = "pass its REST address with --api if it was started with another one; otherwise check its \
-                       log: it is starting, stopping or hanging";
+            let fix = "pass its REST address with --api if it uses a different one; otherwise check its \
+                       log: it may be starting, stopping or hung";
             return vec![Finding::error(format!("the node is running but does not answer: {error}"), fix)];
         }
     };
@@ -65,7 +65,7 @@ pub(super) fn own(url: &str, genesis: &Genesis) -> Vec<Finding> {
             "{} of {} validators are heard, but {} must vote",
             node["heard"], node["validators"], node["quorum"]
         );
-        // With a single cluster, the totals are enough.
+        // Add per-cluster counts only if there are several clusters. With a single cluster, the totals are enough.
         let several = committee(url).filter(|committee| clusters::count(committee) > 1);
         let clusters = several.and_then(|committee| clusters::lacking(&committee, is_up));
         let clusters = clusters.map(|lacking| format!(" ({lacking})"));
@@ -89,7 +89,7 @@ fn committee(url: &str) -> Option<Topology> {
     Some(Membership::decode(&bytes_at(&answer, "/data").ok()?)?.committee)
 }
 
-/// Reports a node on its way into or out of the committee, and an agreed change that has not taken effect.
+/// Reports a node that is joining or leaving the committee, and an agreed change that has not taken effect.
 fn transitions(node: &Value) -> impl Iterator<Item = Finding> {
     let details = [
         ("the node has not joined yet", &node["joining"]["detail"]),
@@ -107,14 +107,14 @@ fn offenders(node: &Value, url: &str) -> Vec<Finding> {
         let name = offender["name"].as_str().or(offender["validator"].as_str())?;
         let is_removed = offender["epoch"] != node["epoch"]
             && committee(url).is_some_and(|it| it.validators().all(|(_, validator)| validator.name != name));
-        let fix = "ask its member: most likely two nodes use the same vote key. `dgt topology remove NAME --evidence` \
+        let fix = "ask its operator: two nodes probably share a vote key. `dgt topology remove NAME --evidence` \
                    proposes to remove it";
         (!is_removed).then(|| Finding::warning(format!("{name} signed conflicting statements"), fix))
     };
     node["offenders"].as_array().into_iter().flatten().filter_map(finding).collect()
 }
 
-/// Checks the sources of a replica. One that works is enough.
+/// Checks the sources of a replica. A failing source is only a warning as long as another source works.
 fn sources(following: &Value) -> Vec<Finding> {
     let sources = following["sources"].as_array().map(Vec::as_slice).unwrap_or_default();
     let any_works = sources.iter().any(|source| source["trouble"].is_null());
@@ -133,8 +133,7 @@ fn links(node: &Value) -> Vec<Finding> {
     for link in links.iter().filter(|link| link["is_up"] == Value::Bool(false)) {
         let why = link["trouble"].as_str().unwrap_or("unknown reason");
         let what = format!("no link to {} at {}: {why}", text(link, "validator"), text(link, "endpoint"));
-        let fix =
-            "ask its member whether it runs with the same network file; if it does, correct network.peers";
+        let fix = "ask its operator whether it runs with the same network file; if so, correct network.peers";
         findings.push(Finding::warning(what, fix));
     }
     for link in links.iter().filter(|link| link["is_up"] == Value::Bool(true)) {
@@ -151,7 +150,8 @@ fn links(node: &Value) -> Vec<Finding> {
     let off: Vec<_> = clocks.iter().filter(|(_, ms)| ms.unsigned_abs() > CLOCK_MS).collect();
     let all = |sign: fn(i64) -> bool| off.iter().filter(|(_, ms)| sign(*ms)).count();
     let with_us = clocks.len() - off.len();
-    // Blame this node's clock if more peers differ from it in the same direction than agree with it.
+    // Blame this node's clock if the peers that are ahead of it, or those that are behind it, outnumber the peers that
+    // agree with it.
     let is_own = all(i64::is_positive).max(all(i64::is_negative)) > with_us;
     let named: Vec<String> =
         off.iter().map(|(validator, ms)| format!("{validator} is {}", offset(*ms))).collect();
@@ -163,7 +163,7 @@ fn links(node: &Value) -> Vec<Finding> {
         }
         (false, false) => {
             let what = format!("the clocks of some peers differ from this one: {}", named.join(", "));
-            findings.push(Finding::warning(what, "ask their members to synchronize them with NTP"));
+            findings.push(Finding::warning(what, "ask their operators to synchronize them with NTP"));
         }
     }
     findings
@@ -174,7 +174,7 @@ pub(super) fn other(url: &str, genesis: &Genesis) -> Vec<Finding> {
     let (node, offset_ms) = match status(url) {
         Ok(answer) => answer,
         Err(error) => {
-            let fix = "ask its member whether it is running, and whether its REST interface is open to you";
+            let fix = "ask its operator whether it is running, and whether you can access its REST interface";
             return vec![Finding::warning(error, fix)];
         }
     };
@@ -187,7 +187,7 @@ pub(super) fn other(url: &str, genesis: &Genesis) -> Vec<Finding> {
         ));
     }
     if let Some(offset_ms) = offset_ms.filter(|ms| ms.unsigned_abs() > CLOCK_MS) {
-        let what = format!("compared with this machine's clock, that of {url} is {}", offset(offset_ms));
+        let what = format!("compared with this machine's clock, the clock of {url} is {}", offset(offset_ms));
         findings.push(Finding::error(what, CLOCK_FIX));
     }
     findings
@@ -205,15 +205,15 @@ fn of_network(node: &Value, genesis: &Genesis, who: &str) -> Vec<Finding> {
     finding.into_iter().collect()
 }
 
-/// A node's status, and how far its clock is ahead of this machine's, in milliseconds. Request latency makes the offset
-/// uncertain, so this returns the smallest offset consistent with the measurement.
+/// Returns a node's status, and how many milliseconds its clock is ahead of this machine's. Request latency makes the
+/// offset uncertain, so this returns the offset closest to zero that is consistent with the measurement.
 fn status(url: &str) -> Result<(Value, Option<i64>), String> {
     let before_ms = wall_ms();
     let answer = Connection::new(url.to_owned()).probe("/status", PATIENCE);
     let after_ms = wall_ms();
     let node = answer.map_err(|error| reason(&error))?["data"]["node"].take();
     let Some(theirs_ms) = text(&node, "time_ms").parse().ok() else { return Ok((node, None)) };
-    // The node read its clock between these two times.
+    // The node read its clock at some point between `before_ms` and `after_ms`.
     let offset_ms = match theirs_ms {
         theirs_ms if theirs_ms < before_ms => -i64::try_from(before_ms - theirs_ms).unwrap_or(i64::MAX),
         theirs_ms => i64::try_from(u64::saturating_sub(theirs_ms, after_ms)).unwrap_or(i64::MAX),
@@ -232,7 +232,7 @@ fn offset(ms: i64) -> String {
     }
 }
 
-/// A text field of a document; empty if there is none.
+/// A text field of a document, or an empty string if the field is missing.
 fn text(document: &Value, name: &str) -> String {
     document[name].as_str().unwrap_or_default().to_owned()
 }

@@ -12,7 +12,7 @@ use crate::cli::progress::Progress;
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Load {
-    /// The LMDB file to create. It does not change unless the whole dump is valid.
+    /// The LMDB file to create. Nothing is changed unless the whole dump is valid.
     file: PathBuf,
     /// The dump, compressed or not [default: standard input].
     #[arg(short = 'f', long = "from", value_name = "DUMP")]
@@ -42,7 +42,7 @@ fn tell_loaded(out: &mut dyn Write, file: &Path, loaded: &LoadReport) -> Result<
     writeln!(out, "{}: {} records", file.display(), loaded.records)?;
     if let Some(asked) = loaded.asked_map_bytes {
         eprintln!(
-            "warning: {}: the map has {} bytes instead of the {asked} in the dump's header",
+            "warning: {}: the map size is {} bytes, although the dump's header specifies {asked}",
             file.display(),
             loaded.map_bytes
         );

@@ -21,8 +21,8 @@ pub(super) fn write_output<T>(path: &Path, write: impl FnOnce(&mut TempFile) -> 
     Ok(written)
 }
 
-/// Locks the data folder that contains the file, so that no node runs while the file is read. `None` if no node has
-/// ever used this folder, or if the running node has closed the file.
+/// Locks the data folder that contains the file, so that no node runs while the file is read. Returns `None` if no lock
+/// is needed: no node has ever used this folder, or the running node has closed the file.
 pub(super) fn lock_to_read(file: &Path) -> Result<Option<FileLock>, LockError> {
     let lock = file.with_file_name("node.lock");
     match lock.exists().then(|| FileLock::take_to_read(&lock)).transpose() {
@@ -31,7 +31,7 @@ pub(super) fn lock_to_read(file: &Path) -> Result<Option<FileLock>, LockError> {
     }
 }
 
-/// Whether a file has a successor, and nobody has it open for writing.
+/// Whether the next numbered file exists and no process has this file open for writing.
 fn is_closed(file: &Path) -> bool {
     let name = file.file_name().and_then(|name| FileName::parse(name.to_str()?));
     name.is_some_and(|name| file.with_file_name(name.next().to_string()).exists())

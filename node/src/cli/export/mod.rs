@@ -20,7 +20,7 @@ use crate::cli::place::Place;
 use crate::cli::progress::Progress;
 use crate::cli::readable::{SUMMARY, TIME, annotate, summary_of_value};
 
-/// The field with the number of an item's block.
+/// The name of the field that contains an item's block number.
 const BLOCK_NUM: &str = "block_num";
 
 #[derive(Debug, Args)]
@@ -29,13 +29,13 @@ pub(super) struct Export {
     what: What,
     #[command(flatten)]
     place: Place,
-    /// Read from a running node's REST interface at this URL instead of files.
+    /// Read from a running node's REST interface at this URL instead of from files.
     #[arg(long, conflicts_with_all = ["home", "directory"])]
     url: Option<String>,
     /// Output format.
     #[arg(long, value_enum, default_value_t = Format::Jsonl)]
     format: Format,
-    /// Height of the first block [default: 0]. Ignored for state.
+    /// Height of the first block [default: 0]. Ignored when exporting state.
     #[arg(long, value_name = "HEIGHT")]
     from: Option<u64>,
     /// Height of the last block [default: the newest]. State is exported as of this block.

@@ -1,4 +1,4 @@
-//! Reads the items to export from files or from a running node. Both return the same documents.
+//! Reads the items to export from files or from a running node. Both sources return the same documents.
 
 use anyhow::{Context as _, Result, bail};
 use ledger::reader::StateQuery;
@@ -11,7 +11,7 @@ use crate::cli::item::text_at;
 use crate::cli::pages::{Window, read_list};
 use crate::cli::place::{Place, read_network};
 
-/// State values per read from files.
+/// How many state values are read from the files at a time.
 const VALUES: usize = 100;
 /// Receipts per request.
 const RECEIPTS: usize = 20;
@@ -90,7 +90,7 @@ impl Source for Stopped {
     }
 }
 
-/// A running node's REST interface. Everything is read as of the newest block when the export began.
+/// A running node's REST interface. All reads use the block that was the head when the export began.
 pub(super) struct Running {
     connection: Connection,
     newest: u64,
@@ -100,7 +100,7 @@ pub(super) struct Running {
 impl Running {
     pub(super) fn new(connection: Connection) -> Result<Self> {
         let newest = connection.get("/blocks", &[("limit", "1")])?;
-        let newest = newest["data"].get(0).context("/blocks: the answer has no block")?;
+        let newest = newest["data"].get(0).context("/blocks: the response contains no block")?;
         let head = text_at(newest, "/header_signature")?.to_owned();
         Ok(Self { connection, newest: height_of(newest)?, head })
     }
@@ -140,9 +140,9 @@ impl Source for Running {
             match self.connection.get("/receipts", &[("id", &some.join(","))]) {
                 Ok(mut found) => match found["data"].take() {
                     Value::Array(found) => receipts.extend(found),
-                    _ => bail!("/receipts: the answer has no list"),
+                    _ => bail!("/receipts: the response contains no list"),
                 },
-                // Several large receipts may exceed the size limit of an answer.
+                // Several large receipts may exceed the response size limit, so request them one at a time.
                 Err(_) if some.len() > 1 => {
                     for id in some {
                         receipts.extend(self.receipts(std::slice::from_ref(id))?);

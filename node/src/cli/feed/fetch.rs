@@ -22,13 +22,13 @@ pub(super) struct Arrival {
     pub(super) rows: Option<RunRows>,
     /// The height that the source claims to have.
     pub(super) source_height: Option<u64>,
-    /// Whether the blocks so far include all that existed when the thread started.
+    /// Whether all blocks that existed when the thread started have been fetched. False while all sources fail.
     pub(super) is_in_step: bool,
-    /// The indexes of the sources that are known to have this chain.
+    /// The indexes of the sources that are known to serve this network's chain.
     pub(super) working: Vec<usize>,
 }
 
-/// The thread ends when the receiver is dropped.
+/// Starts the fetch thread, which ends when the returned receiver is dropped.
 pub(super) fn start(
     plan: &FeedPlan,
     epoch: &Epoch,
@@ -42,7 +42,7 @@ pub(super) fn start(
         let fetched = reader.fetch(if is_in_step { POLL } else { Duration::ZERO });
         let source_height = fetched.result.as_ref().ok().and_then(|delivery| delivery.height);
         let run = tracker.note(fetched);
-        ensure!(!(once && tracker.all_fail()), "no source works");
+        ensure!(!(once && tracker.all_fail()), "all sources failed");
         is_in_step = (is_in_step || tracker.has_reached_end()) && !tracker.all_fail();
         let rows = run.map(|run| RunRows::new(run.blocks(), run.receipts(), run.next_epoch(), scope));
         Ok(Arrival { rows: rows.transpose()?, source_height, is_in_step, working: tracker.working() })

@@ -1,4 +1,4 @@
-//! The feed's main loop. The database holds all its state, so reconnecting is the same as starting anew.
+//! The feed's main loop. All of the feed's state is in the database, so reconnecting is the same as restarting.
 
 use std::io::Write;
 use std::time::Duration;
@@ -27,13 +27,14 @@ pub(super) async fn run(plan: &FeedPlan, out: &mut dyn Write) -> Result<()> {
         _ = terminate.recv() => {}
         _ = tokio::signal::ctrl_c() => {}
     }
-    ensure!(!plan.once, "stopped before the mirror was in step");
+    ensure!(!plan.once, "stopped before the mirror had caught up");
     Ok(())
 }
 
 async fn keep_following(plan: &FeedPlan, report: &mut FeedReport<'_>) -> Result<()> {
     let mut session = plan.destination.connect().await?;
-    // Install the schema only at startup. If the database is empty after a reconnect, a dump is about to be restored.
+    // Install the schema only at startup. A database that is empty after a reconnect is about to be restored from a
+    // dump, and must stay empty.
     let is_new = mirror::install(&mut session.client).await?;
     report.line(
         "database",
@@ -68,8 +69,8 @@ struct Following<'a, 'out> {
     mirror: Mirror,
     poster: Poster,
     is_in_step: bool,
-    /// The indexes of the sources that are known to have this chain. Batches are posted only to these, because a signed
-    /// batch would also be valid in another network.
+    /// The indexes of the sources that are known to serve this network's chain. Batches are posted only to these,
+    /// because a signed batch would also be valid in another network.
     working: Vec<usize>,
 }
 
@@ -142,7 +143,8 @@ impl<'a, 'out> Following<'a, 'out> {
         if was_in_step { Ok(()) } else { self.publish().await }
     }
 
-    /// Posts only once the mirror has caught up, because a block not yet mirrored may have rejected a pending batch.
+    /// Posts the batches that are due. Does nothing until the mirror has caught up, because a pending batch may already
+    /// have been rejected in a block that is not yet mirrored.
     async fn publish(&mut self) -> Result<()> {
         if !self.is_in_step || self.poster.is_busy() {
             return Ok(());

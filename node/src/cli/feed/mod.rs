@@ -1,4 +1,4 @@
-//! `dgt feed`: keeps a mirror in PostgreSQL in step with the ledger.
+//! `dgt feed`: keeps a PostgreSQL mirror in sync with the ledger.
 //!
 //! The thread `fetch` verifies runs and converts them to rows. The main thread (`follow`) owns the database connection.
 //! The thread `post` sends the member's batches, so that a slow node never delays the mirror.
@@ -35,15 +35,15 @@ pub(super) struct Feed {
     command: Option<Command>,
     /// The database, as for psql: a name, a URI, or parameters such as service=NAME [default: from the PG* variables].
     database: Option<String>,
-    /// URLs of nodes or folders of archives, separated by commas.
+    /// Node URLs or archive folders, separated by commas.
     #[arg(long, required_unless_present = "sql", value_delimiter = ',', value_name = "SOURCE")]
     from: Vec<ChainSource>,
     #[command(flatten)]
     network: NetworkChoice,
-    /// File of the private key that signs the rows of published tables [default: publish nothing].
+    /// The private key file for signing the rows of published tables [default: publish nothing].
     #[arg(long, value_name = "FILE")]
     key: Option<PathBuf>,
-    /// Exit when the mirror is in step and, with --key, the ledger has decided all published rows.
+    /// Exit when the mirror has caught up. With --key, also wait until all published rows are committed or rejected.
     #[arg(long)]
     once: bool,
     /// Mirror only containers, without blocks, transactions, events and state.
@@ -71,7 +71,7 @@ impl Feed {
         let has_node = self.from.iter().any(|source| matches!(source, ChainSource::Node(_)));
         ensure!(
             has_node || self.key.is_none(),
-            "--key needs a node in --from, because a folder cannot take batches"
+            "--key needs a node in --from, because batches cannot be posted to a folder"
         );
         let destination = Destination::resolve(self.database.as_deref())?;
         destination.warnings().iter().for_each(|warning| eprintln!("warning: {warning}"));

@@ -13,7 +13,7 @@ use crate::text_file::read_text_file;
 
 const COLUMNS: &[Column] =
     &[Column { key: "partition", heading: "PARTITION" }, Column { key: "key", heading: "KEY" }];
-/// `--try` warns if one partition gets at least this share of the keys.
+/// `--try` warns if one partition receives at least this percentage of the keys.
 const SKEWED_PERCENT: usize = 90;
 
 #[derive(Debug, Args)]
@@ -24,7 +24,7 @@ pub(super) struct Partition {
     /// The container whose table is partitioned.
     #[arg(long, value_name = "NAME", required_unless_present = "sample")]
     container: Option<String>,
-    /// The column that selects the partition: a STRING in the container's key.
+    /// The column that selects the partition. It must be a STRING column in the container's key.
     #[arg(long, value_name = "COLUMN", required_unless_present = "sample")]
     by: Option<String>,
     /// Instead of SQL, print the partition of each key in this file, which has one key per line.
@@ -70,7 +70,7 @@ fn try_keys(out: &mut dyn Write, plan: &PartitionPlan, sample: &Path, format: Fo
     let total: usize = counts.values().sum();
     if let Some((name, count)) = counts.iter().find(|(_, count)| **count * 100 >= total * SKEWED_PERCENT) {
         eprintln!(
-            "warning: {name} gets {count} of {total} keys; choose other limits or another LimitStartPos"
+            "warning: {name} gets {count} of {total} keys; change the partition limits or LimitStartPos"
         );
     }
     Ok(())

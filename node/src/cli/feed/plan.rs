@@ -1,4 +1,4 @@
-//! What stays the same while a feed runs.
+//! The configuration of a feed, which does not change while the feed runs.
 
 use anyhow::{Context as _, Result};
 use bytes::Bytes;
@@ -21,7 +21,7 @@ pub(super) struct FeedPlan {
     pub(super) once: bool,
 }
 
-/// The first epoch and block 0. No run contains them: they follow from the network file.
+/// Derives the first epoch and block 0 from the network file, because no run contains them.
 pub(super) fn start_of_chain(genesis: &Genesis, scope: MirrorScope) -> Result<(Epoch, RunRows)> {
     with_block_0(genesis, |ledger| {
         let block = ledger.reader().block(0)?.context("block 0 is missing")?;

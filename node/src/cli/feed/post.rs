@@ -40,7 +40,7 @@ impl Poster {
         let (answers, results) = mpsc::channel(1);
         let serve = move || {
             while let Some(PostRequest { batches, sources }) = queue.blocking_recv() {
-                // Sending fails if the feed has reconnected meanwhile. In that case it posts the batches again.
+                // Sending fails if the feed has reconnected in the meantime. The feed then posts the batches again.
                 let _ = answers
                     .blocking_send(post_all(sources.iter().flat_map(|index| &nodes[*index]), &batches));
             }
@@ -65,10 +65,10 @@ impl Poster {
     }
 }
 
-/// When a node fails, the next one gets the remaining batches.
+/// Posts the batches in order. If a node fails, the remaining batches go to the next node.
 fn post_all<'a>(nodes: impl Iterator<Item = &'a (String, RemoteNode)>, batches: &[Batch]) -> PostResult {
     let mut posted = Vec::new();
-    let mut trouble = "no node works".to_owned();
+    let mut trouble = "no working node is available".to_owned();
     for (name, node) in nodes {
         match batches[posted.len()..].iter().try_for_each(|batch| post(node, batch).map(|it| posted.push(it)))
         {
@@ -79,7 +79,7 @@ fn post_all<'a>(nodes: impl Iterator<Item = &'a (String, RemoteNode)>, batches: 
     PostResult { posted, trouble: Some(trouble) }
 }
 
-/// Each batch has its own request, because a node refuses a list as a whole.
+/// Posts one batch. Each batch needs its own request, because one invalid batch makes a node refuse the whole list.
 fn post(node: &RemoteNode, batch: &Batch) -> Result<PostedBatch, String> {
     let list = BatchList { batches: vec![batch.to_proto()], ..BatchList::default() };
     let response = node.submit(&list.encode_to_vec()).map_err(|error| reason(&error))?;

@@ -1,4 +1,4 @@
-//! What a feed prints. It runs for months, so it prints changes only.
+//! The feed's console output. A feed runs for months, so it prints a line only when its status changes.
 
 use std::fmt::Display;
 use std::io::{self, Write};
@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use crate::progress::{CatchUpRate, Watch};
 
-/// The interval between lines about catching up.
+/// The interval between progress lines while the feed is catching up.
 const EVERY: Duration = Duration::from_secs(5);
 
 pub(super) struct FeedReport<'a> {

@@ -21,12 +21,12 @@ pub(in crate::cli) struct New {
     /// The public keys of the network's nodes: the NAME.pub files that `dgt init` created.
     #[arg(long = "member", value_name = "FILE", num_args = 1.., conflicts_with = "home")]
     members: Vec<PathBuf>,
-    /// Number of clusters of equal size. The nodes are assigned in the order of their files.
+    /// The number of clusters, all of equal size. Nodes are assigned to them in the order of the --member files.
     #[arg(long, default_value_t = 1, value_name = "COUNT", requires = "members")]
     clusters: usize,
     #[command(flatten)]
     quorum: QuorumChoice,
-    /// The network's name [default: network, or lone without --member].
+    /// The network's name [default: "network" with --member, otherwise "lone"].
     #[arg(long)]
     name: Option<String>,
     /// Without --member: the folder of the single node. Missing keys are created.
@@ -35,7 +35,7 @@ pub(in crate::cli) struct New {
     /// A public key that can vote on settings. Can be repeated [default: the admin keys of all nodes].
     #[arg(long = "authorized-key", value_name = "KEY")]
     authorized_keys: Vec<PublicKey>,
-    /// How many of these keys must accept a change [default: more than half, or 1 without --member].
+    /// How many of the authorized keys must accept a change [default: more than half, or 1 without --member].
     #[arg(long)]
     approval_threshold: Option<u32>,
     /// The output file, which must not exist yet.
@@ -81,7 +81,7 @@ impl New {
         Ok(())
     }
 
-    /// The node in `--home`. Creates missing keys.
+    /// Returns the public keys of the node in `--home`. Creates any keys that are missing.
     fn own_node(&self) -> Result<Member> {
         let home = Home::new(&self.home)?;
         home.create()?;
@@ -101,7 +101,7 @@ impl New {
             name: member.name.clone(),
             vote_key: member.vote_key,
             net_key: member.net_key,
-            // f + 1 delegates, where f nodes of the cluster may fail.
+            // The first f + 1 nodes are delegates, where f is the number of faulty nodes that the cluster tolerates.
             delegate: index <= faulty(size),
         };
         let cluster = |(number, members): (usize, &[Member])| Cluster {
@@ -114,7 +114,8 @@ impl New {
         Ok(self.quorum.apply(NetworkFile::new(name, clock::wall_ms(), settings, clusters)?))
     }
 
-    /// The keys that can change settings: those given, or the admin keys of all nodes, without duplicates.
+    /// Builds the network's settings. The authorized keys are those given with `--authorized-key`, or by default the
+    /// distinct admin keys of all nodes.
     fn settings(&self, members: &[Member]) -> Result<NetworkSettings> {
         let mut keys = self.authorized_keys.clone();
         if keys.is_empty() {

@@ -35,7 +35,7 @@ pub(in crate::cli) fn execute_block_0(genesis: &genesis::Genesis) -> Result<Head
     with_block_0(genesis, |ledger| Ok(ledger.head()))
 }
 
-/// Reads from a temporary ledger that has only block 0.
+/// Calls `read` with a temporary ledger that contains only block 0.
 pub(in crate::cli) fn with_block_0<T>(
     genesis: &genesis::Genesis,
     read: impl FnOnce(&ledger::Ledger) -> Result<T>,

@@ -22,7 +22,7 @@ use crate::{names, unused};
 
 /// The offset of the API port from the network port, as in test networks: 8101 and 8108.
 const API_PORT_DISTANCE: u16 = 7;
-/// The file for `dgt topology change`, in the node's folder.
+/// The input file for `dgt topology change`, which is written to the node's folder.
 const CHANGE_FILE: &str = "change.json";
 
 pub(super) struct MachineKeys {
@@ -85,7 +85,8 @@ pub(super) fn write(
     let stored = if file.exists() { file_values(&file)? } else { FileValues::new() };
     let values = settings(join, network, stored.clone())?;
     home.create()?;
-    // Write the network file first: after an interruption, it keeps `dgt start` from creating a network of one.
+    // Write the network file first. If this command is interrupted, that file keeps `dgt start` from creating a
+    // single-node network.
     write_whole(&home.network_file(), &network.file.to_toml())?;
     keys.write(home)?;
     if values != stored {
@@ -124,7 +125,7 @@ fn listen_address(address: &str) -> Result<SocketAddr> {
     let (host, port) = address.rsplit_once(':').context("--address has no port")?;
     let ip = match host.trim_matches(['[', ']']).parse::<IpAddr>() {
         Ok(ip) if ip.is_unspecified() => {
-            bail!("--address {address}: other nodes cannot dial that; use this machine's name or IP address")
+            bail!("--address {address}: peers cannot dial a wildcard; use this machine's name or IP address")
         }
         Ok(ip) if ip.is_loopback() => ip,
         Ok(IpAddr::V6(_)) => Ipv6Addr::UNSPECIFIED.into(),
@@ -134,7 +135,7 @@ fn listen_address(address: &str) -> Result<SocketAddr> {
     Ok(SocketAddr::new(ip, port.parse()?))
 }
 
-/// Adds the validators that `peers` lacks.
+/// Adds the validators that are missing from `peers`.
 fn peers(join: &Join, network: &ServedNetwork, mut peers: Vec<(String, String)>) -> Vec<(String, String)> {
     let committee = &network.committee;
     for (id, validator) in committee.validators().filter(|(_, validator)| validator.name != join.name) {
@@ -149,7 +150,7 @@ fn peers(join: &Join, network: &ServedNetwork, mut peers: Vec<(String, String)>)
             }
             Some(address) => peers.push((id.to_string(), address)),
             None => eprintln!(
-                "warning: the address of {} is unknown; unless you add it to network.peers, only that node can open the link",
+                "warning: the address of {} is unknown; add it to network.peers, or only that node can initiate the link",
                 printable(name)
             ),
         }
@@ -157,9 +158,9 @@ fn peers(join: &Join, network: &ServedNetwork, mut peers: Vec<(String, String)>)
     peers
 }
 
-/// Makes a reported address dialable, or returns `None` if it is invalid. The node at `url` reports a wildcard IP as
-/// its own address if it listens on all interfaces and advertises no address, so a wildcard is replaced with the host
-/// of `url`.
+/// Makes a reported address dialable, or returns `None` if it is invalid. A wildcard IP is replaced with the host of
+/// `url`, because the node at `url` reports a wildcard for itself if it listens on all interfaces and advertises no
+/// address.
 fn dialable(address: &str, url: &str) -> Option<String> {
     let address = match address.parse::<SocketAddr>() {
         Ok(socket) if socket.ip().is_unspecified() => {

@@ -1,4 +1,4 @@
-//! `dgt join`: prepares the folder of a node that is to become a validator of a running network.
+//! `dgt join`: prepares a node's folder so that the node can become a validator of a running network.
 
 mod folder;
 mod network;
@@ -26,29 +26,30 @@ use crate::unused;
 
 #[derive(Debug, Args)]
 pub(super) struct Join {
-    /// The REST interfaces from which the node copies the chain, separated by commas. This command asks the first.
+    /// The REST interfaces from which the node copies the chain, separated by commas. This command itself queries only
+    /// the first one.
     #[arg(required = true, value_name = "URL", value_delimiter = ',', value_parser = node_url)]
     urls: Vec<String>,
-    /// The network's id, from a member whom you trust: `dgt status` shows it. It authenticates the network file.
+    /// The network's id, which authenticates the network file. Get it from a member you trust; `dgt status` shows it.
     #[arg(long, value_name = "ID")]
     network_id: NetworkId,
     /// The id of a recent block, from the same member. It rules out a chain forged with the keys of past validators.
     #[arg(long, value_name = "ID")]
     block: Option<BlockId>,
-    /// The validator's name. With the name of an existing validator, this machine replaces that one.
+    /// The validator's name. If a validator with this name exists, this machine replaces it.
     #[arg(long)]
     name: String,
-    /// The cluster of a new validator [default: c2 for a name such as c2-1, else the only cluster].
+    /// The cluster of a new validator [default: taken from the name (c2 for c2-1), otherwise the only cluster].
     #[arg(long)]
     cluster: Option<String>,
-    /// Where the other validators reach this node.
+    /// The address at which the other validators reach this node.
     #[arg(long, value_name = "HOST:PORT", value_parser = parse_endpoint)]
     address: String,
-    /// Where the node listens for them [default: the port of --address, on all interfaces unless its host is
-    /// loopback].
+    /// The address on which the node listens for validators [default: the port of --address, on all interfaces unless
+    /// the host of --address is loopback].
     #[arg(long, value_name = "ADDRESS")]
     listen: Option<SocketAddr>,
-    /// Address of the REST interface [default: on loopback, 7 ports above --address].
+    /// Address of the REST interface [default: loopback, on the port of --address plus 7].
     #[arg(long, value_name = "ADDRESS", env = "DGT_API_ADDRESS")]
     api: Option<SocketAddr>,
     /// The node's folder. Existing keys and data are kept.
@@ -96,7 +97,7 @@ impl Join {
             );
             ensure!(
                 own.net_key == net_key,
-                "{} has the vote key of {}, but not its net key; put that back, or use an empty folder",
+                "{} has the vote key of {}, but not its net key; restore the net key, or use an empty folder",
                 self.home.display(),
                 self.name
             );
@@ -112,7 +113,8 @@ impl Join {
                 ChangeStep::Add { name, cluster, vote_key, net_key, address, delegate: true }
             }
         };
-        // Not checked against the committee: the step may be valid only together with those of other machines.
+        // The step is not checked against the committee, because it may be valid only in combination with the steps for
+        // other joining machines.
         Ok(Some(TopologyChange { steps: vec![step], force: false }))
     }
 

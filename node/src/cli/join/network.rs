@@ -19,14 +19,15 @@ pub(super) struct ServedNetwork {
 }
 
 impl ServedNetwork {
-    /// Verifies the node's answers against the network's id and, if given, a block that must be in its chain.
+    /// Fetches the network's details from `node` and verifies them against the network id. If `block` is given, the
+    /// node must also prove that this block is final in its chain.
     pub(super) fn fetch(node: &Connection, id: NetworkId, block: Option<BlockId>) -> Result<Self> {
         let NetworkHistory { mut anchor, answer } = NetworkHistory::fetch(node, id)?;
         if let Some(block) = block {
             let certificate = node.get(&format!("/blocks/{block}/certificate"), &[]);
             let proven = certificate.and_then(|it| anchor.check_answer(&it["data"]));
             let proven = proven.context("--block: the node cannot prove that this block is final")?;
-            ensure!(proven.header.id() == block, "--block: the node sent the proof of another block");
+            ensure!(proven.header.id() == block, "--block: the node sent a proof for a different block");
         }
         let addresses =
             BTreeMap::deserialize(&answer["addresses"]).context("the node sent invalid addresses")?;

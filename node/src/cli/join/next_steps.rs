@@ -36,13 +36,13 @@ pub(super) fn for_members(
     }
     writeln!(
         out,
-        "The members have not admitted this node yet. Ask one of them to run this, adding --key with its admin key:"
+        "The members have not admitted this node yet. Ask one of them to run this with their admin key (--key):"
     )?;
     for arguments in change.steps.iter().filter_map(arguments) {
         writeln!(out, "  dgt topology {arguments}{}", connection.flag())?;
     }
     if let [ChangeStep::Replace { name, .. }] = &change.steps[..] {
-        writeln!(out, "There already is a validator {}: this replaces its machine.", printable(name))?;
+        writeln!(out, "Validator {} already exists: this change replaces its machine.", printable(name))?;
     }
     if let Err(reason) = membership.check(change) {
         writeln!(out, "As it stands, that change will be refused. {}.", printable(&reason))?;
@@ -72,7 +72,7 @@ pub(super) fn for_operator(
     is_restored: bool,
 ) -> Result<()> {
     let restored = if is_restored { " --restored" } else { "" };
-    writeln!(out, "You can start the node now. It copies the chain, and votes as soon as it may:")?;
+    writeln!(out, "You can start the node now. It copies the chain, and votes as soon as it is allowed to:")?;
     writeln!(out, "  dgt start --home {}{restored}", shell_word(&home.to_string_lossy()))?;
     Ok(writeln!(out, "To see what it is waiting for, run\n  dgt status{}", own.flag())?)
 }

@@ -31,7 +31,7 @@ pub(super) fn run(options: &Options, _out: &mut dyn Write) -> Result<()> {
     };
     let source = store::File::open(options.file(), FileOptions::EXISTING)?;
     match options.operand(1) {
-        // LMDB writes directly to a file descriptor, so pass it that of standard output.
+        // LMDB writes directly to a file descriptor, so pass it a duplicate of stdout.
         None => source.copy_to(&mut File::from(std::io::stdout().as_fd().try_clone_to_owned()?), copying)?,
         Some(path) => copy(&source, path, copying)?,
     }

@@ -12,10 +12,10 @@ use crate::cli::dumps::lock_to_write;
 pub(super) const TOOL: Tool = Tool {
     name: "mdb_load",
     usage: "[-V] [-a] [-f input] -n [-N] [-Q] dbpath",
-    // Two options have no effect: -a, since dumps are always in order, and -Q, which would skip syncing.
+    // -a (append) and -Q (skip syncing) are accepted but ignored. -a is unnecessary because dumps are always sorted.
     flags: "aVnNQ",
     valued: "f",
-    refused: &[('s', NO_NAMED), ('T', "plain text has no end mark, so missing lines would go unnoticed")],
+    refused: &[('s', NO_NAMED), ('T', "plain text has no end marker, so missing lines would go unnoticed")],
     operands: (1, 1),
 };
 

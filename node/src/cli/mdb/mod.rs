@@ -1,5 +1,6 @@
-//! `mdb_dump`, `mdb_load`, `mdb_stat` and `mdb_copy` for the files of a stopped node, where the stock tools are not
-//! installed. Options, output and exit codes are the same. Options that do not apply to these files are refused.
+//! Replacements for `mdb_dump`, `mdb_load`, `mdb_stat` and `mdb_copy`, for machines without the stock LMDB tools. They
+//! work on the files of a stopped node and have the same options, output and exit codes as the stock tools. Options
+//! that do not apply to a node's files are refused.
 
 mod copy;
 mod dump;
@@ -66,7 +67,7 @@ impl Mdb {
             return Ok(writeln!(out, "{} (dgt {})", lmdb_version(), env!("CARGO_PKG_VERSION"))?);
         }
         if !options.has('n') {
-            bail!("{}: -n must be given, since a database of dgt is a single file, not a folder", tool.name);
+            bail!("{}: -n must be given, because a dgt database is a single file, not a folder", tool.name);
         }
         run(&options, out)
     }
@@ -84,9 +85,9 @@ struct Tool {
     valued: &'static str,
     /// Options of the stock tool that are refused, each with the reason.
     refused: &'static [(char, &'static str)],
-    /// The smallest and largest number of operands.
+    /// The minimum and maximum number of operands.
     operands: (usize, usize),
 }
 
-const NO_NAMED: &str = "files of dgt have no named databases; omit it to use all records";
+const NO_NAMED: &str = "dgt files have no named databases; omit the option to use all records";
 const NO_PREVIOUS: &str = "only the current state of a file can be read";

@@ -1,4 +1,4 @@
-//! Parses options like getopt: `-nf FILE`, `-n -fFILE`; `--` ends them.
+//! Parses options as getopt does, accepting both `-nf FILE` and `-n -fFILE`. `--` ends the options.
 
 use std::ffi::{OsStr, OsString};
 use std::os::unix::ffi::{OsStrExt as _, OsStringExt as _};
@@ -70,18 +70,18 @@ impl Options {
         self.flags.contains(&flag)
     }
 
-    /// How often a flag was given.
+    /// How many times a flag was given.
     pub(super) fn count(&self, flag: char) -> usize {
         self.flags.iter().filter(|found| **found == flag).count()
     }
 
-    /// The value of an option. If it was repeated, the last one.
+    /// The value of an option. If the option was repeated, the last value wins.
     pub(super) fn value(&self, option: char) -> Option<&OsStr> {
         let value = self.values.iter().rev().find(|(name, _)| *name == option);
         value.map(|(_, value)| value.as_os_str())
     }
 
-    /// An operand. [`Self::parse`] has checked their number.
+    /// The operand at `index`. [`Self::parse`] has already checked the number of operands.
     pub(super) fn operand(&self, index: usize) -> Option<&Path> {
         self.operands.get(index).map(Path::new)
     }
@@ -124,7 +124,7 @@ mod tests {
             (&load::TOOL, &["-nT", "file"], "-T is not supported"),
         ] {
             let error = parse(tool, words).unwrap_err();
-            assert!(error.contains(said), "{said} is not in {error}");
+            assert!(error.contains(said), "expected `{said}` in the error: {error}");
         }
     }
 }

@@ -1,4 +1,5 @@
-//! The proof of an equivocation in a proposal: `EPOCH:HEX`, from the fields of an offender in `/status`.
+//! Fetches and verifies the proof of an equivocation that a proposal can include. The proof has the form `EPOCH:HEX`
+//! and is built from the offender's entry in `/status`.
 
 use anyhow::{Context as _, Result, ensure};
 use consensus::evidence::Evidence;
@@ -27,7 +28,7 @@ pub(in crate::cli) fn fetch(connection: &Connection, name: &str) -> Result<Strin
     Ok(format!("{}:{}", text_at(newest, "/epoch")?, text_at(newest, "/evidence")?))
 }
 
-/// Verifies each proof in a change, and says what it proves.
+/// Verifies each proof in a change and returns a description of what it proves.
 pub(in crate::cli) fn verify_all(
     connection: &Connection,
     current: &Topology,
@@ -43,7 +44,7 @@ pub(in crate::cli) fn verify_all(
 fn verify(connection: &Connection, current: &Topology, name: &str, proof: &str) -> Result<String> {
     let (epoch, evidence) = decode(proof).context("it is not EPOCH:HEX with two conflicting statements")?;
     let anchor = NetworkHistory::fetch(connection, reported_network_id(connection)?)?.anchor;
-    let proven = anchor.epoch(epoch).with_context(|| format!("the node knows no epoch {epoch}"))?;
+    let proven = anchor.epoch(epoch).with_context(|| format!("epoch {epoch} is unknown to the node"))?;
     let lineage = anchor.file().lineage();
     // The statements may have been signed before a rollback, so try every id that the network has had.
     let is_true = (0..=lineage.rollbacks().len()).any(|rollbacks| {
@@ -57,7 +58,7 @@ fn verify(connection: &Connection, current: &Topology, name: &str, proof: &str) 
     // Identify the machine by its net key, because an offender can rotate its vote key without the members' approval.
     ensure!(
         current.validators().any(|(_, it)| it.name == name && it.net_key == offender.net_key),
-        "the machine that signed its statements has been replaced since"
+        "the machine that signed the statements has since been replaced"
     );
     Ok(format!(
         "{} signed conflicting statements in view {} of epoch {epoch}",

@@ -12,7 +12,7 @@ use txfamilies::topology::Membership;
 use super::client::Connection;
 use super::item::text_at;
 
-/// The id of the network that a node says it is in.
+/// The network id that a node reports.
 fn reported_network_id(connection: &Connection) -> Result<NetworkId> {
     Ok(text_at(&connection.get("/status", &[])?, "/data/node/network_id")?.parse()?)
 }

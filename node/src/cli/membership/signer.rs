@@ -27,16 +27,17 @@ pub(in crate::cli) struct NodeSigner<'a> {
 }
 
 impl<'a> NodeSigner<'a> {
-    /// Fails unless the node at `connection` is in the folder's network, and its committee lists a key of the folder.
+    /// Fails unless the node at `connection` is in the same network as `home`, and the committee lists one of the vote
+    /// keys in `home`.
     pub(in crate::cli) fn read(home: &Home, connection: &'a Connection) -> Result<Self> {
         let folder = home.path().display();
         let network_id = read_network(&home.network_file())?.lineage().current();
         ensure!(
             reported_network_id(connection)? == network_id,
-            "the node that answers is in another network than {folder}; choose another one with --url"
+            "the node at this URL and {folder} belong to different networks; choose another node with --url"
         );
-        // Read the keys first: a rotation renames key files, and the committee must be at least as recent as those
-        // names.
+        // Read the keys before the committee. A rotation renames key files, and the committee that is read must be at
+        // least as recent as the file names.
         let keys = VoteKeys::read(home)?;
         let membership = read_changeable(connection)?;
         let committee = &membership.committee;
@@ -44,7 +45,7 @@ impl<'a> NodeSigner<'a> {
             .seat_in(committee)
             .and_then(|(id, key)| Some((committee.validator(id)?.clone(), key.private.clone())));
         let (validator, key) = seat.with_context(|| {
-            format!("the committee lists no vote key of {folder}: the node has left it or not joined yet")
+            format!("no vote key in {folder} is in the committee: the node has left or has not joined yet")
         })?;
         Ok(Self { connection, key, validator, keys, membership, network_id })
     }

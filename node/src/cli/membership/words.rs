@@ -11,7 +11,7 @@ use crate::cli::output::printable;
 use crate::cli::quorum::{print_advice, rule_name, tolerance};
 use crate::clusters;
 
-/// A change in one line, without keys.
+/// A one-line summary of a change, without keys.
 pub(in crate::cli) fn summary(change: &TopologyChange) -> String {
     let steps: Vec<String> = change.steps.iter().map(step).collect();
     steps.join("; ") + if change.force { " (forced)" } else { "" }
@@ -29,9 +29,9 @@ fn step(step: &ChangeStep) -> String {
         ChangeStep::Remove { name, evidence: None } => format!("remove {name}"),
         ChangeStep::Remove { name, evidence: Some(_) } => format!("remove {name}, with evidence"),
         ChangeStep::Delegate { name, delegate: true } => format!("make {name} a delegate"),
-        ChangeStep::Delegate { name, delegate: false } => format!("make {name} no longer a delegate"),
+        ChangeStep::Delegate { name, delegate: false } => format!("revoke the delegate role of {name}"),
         ChangeStep::Quorum { by } => format!("count the quorum by {}", rule_name(*by)),
-        ChangeStep::Withdraw { name } => format!("withdraw the waiting change of {name}"),
+        ChangeStep::Withdraw { name } => format!("withdraw the pending change for {name}"),
     })
 }
 
@@ -64,7 +64,7 @@ pub(in crate::cli) fn print_change(
     print_advice(out, next)
 }
 
-/// For example `c1: a1, (vacant), a3; c2: b1`.
+/// Lists the validator in each place, for example `c1: a1, (vacant), a3; c2: b1`.
 fn places(topology: &Topology) -> String {
     fn holder(place: &Validator) -> &str {
         if place.is_vacant() { "(vacant)" } else { &place.name }
@@ -84,7 +84,7 @@ fn quorum(topology: &Topology) -> String {
     format!("quorum {needed} of {}{rule}: {}", topology.validators().count(), tolerance(topology))
 }
 
-/// What an agreed change waits for.
+/// Describes what an agreed change is waiting for.
 pub(in crate::cli) fn awaited(
     current: &Topology,
     next: &Topology,
@@ -96,7 +96,7 @@ pub(in crate::cli) fn awaited(
         return format!("waits for {} to start (`dgt start`), catch up and connect", new.join(", "));
     }
     format!(
-        "waits until a quorum of the next committee is ready, which running nodes report by themselves; not ready yet: {}",
+        "waits until a quorum of the next committee is ready (running nodes report this automatically); not ready yet: {}",
         next.validators().filter_map(absent).collect::<Vec<_>>().join(", ")
     )
 }

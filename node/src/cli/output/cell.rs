@@ -22,7 +22,7 @@ pub(in crate::cli) enum Cell {
     Number(u64),
     /// A value of any type. Tables and CSV show null as an empty cell.
     Json(Value),
-    /// Bytes, in Python's notation in tables and CSV, and in base64 in JSON and YAML.
+    /// Binary data. Tables and CSV use Python's bytes notation; JSON and YAML use base64.
     Bytes {
         bytes: Vec<u8>,
         /// A description that terminals show instead of the bytes.
@@ -33,7 +33,7 @@ pub(in crate::cli) enum Cell {
 /// The values of one item, in the order of the columns.
 pub(in crate::cli) type Row = Vec<Cell>;
 
-/// How many characters of an id terminals show.
+/// How many characters of an id are shown in a terminal.
 const ID_CHARS: usize = 16;
 
 /// The first characters of an id. Commands accept them in place of the full id.

@@ -18,9 +18,9 @@ pub(in crate::cli) struct List<'a> {
     /// The columns' names in JSON and YAML.
     keys: Vec<String>,
     headings: Vec<String>,
-    /// Whether JSON and YAML have the list in `data`, next to the `head`.
+    /// Whether JSON and YAML output wraps the list in an object with the fields `data` and `head`.
     has_head: bool,
-    /// The width of the terminal; `None` for other outputs, where values are never truncated.
+    /// The width of the terminal. `None` if the output is not a terminal, in which case values are never truncated.
     terminal: Option<usize>,
     table: Option<Table>,
     count: u64,
@@ -38,7 +38,7 @@ impl<'a> List<'a> {
         Self { out, format, keys, headings, has_head: false, terminal, table: None, count: 0 }
     }
 
-    /// Also prints the block at which the list was read.
+    /// Makes the list also print the id of the block at which it was read.
     #[must_use]
     pub(in crate::cli) fn with_head(self) -> Self {
         Self { has_head: true, ..self }
@@ -57,7 +57,7 @@ impl<'a> List<'a> {
 
     /// Ends the list. `head` is printed only if [`List::with_head`] was called.
     pub(in crate::cli) fn finish(mut self, head: Option<&str>) -> Result<()> {
-        // An empty list has a heading, too.
+        // Print the heading even if the list is empty.
         self.print(&[])?;
         let head = head.filter(|_| self.has_head);
         match self.format {

@@ -1,4 +1,4 @@
-//! Tables with aligned columns, two spaces apart, or one if the terminal is too narrow.
+//! Tables with aligned columns. Columns are separated by two spaces, or by one if the terminal is too narrow.
 
 use std::io::{IsTerminal as _, Write};
 
@@ -6,7 +6,7 @@ use anyhow::Result;
 
 /// The suffix of a truncated cell.
 const MORE: &str = "...";
-/// The maximum width of a column. A longer cell shifts the rest of its line instead.
+/// The maximum width of a column. A longer cell pushes the rest of its line to the right.
 const WIDEST: usize = 1_000;
 
 /// A table whose column widths come from its first rows. Wider cells in later rows are not truncated.
@@ -14,7 +14,7 @@ pub(super) struct Table {
     widths: Vec<usize>,
     /// Spaces between columns.
     gutter: usize,
-    /// The width of the terminal; `None` for other outputs, where values are never truncated.
+    /// The width of the terminal. `None` if the output is not a terminal, in which case values are never truncated.
     terminal: Option<usize>,
 }
 
@@ -56,7 +56,7 @@ impl Table {
     }
 }
 
-/// The width of the terminal, if standard output is one.
+/// The width of the terminal, or `None` if standard output is not a terminal.
 pub(in crate::cli) fn terminal_width() -> Option<usize> {
     let stdout = std::io::stdout();
     let size = stdout.is_terminal().then(|| rustix::termios::tcgetwinsize(&stdout).ok()).flatten()?;

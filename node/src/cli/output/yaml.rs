@@ -7,7 +7,7 @@ use super::text::is_printable;
 /// Words that YAML does not parse as strings.
 const WORDS: [&str; 9] = ["true", "false", "yes", "no", "on", "off", "null", "y", "n"];
 
-/// A document, with a newline at the end.
+/// Formats a value as a YAML document that ends with a newline.
 pub(super) fn to_text(value: &Value) -> String {
     let mut text = String::new();
     match is_nested(value) {
@@ -17,7 +17,7 @@ pub(super) fn to_text(value: &Value) -> String {
     text
 }
 
-/// One item of a sequence.
+/// Formats a value as one item of a YAML sequence.
 pub(super) fn item(value: &Value) -> String {
     let mut text = String::new();
     block(&mut text, &Value::Array(vec![value.clone()]), 0);
@@ -32,7 +32,7 @@ fn is_nested(value: &Value) -> bool {
     }
 }
 
-/// Appends the lines of a list or a map that is not empty.
+/// Appends the lines of a non-empty list or map.
 fn block(text: &mut String, value: &Value, indent: usize) {
     let margin = " ".repeat(indent);
     match value {
@@ -69,12 +69,12 @@ fn block(text: &mut String, value: &Value, indent: usize) {
 fn inline(value: &Value) -> String {
     match value {
         Value::String(string) => scalar(string),
-        // Null, booleans, numbers and empty collections look as in JSON.
+        // Null, booleans, numbers and empty collections are written the same way as in JSON.
         other => other.to_string(),
     }
 }
 
-/// Text without quotes if it is unambiguous, otherwise in double quotes.
+/// Formats a string, adding double quotes if it would be ambiguous without them.
 fn scalar(string: &str) -> String {
     if is_plain(string) {
         return string.to_owned();
@@ -95,7 +95,7 @@ fn scalar(string: &str) -> String {
     text
 }
 
-/// Whether YAML parses this as a string without quotes.
+/// Whether YAML parses this text as a string even if it is unquoted.
 fn is_plain(string: &str) -> bool {
     // Hex ids and keys need no quotes, unless their only letters are `b` or `e`: `1e5` and `0b11` are numbers.
     let is_hex = string.bytes().all(|byte| byte.is_ascii_hexdigit()) && string.contains(['a', 'c', 'd', 'f']);

@@ -1,5 +1,5 @@
-//! The trust anchor: a light client that follows the committees from the network file on, and checks whether a block
-//! is final (SPEC 3.16 E10).
+//! The trust anchor: a light client that follows the succession of committees, starting from the network file, and
+//! checks whether a block is final (SPEC 3.16 E10).
 
 use anyhow::{Context as _, Result, bail, ensure};
 use consensus::{Committee, Ed25519Verifier, certificates};
@@ -48,7 +48,7 @@ impl Anchor {
         self.epochs.last().expect("invariant: epoch 0 is always known")
     }
 
-    /// Checks the `data` of a certificate, or the `block` of a proof, with the epochs that it contains.
+    /// Verifies the `data` field of a certificate response or the `block` field of a proof, including any epochs in it.
     pub(in crate::cli) fn check_answer(&mut self, answer: &Value) -> Result<Final> {
         self.follow(answer)?;
         let count = answer["headers"].as_array().map_or(0, Vec::len);
@@ -56,7 +56,7 @@ impl Anchor {
         self.check(certificate_of(answer)?, &headers.collect::<Result<Vec<_>>>()?)
     }
 
-    /// Verifies and adds the `epochs` of an answer, except those that are already known.
+    /// Verifies and adds the `epochs` of a response, skipping those that are already known.
     pub(super) fn follow(&mut self, answer: &Value) -> Result<()> {
         for proof in answer["epochs"].as_array().into_iter().flatten() {
             let number = number_at(proof, "/epoch")?;
@@ -76,8 +76,8 @@ impl Anchor {
         Ok(epoch)
     }
 
-    /// Checks that the block of the first header is final: each header is the parent of the next, and the certificate
-    /// is a finalization of the last one. Blocks that the network file defines need no certificate.
+    /// Checks that the first of `headers` is final. Each header must be the parent of the next, and the certificate
+    /// must be a finalization of the last one. Blocks that the network file defines need no certificate.
     pub(super) fn check(&self, certificate: Option<Vec<u8>>, headers: &[Vec<u8>]) -> Result<Final> {
         let headers = headers.iter().map(|bytes| BlockHeader::decode(bytes.clone().into()));
         let headers: Vec<BlockHeader> = headers.collect::<Result<_, _>>().context("invalid block header")?;
@@ -114,7 +114,8 @@ impl Anchor {
         Ok(())
     }
 
-    /// A committee decides only the blocks between its boundaries, although its keys can sign others.
+    /// Checks that a block is within its epoch. A committee may decide only the blocks between its boundaries, even
+    /// though its keys could sign any block.
     fn check_committee(&self, header: &BlockHeader) -> Result<()> {
         let epoch = self.epoch_of(header)?;
         ensure!(header.cfg_hash == epoch.topology.cfg_hash(), "the block belongs to another committee");

@@ -1,11 +1,15 @@
-//! Verifies proofs from their specification, independently of the ledger's code.
+//! Verifies proofs. Written from the specification below, independently of the ledger's code.
 //!
-//! **State.** A binary tree over SHA-256. The bits of a value's key hash, SHA-256 of its address, are the path to its
-//! leaf, highest bit first. A leaf is SHA-256(`"JMT::LeafNode"` || key hash || SHA-256 of the value), an inner node is
-//! SHA-256(`"JMT::IntrnalNode"` || left || right), and an empty subtree is a constant. A subtree with one leaf is that
-//! leaf. A proof has four parts: the end of the path (0: the leaf of the address, 1: an empty subtree, 2: the key hash
-//! and value hash of another leaf), the number of siblings (2 bytes), a bitmap of the siblings that are not empty, and
-//! their hashes, lowest level first.
+//! **State.** A binary tree over SHA-256. A value's key hash is the SHA-256 of its address. The bits of the key hash,
+//! highest first, give the path to the value's leaf. A leaf is SHA-256(`"JMT::LeafNode"` || key hash || SHA-256 of the
+//! value), an inner node is SHA-256(`"JMT::IntrnalNode"` || left || right), and an empty subtree is a constant. A
+//! subtree with only one leaf is replaced by that leaf. A proof has four parts:
+//!
+//! 1. what the path ends in (0: the address's own leaf; 1: an empty subtree; 2: another leaf, whose key hash and value
+//!    hash follow),
+//! 2. the number of siblings (2 bytes),
+//! 3. a bitmap that marks the non-empty siblings,
+//! 4. the hashes of the non-empty siblings, lowest level first.
 //!
 //! **Lists.** RFC 6962 over SHA-256. A leaf is SHA-256(byte 0 || domain || length (4 bytes) || content), an inner node
 //! is SHA-256(byte 1 || left || right).
@@ -24,7 +28,7 @@ pub(super) enum Refusal {
     /// The bytes are not the canonical encoding of a proof.
     #[error("invalid encoding of the proof: {0}")]
     Layout(&'static str),
-    #[error("the proof and the answer disagree on whether the address has a value")]
+    #[error("the proof and the response disagree on whether the address has a value")]
     OtherKind,
     #[error("the leaf in the proof is not on the path of the address")]
     OffPath,
@@ -97,7 +101,7 @@ fn read_state_proof(mut bytes: &[u8]) -> Result<(End, Vec<Digest>), Refusal> {
         (0..count.div_ceil(8)).map(|_| take::<1>(&mut bytes).map(|[byte]| byte)).collect::<Result<_, _>>()?;
     let is_set = |at: usize| bitmap[at / 8] >> (7 - at % 8) & 1 == 1;
     if (count..8 * bitmap.len()).any(is_set) {
-        return Err(Refusal::Layout("the bitmap has more siblings than the proof"));
+        return Err(Refusal::Layout("the bitmap has bits set past the last sibling"));
     }
     let mut siblings = vec![EMPTY; count];
     for (_, sibling) in siblings.iter_mut().enumerate().filter(|(at, _)| is_set(*at)) {
@@ -118,13 +122,13 @@ fn take<const N: usize>(bytes: &mut &[u8]) -> Result<[u8; N], Refusal> {
     Ok(*taken)
 }
 
-/// The position of an item in a list of a block.
+/// The position of an item in one of a block's lists.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Place<'a> {
-    /// The domain of the list, which is part of each leaf's hash.
+    /// The list's domain separator, which is hashed into each leaf.
     pub(super) domain: &'a [u8],
     pub(super) index: u64,
-    /// The length of the list in the block's header.
+    /// The length of the list, according to the block's header.
     pub(super) count: u64,
 }
 
@@ -147,7 +151,7 @@ pub(super) fn check_inclusion(
         if last == 0 {
             return Err(Refusal::OtherShape);
         }
-        // A last node without a sibling moves up a level unchanged.
+        // If the last node of a level has no sibling, it moves up unchanged.
         while index == last && index.is_multiple_of(2) {
             (index, last) = (index / 2, last / 2);
         }

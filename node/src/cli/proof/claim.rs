@@ -46,12 +46,12 @@ impl VerifyProof {
     }
 }
 
-/// Verifies an answer and returns the statement that it proves.
+/// Verifies a node's response and returns the statement that it proves.
 pub(super) fn proven(anchor: &mut Anchor, answer: &Value) -> Result<Value> {
     let found = anchor.check_answer(&answer["block"])?;
     let mut claim = match answer["root"].as_str() {
         _ if !answer["container"].is_null() => {
-            let state = answer["state"].as_array().context("the answer has no state values")?;
+            let state = answer["state"].as_array().context("the response has no state values")?;
             let values = state.iter().map(|proof| proven_value(proof, &found.header));
             check_row(answer, &found.header, &values.collect::<Result<_>>()?)?
         }
@@ -96,7 +96,7 @@ fn inclusion_claim(answer: &Value, root: &str, header: &BlockHeader) -> Result<V
         "receipts_root" => ("receipt", &b"dgt-receipts"[..], header.receipts_root, header.receipt_count),
         _ => bail!("block headers have no field {root:?}"),
     };
-    let index = answer["leaf_index"].as_u64().context("the answer has no leaf_index")?;
+    let index = answer["leaf_index"].as_u64().context("the response has no leaf_index")?;
     check_inclusion(&content, Place { domain, index, count: count.into() }, &path_of(answer)?, &root.0)?;
     let content = Bytes::from(content);
     let said = match kind {
@@ -140,7 +140,7 @@ fn changes(receipt: &Receipt) -> Value {
 }
 
 fn path_of(answer: &Value) -> Result<Vec<Digest>> {
-    let hashes = answer["path"].as_array().context("the answer has no path")?;
+    let hashes = answer["path"].as_array().context("the response has no path")?;
     let digest = |hash: &Value| {
         let bytes = HEXLOWER.decode(hash.as_str()?.as_bytes()).ok()?;
         Digest::try_from(bytes).ok()

@@ -12,7 +12,7 @@ use super::anchor::Anchor;
 /// The network's history as reported by a node, verified against the network's id.
 pub(in crate::cli) struct NetworkHistory {
     pub(in crate::cli) anchor: Anchor,
-    /// The answer's `data`, with the `epochs` of all pages. Its `addresses` are unverified.
+    /// The response's `data`, with the `epochs` of all pages. Its `addresses` are unverified.
     pub(in crate::cli) answer: Value,
 }
 
@@ -27,7 +27,7 @@ impl NetworkHistory {
     pub(super) fn of_pages(page: impl Fn(u64) -> Result<Value>, trusted: NetworkId) -> Result<Self> {
         let mut answer = page(1)?;
         let genesis = NetworkFile::parse(text_at(&answer, "/network_file")?).and_then(|file| file.genesis());
-        let mut anchor = Anchor::of(genesis.context("invalid network file in the node's answer")?);
+        let mut anchor = Anchor::of(genesis.context("invalid network file in the node's response")?);
         check_id(&anchor, trusted)?;
         anchor.follow(&answer)?;
         let mut epochs = answer["epochs"].as_array().cloned().unwrap_or_default();

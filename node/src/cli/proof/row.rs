@@ -10,8 +10,8 @@ use serde_json::{Value, json};
 use super::super::item::text_at;
 use crate::containers::{find_definition, row_claim};
 
-/// Repeats the node's lookup in the proven state values. People also read the answer itself, so everything that it says
-/// about the row must agree with the result.
+/// Repeats the node's row lookup, using only the proven state values. Everything that the response says about the row
+/// must match the result, because users may read the response directly.
 pub(super) fn check_row(
     answer: &Value,
     header: &BlockHeader,
@@ -22,7 +22,7 @@ pub(super) fn check_row(
         |address| proven.get(&address).cloned().context("the proof belongs to another container or key");
     let found = row_claim(name, key, header.time_ms, read)?;
     for (field, value) in found.as_object().into_iter().flatten() {
-        ensure!(agrees(&answer[field], value), "the answer's field `{field}` does not match the proof");
+        ensure!(agrees(&answer[field], value), "the response field `{field}` does not match the proof");
     }
     let columns = found["columns"].as_array().into_iter().flatten().filter_map(Value::as_str);
     let row = found["values"].as_array().map(|values| columns.zip(values.iter().cloned()).collect::<Value>());
@@ -33,7 +33,7 @@ pub(super) fn check_row(
     )
 }
 
-/// Equality, except that a float may have lost its `.0`, as it does in a browser or in `jq`.
+/// Whether two values are equal. A float may lack its `.0`, which browsers and `jq` drop.
 fn agrees(shown: &Value, proven: &Value) -> bool {
     match (shown, proven) {
         (Value::Array(shown), Value::Array(proven)) => {

@@ -1,4 +1,4 @@
-//! Reads a node's answer, and the network file to verify it with.
+//! Reads a node's response and the network file against which it is verified.
 
 use std::path::{Path, PathBuf};
 
@@ -12,12 +12,12 @@ use super::anchor::Anchor;
 use crate::text_file::{read_text, read_text_file};
 use crate::wiring::read_network;
 
-/// Size limit of an answer.
+/// Size limit of a response.
 const ANSWER_BYTES: u64 = 64 << 20;
 
-/// The field that holds the network file.
+/// The field that contains the network file.
 pub(in crate::cli) const NETWORK: &str = "network";
-/// The field of a transaction's proof that holds the proof of its receipt.
+/// In a transaction's proof, the field that contains the proof of the receipt.
 pub(in crate::cli) const RECEIPT: &str = "receipt";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,22 +28,23 @@ pub(super) enum Kind {
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Source {
-    /// A file with the node's answer, or - for standard input.
+    /// A file with the node's response, or - for standard input.
     #[arg(default_value = "-")]
     file: PathBuf,
     /// The trusted network file.
     #[arg(long, value_name = "FILE", default_value = "dgt_clust/c1/dgt1/etc/network.toml")]
     network: PathBuf,
-    /// The trusted network id. The network file that `dgt transaction proof` includes must match it.
+    /// The trusted network id. The network file embedded in the output of `dgt transaction proof` must match this id.
     #[arg(long, value_name = "ID")]
     network_id: Option<NetworkId>,
-    /// An answer of GET /network, with epochs that the proof lacks. Repeat it for each page, in order.
+    /// A response from GET /network that supplies epochs missing from the proof. Repeat the flag for each page, in
+    /// order.
     #[arg(long, value_name = "FILE")]
     epochs: Vec<PathBuf>,
 }
 
 impl Source {
-    /// The document, with the node's answer under `data`, and the trusted network.
+    /// Returns the document, which has the node's response under `data`, and the trust anchor.
     pub(super) fn read(&self, wanted: Kind) -> Result<(Value, Anchor)> {
         let name = self.file.display();
         let answer = read_json(&self.file)?;
@@ -55,28 +56,28 @@ impl Source {
                 bail!("{name} is a certificate: use `dgt verify-certificate`")
             }
             Value::Object(_) => {}
-            _ => bail!("{name} is not a node's answer: it has no field `data`"),
+            _ => bail!("{name} is not a response from a node: it has no field `data`"),
         }
         let mut anchor = self.anchor(answer[NETWORK].as_str())?;
         for path in &self.epochs {
             let page = &read_json(path)?["data"];
-            ensure!(page["epochs"].is_array(), "{} is not an answer of GET /network", path.display());
+            ensure!(page["epochs"].is_array(), "{} is not a GET /network response", path.display());
             anchor.follow(page).with_context(|| path.display().to_string())?;
         }
         Ok((answer, anchor))
     }
 
-    /// The trusted network. A network file in the answer is used only if `--network-id` confirms it.
+    /// Builds the trust anchor. A network file embedded in the response is used only if it matches `--network-id`.
     fn anchor(&self, enclosed: Option<&str>) -> Result<Anchor> {
         let file = match (self.network_id, enclosed) {
             (Some(_), Some(text)) => {
-                NetworkFile::parse(text).context("invalid network file in the answer")?
+                NetworkFile::parse(text).context("invalid network file in the response")?
             }
             (None, Some(_)) if !self.network.exists() => {
                 bail!("specify the network that you trust with --network-id ID or --network FILE")
             }
             (_, None) if !self.network.exists() => bail!(
-                "{} does not exist, and the answer contains no network file: specify one with --network FILE",
+                "{} does not exist, and the response contains no network file: specify one with --network FILE",
                 self.network.display()
             ),
             _ => read_network(&self.network)?,

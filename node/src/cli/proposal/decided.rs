@@ -25,7 +25,7 @@ pub(super) struct Decided {
 /// Submits transactions in one batch and waits for their effects. Returns `None` if `wait` is zero.
 ///
 /// # Errors
-/// If the batch is rejected, with the reason, or if it is not committed in time.
+/// If the batch is rejected (the error includes the reason) or is not committed in time.
 pub(super) fn decide(
     connection: &Connection,
     key: &PrivateKey,

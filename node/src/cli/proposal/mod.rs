@@ -1,4 +1,4 @@
-//! `dgt proposal`: proposes new values of the network's settings and votes on them, like `sawset proposal`.
+//! `dgt proposal`: proposes new values for the network's settings and votes on them, like `sawset proposal`.
 
 mod decided;
 mod topology;
@@ -45,7 +45,7 @@ pub(super) struct Proposal {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Propose new values of settings, all or none, and vote to accept them.
+    /// Propose new values for settings and vote to accept them. Either all proposals are created or none is.
     Create {
         /// The new settings. `dgt settings list` shows the keys.
         #[arg(required = true, value_name = "KEY=VALUE", value_parser = key_and_value)]
@@ -65,7 +65,7 @@ enum Command {
     },
     /// Vote on a proposal.
     Vote {
-        /// The proposal's id or the first characters of it.
+        /// The proposal's id, or a prefix of it.
         proposal_id: String,
         /// Your vote.
         vote: Answer,
@@ -87,8 +87,9 @@ pub(super) struct Voting {
 
 #[derive(Debug, Args)]
 struct VoteChecks {
-    /// Vote for execution rules (dgt.protocol) that this version does not support, although nodes without support
-    /// stop; or for the removal of a validator although its evidence is false.
+    /// Skip two safety checks. Allows a vote for execution rules (dgt.protocol) that this version does not support,
+    /// even though nodes that lack support will stop. Also allows a vote to remove a validator when the evidence
+    /// against it is invalid.
     #[arg(long)]
     force: bool,
 }
@@ -123,7 +124,7 @@ impl Proposal {
 }
 
 impl VoteChecks {
-    /// Checks a proposal before the user's key accepts it.
+    /// Checks a proposal before the user votes to accept it.
     fn check(&self, out: &mut dyn Write, connection: &Connection, key: &str, value: &str) -> Result<()> {
         warn_if_mistyped(key);
         match change_in(key, value) {
@@ -175,7 +176,7 @@ impl Voting {
     }
 }
 
-/// An open proposal for a change of the committee.
+/// An open proposal to change the committee.
 pub(super) struct OpenChange {
     id: String,
     pub(super) change: TopologyChange,
@@ -227,7 +228,7 @@ fn create(
     let mut transactions = Vec::new();
     let mut ids = Vec::new();
     for (key, value) in settings {
-        // Without a nonce, a rejected value could not be proposed again.
+        // The nonce makes the proposal's id unique. Without it, a rejected value could not be proposed again.
         let nonce = nonce()?;
         ids.push(proposal_id(key, value, &nonce));
         transactions.push(propose(key, value, &nonce));
@@ -271,7 +272,7 @@ fn answer(
     }
 }
 
-/// Prints the result for a proposal.
+/// Prints the status of a proposal after the user's vote.
 fn tell(
     out: &mut dyn Write,
     connection: &Connection,

@@ -1,4 +1,5 @@
-//! Proposals for `dgt.topology`. Unlike other settings, an accepted one waits for nodes before it takes effect.
+//! Proposals for `dgt.topology`. Unlike proposals for other settings, an accepted one takes effect only once the nodes
+//! are ready.
 
 use std::io::Write;
 
@@ -15,10 +16,10 @@ pub(super) fn change_in(key: &str, value: &str) -> Option<TopologyChange> {
     TopologyChange::parse(value).ok().filter(|_| key == setting::TOPOLOGY)
 }
 
-/// Prints a change before the user's key accepts it.
+/// Checks and prints a change before the user votes to accept it.
 ///
 /// # Errors
-/// If the ledger would reject the change, or if its evidence is false and `allow_false_evidence` is not set.
+/// If the ledger would reject the change, or if its evidence is invalid and `allow_false_evidence` is not set.
 pub(super) fn review(
     out: &mut dyn Write,
     connection: &Connection,
@@ -41,7 +42,7 @@ pub(super) fn review(
     Ok(())
 }
 
-/// Prints what a change that was just agreed still needs.
+/// Prints what a newly agreed change is still waiting for.
 pub(super) fn print_awaited(out: &mut dyn Write, connection: &Connection, id: &str) -> Result<()> {
     let membership = read_membership(connection)?;
     if let Some((agreed, next)) = membership.prospects().find(|(agreed, _)| agreed.id == id) {
@@ -53,7 +54,7 @@ pub(super) fn print_awaited(out: &mut dyn Write, connection: &Connection, id: &s
     }
     Ok(writeln!(
         out,
-        "To see the committee and the changes that wait, run\n  dgt topology show{}",
+        "To see the committee and the pending changes, run\n  dgt topology show{}",
         connection.flag()
     )?)
 }

@@ -1,7 +1,8 @@
-//! Writes the Docker Compose files of a network in containers.
+//! Writes the Docker Compose files for a network that runs in Docker containers.
 //!
-//! They depend only on the port plan, so they are reproducible and can be checked in. The `create` container
-//! generates the keys in the nodes' volumes. docker-compose 1.29 and Compose v2 can both read the files.
+//! The files depend only on the network's name and its `Plan`, so they are reproducible and can be checked in. The
+//! `create` container generates the keys in the nodes' volumes. Both docker-compose 1.29 and Compose v2 can read the
+//! files.
 
 use std::fmt::Write as _;
 use std::io::Write;
@@ -19,11 +20,12 @@ use crate::wiring::write_whole;
 const USER: u32 = 65_532;
 /// The name of a Compose file. docker-compose 1.29 does not always accept the newer `compose.yaml`.
 const FILE: &str = "docker-compose.yml";
-/// The node's folder in the image. Containers without a node mount a tmpfs there to avoid an anonymous volume.
+/// The node's folder in the image. Containers that run no node mount a tmpfs at this path, so that Docker does not
+/// create an anonymous volume.
 const HOME: &str = "/dgt";
 /// Where containers mount the network's folder.
 const NET: &str = "/net";
-/// The list of nodes for Prometheus, next to the Compose file.
+/// The file that lists the nodes for Prometheus, relative to the Compose file's folder.
 const TARGETS: &str = "targets/dgt.json";
 /// A Docker network that all clusters are attached to.
 const BACKBONE: &str = "backbone";
@@ -75,7 +77,7 @@ const MONITORING: &str = "
     networks: [c1]
 ";
 
-/// Writes a project for the whole network and, if there are several clusters, one for each member.
+/// Writes a Compose project for the whole network and, if there are several clusters, one for each member.
 pub(super) fn write(root: &Path, name: &str, plan: Plan) -> Result<()> {
     NetworkFile::check_name(name)?;
     write_file(&root.join(FILE), &project(name, plan))?;
@@ -88,7 +90,7 @@ pub(super) fn write(root: &Path, name: &str, plan: Plan) -> Result<()> {
 }
 
 fn write_file(path: &Path, text: &str) -> Result<()> {
-    let folder = path.parent().context("a file has a folder")?;
+    let folder = path.parent().context("the path has no parent folder")?;
     std::fs::create_dir_all(folder).with_context(|| format!("creating {}", folder.display()))?;
     write_whole(path, text)
 }
@@ -103,7 +105,7 @@ pub(super) fn tell(out: &mut dyn Write, folder: &Path) -> Result<()> {
     Ok(())
 }
 
-/// The whole network on one machine.
+/// The Compose file that runs the whole network on one machine.
 fn project(name: &str, plan: Plan) -> String {
     let clusters = plan.clusters();
     let nodes = plan.nodes();
@@ -139,18 +141,18 @@ fn project(name: &str, plan: Plan) -> String {
     text
 }
 
-/// The nodes' addresses for Prometheus, which is in the same Docker networks.
+/// The nodes' addresses for Prometheus, which is attached to the same Docker networks as the nodes.
 fn targets(plan: Plan) -> String {
     let target = |node| format!("  \"{node}:{}\"", plan.ports(node).api.port());
     let targets: Vec<String> = plan.validators().map(target).collect();
     format!("[{{\"targets\": [\n{}\n]}}]\n", targets.join(",\n"))
 }
 
-/// The cluster of one member. It reaches the other clusters at the addresses of their machines.
+/// The Compose file for one member's cluster. Its nodes reach the other clusters through the other members' machines.
 fn member(plan: Plan, cluster: u16) -> String {
     let own = cluster_name(cluster);
     let mut text = format!(
-        "# The nodes of cluster {own}, for its member's machine. They need, in this folder:\n\
+        "# The nodes of cluster {own}, for its member's machine. This folder must contain:\n\
          # - .env with the machine of each other cluster, in lines such as C2_HOST=node.example\n\
          # - network/network.toml, the network file that all members agreed on\n\
          # `docker-compose run --rm {own}-1 init` creates the keys of a node; run it for each one.\n\n"
@@ -168,7 +170,8 @@ fn member(plan: Plan, cluster: u16) -> String {
     text
 }
 
-/// The addresses of all validators as seen from one cluster.
+/// A YAML anchor that sets `DGT_NETWORK_PEERS` to the addresses of all validators, as seen from `cluster`. `far`
+/// returns the host name of a validator in another cluster.
 fn peers(plan: Plan, cluster: u16, far: impl Fn(ValidatorId) -> String) -> String {
     let name = cluster_name(cluster);
     let near = |peer: ValidatorId| format!("{peer}.{name}");
@@ -230,7 +233,8 @@ fn node_service(plan: Plan, own: ValidatorId, reach: Reach) -> String {
     text
 }
 
-/// Creates keys and the network file in the volumes, once. Only this container runs as root, with two capabilities.
+/// A container that creates the keys and the network file in the volumes on the first start. It is the only container
+/// that runs as root, and it has just two capabilities.
 fn create_service(name: &str, plan: Plan) -> String {
     let clusters = plan.clusters();
     let nodes = plan.nodes();
@@ -248,7 +252,7 @@ fn create_service(name: &str, plan: Plan) -> String {
 
 /// A container that starts when all nodes are healthy, which makes `docker-compose up` wait for them.
 fn ready_service(plan: Plan) -> String {
-    // It does not query the nodes, since a proxy or TLS may be in between.
+    // The container does not query the nodes, since they may be behind a proxy or use TLS.
     let mut text = format!("\n  ready:\n    <<: *container\n    tmpfs: [{HOME}]\n    command: [version]\n");
     text += "    network_mode: none\n    healthcheck: {disable: true}\n    depends_on:\n";
     plan.validators()

@@ -44,15 +44,15 @@ pub(in crate::cli) struct Create {
     /// The network's name.
     #[arg(long, default_value = "testnet")]
     name: String,
-    /// The first port. Each node uses the next three, for peers, clients and its operator [default: 8k01, 8k08 and 8k15
-    /// for the first node of cluster k].
+    /// The first of a range of ports. Each node takes three consecutive ports: for peers, clients and its operator
+    /// [default: 8k01, 8k08 and 8k15 for the first node of cluster k].
     #[arg(long, value_name = "PORT")]
     port_base: Option<u16>,
-    /// Write a Docker Compose project instead. Its containers create the keys at their first start.
+    /// Write a Docker Compose project instead of node folders. Its containers create the keys when they first start.
     #[arg(long)]
     compose: bool,
-    /// Used by the containers of --compose: create the network in their volumes, unless it exists, and give the volumes
-    /// to this user.
+    /// For use by the Docker containers of --compose: create the network in their volumes unless it already exists, and
+    /// make this user the owner of the volumes.
     #[arg(long, value_name = "UID", conflicts_with_all = ["compose", "port_base"])]
     volumes: Option<u32>,
 }
@@ -89,7 +89,7 @@ impl Create {
 /// Writes all files of a network.
 fn write_network(root: &Path, name: &str, plan: Plan) -> Result<NetworkFile> {
     let network = make_keys(root, name, plan)?;
-    // Checks that the file defines a valid block 0 before writing it.
+    // Before writing the network file, check that it defines a valid block 0.
     network.genesis()?;
     write_whole(&site::network_file(root), &network.to_toml())?;
     for validator in plan.validators() {
@@ -124,7 +124,7 @@ pub(super) fn make_keys(root: &Path, name: &str, plan: Plan) -> Result<NetworkFi
     Ok(plan.quorum().apply(NetworkFile::new(name, clock::wall_ms(), settings, clusters)?))
 }
 
-/// The first f + 1 nodes of a cluster are delegates, where f nodes may fail.
+/// The first f + 1 nodes of a cluster are delegates, where f is the number of faulty nodes that the cluster tolerates.
 fn is_delegate(plan: Plan, validator: ValidatorId) -> bool {
     validator.node <= (plan.nodes() - 1) / 3
 }

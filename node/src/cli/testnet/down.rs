@@ -14,7 +14,7 @@ use crate::cli::output::{Cell, Column, List, ListStyle};
 const COLUMNS: &[Column] =
     &[Column { key: "node", heading: "NODE" }, Column { key: "state", heading: "STATE" }];
 
-/// How long a killed process may take to end.
+/// How long to wait for a killed process to exit.
 const KILLED: Duration = Duration::from_secs(10);
 
 #[derive(Debug, Args)]
@@ -49,7 +49,7 @@ impl Down {
         }
         wait(&slow, KILLED)?;
         if let Some((member, pid)) = still(&slow).first() {
-            bail!("{}: process {} does not end", member.validator, pid.as_raw_nonzero());
+            bail!("{}: process {} did not exit after SIGKILL", member.validator, pid.as_raw_nonzero());
         }
         let is_among = |nodes: &[(&Member, Pid)], member: &Member| {
             nodes.iter().any(|(other, _)| other.validator == member.validator)
@@ -68,7 +68,7 @@ impl Down {
     }
 }
 
-/// The nodes that are still running in the same process.
+/// Returns the nodes that are still running with the same PID.
 fn still<'a>(nodes: &[(&'a Member, Pid)]) -> Vec<(&'a Member, Pid)> {
     nodes.iter().copied().filter(|(member, pid)| member.process() == Some(*pid)).collect()
 }

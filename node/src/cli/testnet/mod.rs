@@ -1,7 +1,7 @@
 //! `dgt testnet`: a whole network on this machine, for trials and tests.
 //!
-//! The nodes are processes of this binary, each with its own folder under `DIR/dgt_clust`. Nothing supervises them: a
-//! node is running if a process holds the lock on its keys.
+//! Each node is a process that runs this binary and has its own folder under `DIR/dgt_clust`. There is no supervisor: a
+//! node counts as running if a process holds the lock on the node's keys.
 //!
 //! With `--compose`, the network is a Docker Compose project instead, whose containers create the keys in their
 //! volumes.
@@ -26,7 +26,7 @@ use clap::Subcommand;
 pub(super) enum Testnet {
     /// Create the folders, keys and settings of a test network.
     Create(create::Create),
-    /// Start the nodes and wait until they take part in the network.
+    /// Start the nodes and wait until they are participating in the network.
     Up(up::Up),
     /// Stop the nodes.
     Down(down::Down),

@@ -7,7 +7,7 @@ use ledger_types::{ValidatorId, limits};
 
 use crate::cli::quorum::QuorumChoice;
 
-/// The limits of the fixed plan, in which cluster k has the ports from 8k01 on.
+/// The size limits of the fixed (default) port plan, in which the ports of cluster k start at 8k01.
 const PLANNED_CLUSTERS: u16 = 9;
 const PLANNED_NODES: u16 = 6;
 const PLANNED_FIRST: u16 = 8_000;
@@ -17,7 +17,7 @@ const PLANNED_NETWORK: u16 = 1;
 const PLANNED_API: u16 = 8;
 const PLANNED_ADMIN: u16 = 15;
 
-/// Ports for peers, clients and the operator, in this order.
+/// Each node has three ports: for peers, for clients and for the operator, in that order.
 const PORTS_PER_NODE: u16 = 3;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -46,7 +46,7 @@ impl Plan {
             [("--clusters", clusters, limits::CLUSTERS), ("--nodes", nodes, limits::VALIDATORS_PER_CLUSTER)]
         {
             if count == 0 || usize::from(count) > most {
-                bail!("{what} {count}: it must be from 1 to {most}");
+                bail!("{what} {count}: must be between 1 and {most}");
             }
         }
         match port_base {

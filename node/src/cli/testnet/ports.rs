@@ -17,7 +17,8 @@ pub(super) fn is_taken(address: SocketAddr) -> Option<String> {
     (refused.kind() == ErrorKind::AddrInUse).then(|| listener(address.port()))
 }
 
-/// The id and command of the process that listens on a port. They are unknown if it belongs to another user.
+/// Describes the process that listens on a port by its PID and command line. Both are unknown if the process belongs to
+/// another user.
 fn listener(port: u16) -> String {
     let sockets = listening_sockets(port);
     let entries = std::fs::read_dir("/proc").into_iter().flatten().flatten();
@@ -44,7 +45,8 @@ fn listening_sockets(port: u16) -> Vec<String> {
     tables.iter().flat_map(|table| table.lines()).filter_map(|line| socket(line, port)).collect()
 }
 
-/// The name in `/proc/PID/fd` of the socket in this line of `/proc/net/tcp`, if it listens on the port.
+/// Parses a line of `/proc/net/tcp`. If it describes a socket that listens on `port`, returns the socket's name as
+/// shown in `/proc/PID/fd`.
 fn socket(line: &str, port: u16) -> Option<String> {
     let fields: Vec<&str> = line.split_whitespace().collect();
     let (_, own_port) = fields.get(1)?.rsplit_once(':')?;

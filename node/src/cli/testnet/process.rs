@@ -1,4 +1,4 @@
-//! Starts, finds and signals the processes of nodes.
+//! Starts, finds and signals node processes.
 
 use std::fs::{File, OpenOptions};
 use std::io::ErrorKind;
@@ -63,8 +63,8 @@ pub(super) fn start(member: &Member) -> Result<Child> {
     let mut command = Command::new(&program);
     command.arg("start").arg("--home").arg(member.home.path());
     command.current_dir(member.home.path());
-    // Of the settings in the environment, pass on only those for logging. The others would override each node's own
-    // settings file.
+    // Pass on only the logging settings from the environment. Any other setting would override each node's own settings
+    // file.
     for key in KEYS.iter().filter(|key| !key.name.starts_with("log.")) {
         command.env_remove(key.variable());
     }

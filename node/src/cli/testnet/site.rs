@@ -67,7 +67,7 @@ impl Selection {
         self.only.is_empty()
     }
 
-    /// The selected nodes, in the order of the network.
+    /// The selected nodes, in the order of the network file.
     pub(super) fn members(&self) -> Result<Vec<Member>> {
         let root = std::path::absolute(&self.dir).with_context(|| format!("{}", self.dir.display()))?;
         let file = network_file(&root);
@@ -87,7 +87,7 @@ impl Selection {
 impl Member {
     fn read(root: &Path, validator: ValidatorId) -> Result<Self> {
         let home = Home::new(&node_folder(root, validator))?;
-        // Ignore the environment, whose settings are for a single node.
+        // Ignore the environment: settings from it are meant for a single node, not for all of them.
         let own = resolve(Some(&home.settings_file()), [], [])?.settings;
         let scheme = if own.tls_certificate.is_some() { "https" } else { "http" };
         let network = own.network.filter(|_| own.transport == Transport::Tcp);
@@ -115,7 +115,7 @@ impl Member {
         &self.admin
     }
 
-    /// The output and log of a node that `dgt testnet up` started.
+    /// The file that receives the node's output and log when `dgt testnet up` starts the node.
     pub(super) fn log_file(&self) -> PathBuf {
         self.home.logs().join("dgt.log")
     }

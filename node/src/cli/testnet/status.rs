@@ -36,7 +36,7 @@ pub(in crate::cli) struct Status {
 impl Status {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         let members = self.selection.members()?;
-        // Asks all nodes at once, so that the timeouts of hanging nodes do not add up.
+        // Query all nodes in parallel, so that the timeouts of unresponsive nodes do not add up.
         let rows = std::thread::scope(|scope| {
             let asked: Vec<_> = members.iter().map(|member| scope.spawn(|| row(member))).collect();
             asked.into_iter().filter_map(|row| row.join().ok()).collect::<Vec<_>>()
@@ -74,7 +74,7 @@ fn row(member: &Member) -> Row {
     texts.map(Cell::Text).to_vec()
 }
 
-/// A text or number without quotes; empty if there is none.
+/// Formats a JSON string or number without quotes. Returns an empty string for null.
 fn shown(value: &Value) -> String {
     match value {
         Value::Null => String::new(),

@@ -30,7 +30,7 @@ const TAIL_LINES: usize = 12;
 pub(in crate::cli) struct Up {
     #[command(flatten)]
     selection: Selection,
-    /// Seconds to wait for the nodes. Nodes selected with --only need to answer, but not to reach a quorum.
+    /// Seconds to wait for the nodes. With --only, the nodes just have to respond; they need not reach a quorum.
     #[arg(long, default_value_t = 60, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(1..=3600))]
     timeout: u64,
     #[command(flatten)]
@@ -87,12 +87,12 @@ fn check_ports(members: &[Member]) -> Result<()> {
         .collect();
     match taken.is_empty() {
         true => Ok(()),
-        false => bail!("no node was started, since some of their ports are in use\n{}", taken.join("\n")),
+        false => bail!("no node was started, because some required ports are in use\n{}", taken.join("\n")),
     }
 }
 
 impl Starting {
-    /// Checks a node that was not ready before.
+    /// Checks the node again, unless it is already known to be ready.
     fn look(&mut self, probed: &str) {
         if self.missing.is_none() {
             return;
@@ -137,7 +137,7 @@ impl Starting {
         texts.map(Cell::Text).to_vec()
     }
 
-    /// The reason and the end of the log, for a node that is not up.
+    /// For a node that is not up, returns the reason and the last lines of its log.
     fn report(&self) -> Option<String> {
         let reason = self.missing.as_ref()?;
         let log = self.member.log_file();

@@ -1,4 +1,4 @@
-//! `dgt testnet create --volumes`: creates a network in the volumes of containers.
+//! `dgt testnet create --volumes`: creates a network in Docker volumes.
 
 use std::io::Write;
 use std::os::unix::fs::lchown;
@@ -12,9 +12,10 @@ use super::site;
 use crate::home::Home;
 use crate::wiring::write_whole;
 
-/// Creates keys and the network file in the volumes, unless they are complete. The containers have their own settings.
+/// Creates the keys and the network file in the volumes, unless an earlier run has completed. It writes no settings
+/// files, because the Docker containers have their own settings.
 ///
-/// The file in the network's own folder is written last and marks the volumes as complete. After an interruption, the
+/// The copy of the network file in `root` is written last and marks the volumes as complete. After an interruption, the
 /// next run continues with the existing keys.
 pub(super) fn fill(out: &mut dyn Write, root: &Path, name: &str, plan: Plan, user: u32) -> Result<()> {
     let done = site::network_file(root);

@@ -34,33 +34,34 @@ pub(super) struct Topology {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Show the clusters, their validators, and the changes that wait. JSON and YAML contain the tree that the node
-    /// returns.
+    /// Show the clusters, their validators, and pending changes. JSON and YAML output contain the tree as the node
+    /// returns it.
     Show {
         #[command(flatten)]
         style: ListStyle,
     },
-    /// Propose a new validator. `dgt join` on its machine prints this command.
+    /// Propose a new validator. Running `dgt join` on the new machine prints this command.
     Add {
         #[command(flatten)]
         machine: MachineFlags,
-        /// Its cluster. An unknown cluster is created.
+        /// The validator's cluster, which is created if it does not exist.
         #[arg(long)]
         cluster: String,
-        /// Do not make it a delegate of its cluster.
+        /// Do not make the validator a delegate of its cluster.
         #[arg(long)]
         no_delegate: bool,
         #[command(flatten)]
         how: Proposing,
     },
-    /// Propose a new machine with new keys for a validator. `dgt join` on that machine prints this command.
+    /// Propose moving a validator to a new machine with new keys. Running `dgt join` on that machine prints this
+    /// command.
     Replace {
         #[command(flatten)]
         machine: MachineFlags,
         #[command(flatten)]
         how: Proposing,
     },
-    /// Propose to remove a validator.
+    /// Propose removing a validator.
     Remove {
         /// The validator's name.
         name: String,
@@ -70,26 +71,26 @@ enum Command {
         #[command(flatten)]
         how: Proposing,
     },
-    /// Propose that a validator becomes a delegate of its cluster, or stops being one.
+    /// Propose that a validator become a delegate of its cluster, or stop being one.
     Delegate {
         /// The validator's name.
         name: String,
-        /// Whether it is to be a delegate: yes or no.
+        /// Whether the validator should be a delegate: yes or no.
         #[arg(action = ArgAction::Set, value_parser = BoolishValueParser::new(), hide_possible_values = true)]
         delegate: bool,
         #[command(flatten)]
         how: Proposing,
     },
-    /// Show the quorum and how many nodes may be down, or propose another rule.
+    /// Show the quorum and how many nodes may be down, or propose a different quorum rule.
     Quorum {
         /// The rule to propose.
         rule: Option<QuorumBy>,
         #[command(flatten)]
         how: Proposing,
     },
-    /// Propose to drop an agreed change that has not taken effect.
+    /// Propose withdrawing an agreed change that has not yet taken effect.
     Withdraw {
-        /// The name of a validator in that change.
+        /// The name of a validator that the change affects.
         name: String,
         #[command(flatten)]
         how: Proposing,
@@ -102,9 +103,9 @@ enum Command {
         #[command(flatten)]
         how: Proposing,
     },
-    /// Announce a validator's new address. Its vote key signs; the members need not vote.
+    /// Announce a validator's new address. The announcement is signed with its vote key; the members need not vote.
     Address {
-        /// Where the other validators reach it.
+        /// The address at which the other validators can reach this validator.
         #[arg(value_name = "HOST:PORT", value_parser = parse_endpoint)]
         address: String,
         /// The node's folder.
@@ -120,13 +121,13 @@ enum Command {
 struct MachineFlags {
     /// The validator's name.
     name: String,
-    /// Its public vote key.
+    /// The validator's public vote key.
     #[arg(long, value_name = "KEY")]
     vote_key: VoteKey,
-    /// Its public net key.
+    /// The validator's public net key.
     #[arg(long, value_name = "KEY")]
     net_key: NetKey,
-    /// Where the other validators reach it.
+    /// The address at which the other validators can reach this validator.
     #[arg(long, value_name = "HOST:PORT", value_parser = parse_endpoint)]
     address: String,
 }
@@ -135,7 +136,7 @@ struct MachineFlags {
 struct Proposing {
     #[command(flatten)]
     voting: Voting,
-    /// Allow a committee that has no quorum without its new nodes. If they fail, the network stops.
+    /// Allow a committee that needs its new nodes to reach a quorum. If those nodes fail, the network halts.
     #[arg(long)]
     force: bool,
 }
@@ -187,7 +188,8 @@ impl Proposing {
     }
 }
 
-/// Returns the step. If it removes a delegate that its cluster cannot spare, adds a step that appoints a successor.
+/// Returns the steps to propose: `step` itself and, if it would leave a cluster with too few delegates by removing one,
+/// a second step that appoints a successor.
 fn with_successor(step: &ChangeStep, committee: &ledger_types::Topology) -> Vec<ChangeStep> {
     let is_valid = |steps: &Vec<ChangeStep>| {
         TopologyChange { steps: steps.clone(), force: false }.apply_to(committee).is_ok()
@@ -215,7 +217,7 @@ fn read_changes(files: &[PathBuf]) -> Result<TopologyChange> {
     let mut combined = TopologyChange::default();
     for file in files {
         let change: TopologyChange = serde_json::from_str(&read_text_file(file)?)
-            .with_context(|| format!("{} is not a change of the topology", file.display()))?;
+            .with_context(|| format!("{} is not a valid topology change", file.display()))?;
         combined.steps.extend(change.steps);
         combined.force |= change.force;
     }
@@ -234,6 +236,6 @@ fn announce(
     writeln!(out, "The other validators now dial {} at {address}.", signer.name())?;
     Ok(writeln!(
         out,
-        "If it does not listen there yet, set network.address and network.advertise, and restart it."
+        "If the node is not listening there yet, set network.address and network.advertise, and restart it."
     )?)
 }

@@ -64,7 +64,7 @@ fn print_validators(out: &mut dyn Write, format: Format, network: &Value) -> Res
     list.finish(None)
 }
 
-/// Prints the changes that wait for votes or for nodes.
+/// Prints the pending changes: proposed ones that are waiting for votes, and agreed ones that are waiting for nodes.
 fn print_changes(out: &mut dyn Write, connection: &Connection) -> Result<()> {
     for open in open_changes(connection)? {
         writeln!(out, "\nproposed  {}", words::summary(&open.change))?;

@@ -1,4 +1,4 @@
-//! Runs of committed blocks for a lagging peer.
+//! Tests of serving runs of committed blocks to a lagging peer.
 
 use std::sync::Arc;
 
@@ -23,7 +23,7 @@ fn run_from(bench: &Bench, from_height: u64) -> Option<BlockRange> {
     }
 }
 
-/// A chain of a single validator, in which the blocks at these heights have their own finalizations.
+/// Builds a single-validator chain in which only the blocks at the `finalized` heights have their own finalizations.
 fn chain(batches: impl IntoIterator<Item = Verified<Batch>>, finalized: &[u64]) -> (Bench, Arc<Committee>) {
     let bench = Bench::new(1);
     let committee = committee(&bench.ledger, &bench.network);
@@ -52,8 +52,8 @@ fn a_run_ends_at_the_last_block_that_is_proven_final() {
         read.verify(&committee, &Ed25519Verifier).unwrap();
     }
     assert_eq!(heights(&run_from(&bench, 0).unwrap())[0], 1, "block 0 needs no proof");
-    assert_eq!(run_from(&bench, 6), None, "made final by a block that is not committed yet");
-    assert_eq!(run_from(&bench, 7), None, "above the head");
+    assert_eq!(run_from(&bench, 6), None, "block 6 has no finalization yet, so it cannot be served");
+    assert_eq!(run_from(&bench, 7), None, "block 7 is above the head");
     assert_eq!(run_from(&bench, u64::MAX), None);
 }
 
@@ -65,7 +65,7 @@ fn a_run_is_as_long_as_its_bodies_fit_and_longer_only_for_its_proof() {
         assert_eq!(heights(&run_from(&bench, 1).unwrap()), [1, 2, 3, 4]);
         bench.ledger.reader().block_record(1).unwrap().unwrap().1.len()
     };
-    assert!(4 * size < BLOCK_BYTES, "the test's blocks are small enough for one message");
+    assert!(4 * size < BLOCK_BYTES, "the test's blocks must fit into one message");
     let count = |lens: &[usize]| {
         let mut bodies = Bodies::default();
         for len in lens {
@@ -90,7 +90,7 @@ fn a_proof_beyond_the_last_body_is_found() {
     let run = run_from(&bench, 1).unwrap();
     assert_eq!((heights(&run).last(), run.bodies.len()), (Some(&last), RUN_BODIES));
     Message::Run(Box::new(run)).verify(&committee, &Ed25519Verifier).unwrap();
-    // If one of the blocks whose bodies fit has its own finalization, the run ends at that block.
+    // If a block within the limit on bodies has its own finalization, the run ends at that block.
     let (bench, _) = chain(blocks(), &[10, last]);
     assert_eq!(heights(&run_from(&bench, 1).unwrap()).last(), Some(&10));
 }

@@ -1,4 +1,4 @@
-//! Requests for the entries that a node lacks.
+//! Tests of requests for the entries that a node lacks.
 
 use bytes::Bytes;
 use consensus::{Input, Message};
@@ -54,13 +54,13 @@ fn check(bench: &Bench, (header, refs): &(BlockHeader, Bytes), entries: Bytes) -
 #[test]
 fn missing_entries_from_a_peer_complete_a_block() {
     let (leader, voter) = (Bench::new(4), Bench::new(4));
-    // A rejected batch is not in the block, but is needed to check it.
+    // A rejected batch is not stored in the block, but a voter needs it to check the block.
     let batches = [batch(1), batch(2), rejected_batch(1), batch(3)];
     let proposal = propose(&leader, &batches);
     voter.admit(&batches[..1]);
     assert_eq!(check(&voter, &proposal, Bytes::new()), Checked::Missing(vec![1, 2, 3]));
     let part = entries(&leader, &proposal.0, &[1, 3, 4_000_000_000]).unwrap();
-    assert_eq!(check(&voter, &proposal, part), Checked::Missing(vec![2]), "the rest is kept");
+    assert_eq!(check(&voter, &proposal, part), Checked::Missing(vec![2]), "only batch 2 should be missing");
     let rest = entries(&leader, &proposal.0, &[2]).unwrap();
     assert_eq!(check(&voter, &proposal, rest), Checked::Valid);
     assert!(batches.iter().all(|batch| voter.pool.contains(&batch.id)));

@@ -1,4 +1,4 @@
-//! Two final blocks in one view.
+//! Tests that a node halts when two blocks are final in one view.
 
 use std::time::Duration;
 
@@ -28,7 +28,7 @@ async fn a_node_that_sees_a_fork_stops_keeps_the_proof_and_does_not_start_again(
         let message = Message::Certificate(finalization(BlockId(block)));
         let message = message.verify(&handle.committee, &Ed25519Verifier).unwrap();
         let input = Input::Message { from: testing::validator(2), message };
-        handle.inputs.send(input.into()).unwrap_or_else(|_| unreachable!("the thread runs"));
+        handle.inputs.send(input.into()).unwrap_or_else(|_| unreachable!("the driver has stopped"));
     }
     let stopped = async {
         while handle.fault().is_none() {
@@ -42,6 +42,6 @@ async fn a_node_that_sees_a_fork_stops_keeps_the_proof_and_does_not_start_again(
     let proof = std::fs::read_to_string(directory.path().join("halted.json")).unwrap();
     let proof: serde_json::Value = serde_json::from_str(&proof).unwrap();
     assert_eq!(proof["certificates"].as_array().map(Vec::len), Some(2), "{proof}");
-    let refusal = start(directory.path(), &network).err().expect("the next start is refused").to_string();
+    let refusal = start(directory.path(), &network).err().expect("the restart must be refused").to_string();
     assert!(refusal.contains("two blocks are final in one view"), "{refusal}");
 }

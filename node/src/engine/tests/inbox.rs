@@ -1,4 +1,4 @@
-//! What the inbox accepts from peers, and its limits.
+//! Tests of which messages the inbox accepts from peers, and of its limits.
 
 use std::sync::Arc;
 
@@ -77,9 +77,9 @@ async fn frames_that_no_honest_peer_sends_are_errors() {
     inbox
         .take(net_key(5), StreamKind::Blocks, entries(1))
         .await
-        .expect("a node outside the committee is ignored");
+        .expect("a frame from outside the committee should be ignored");
     let later = Message::Heartbeat(heartbeat).encode_frame(1).into();
-    inbox.take(net_key(2), StreamKind::Consensus, later).await.expect("a later epoch cannot be verified yet");
+    inbox.take(net_key(2), StreamKind::Consensus, later).await.expect("a later epoch should be tolerated");
     assert_eq!(bench.events.try_iter().count(), 0);
 }
 
@@ -101,15 +101,15 @@ async fn certificates_of_old_views_are_dropped_without_verifying_signatures() {
     inbox
         .take(net_key(2), StreamKind::Consensus, unsigned(9))
         .await
-        .expect("its signatures are not verified");
+        .expect("an old certificate should be dropped without verification");
     let refused = inbox.take(net_key(2), StreamKind::Consensus, unsigned(10)).await.unwrap_err();
     assert!(refused.contains("does not verify"), "{refused}");
-    assert_eq!(bench.events.try_iter().count(), 0, "the core receives neither");
+    assert_eq!(bench.events.try_iter().count(), 0, "neither certificate should reach the core");
 }
 
-/// Takes one message. Returns whether there was room for it.
+/// Passes one message to the inbox. Returns whether there was room for it.
 fn take(inbox: &PeerInbox, from: u8, frame: &Bytes) -> bool {
-    // Entries are verified at once, so only the permit can make this wait.
+    // Verifying an `Entries` message never waits, so the future is pending only if it is waiting for a permit.
     inbox
         .take(net_key(from), StreamKind::Blocks, frame.clone())
         .now_or_never()
@@ -125,9 +125,9 @@ fn a_peer_waits_while_too_many_of_its_messages_are_unhandled() {
         [(entries(1), WAITING_MESSAGES), (entries(BLOCK_BYTES), WAITING_BYTES / (BLOCK_BYTES + 1))]
     {
         assert_eq!((0..most + 3).filter(|_| take(&inbox, 2, &frame)).count(), most);
-        assert!(take(&inbox, 3, &frame), "another peer is not held up");
+        assert!(take(&inbox, 3, &frame), "another peer must not be blocked");
         drop(bench.events.try_recv().unwrap());
-        assert!(take(&inbox, 2, &frame), "handling one makes room for one");
+        assert!(take(&inbox, 2, &frame), "handling a message should make room for another");
         assert!(!take(&inbox, 2, &frame));
         assert_eq!(bench.events.try_iter().count(), most + 1);
     }
@@ -147,7 +147,7 @@ fn a_displaced_node_stops() {
     let inbox = inbox_of(&bench, handle.clone());
     inbox.displaced(&[validator(2), validator(4)]);
     assert!(handle.fault().unwrap().contains("c1-2, c1-4"));
-    assert!(matches!(bench.events.try_recv(), Ok(EngineEvent::PoolChanged)), "the driver wakes up");
+    assert!(matches!(bench.events.try_recv(), Ok(EngineEvent::PoolChanged)), "the driver must be woken");
 }
 
 #[test]

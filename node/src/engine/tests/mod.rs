@@ -32,7 +32,7 @@ use crate::fault::Fault;
 use crate::network::Links;
 use crate::testing;
 
-/// A node without its driver. `events` receives what the driver would.
+/// A node without its driver. `events` receives the events that would go to the driver.
 struct Bench {
     _directory: tempfile::TempDir,
     network: Genesis,

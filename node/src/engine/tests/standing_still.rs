@@ -1,4 +1,4 @@
-//! Situations that must not leave a node unable to vote and waiting for its operator.
+//! Tests of situations that must not stop a node from voting until its operator intervenes.
 
 use std::time::Duration;
 
@@ -13,8 +13,8 @@ use super::{Bench, BlockSizer, EngineEvent, Task};
 use crate::testing::{batch, rejected_batch};
 use crate::votes::LedgerVotes;
 
-/// While the build task was queued, the other validators gave up the view and finalized a sibling of the block that the
-/// task builds on.
+/// Scenario: while the build task was queued, the other validators abandoned the view and finalized a sibling of the
+/// task's parent block.
 #[test]
 fn a_request_to_build_on_an_abandoned_block_proposes_nothing() {
     let bench = Bench::new(4);
@@ -74,5 +74,5 @@ fn a_copy_of_the_vote_store_is_recognised() {
     std::fs::copy(path, folder.path().join("copy")).unwrap();
     std::fs::copy(folder.path().join("copy"), path.with_extension("new")).unwrap();
     std::fs::rename(path.with_extension("new"), path).unwrap();
-    assert_ne!(file.id().unwrap(), id, "a restored copy has another id");
+    assert_ne!(file.id().unwrap(), id, "a restored copy must have a different id");
 }

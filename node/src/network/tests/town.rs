@@ -29,7 +29,7 @@ struct Recorder(mpsc::UnboundedSender<Told>);
 
 impl Inbox for Recorder {
     async fn take(&self, from: NetKey, way: StreamKind, frame: Bytes) -> Result<(), String> {
-        assert_ne!(&frame[..], b"panic", "requested by the test");
+        assert_ne!(&frame[..], b"panic", "the test requested this panic");
         if &frame[..] == b"junk" {
             return Err("junk".to_owned());
         }
@@ -54,7 +54,7 @@ pub(super) fn key(node: u16) -> PrivateKey {
 pub(super) fn net_key(node: u16) -> NetKey {
     match key(node).public_key() {
         PublicKey::Ed25519(bytes) => NetKey(bytes),
-        PublicKey::Secp256k1(_) => unreachable!("made as an ed25519 key"),
+        PublicKey::Secp256k1(_) => unreachable!("the key was created as an ed25519 key"),
     }
 }
 
@@ -162,7 +162,7 @@ impl Node {
             .expect("the node should be running")
     }
 
-    /// Waits until the inbox has received this.
+    /// Waits until the inbox receives `what`, discarding anything before it.
     pub(super) async fn hears(&mut self, what: &Told) {
         while self.next().await != *what {}
     }
@@ -172,7 +172,7 @@ impl Node {
         self.sees(peer, true).await;
     }
 
-    /// Waits until a link has been down and is up again.
+    /// Waits for a link to go down and come back up.
     pub(super) async fn links_again_to(&self, peer: u16) {
         self.sees(peer, false).await;
         self.sees(peer, true).await;
@@ -186,7 +186,7 @@ impl Node {
             .unwrap();
     }
 
-    /// Waits until the reason for a missing link is known.
+    /// Waits until `trouble` is reported for the link to `peer`.
     pub(super) async fn is_told(&self, peer: u16, trouble: &LinkProblem) {
         let is_known = || {
             let states = self.links.states();

@@ -1,5 +1,5 @@
-//! A mutated copy of the consensus crate. `build.rs` patches every mutant of [`table`] into the copied source, each
-//! behind a switch of [`mutant`]. With no mutant active it behaves as written.
+//! A mutated copy of the consensus crate. `build.rs` patches every mutant in [`table`] into the copied source, each
+//! behind a switch in [`mutant`]. With no mutant active, the copy behaves like the original.
 //!
 //! Only tests link this crate; the consensus crate itself contains no such switches.
 #![forbid(unsafe_code)]
@@ -13,5 +13,5 @@ pub mod mutant;
 mod patch;
 pub mod table;
 
-// The modules of the copy are found beside the included file.
+// The compiler looks for the copy's modules in the folder of the included file.
 include!(concat!(env!("OUT_DIR"), "/consensus/lib.rs"));

@@ -6,7 +6,7 @@ thread_local! {
     static ON: Cell<Option<&'static str>> = const { Cell::new(None) };
 }
 
-/// Activates one mutant on this thread and deactivates all others. With `None` the crate behaves as written.
+/// Activates one mutant on this thread and deactivates all others. With `None`, the crate behaves like the original.
 pub fn set(name: Option<&'static str>) {
     ON.set(name);
 }

@@ -9,12 +9,12 @@ use super::table::Patch;
 /// same place.
 ///
 /// # Errors
-/// When a file is missing, or does not contain the text exactly once.
+/// When a patch's file is missing, or does not contain its `find` text exactly once.
 pub fn apply(name: &str, patches: &[Patch], files: &mut BTreeMap<String, String>) -> Result<(), String> {
     let switch = format!("crate::mutant::is_on({name:?})");
     for Patch { file, find, replace } in patches {
         let at_fault = |problem: &str| format!("{name}: {file}: {problem}: {find}");
-        let text = files.get_mut(*file).ok_or_else(|| at_fault("no such file for"))?;
+        let text = files.get_mut(*file).ok_or_else(|| at_fault("file not found"))?;
         let found = occurrences(text, find);
         let [range] = found.as_slice() else {
             return Err(at_fault(if found.is_empty() { "not found" } else { "found more than once" }));
@@ -24,7 +24,8 @@ pub fn apply(name: &str, patches: &[Patch], files: &mut BTreeMap<String, String>
     Ok(())
 }
 
-/// The places where a text occurs. White space is ignored, so rustfmt may wrap the lines differently.
+/// The byte ranges at which `find` occurs in `text`. White space is ignored, so patches still match after rustfmt
+/// rewraps a line.
 fn occurrences(text: &str, find: &str) -> Vec<std::ops::Range<usize>> {
     let solid: Vec<(usize, char)> = text.char_indices().filter(|(_, it)| !it.is_whitespace()).collect();
     let wanted: Vec<char> = find.chars().filter(|it| !it.is_whitespace()).collect();

@@ -29,7 +29,7 @@ pub const BOUNDARY_EXTENDED: Attack = Attack {
 
 /// Half of the nodes get a boundary's proposal but no votes, so they give up the view that the others finalize.
 pub const BOUNDARY_SPLIT: Attack = Attack {
-    name: "half miss the votes for a boundary, 1x4",
+    name: "half of the nodes miss the votes for a boundary, 1x4",
     draw: |seed| {
         let mut scenario = Scenario::draw(seed, &changing(4));
         scenario.membership.faults.push(cut(0, u64::MAX, 0b0011, 1_000));
@@ -37,8 +37,8 @@ pub const BOUNDARY_SPLIT: Attack = Attack {
     },
 };
 
-/// Only node 0 sees the notarization of a boundary. The others give the view up and go on without the boundary, and so
-/// many messages are lost that node 0 skips views.
+/// Only node 0 sees the notarization of a boundary. The others give up the view and continue without the boundary.
+/// Heavy message loss makes node 0 skip views.
 pub const BOUNDARY_WITNESS: Attack = Attack {
     name: "one node sees a boundary notarized, losses, 1x4",
     draw: |seed| {

@@ -9,7 +9,7 @@ pub const CALM: Attack = Attack { name: "calm, 1x4", draw: |seed| Scenario::draw
 /// Messages are lost and delayed, and the network is partitioned at times.
 pub const ROUGH: Attack = Attack { name: "losses, 1x4", draw: |seed| Scenario::draw(seed, &rough(&[4])) };
 
-/// As [`ROUGH`], with two clusters.
+/// Like [`ROUGH`], but with two clusters.
 pub const ROUGH_CLUSTERS: Attack =
     Attack { name: "losses, 2x4", draw: |seed| Scenario::draw(seed, &rough(&[4, 4])) };
 
@@ -24,7 +24,7 @@ pub const PARTITIONS_OF_SIX: Attack = Attack {
     draw: |seed| Scenario::draw(seed, &Family { partitions: Share::Always, ..calm(&[6]) }),
 };
 
-/// Old files are restored while messages are lost.
+/// Nodes are restored from old copies of their files, and the network loses messages.
 pub const RESTORES: Attack = Attack {
     name: "restores, 1x4",
     draw: |seed| Scenario::draw(seed, &Family { restores: Share::Always, ..rough(&[4]) }),
@@ -44,19 +44,21 @@ pub const BACKDATING: Attack = Attack {
     },
 };
 
-/// Five of sixteen are faulty, as many as M1 allows. Each shows different votes to different peers.
+/// Five of sixteen nodes are faulty, the most that fault model M1 allows. Each sends different votes to different
+/// peers.
 pub const FIVE_OF_SIXTEEN: Attack = Attack {
     name: "5 split brains, 4x4",
     draw: |seed| Scenario::draw(seed, &gang(&[4, 4, 4, 4], Model::M1, Some(5), Casting::SplitBrain)),
 };
 
-/// One cluster of four is wholly faulty, and one node of each other cluster: as many as M2 allows.
+/// All nodes of one cluster are faulty, plus one node in each of the other three. That is the most that fault model M2
+/// allows.
 pub const WHOLE_CLUSTER: Attack = Attack {
     name: "split brains M2, 4x4",
     draw: |seed| Scenario::draw(seed, &gang(&[4, 4, 4, 4], Model::M2, None, Casting::SplitBrain)),
 };
 
-/// Two of four are faulty, one more than M1 allows.
+/// Two of four nodes are faulty, one more than fault model M1 allows.
 pub const TWO_OF_FOUR: Attack = Attack {
     name: "2 split brains, 1x4",
     draw: |seed| Scenario::draw(seed, &gang(&[4], Model::Beyond, Some(2), Casting::SplitBrain)),
@@ -73,7 +75,7 @@ macro_rules! one_liar {
 }
 
 one_liar! {
-    /// Shows different votes to different peers.
+    /// Sends different votes to different peers.
     SPLIT_BRAIN = "split brain, 1x4", SplitBrain;
     EQUIVOCATING_LEADER = "equivocating leader, 1x4", EquivocatingLeader;
     /// Forges certificates.
@@ -87,7 +89,7 @@ one_liar! {
     FLOODER = "flooder, 1x4", Flooder;
 }
 
-/// Two faulty leaders. Where their views follow each other, both can build on a block that is not notarized.
+/// Two faulty leaders. When they lead consecutive views, both can build on a block that is not notarized.
 pub const FORKING_LEADERS: Attack = Attack {
     name: "2 forking leaders, 1x7",
     draw: |seed| Scenario::draw(seed, &gang(&[7], Model::M1, Some(2), Casting::ForkingLeader)),

@@ -1,12 +1,13 @@
-//! Attacks that restore old files on nodes. Random scenarios miss these: each needs several faults in a fixed order.
+//! Attacks that restore old files on nodes. Random scenarios miss these cases, because each needs several faults in a
+//! fixed order.
 
 use super::Attack;
 use crate::byzantine::Casting;
 use crate::random::Random;
 use crate::sim::{Cut, Delay, Family, Load, Mishap, Model, Role, Scenario, Trouble, mixing};
 
-/// A leader loses the record of a block that it just proposed and that reached no peer. It restarts before any peer
-/// has given the view up, so no peer has signed in that view.
+/// A leader proposes a block that reaches no peer, then loses its record of the proposal. It restarts before any peer
+/// has given up the view, so no peer has signed anything in that view.
 pub const FORGETFUL_LEADER: Attack = Attack {
     name: "a leader loses its last block, 1x4",
     draw: |seed| {
@@ -52,7 +53,7 @@ pub const LONE_WITNESS: Attack = Attack {
         let begin_ms = random.below(2_800..4_300);
         let (back_ms, down_ms) = (begin_ms + random.below(20..400), random.below(1..30));
         part(&mut scenario, away, !away, begin_ms, back_ms + 3_000);
-        // The votes that the witness resends after its restart do not arrive either.
+        // Stay muted past the restart, so that the votes that the witness resends are lost too.
         mute(&mut scenario, 1 << witness, begin_ms, back_ms + down_ms + 20);
         happen(&mut scenario, witness, back_ms, down_ms, Trouble::Killed);
         heal(&mut scenario, back_ms + 3_000);
@@ -68,8 +69,8 @@ pub const SILENCE_WHILE_AWAY: Attack =
 pub const SILENCE_WHILE_SCATTERED: Attack =
     Attack { name: "one silent, batches reach some nodes, 1x4", draw: |seed| fall_silent(seed, false) };
 
-/// Four of seven nodes lose vote history at once. One of them loses a block that it alone had finalized. Two of the
-/// others lag, and the third is disconnected for a while.
+/// Four of seven nodes lose vote history at once. One of the four loses a block that it alone had finalized. Of the
+/// other three nodes, two lag and one is disconnected for a while.
 pub const FOUR_FORGET: Attack = Attack {
     name: "four lose votes, two lag, 1x7",
     draw: |seed| {
@@ -90,8 +91,8 @@ pub const FOUR_FORGET: Attack = Attack {
     },
 };
 
-/// One of four loses its latest votes, which reached no peer. Of the others, one is faulty and misreports its own
-/// votes, one lags, and the one that is up to date is disconnected.
+/// One of four nodes loses its latest votes, which reached no peer. Of the other three, one is faulty and misreports
+/// its own votes, one lags, and one is up to date but disconnected.
 pub const ONE_FORGETS: Attack = Attack {
     name: "one loses votes, one faulty, one lags, 1x4",
     draw: |seed| {
@@ -132,8 +133,8 @@ pub const FORGETS_AND_DIES: Attack = Attack {
     },
 };
 
-/// Two of four lose their disks and return on new machines, restored from backups. Of the others, one lags, and the one
-/// that knows the latest final blocks is disconnected.
+/// Two of four nodes lose their disks and are restored from backups on new machines. Of the other two, one lags, and
+/// one has the latest final blocks but is disconnected.
 pub const TWO_NEW_MACHINES: Attack = Attack {
     name: "two new machines, 1x4",
     draw: |seed| {
@@ -146,7 +147,7 @@ pub const TWO_NEW_MACHINES: Attack = Attack {
             copy(&mut scenario, *node, lag_ms);
             happen(&mut scenario, *node, back_ms, random.below(1..20), Trouble::RestoredElsewhere);
         }
-        // Restarted peers no longer remember the votes of the restored nodes.
+        // Restart the other two nodes, so that they forget the votes of the restored nodes.
         for node in &order[2..] {
             happen(&mut scenario, *node, back_ms, random.below(1..20), Trouble::Killed);
         }
@@ -177,8 +178,8 @@ pub const TWO_ROLLED_BACK: Attack = Attack {
     },
 };
 
-/// A node stops sending for good while another is disconnected or lacks batches. From then on a quorum needs all three
-/// others, and none of them may miss anything for long.
+/// A node stops sending for good while another is disconnected or lacks batches. A quorum then needs all three
+/// remaining nodes, so each must quickly fetch whatever it missed.
 fn fall_silent(seed: u64, is_away: bool) -> Scenario {
     let (mut scenario, mut random) = busy(seed, &[4]);
     let order = shuffled(&mut random, 4);
@@ -194,8 +195,8 @@ fn fall_silent(seed: u64, is_away: bool) -> Scenario {
     scenario
 }
 
-/// A calm network with batches arriving almost continuously until 4.8 s, and a random stream for the attack's own
-/// choices.
+/// Returns a scenario without faults in which batches arrive almost continuously for 4.8 s, and a random stream for the
+/// attack's own choices.
 fn busy(seed: u64, shape: &[usize]) -> (Scenario, Random) {
     let family = Family { shape: Some(shape.to_vec()), ..Family::calm() };
     let mut scenario = Scenario::draw(seed, &family);
@@ -213,7 +214,8 @@ fn heal(scenario: &mut Scenario, at_ms: u64) {
     scenario.mishaps.sort_by_key(|mishap| mishap.at_ms);
 }
 
-/// Copies the files while the node is stopped, so that the next start can detect the copy by `keys/vote-generation`.
+/// Copies a node's files while it is stopped. If the copy is restored later, the node can tell from
+/// `keys/vote-generation` that it is out of date.
 fn copy(scenario: &mut Scenario, node: usize, at_ms: u64) {
     scenario.mishaps.push(Mishap { at_ms, node, trouble: Trouble::CopiedAtRest, down_ms: 5 });
 }

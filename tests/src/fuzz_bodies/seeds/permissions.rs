@@ -1,4 +1,4 @@
-//! Valid payloads and state values of the families identity and xcert.
+//! Valid payloads and state values for the identity and xcert families.
 
 use ledger_types::proto::families::policy::{Entry, EntryType};
 use ledger_types::proto::families::{Policy, PolicyList, Role, RoleList};

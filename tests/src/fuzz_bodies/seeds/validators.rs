@@ -1,5 +1,5 @@
-//! Valid messages and records of validators. The signed bytes are built from consensus/SPEC.md, not with the encoders
-//! of the consensus crate.
+//! Valid consensus messages and vote store records. The signed bytes are built from consensus/SPEC.md, not with the
+//! encoders of the consensus crate.
 
 use bytes::Bytes;
 use consensus::evidence::Evidence;
@@ -12,7 +12,7 @@ use ledger_types::{BlockHeader, BlockId, Signature, ValidatorId};
 
 use super::{EPOCH, VIEW, committee, header, vote_key, written};
 
-/// The validator that signs every message with a single signer.
+/// The default signer of messages that carry a single signature.
 const SIGNER: ValidatorId = ValidatorId { cluster: 0, node: 1 };
 /// The validator that sends the guard requests.
 const ASKER: ValidatorId = ValidatorId { cluster: 0, node: 2 };
@@ -63,7 +63,7 @@ pub(in super::super) fn certificate() -> Vec<Vec<u8>> {
 
 fn propose(refs: &'static [u8]) -> Propose {
     let [notarization, _, nullification] =
-        <[Certificate; 3]>::try_from(certificates()).expect("one of each kind");
+        <[Certificate; 3]>::try_from(certificates()).expect("there is one certificate of each kind");
     let header = header(1, None);
     let fields = [&header.view.to_be_bytes()[..], &header.id().0, &sha512_256(&[refs]).0];
     Propose {
@@ -75,7 +75,7 @@ fn propose(refs: &'static [u8]) -> Propose {
     }
 }
 
-/// Requests of each kind. The signed fields are encoded by hand.
+/// One request of each kind. The signed fields are encoded without `Request`'s encoder.
 fn requests() -> Vec<Request> {
     let block = candidate().block;
     let wanted = [
@@ -229,8 +229,8 @@ mod tests {
 
     use super::*;
 
-    /// Numbers the kinds of messages. The match is exhaustive, so a new kind must be added here, and the test below
-    /// then requires a seed input for it.
+    /// Returns the number of the message's kind. The match is exhaustive, so a new kind must be added here. The test
+    /// below then requires a seed input for that kind.
     fn number(message: &Message) -> u8 {
         match message {
             Message::Propose(_) => 1,

@@ -11,7 +11,7 @@ use super::{Family, clocks, draw_network, draw_slowness, some_of};
 use crate::byzantine::Casting;
 use crate::random::Random;
 
-/// The shapes of the initial committee. Half of all scenarios use 1x4 instead.
+/// The shapes of the initial committee. Half of all scenarios ignore this list and use one cluster of four nodes.
 const SHAPES: [&[usize]; 12] = [
     &[1],
     &[1],
@@ -34,7 +34,7 @@ struct Draft<'a> {
     scenario: Scenario,
     family: &'a Family,
     random: Random,
-    /// Whether later committees may lack a live quorum. Only such a committee can satisfy M2 without M1.
+    /// Whether later committees may lack a live quorum. A committee that satisfies M2 but not M1 always lacks one.
     may_stall: bool,
 }
 
@@ -113,8 +113,8 @@ impl Draft<'_> {
         }
     }
 
-    /// Plans two changes. The first removes a validator, after which one wholly faulty cluster holds a third of all
-    /// validators; M2 allows that and M1 does not. The second rotates a key.
+    /// Plans two changes. The first removes a validator, so that one entirely faulty cluster then contains a third of
+    /// all validators. M2 allows this, but M1 does not. The second change rotates a key.
     fn draw_faulty_cluster(&mut self) {
         self.scenario.shape = vec![2, 2, 2, 1];
         let mut smaller = Roster::of_shape(&self.scenario.shape);
@@ -148,7 +148,7 @@ impl Draft<'_> {
         }
     }
 
-    /// Makes as many nodes faulty as every committee tolerates. Returns whether any node became faulty.
+    /// Makes nodes faulty, but no more than every committee tolerates. Returns whether any node became faulty.
     fn draw_cast(&mut self) -> bool {
         let choice = self.family.castings.as_deref().unwrap_or(&Casting::ALL);
         let shared = self.random.once_in(2).then(|| self.pick(choice));
@@ -172,7 +172,8 @@ impl Draft<'_> {
         true
     }
 
-    /// Draws a node that never starts, and one that misses boundaries or is a late newcomer.
+    /// May draw a node that never starts, and a node that is down for a while early on. The latter may miss boundaries
+    /// or, if it is a newcomer, join late.
     fn draw_absences(&mut self) {
         if self.family.crashes.draw(&mut self.random, 4) {
             let dead = 1 << self.node() & !self.scenario.liars();
@@ -202,15 +203,15 @@ impl Draft<'_> {
         for _ in 0..self.random.below(1..3) {
             let side = self.random.draw() & all;
             let rest = all & !side;
-            // Favour cuts that drop all messages to one side: nodes that get the proposal but no votes then nullify a
-            // view that the others finalize.
+            // Favour cuts that drop all messages to one side. Nodes that receive the proposal but no votes then nullify
+            // a view that the other nodes finalize.
             let (from, to) = self.pick(&[(all, side), (all, side), (side, all), (side, rest)]);
             let (moment, lasts_ms) = (self.moment(), self.random.below(400..1_500));
             self.aim(epoch, moment, 1_200, Harm::Cut { from, to, lasts_ms });
         }
     }
 
-    /// Copies a node's files early, and puts them back around a boundary.
+    /// Copies a node's files early in the run, and restores them around the time of a boundary.
     fn draw_restore(&mut self, epoch: u64) {
         let (node, down_ms) = (self.node(), self.up_to(300));
         let trouble = self.pick(&[
@@ -229,8 +230,8 @@ impl Draft<'_> {
         });
     }
 
-    /// Applies `change` to the scenario, and reverts it unless every committee stays within the fault model and at
-    /// least one boundary is still guaranteed.
+    /// Applies `change` to the scenario. Keeps it only if every committee stays within the fault model and at least one
+    /// boundary is still certain to be reached.
     fn attempt(&mut self, change: impl FnOnce(&mut Self)) {
         let before = self.scenario.clone();
         change(self);
@@ -250,7 +251,7 @@ impl Draft<'_> {
         self.scenario.membership.faults.push(BoundaryFault { epoch, moment, delay_ms, harm });
     }
 
-    /// Draws a duration, biased towards short ones, because a boundary takes only a few message delays.
+    /// Draws a duration. Short ones are favoured, because crossing a boundary takes only a few message delays.
     fn up_to(&mut self, most_ms: u64) -> u64 {
         let most_ms = self.pick(&[2, 40, most_ms]);
         self.random.below(0..most_ms)

@@ -24,8 +24,8 @@ fn between(random: &mut Random, most: u64) -> i64 {
 }
 
 impl Scenario {
-    /// Makes some clocks inaccurate. When the faults end they are corrected, except for a few that the network can do
-    /// without.
+    /// Makes some clocks inaccurate. They are corrected when the faults end, except on a few nodes that the network
+    /// does not need for progress.
     pub(super) fn draw_clocks(&mut self, family: &Family, random: &mut Random) {
         if !family.clocks.draw(random, 4) {
             return;

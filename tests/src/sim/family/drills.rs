@@ -7,15 +7,16 @@ use super::{Family, index};
 use crate::byzantine::Casting;
 use crate::random::Random;
 
-/// When the first backup is made. Batches are usually still arriving.
+/// The time of the first backup. Batches are usually still arriving then.
 const BACKUP_MS: u64 = 2_000;
 /// By this time all batches are committed.
 const IDLE_MS: u64 = 12_000;
-/// An idle period so long that, with any `Timing`, rule V2 refuses a block dated at its beginning.
+/// The length of an idle period. With any `Timing`, it is long enough that rule V2 refuses a block whose timestamp is
+/// the start of the period.
 const PAUSE_MS: u64 = 30_000;
 
 impl Scenario {
-    /// Whether the network is small, and makes progress while any single node is down.
+    /// Whether the network is small and can make progress with any one node down.
     pub(in crate::sim) fn suits_drill(&self) -> bool {
         let arithmetic = Arithmetic::new(&self.shape);
         let size = self.size();
@@ -70,16 +71,17 @@ impl Scenario {
     fn draw_rollback_drill(&mut self, random: &mut Random) {
         let node = index(random, 0, self.size());
         self.plan(BACKUP_MS, node, Trouble::CopiedAtRest, random.below(1..100));
-        // Restart the node several times after the copy. Its peers remember the last of these incarnations, and report
-        // it to the node whenever it starts again.
+        // Restart the node several times after the copy is made. Its peers remember its latest incarnation, and report
+        // that incarnation to the node whenever it starts again.
         for start in 1..random.below(6..9) {
             self.plan(BACKUP_MS + 1_000 * start, node, Trouble::Killed, random.below(1..100));
         }
         self.plan(IDLE_MS, node, Trouble::MachineRolledBack, random.below(1..2_000));
         let at_ms = IDLE_MS + draw_recovery_ms(random);
         self.heal_ms = at_ms + draw_recovery_ms(random);
-        // Restart the recovered node while another one is down. If the restart wrongly made it guarded again, it would
-        // have too few peers to recover in a network of four, and the drill would fail.
+        // Restart the recovered node while another node is down. If the restart wrongly put it back in the guarded
+        // state (SPEC 3.10), then in a network of four it would have too few peers to recover, and the drill would
+        // fail.
         let other = (node + index(random, 1, self.size())) % self.size();
         self.plan(at_ms, other, Trouble::Killed, self.heal_ms - at_ms);
         self.plan(at_ms, node, Trouble::Killed, random.below(1..2_000));
@@ -93,8 +95,8 @@ impl Scenario {
         self.heal_ms = at_ms + draw_recovery_ms(random);
     }
 
-    /// Makes a node faulty after a long idle period. If it leads the current view, it proposes at once. Like most
-    /// characters, it gives its blocks the earliest valid time.
+    /// Makes a node faulty after a long idle period. If the node leads the current view, it proposes at once. Like most
+    /// faulty characters, it gives its blocks the earliest valid timestamp.
     fn draw_backdating_drill(&mut self, random: &mut Random) {
         let begin_ms = IDLE_MS + PAUSE_MS;
         self.cast = vec![Role { node: index(random, 0, self.size()), casting: Casting::Late, begin_ms }];

@@ -33,7 +33,7 @@ impl Scenario {
             self.add(trouble, random);
         }
         if random.once_in(3) {
-            // All nodes at the same time.
+            // Crash all nodes at about the same time.
             let at_ms = random.below(0..self.heal_ms);
             for node in 0..self.size() {
                 let (trouble, down_ms) = (crash(random), random.below(1..2_000));
@@ -65,7 +65,8 @@ impl Scenario {
         }
     }
 
-    /// Rolls a machine back. It counts as faulty, so this applies only where the model allows one more faulty node.
+    /// Rolls back a node's whole machine. The node then counts as faulty, so the rollback is dropped if the fault model
+    /// cannot accommodate it.
     fn draw_rollback(&mut self, random: &mut Random) {
         let node = index(random, 0, self.size());
         if self.model == Model::Honest || self.cast.iter().any(|role| role.node == node) {

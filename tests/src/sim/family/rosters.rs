@@ -10,7 +10,7 @@ use crate::random::Random;
 const MOST_VALIDATORS: usize = 8;
 
 impl Roster {
-    /// Draws a valid committee that differs from this one. Newcomers are numbered from `first_newcomer` on.
+    /// Draws a valid committee that differs from this one. Newcomers are numbered starting at `first_newcomer`.
     pub(super) fn draw_next(&self, first_newcomer: usize, random: &mut Random) -> Self {
         loop {
             let mut next = self.clone();

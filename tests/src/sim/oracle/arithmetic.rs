@@ -1,12 +1,12 @@
-//! Quorums computed from their definition instead of the production formulas: the smallest size at which any two groups
-//! share more members than may be faulty.
+//! Computes quorums from their definition instead of using the production formulas. The quorum size is the smallest
+//! size at which any two groups have more members in common than may be faulty.
 
 /// How many of `n` members may be faulty.
 pub(crate) fn tolerated(n: usize) -> usize {
     (0..n).rfind(|f| 3 * f < n).unwrap_or(0)
 }
 
-/// The smallest size at which any two groups out of `n` share more than the tolerated number of faulty members.
+/// The smallest size at which any two groups out of `n` members have more than `tolerated(n)` members in common.
 fn group(n: usize) -> usize {
     (1..=n).find(|k| 2 * k > n + tolerated(n)).unwrap_or(n)
 }
@@ -63,20 +63,21 @@ impl Arithmetic {
                 >= self.cluster_quorum
     }
 
-    /// Whether a set of nodes contains a node-quorum of a cluster.
+    /// Whether `nodes` includes a quorum of the given cluster's members. Always true if the quorum is by nodes.
     pub(crate) fn has_section(&self, cluster: u16, nodes: u64) -> bool {
         let cluster = usize::from(cluster);
         let parts = self.clusters.get(cluster).zip(self.node_quorums.get(cluster));
         self.is_by_nodes || parts.is_some_and(|(members, least)| (members & nodes).count_ones() >= *least)
     }
 
-    /// Whether M1 holds: in total, no more nodes are faulty than the whole network tolerates.
+    /// Whether fault model M1 holds: the total number of faulty nodes is at most what the whole network tolerates.
     pub(crate) fn is_m1(&self, liars: u64) -> bool {
         (liars & self.all()).count_ones() as usize <= tolerated(self.all().count_ones() as usize)
     }
 
-    /// Whether M2 holds: at most `f(C)` clusters are broken. A cluster is broken if more than `f(n)` of its nodes are
-    /// faulty. With the quorum by nodes, two quorums must also share more nodes than are faulty.
+    /// Whether fault model M2 holds: at most `f(C)` of the `C` clusters are broken, where `f` is [`tolerated`]. A
+    /// cluster of `n` nodes is broken if more than `f(n)` of them are faulty. If the quorum is by nodes, the overlap of
+    /// any two quorums must also exceed the number of faulty nodes.
     pub(crate) fn is_m2(&self, liars: u64) -> bool {
         let is_broken = |cluster: &&u64| {
             (*cluster & liars).count_ones() as usize > tolerated(cluster.count_ones() as usize)
@@ -110,7 +111,7 @@ mod tests {
         assert!(arithmetic.is_quorum(0b0000_0111_1111_1111), "eleven in three clusters are a quorum");
         assert!(
             !arithmetic.is_quorum(0b0011_0011_1111_1111),
-            "twelve, but a node-quorum in only two clusters"
+            "twelve nodes are not a quorum if only two clusters have a quorum of their own"
         );
     }
 }

@@ -50,14 +50,14 @@ impl Oracle {
         if (header.epoch, header.cfg_hash) != committee {
             self.violate(format!("E2: {name} commits block {height} of the wrong committee"));
         }
-        // Blocks up to the origin are final by agreement, and only have to match the chain.
+        // Blocks up to the origin are final by the members' agreement. They need no proof, but must match the chain.
         if header.height > self.origin {
             self.check_proof(&name, id, header, certificate, disk);
         }
         match self.chain.get(height) {
             Some(first) if *first == id => {}
             Some(_) if self.is_beyond => self.forks += 1,
-            Some(_) => self.violate(format!("fork: {name} commits a different block {height}")),
+            Some(_) => self.violate(format!("fork: {name} commits a conflicting block at height {height}")),
             // After a fork a node may be ahead on its own branch.
             None if self.is_beyond && self.chain.last() != Some(&header.parent) => self.forks += 1,
             None => self.chain.push(id),
@@ -78,17 +78,17 @@ impl Oracle {
         };
         let archived = [&[0x20][..], &height.to_be_bytes()].concat();
         if disk.store.get(&archived).is_none() {
-            self.violate(format!("{name} commits {height} before its finalization is durable"));
+            self.violate(format!("{name} commits block {height} before its finalization is durable"));
         }
         self.check(header.epoch, |tally| {
             tally.headers.entry(id).or_insert_with(|| header.into());
             if let Err(reason) = tally.check_certificate(id, height, &certificate.to_bytes()) {
-                tally.violate(format!("{name} commits {height}: {reason}"));
+                tally.violate(format!("{name} commits block {height}: {reason}"));
             }
         });
     }
 
-    /// The roots of a committed block must match the execution of its entries.
+    /// Checks that the roots of a committed block match the result of executing its entries.
     pub(in crate::sim) fn check_execution(
         &mut self,
         node: usize,

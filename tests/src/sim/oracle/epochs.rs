@@ -8,7 +8,8 @@ use super::wire::{self, Said};
 use crate::sim::disk::Disk;
 
 impl Tally {
-    /// The stored floor as a view of this epoch. A floor of a later epoch is above all views.
+    /// The floor in the vote store, expressed as a view of this epoch. A floor in a later epoch counts as above all
+    /// views.
     pub(super) fn stored_floor(&self, disk: &Disk) -> u64 {
         let field = |at: usize| {
             let bytes = disk.store.get(&[0x06]).and_then(|value| value.get(at..at + 8)?.try_into().ok());
@@ -26,7 +27,7 @@ impl Tally {
         (past.has_forgotten, past.owes_guard) = (true, false);
     }
 
-    /// Notes whether a starting node has a guard record of an earlier epoch that still applies (E5).
+    /// Notes whether a starting node has a guard record from an earlier epoch that still restricts its signing (E5).
     pub(super) fn on_start(&mut self, node: usize, disk: &Disk) {
         let mut guards = (0..self.epoch).filter_map(|epoch| disk.store.get(&guard_key(epoch)));
         self.pasts[node].owes_guard |=
@@ -42,8 +43,8 @@ impl Tally {
                 .is_some_and(|header| header.is_boundary && header.view < said.view)
     }
 
-    /// Checks a repeated vote for a boundary. Rule V2 applies with the boundary as its own parent (E3): the
-    /// certificates that V2 requires must be possible given the votes so far, and the voter must hold them.
+    /// Checks a repeated vote for a boundary. Rule V2 applies, with the boundary treated as its own parent (E3). The
+    /// votes so far must suffice to form the certificates that V2 requires, and the voter must have those certificates.
     pub(super) fn check_repeated(&mut self, name: &str, said: &Said, disk: &Disk) {
         let Said { view, block, .. } = *said;
         let first = self.headers[&block].view;
@@ -62,7 +63,7 @@ impl Tally {
         let are_held = self.stored_floor(disk) >= first || is_bridged(&holds_notarization, &holds_cover);
         if !can_exist || !are_held {
             self.violate(format!(
-                "E3: {name} voted for a boundary again in view {view}, over an uncovered view"
+                "E3: {name} voted for a boundary again in view {view} without the required certificates"
             ));
         }
     }

@@ -19,19 +19,19 @@ pub(super) use wire::open_frame;
 pub(super) struct Oracle {
     places: Vec<ValidatorId>,
     is_beyond: bool,
-    /// One for each epoch that has begun.
+    /// One tally for each epoch that has begun.
     tallies: Vec<Tally>,
-    /// The height of the last rollback.
+    /// The height to which the network was last rolled back.
     origin: u64,
     /// The chain by height, as first committed by an honest node.
     chain: Vec<BlockId>,
     /// The height of every honest node's committed head.
     heads: Vec<usize>,
-    /// For each node, the heights that it committed without a body in its vote store. Those bodies came in a RUN, and
-    /// are requested again after a power loss.
+    /// For each node, the heights that it committed without having the block's body in its vote store. These bodies
+    /// arrived in a RUN message, and the node requests them again after a power loss.
     fetched: Vec<BTreeSet<usize>>,
     violation: Option<String>,
-    /// Commits that contradict the chain. Possible only beyond the fault bounds.
+    /// The number of commits that contradict the chain. They can occur only if the fault bounds are exceeded.
     forks: u64,
 }
 
@@ -79,7 +79,7 @@ impl Oracle {
         self.violation.as_deref()
     }
 
-    /// The number of commits by honest nodes that contradicted the chain. Above 0 only beyond the fault bounds.
+    /// The number of commits by honest nodes that contradicted the chain. Always 0 within the fault bounds.
     pub(super) fn forks(&self) -> u64 {
         self.forks
     }
@@ -94,7 +94,8 @@ impl Oracle {
         self.tallies.last().map_or(0, |tally| tally.entered)
     }
 
-    /// Records a violation, unless too many faulty validators have forked the chain. No guarantee applies then.
+    /// Records a violation, unless the chain has forked because too many validators are faulty. After such a fork the
+    /// protocol guarantees nothing.
     pub(super) fn violate(&mut self, text: String) {
         if self.forks == 0 {
             self.violation.get_or_insert(text);

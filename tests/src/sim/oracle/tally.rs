@@ -39,9 +39,9 @@ pub(in crate::sim) struct Tally {
     pub(super) pasts: Vec<Past>,
     /// Every proposed block.
     pub(super) headers: BTreeMap<BlockId, Header>,
-    /// The blocks that were already too old for a vote when they were first proposed.
+    /// The blocks whose timestamp was already too old to be voted for when they were first proposed.
     pub(super) backdated: BTreeSet<BlockId>,
-    /// The leader whose block honest nodes notarized in a view.
+    /// For each view, the leader for whose block honest nodes voted NOTARIZE.
     pub(super) leaders: BTreeMap<u64, Place>,
     pub(super) entered: u64,
     /// Votes of honest nodes, one bit per node.
@@ -90,11 +90,12 @@ impl Tally {
         ValidatorId { cluster, node }.to_string()
     }
 
-    /// Checks that a quorum of distinct validators signed the certificate, for this block or a descendant.
+    /// Checks that the certificate finalizes block `id` or a descendant, and that a quorum of distinct validators
+    /// signed it.
     pub(super) fn check_certificate(&self, id: BlockId, height: u64, bytes: &[u8]) -> Result<(), String> {
-        let (about, signers) = wire::read_certificate(bytes).ok_or("an unreadable certificate")?;
+        let (about, signers) = wire::read_certificate(bytes).ok_or("the certificate is unreadable")?;
         if about.kind != 2 {
-            return Err(format!("a certificate of kind {}", about.kind));
+            return Err(format!("expected a finalization, found a certificate of kind {}", about.kind));
         }
         let mut ancestor = about.block;
         for _ in height..about.height {
@@ -102,16 +103,17 @@ impl Tally {
                 Some(header) => ancestor = header.parent,
                 // Beyond the fault bounds, faulty validators can finalize a block that no honest node has seen.
                 None if self.is_beyond => break,
-                None => return Err("a certificate of an unknown block".to_owned()),
+                None => return Err("the certificate is for an unknown block".to_owned()),
             }
         }
         // After a fork, the nearest finalization above this block may belong to the other branch.
         if (ancestor != id && !self.is_beyond) || about.height < height {
-            return Err("a certificate of another block".to_owned());
+            return Err("the certificate is for a different block".to_owned());
         }
         let mut set = 0u64;
         for signer in &signers {
-            let (node, key) = *self.seats.get(&signer.place).ok_or("a certificate with an unknown signer")?;
+            let (node, key) =
+                *self.seats.get(&signer.place).ok_or("the certificate has an unknown signer")?;
             set |= 1 << node;
             let said = Said { from_view: signer.from_view, ..about };
             if self.liars >> node & 1 == 1 {
@@ -126,7 +128,7 @@ impl Tally {
         }
         match self.arithmetic.is_quorum(set) {
             true => Ok(()),
-            false => Err("a certificate without a quorum".to_owned()),
+            false => Err("the certificate's signers are not a quorum".to_owned()),
         }
     }
 }

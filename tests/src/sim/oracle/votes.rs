@@ -19,7 +19,7 @@ const NULLIFY: u8 = 3;
 pub(super) struct Past {
     proposed: BTreeMap<u64, (BlockId, u64)>,
     votes: BTreeMap<(u8, u64), (Said, [u8; 64])>,
-    /// Whether its files were ever replaced by older or damaged ones.
+    /// Whether the node's files were ever replaced by older or damaged ones.
     pub(super) has_forgotten: bool,
     /// Whether the node began the epoch with a guard record that still applies (E5).
     pub(super) owes_guard: bool,
@@ -48,8 +48,8 @@ impl Past {
 }
 
 impl Tally {
-    /// Checks a signature of a node. `entered` is the highest view that the node entered since its last start, and
-    /// `writes` are the changes of its vote store that are not synced yet, oldest first.
+    /// Checks that a node was allowed to sign `bytes`. `entered` is the highest view that the node has entered since
+    /// its last start. `writes` are the unsynced changes to its vote store, oldest first.
     pub(in crate::sim) fn on_signed(
         &mut self,
         node: usize,
@@ -61,7 +61,7 @@ impl Tally {
         let Some((kind, from_view, view)) = wire::signed_views(bytes) else { return };
         let name = self.name(node);
         if wire::signed_epoch(bytes) != Some(self.epoch) {
-            self.violate(format!("E2: {name} signed kind {kind} without its epoch"));
+            self.violate(format!("E2: {name} signed kind {kind} with the wrong epoch"));
         }
         if disk.durable_epoch() < self.epoch {
             self.violate(format!("E4: {name} signed kind {kind} before the boundary was durable"));
@@ -96,7 +96,9 @@ impl Tally {
                 }
             }
             Some(_) => {
-                self.violate(format!("guard: {name} signed kind {kind} in view {view} without a bound"));
+                self.violate(format!(
+                    "guard: {name} signed kind {kind} in view {view} before it had a bound"
+                ));
             }
         }
     }
@@ -125,9 +127,10 @@ impl Tally {
         self.entered = self.entered.max(view);
     }
 
-    /// Checks that a guard's bound (SPEC 3.10) is at most `v + 3`, where `v` is the highest view that an honest node
-    /// has entered. Faulty validators may show a certificate of `v` before any honest node leaves that view. The
-    /// certificate justifies marks up to `v + 2`, and the bound is the highest mark plus one.
+    /// Checks that the bound in a guard record (SPEC 3.10) is at most `v + 3`, where `v` is the highest view that an
+    /// honest node has entered. The limit arises as follows. Faulty validators may present a certificate for `v` before
+    /// any honest node leaves that view. That certificate justifies marks up to `v + 2`, and the bound is the highest
+    /// mark plus one.
     pub(in crate::sim) fn on_write(&mut self, node: usize, changes: &[Change]) {
         let bound = changes.iter().find_map(|change| match change {
             Change::Put(Record::Guard { bound, .. }) => *bound,
@@ -135,12 +138,14 @@ impl Tally {
         });
         if let Some(bound) = bound.filter(|bound| *bound > self.entered + 3 && !self.is_beyond) {
             let (name, entered) = (self.name(node), self.entered);
-            self.violate(format!("guard: {name} has bound {bound}, but no node is beyond view {entered}"));
+            self.violate(format!(
+                "guard: {name} has bound {bound}, but the highest view entered is {entered}"
+            ));
         }
     }
 
-    /// Checks the mark in a node's guard answer: it must not be below any view in which the node voted, or below the
-    /// node's own bound.
+    /// Checks the mark in a node's GUARD_ANSWER. The mark must be at least the highest view in which the node voted,
+    /// and at least the node's own bound.
     fn check_mark(&mut self, node: usize, mark: u64, disk: &Disk) {
         let bound = disk.store.get(&guard_key(self.epoch)).and_then(|value| stored_bound(value)).unwrap_or(0);
         let past = &self.pasts[node];
@@ -148,7 +153,7 @@ impl Tally {
         if mark < bound.max(said) {
             let name = self.name(node);
             self.violate(format!(
-                "guard: {name} answers mark {mark}, but voted in view {said} and has bound {bound}"
+                "guard: {name} reports mark {mark}, but voted in view {said} and has bound {bound}"
             ));
         }
     }
@@ -177,7 +182,7 @@ impl Tally {
         let is_durable =
             disk.store.get(&key(0x01, self.epoch, view)).is_some_and(|value| value[..] == block.0);
         if !is_durable && view > self.stored_floor(disk) {
-            self.violate(format!("V5: {} proposed in view {view} before it was durable", self.name(node)));
+            self.violate(format!("V5: {} sent an unsynced proposal in view {view}", self.name(node)));
         }
     }
 
@@ -198,10 +203,12 @@ impl Tally {
         self.count_vote(node, &said);
         let past = &self.pasts[node];
         let contradiction = match kind {
-            FINALIZE => past.is_nullified(view).then(|| format!("V3: finalized {view} after nullifying it")),
-            NULLIFY => past
-                .finalized_in(from_view, view)
-                .map(|locked| format!("V4: nullified {from_view}..{view}, had finalized {locked}")),
+            FINALIZE => {
+                past.is_nullified(view).then(|| format!("V3: finalized view {view} after nullifying it"))
+            }
+            NULLIFY => past.finalized_in(from_view, view).map(|locked| {
+                format!("V4: nullified views {from_view}..{view} after finalizing view {locked}")
+            }),
             _ => None,
         };
         let name = self.name(node);
@@ -212,12 +219,14 @@ impl Tally {
             return;
         }
         if disk.store.get(&key(0x01 + kind, self.epoch, view)).is_none_or(|value| value[..] != *body) {
-            self.violate(format!("V5: {name} sent kind {kind} of view {view} before it was durable"));
+            self.violate(format!("V5: {name} sent an unsynced vote of kind {kind} in view {view}"));
         }
-        // Beyond the fault bounds a finalization of another branch can make a node abandon a block and delete its body
-        // while its vote for that block is being sent.
+        // Skip this check if the fault bounds are exceeded. A finalization on another branch can then make a node
+        // abandon a block and delete the body while the node's vote for that block is being sent.
         if !self.is_beyond && kind != NULLIFY && !has_body(disk, &block) {
-            self.violate(format!("V3: {name} sent kind {kind} of view {view} before the body was durable"));
+            self.violate(format!(
+                "V3: {name} voted (kind {kind}) in view {view} before the body was durable"
+            ));
         }
         match kind {
             NOTARIZE if self.backdated.contains(&block) => {
@@ -235,7 +244,7 @@ impl Tally {
         }
     }
 
-    /// Counts the votes, to determine which certificates are possible.
+    /// Counts a vote. The counts determine which certificates can exist.
     fn count_vote(&mut self, node: usize, said: &Said) {
         let bit = 1u64 << node;
         match said.kind {
@@ -251,8 +260,8 @@ impl Tally {
         self.arithmetic.is_quorum(honest | self.liars)
     }
 
-    /// Whether the honest votes so far and all faulty validators together could have nullified `view`, alone or in a
-    /// range that ends below `before`.
+    /// Whether the honest votes so far and all faulty validators together could have nullified `view`, either by itself
+    /// or as part of a range of views that ends below `before`.
     pub(super) fn may_be_nullified(&self, view: u64, before: u64) -> bool {
         let by_liars = self.arithmetic.is_quorum(self.liars);
         by_liars
@@ -262,22 +271,23 @@ impl Tally {
             })
     }
 
-    /// Checks that each view has one leader, and that nodes of other clusters vote for its block only once the leader's
-    /// own cluster can have a quorum of votes for it.
+    /// Checks that each view has only one leader. Also checks that a node outside the leader's cluster votes for the
+    /// block only once a quorum of that cluster could have voted for it.
     fn check_proposer(&mut self, node: usize, name: &str, said: &Said) {
         let Some(header) = self.headers.get(&said.block).copied() else { return };
         let view = said.view;
         if *self.leaders.entry(view).or_insert(header.proposer) != header.proposer {
-            return self.violate(format!("V1: {name} notarized a block of another leader in view {view}"));
+            return self.violate(format!("V1: {name} notarized a second leader's block in view {view}"));
         }
         let voters = self.notarized.get(&(view, said.block)).copied().unwrap_or(0) | self.liars;
         let (cluster, proposing) = (self.places[node].0, header.proposer.0);
         if cluster != proposing && !self.arithmetic.has_section(proposing, voters) {
-            self.violate(format!("V2: {name} notarized in view {view} before the leader's cluster"));
+            self.violate(format!("V2: {name} notarized in view {view} before the leader's cluster did"));
         }
     }
 
-    /// Checks the observable part of V2: the parent can be notarized, and every view between can be nullified.
+    /// Checks the observable part of V2: the votes so far must suffice to notarize the parent, and to nullify every
+    /// view between the parent's and the block's.
     fn check_parent(&mut self, name: &str, said: &Said) {
         let view = said.view;
         let Some(header) = self.headers.get(&said.block).copied() else {

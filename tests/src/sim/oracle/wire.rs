@@ -13,7 +13,7 @@ pub(super) struct Said {
     pub(super) from_view: u64,
 }
 
-/// A validator: its cluster, and its node in the cluster.
+/// A validator's cluster, and its index in that cluster.
 pub(super) type Place = (u16, u16);
 
 /// The parts of a message that the oracle checks.
@@ -25,7 +25,7 @@ pub(super) enum Wire<'a> {
     Other,
 }
 
-/// The fields of a header that place a block in the chain.
+/// The header fields that determine a block's position in the chain.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Header {
     pub(super) view: u64,
@@ -38,7 +38,7 @@ pub(super) struct Header {
 
 impl From<&BlockHeader> for Header {
     fn from(header: &BlockHeader) -> Self {
-        read_header(&header.encode()).expect("a complete header")
+        read_header(&header.encode()).expect("an encoded header always decodes")
     }
 }
 
@@ -179,7 +179,7 @@ pub(super) fn signed_bytes(network: &[u8; 32], epoch: u64, cfg_hash: &[u8; 32], 
     bytes
 }
 
-/// Returns the kind, first view and last view of the signed bytes of a vote or, as kind 4, of a proposal.
+/// Extracts the kind, first view and last view from the signed bytes of a vote or proposal. A proposal has kind 4.
 pub(super) fn signed_views(bytes: &[u8]) -> Option<(u8, u64, u64)> {
     let mut cursor = Cursor(bytes);
     (cursor.take(5)? == b"FBFT1").then_some(())?;

@@ -1,5 +1,5 @@
-//! What members and operators do while the committee changes: they wait for READY, switch removed validators off,
-//! help stranded ones, and roll the network back.
+//! Simulates the members and operators during a committee change. They wait for nodes to become READY, shut down
+//! removed validators, help stranded validators catch up, and roll the network back.
 
 use std::cmp::Ordering;
 
@@ -16,7 +16,7 @@ use super::super::scenario::Mishap;
 use super::super::shell::{Process, Shell};
 use super::{Actor, World};
 
-/// How far a node may be behind when it declares itself READY.
+/// How many blocks a node may lag behind and still declare itself READY.
 const READY_LAG: u64 = 2;
 
 impl World {
@@ -66,7 +66,7 @@ impl World {
         retires
     }
 
-    /// Lets validators follow over REST if they lag and no validator of their epoch can help them.
+    /// Lets a lagging validator copy blocks over REST if no other validator of its epoch can help it catch up.
     pub(super) fn rescue_stranded(&mut self) {
         let common = &self.common;
         let is_stranded = |shell: &&Shell| {
@@ -77,7 +77,8 @@ impl World {
                     && (peer.epoch > shell.epoch || shell.height() < common.origin())
             };
             let mut peers = self.shells(self.live & common.roster(shell.epoch).nodes());
-            // Following restarts the node. If no node can supply the next block, that would only reset its timers.
+            // Copying blocks restarts the node. If no source has the next block, the restart would only reset its
+            // timers.
             let has_source = || {
                 self.shells(common.running)
                     .any(|source| source.disk.run(shell.height() + 1, common.origin()).is_some())
@@ -92,7 +93,8 @@ impl World {
         }
     }
 
-    /// Newcomers declare themselves READY first, then the validators that vote. Faulty nodes always count as READY.
+    /// Collects READY declarations. Newcomers declare first, and the voting validators after them. Faulty nodes always
+    /// count as READY.
     fn collect_ready(&mut self) {
         let common = &mut self.common;
         let epoch = common.epoch();
@@ -129,7 +131,7 @@ impl World {
         }
     }
 
-    /// Puts a change that is READY into the pools of its epoch.
+    /// Once a change is READY, adds it to the pool of each validator in the epoch that the change ends.
     fn offer_change(&mut self) {
         for node in 0..self.actors.len() {
             let Actor::Honest(shell) = &self.actors[node] else { continue };
@@ -156,8 +158,8 @@ impl World {
         }
     }
 
-    /// Stops all nodes and rolls them back to the block at `offset` from the newest boundary, but no higher than the
-    /// longest chain of a live node (E11).
+    /// Stops all nodes and rolls them back to the height of the newest boundary plus `offset` (E11). The height is
+    /// capped at the highest head among the live nodes.
     fn roll_back(&mut self, offset: i64) {
         let Some(longest) = self.shells(self.live).max_by_key(|shell| shell.height()) else { return };
         let boundary = self.common.era(self.common.epoch()).first.height;

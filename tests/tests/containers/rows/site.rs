@@ -1,4 +1,4 @@
-//! A network of one, whose answers are all checked against its OpenAPI description.
+//! A single-node network whose container responses are checked against its OpenAPI description.
 
 use std::cell::Cell;
 
@@ -53,7 +53,7 @@ impl RowSite {
         answer
     }
 
-    /// One field of all items of a list, page by page.
+    /// Fetches every page of a list and returns each item's `field`, grouped by page.
     pub(super) fn pages(&self, path: &str, field: &str) -> Vec<Vec<Json>> {
         let next = |page: &Json| {
             Some(self.get(page["paging"]["next"].as_str()?.strip_prefix(self.client().url()).unwrap()))
@@ -67,14 +67,14 @@ impl RowSite {
         self.pages(&format!("/containers/{name}/rows?{query}"), "values").concat().into()
     }
 
-    /// The number of rows in the state, including those that wait for a sweep.
+    /// The number of rows in the state, including rows that have not been swept yet.
     pub(super) fn stored(&self, name: &str) -> usize {
         let prefix = name.parse::<Identifier>().unwrap().prefix();
         self.client().get(&format!("/state?address={prefix}"))["data"].as_array().unwrap().len() - 1
     }
 }
 
-/// `columns` is a list such as `id LONG, name STRING`. The first `key` columns are the key.
+/// `columns` is a list such as `id LONG, name STRING`. The first `key` columns form the primary key.
 pub(super) fn create(columns: &str, key: usize, keep_ms: Option<u64>) -> Verb {
     let column = |(name, kind): (&str, &str)| Column::new(name.parse().unwrap(), kind.parse().unwrap());
     let columns: Vec<_> = columns.split(", ").map(|it| column(it.split_once(' ').unwrap())).collect();

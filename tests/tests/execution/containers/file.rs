@@ -92,7 +92,7 @@ fn only_an_intact_file_of_this_layout_is_reused() {
         let mut bytes = std::fs::read(site.path()).unwrap();
         change(&mut bytes);
         std::fs::write(site.path(), bytes).unwrap();
-        assert_eq!(site.step(), index > 0, "only a new file has work to do");
+        assert_eq!(site.step(), index > 0, "the file must be rebuilt if and only if it was altered");
         assert_eq!(site.rows("SELECT sum(k) FROM t"), json!([[4950]]));
     }
 }

@@ -1,4 +1,4 @@
-//! Containers on a real ledger, with the SQL file that follows it.
+//! Tests containers on a real ledger, together with the SQL file derived from it.
 
 mod file;
 mod model;
@@ -61,7 +61,7 @@ impl Site {
     }
 
     fn catch_up(&mut self) {
-        assert!((0..10_000).any(|_| !self.step()), "the file never runs out of work");
+        assert!((0..10_000).any(|_| !self.step()), "the SQL file did not catch up within 10,000 steps");
     }
 
     fn path(&self) -> std::path::PathBuf {

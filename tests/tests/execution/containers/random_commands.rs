@@ -1,4 +1,5 @@
-//! Compares state and SQL file with the model under random commands, expiry, restarts, rebuilds and rollbacks.
+//! Compares the ledger state and the SQL file with the model under random commands, expiry, restarts, rebuilds and
+//! rollbacks.
 //!
 //! `DGT_CONTAINER_CASES` sets the number of chains (default 8). `DGT_SEED` repeats a run.
 #![allow(clippy::print_stderr, reason = "the test reports what it covered")]
@@ -35,7 +36,7 @@ fn state_sql_file_and_model_are_equal() {
     let cases = std::env::var("DGT_CONTAINER_CASES").map_or(8, |text| text.parse().unwrap());
     let (mut random, mut counts) = (Random::from_env(), BTreeMap::new());
     for _ in 0..cases {
-        // Tiny portions interleave each copy with many blocks.
+        // Copy only a few rows per step, so that many blocks are committed while a table is being copied.
         let site = Site::new(TableLimits { portion: 2 + random.index(4), ..TableLimits::default() });
         Case { site, random: random.fork(), history: vec![Model::default()], counts: &mut counts }.run();
     }
@@ -43,7 +44,7 @@ fn state_sql_file_and_model_are_equal() {
     let verbs = ["create", "put", "delete", "alter", "drop", "sweep"];
     for event in verbs.into_iter().chain(["rejected", "expiry", "restart", "rebuild", "copying", "compared"])
     {
-        assert!(counts.contains_key(event), "no case had {event}");
+        assert!(counts.contains_key(event), "no case covered the event {event}");
     }
 }
 
@@ -57,7 +58,7 @@ impl Case<'_> {
         self.site.chain.restore(&backup, &["block-01.lmdb", "merkle-01.lmdb", "txn-receipts-01.lmdb"]);
         self.site.chain.reopen();
         self.history = history;
-        // The new chain may be shorter or longer than the one that the file followed.
+        // After this rollback, the new chain may be shorter or longer than the one from which the SQL file was built.
         (0..self.random.below(0..BLOCKS / 2)).for_each(|_| self.commit_block());
         self.count("rollback");
         self.run_blocks(BLOCKS / 4);
@@ -121,7 +122,7 @@ impl Case<'_> {
         self.history.push(model);
     }
 
-    /// Builds a sweep of a random stored row. The sweep is valid only if the row is gone from the model.
+    /// Builds a `Sweep` command for a random stored row. The command is valid only if the model no longer has the row.
     fn sweep(&mut self, name: &str, model: &Model) -> Option<(Verb, Option<Model>)> {
         let stored = self.stored_rows(name.parse::<Identifier>().unwrap().prefix());
         let (address, row) = stored.get(self.random.index(2 * stored.len() + 1))?;
@@ -229,7 +230,7 @@ impl Case<'_> {
         }
     }
 
-    /// Compares each readable table with the model at the file's height. Returns whether all were readable.
+    /// Compares each readable table with the model at the SQL file's height. Returns whether all tables were readable.
     fn compare_sql(&mut self) -> bool {
         let model = self.history[self.site.file().height() as usize].clone();
         let events = NAMES.map(|name| {

@@ -38,7 +38,7 @@ pub(super) fn decode(fields: &mut PayloadMap<'_>) -> Decoded<Charter> {
             members: val("corporate_pub_key")?.list(PayloadField::parse)?,
         },
         limit: bounds.required("limit")?.decimal()?,
-        // Nobody can lower this bound later, so a huge one would stop all payments for good.
+        // This minimum cannot be lowered later, so a huge value would block all payments permanently.
         spend_period: bounds.required("spend_period")?.at_most(86_400, "an integer from 0 to 86400")?,
         details,
     })

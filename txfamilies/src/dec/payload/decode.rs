@@ -1,5 +1,5 @@
-//! Decodes payloads. The legacy client's inner signatures are ignored: they do not cover payer and receiver, and the
-//! transaction's signature covers everything.
+//! Decodes payloads. The signatures that the legacy client puts inside a payload are ignored: they do not cover the
+//! payer and the receiver, whereas the transaction's signature covers everything.
 
 use ledger_types::TransactionId;
 
@@ -100,8 +100,8 @@ struct CommandReader<'a> {
 }
 
 impl CommandReader<'_> {
-    /// The account on whose behalf the command runs. Depending on the verb, it comes from `Name` or from `by`. Commands
-    /// that a key sends on its own behalf have no such account, and must not set `by`.
+    /// The account on whose behalf the command runs. Depending on the verb, it comes from `Name` or from `by`. Returns
+    /// `None` for verbs that a key sends on its own behalf; these must not set `by`.
     fn acting_account(&self, verb: &str, by: Option<AccountId>) -> Decoded<Option<AccountId>> {
         let account = match verb {
             "emission" | "appoint" | "faucet" | "alias" | "invoice" => None,

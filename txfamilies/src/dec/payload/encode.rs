@@ -1,5 +1,5 @@
-//! Encodes payloads, without the legacy client's redundant fields. Records that the legacy client displays repeat
-//! parts of its payloads, so `legacy` uses these functions too.
+//! Encodes payloads, omitting the legacy client's redundant fields. The `legacy` module uses these functions too,
+//! because the records that it builds for the legacy client contain parts of payloads.
 
 use std::collections::BTreeMap;
 
@@ -213,7 +213,8 @@ pub(crate) enum Numbers {
 impl Numbers {
     pub(crate) fn of(self, number: Decimal) -> Item<'static> {
         match (self, number.whole()) {
-            // Keep an imprecise number as a double: text would be decoded as exact.
+            // An imprecise number (one that may have been rounded) must stay a double: as text, it would be decoded as
+            // exact.
             _ if number.is_imprecise() => Item::Double(number.to_double()),
             (_, Some(whole)) => whole.into(),
             (Self::Exact, None) => number.to_string().into(),

@@ -72,7 +72,7 @@ impl<'a> PayloadField<'a> {
         Violation::InvalidField { field: self.name, expected }
     }
 
-    /// A map, or a byte string that contains one.
+    /// Reads the field as a map, or as a byte string that contains an encoded map.
     pub(super) fn map(self) -> Decoded<PayloadMap<'a>> {
         match self.item {
             Item::Map(entries) => Ok(PayloadMap(entries)),
@@ -81,7 +81,7 @@ impl<'a> PayloadField<'a> {
         }
     }
 
-    /// The `val` in a field of the form {val, ...}.
+    /// Extracts `val` from a field of the form `{val: ..., ...}`.
     pub(super) fn val(self) -> Decoded<Self> {
         let name = self.name;
         let val = self.map()?.take("val").ok_or(Violation::MissingField { field: name })?;
@@ -134,7 +134,7 @@ impl<'a> PayloadField<'a> {
         self.at_most(u32::MAX.into(), "an integer from 0 to 4294967295")
     }
 
-    /// The number of decimals of the coin or a token.
+    /// Reads the number of decimal places of the coin or of a token.
     pub(super) fn decimals(self) -> Decoded<u8> {
         self.at_most(9, "an integer from 0 to 9")
     }
@@ -166,8 +166,8 @@ impl RecordReference {
         self.group == group.as_str() && self.name == name
     }
 
-    /// Parses the name after checking its group. The check matters because the ids of aliases and targets look like
-    /// accounts, but nobody could spend coins paid to them.
+    /// Checks that the reference belongs to `group`, then parses its name. The check matters because alias and target
+    /// ids look like account ids, but nobody could spend coins paid to them.
     pub(super) fn within<T: FromStr<Err = Violation>>(&self, group: RecordGroup) -> Decoded<T> {
         require!(
             self.group == group.as_str(),

@@ -25,10 +25,10 @@ pub struct Payload {
     pub by: Option<AccountId>,
     /// The transfer id. It groups the approvals of several signers, and serves as an idempotency key.
     pub tid: Option<Label>,
-    /// If set, a command that lacks approvals is rejected instead of left pending.
+    /// If set, a command without enough approvals is rejected instead of left pending.
     pub now: bool,
     pub timestamp_ms: u64,
-    /// For how many seconds after its timestamp the command is valid.
+    /// How long the command stays valid after its timestamp, in seconds.
     pub valid: u64,
     /// The only network in which the command is valid.
     pub network: Option<NetworkId>,
@@ -39,7 +39,7 @@ pub struct Payload {
 impl Payload {
     pub const DEFAULT_VALID: u64 = 3_600;
 
-    /// A command of the signer's own account, valid for an hour in any network.
+    /// A command on behalf of the signer's own account, valid for an hour in any network.
     pub fn new(command: impl Into<Command>, timestamp_ms: u64) -> Self {
         Self {
             command: command.into(),
@@ -59,7 +59,7 @@ impl Payload {
     }
 }
 
-/// The key in `Value` under which a verb has its arguments: the verb's last word.
+/// The key under which `Value` contains the verb's arguments. It is the verb without any `token_` prefix.
 fn arguments_key(verb: &'static str) -> &'static str {
     verb.strip_prefix("token_").unwrap_or(verb)
 }

@@ -1,4 +1,4 @@
-//! Opening an account, its options, and what the coin's admin can do to it.
+//! Opening an account, setting its options, and the operations that the coin's admin can perform on it.
 
 use super::Act;
 use crate::dec::address::RecordName;
@@ -67,8 +67,8 @@ impl Act<'_> {
         book.put(account)
     }
 
-    /// Creates or disables an alias. Only the signer's key is checked against the admin's id: the admin's account
-    /// cannot be read, because the legacy client does not declare its address.
+    /// Creates or disables an alias. The signer's key must be the admin's own key. The owners of the admin's account
+    /// are not consulted: that account cannot be read, because the legacy client does not declare its address.
     pub(super) fn alias(&self, book: &mut Book<'_>, id: AccountId, account: Option<AccountId>) -> Applied {
         require!(self.by.signer == book.coin()?.charter.admin, NotTheAdmin);
         match (book.get::<Alias>(&RecordName::Alias(id))?, account) {

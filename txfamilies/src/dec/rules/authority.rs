@@ -1,5 +1,5 @@
-//! Who may act: the owners of an account, the issuers of the pools, or the network's voters. Each approval is counted,
-//! and the last one needed executes the command.
+//! Decides who may act: the owners of an account, the issuers (who pay out of the pools), or the network's voters.
+//! Approvals are counted, and the command is executed as soon as it has enough.
 
 use ledger_types::setting::{APPROVAL_THRESHOLD, AUTHORIZED_KEYS};
 
@@ -21,8 +21,8 @@ impl Act<'_> {
         action: impl FnOnce(&mut Book<'_>) -> Applied,
     ) -> Applied {
         if let Order::Options(_) = order {
-            // The account must exist: creating it would read the coin's record, whose address the legacy client's
-            // `opts` does not declare.
+            // The account must already exist. Creating it requires the coin's record, and the legacy client's `opts`
+            // transaction does not declare that record's address.
             require!(book.has(&RecordName::Account(self.account))?, NoAccount { account: self.account });
         }
         let (mut account, owners) = self.acting_account(book)?;
@@ -61,7 +61,7 @@ impl Act<'_> {
     }
 
     /// Records the signer's vote, and executes `action` once enough voters agree. Only each voter's latest vote counts.
-    /// A decision clears all votes, because they were cast on the state before it.
+    /// A decision clears all votes, because they refer to the state before that decision.
     pub(super) fn as_voter(
         &self,
         book: &mut Book<'_>,

@@ -1,4 +1,4 @@
-//! The emission, and the ways in which coins leave the pools.
+//! Issuing the coin (the emission), and taking coins out of the pools.
 
 use ledger_types::setting::DEC_FAUCET;
 
@@ -88,7 +88,8 @@ pub(super) fn appoint(book: &mut Book<'_>, appointment: &Appointment) -> Applied
             board.appoint(new);
         }
     }
-    // Unfreeze the new admin. If the outgoing admin had frozen that account, nobody could unfreeze it later.
+    // Unfreeze the new admin's account. If the outgoing admin had frozen it, it would otherwise stay frozen: a frozen
+    // admin cannot act.
     if let Some(admin) = appointment.admin
         && let Some(account) = book.get::<Account>(&RecordName::Account(admin))?
     {

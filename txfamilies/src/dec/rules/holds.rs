@@ -1,5 +1,5 @@
-//! Coins held for goods that are delivered off the ledger. Until a hold's time is up, each party can only give the
-//! coins to the other, and the arbiter can give them to either.
+//! Holds: coins in escrow for goods that are delivered outside the ledger. Until a hold expires, each party can only
+//! give the coins to the other party. The arbiter can give them to either.
 
 use super::Act;
 use crate::dec::address::RecordName;

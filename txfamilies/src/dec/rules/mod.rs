@@ -1,4 +1,4 @@
-//! The rules of dec. This module runs the checks common to all commands, then dispatches each to a submodule.
+//! The rules of dec. This module runs the checks common to all commands, then dispatches the command to a submodule.
 
 mod accounts;
 mod authority;

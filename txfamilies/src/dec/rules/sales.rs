@@ -1,6 +1,6 @@
-//! Targets (things for sale) and their purchase. The legacy client's `invoice` does not declare the address of the
-//! seller's account, so it cannot read that account. Therefore only single-key accounts can own targets, and a frozen
-//! seller is detected only at the time of purchase.
+//! Targets (things for sale) and their purchase. The legacy client's `invoice` transaction does not declare the address
+//! of the seller's account, so that account cannot be read when an invoice is written. Therefore only single-key
+//! accounts can own targets, and a frozen seller is detected only at the time of purchase.
 
 use super::Act;
 use crate::dec::address::RecordName;

@@ -1,4 +1,5 @@
-//! The members' tokens. An item of a unique token counts as one unit, so both kinds have a supply and holdings.
+//! The members' tokens, fungible or unique. Each item of a unique token counts as one unit, so both kinds of token
+//! track their supply and holdings in the same way.
 
 use super::Act;
 use crate::dec::address::RecordName;
@@ -84,7 +85,7 @@ fn take(book: &mut Book<'_>, token: &Token, from: AccountId, quantity: &Quantity
 }
 
 fn give(book: &mut Book<'_>, token: &Token, to: AccountId, quantity: &Quantity) -> Applied {
-    // Wallets find tokens through their holder's account, so it must exist.
+    // Create the receiver's account if it is missing, because wallets find tokens through the holder's account.
     if !book.has(&RecordName::Account(to))? {
         let account = book.account(to)?;
         book.put(account)?;

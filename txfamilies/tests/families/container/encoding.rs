@@ -41,8 +41,8 @@ fn a_definition_is_stored_as_a_map_with_sorted_keys() {
     assert_eq!(tables.context.state()[&name.address()], bytes::Bytes::from(cbor(&expected)));
 }
 
-/// Real collisions take too long to find, so the test writes a row and a definition at addresses that belong to another
-/// key and another name.
+/// Finding a real hash collision would take too long, so the test fakes two: it writes a row at another key's address,
+/// and a definition at another name's address.
 #[test]
 fn another_key_or_name_at_the_same_address_is_left_alone() {
     let mut tables = Tables::with(json!({}));

@@ -4,7 +4,7 @@ use serde_json::json;
 
 use super::tables::{OTHER, Tables, suffixes};
 
-/// Rows at 1 s and 2 s, which are kept for 60 s.
+/// A time series that keeps rows for 60 s, with one row at 1 s and one at 2 s.
 fn series() -> Tables {
     let mut tables = Tables::with(json!({"Columns": [["k", "TIMESTAMP"]], "Keep": 60_000}));
     tables.accepts("put", json!({"Rows": [[1_000], [2_000]]}));

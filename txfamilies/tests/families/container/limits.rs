@@ -1,4 +1,5 @@
-//! Tests each limit at its value and one above. The numbers are hard-coded, because changing one needs a new protocol.
+//! Tests each limit at its exact value and at one more. The numbers are hard-coded because changing a limit requires a
+//! new protocol version.
 
 use serde_json::{Value as Json, json};
 
@@ -76,13 +77,13 @@ fn rows_keys_and_indexed_values_have_limits_in_bytes() {
     let tables = &Tables::with(json!({"Columns": columns, "Key": ["k", "n"]}));
     let text = |bytes: usize| "é".repeat(bytes / 2) + &"e".repeat(bytes % 2);
     for (verb, field) in [("put", "Rows"), ("delete", "Keys")] {
-        // An integer of any type counts as 8 bytes.
+        // An integer of any type counts as 8 bytes toward the key's size.
         let key = |bytes| json!({field: [[text(bytes - 8), 0]]});
         check_limit(tables, verb, 1_024, key, "row 1: a key can have at most 1024 bytes");
     }
     let indexed = |bytes| json!({"Rows": [["", 0, text(bytes)]]});
     check_limit(tables, "put", 1_024, indexed, "row 1, i: an indexed value can have at most 1024 bytes");
-    // The array, three short values and the text's length take 7 bytes.
+    // The array header, the three short values and the text's length prefix take 7 bytes in total.
     let row = |bytes| json!({"Rows": [["", 0, null, text(bytes - 7)]]});
     check_limit(tables, "put", 65_536, row, "row 1: a row can have at most 65536 bytes");
 

@@ -1,4 +1,5 @@
-//! The family container. Payloads are written as JSON, and encoded without the family's own encoder.
+//! Tests of the `container` family. Payloads are written as JSON and converted to CBOR without the family's own
+//! encoder.
 #![allow(clippy::disallowed_types, reason = "containers store floats")]
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 

@@ -1,4 +1,4 @@
-//! A state with the container `t`.
+//! A test fixture: an in-memory state, with helpers that operate on a container named `t`.
 #![allow(clippy::needless_pass_by_value, reason = "payloads are written inline")]
 
 use data_encoding::HEXLOWER;
@@ -62,13 +62,13 @@ impl Tables {
             .unwrap()
     }
 
-    /// The addresses of all rows in the state, including those that wait for a sweep.
+    /// The addresses of all stored rows, including expired or dropped rows that have not been swept yet.
     pub(super) fn addresses(&self) -> Vec<Address> {
         let prefix = name().prefix();
         self.context.state().keys().filter(|address| prefix.covers(address)).skip(1).copied().collect()
     }
 
-    /// The rows that readers see at this time, as stored.
+    /// The rows that are visible to readers at `time_ms`, with their values as stored.
     pub(super) fn rows_at(&self, time_ms: u64) -> Json {
         let definition = self.definition();
         let rows = self
@@ -96,12 +96,13 @@ fn name() -> Identifier {
     "t".parse().unwrap()
 }
 
-/// The fields of a `create` with the key `k LONG` and the column `v DOUBLE`, unless `fields` says otherwise.
+/// The payload fields of a `create`. The defaults are a key column `k LONG` and a column `v DOUBLE`; `fields` overrides
+/// them.
 pub(super) fn table(fields: Json) -> Json {
     merged(json!({"Columns": [["k", "LONG"], ["v", "DOUBLE"]], "Key": ["k"]}), &fields)
 }
 
-/// The fields of a `sweep`.
+/// The payload fields of a `sweep` of the rows at `addresses`.
 pub(super) fn suffixes(addresses: &[Address]) -> Json {
     json!({"Rows": addresses.iter().map(|address| format!("#5818{}", &address.to_string()[22..])).collect::<Json>()})
 }
@@ -117,7 +118,7 @@ fn merged(mut defaults: Json, fields: &Json) -> Json {
     defaults
 }
 
-/// A string that begins with `#` is CBOR in hex.
+/// Encodes JSON as CBOR. A string that begins with `#` is treated as raw CBOR in hex.
 pub(super) fn cbor(value: &Json) -> Vec<u8> {
     let mut head = Encoder::new(Vec::new());
     let mut rest = Vec::new();

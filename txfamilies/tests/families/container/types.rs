@@ -1,4 +1,4 @@
-//! The values that each type accepts, and their stored and written forms.
+//! The values that each column type accepts, and how they are stored and formatted as text.
 
 use data_encoding::HEXLOWER;
 use proptest::prelude::*;

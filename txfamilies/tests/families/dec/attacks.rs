@@ -1,4 +1,4 @@
-//! Attempts to steal, create or lock coins, or to replay commands. Attacks that need a ledger are in the test `money`.
+//! Attempts to steal, create or lock coins, or to replay commands. Attacks that need a ledger are in the `money` tests.
 
 use ledger_types::NetworkId;
 use ledger_types::setting::{APPROVAL_THRESHOLD, AUTHORIZED_KEYS, DEC_FAUCET};
@@ -40,7 +40,7 @@ fn emission(charter: Charter) -> Command {
     Command::Emission(Box::new(charter))
 }
 
-/// Two signers set coins of the consortium aside for Bob.
+/// Creates a hold on the consortium's coins with Bob as the payee, approved by two signers.
 fn consortium_holds(world: &mut World, coins: u64, tid: &str) {
     world.now_ms += 1_000;
     for bank in [0, 1] {

@@ -1,5 +1,5 @@
-//! Random commands. They are drawn from the model's state, so most are valid, but each random choice is occasionally
-//! made invalid on purpose.
+//! Generates random commands. They are based on the model's state, so most are valid, but now and then the generator
+//! deliberately picks an invalid value.
 
 use ledger_types::hash::sha256;
 use txfamilies::dec::{
@@ -20,7 +20,7 @@ impl Generator {
         Self { seed, draws: 0 }
     }
 
-    /// Advances the time, and returns a command with the key that signs it.
+    /// Advances the clock, and returns the next command and the key that signs it.
     pub(super) fn next(&mut self, model: &Model, now_ms: &mut u64) -> (u8, Payload) {
         *now_ms += if self.once_in(80) { self.below(9) * DAY_MS } else { self.below(3) * 500 };
         let (account, command, tid) = loop {
@@ -225,8 +225,8 @@ impl Generator {
         id(self.below(KEYS.into()) as u8)
     }
 
-    /// Picks an account, preferring those that need several approvals, so that every verb is often tested with more
-    /// than one approval.
+    /// Picks an account, favouring accounts that need several approvals, so that the multi-approval path of every verb
+    /// is exercised often.
     fn often_shared(&mut self, model: &Model) -> AccountId {
         let is_shared = |account: &AccountId| model.signers(Some(*account)).is_some_and(|it| it.needed > 1);
         let shared = self.pick((0..KEYS).map(id).filter(is_shared));

@@ -1,4 +1,5 @@
-//! The transactions of the legacy client have the right results, and it finds its fields in state.
+//! Checks that the legacy client's transactions have the expected results, and that the state contains the fields that
+//! the client reads.
 
 use minicbor::{Decoder, Encoder};
 use prost::Message;
@@ -116,7 +117,7 @@ fn amounts_are_exact_or_rejected() {
     }
 }
 
-/// The message as the legacy client knows it.
+/// The legacy client's definition of this protobuf message.
 #[derive(Message)]
 struct DecTokenInfo {
     #[prost(string, tag = "1")]
@@ -127,7 +128,7 @@ struct DecTokenInfo {
     dec: Vec<u8>,
 }
 
-/// The name and the fields that the legacy client finds at an address.
+/// The record name and the fields that the legacy client would read at an address.
 fn displayed(world: &World, address: &str) -> (String, Value) {
     let mut cbor = Decoder::new(&world.context.state()[&address.parse().unwrap()]);
     assert_eq!(cbor.map().unwrap(), Some(1));
@@ -139,7 +140,8 @@ fn displayed(world: &World, address: &str) -> (String, Value) {
     )
 }
 
-/// Lines `key: value` and `- item`, as in the client's YAML without indentation and quotes.
+/// Flattens a value into `key: value` and `- item` lines, like the client's YAML output but without indentation or
+/// quotes.
 fn lines(key: &str, value: &Value) -> Vec<String> {
     const JANUARY_2026: u64 = 1_767_225_600;
     match value.get("val").unwrap_or(value) {
@@ -166,7 +168,7 @@ fn read_commands_find_what_they_print() {
         let prints = text(&read["prints"]).replace(['\'', '"'], "").replace("\\u0110", "Đ");
         let prints = match text(&read["command"]).split(' ').nth(1).unwrap() {
             "addr" => continue,
-            // The old faucet created coins. Ours has taken 1005 from the sale pool.
+            // The original DGT's faucet created new coins, whereas ours has taken 1005 from the sale pool.
             "distribute" => prints.replace("sale_balance: 1000000", "sale_balance: 998995"),
             "birth" => format!("timestamp: {prints}"),
             // Only this value comes from state. The client gets the rest of its output from `/gates`.
@@ -208,7 +210,8 @@ fn accounts_and_targets_have_the_fields_that_the_old_processor_wrote() {
                 let (name, info) = displayed(world, address);
                 let mut missing = lines("", &change["after"][name]);
                 missing.retain(|line| !lines("", &info).contains(line));
-                // An account that a payment creates gets the coin's bound as its limit.
+                // The only difference allowed is the limit: an account created by a payment starts with the highest
+                // limit that the coin permits.
                 assert!(
                     missing.is_empty() || info["dec"]["opts"]["limit"] == 10010 && missing.len() == 1,
                     "{missing:?}"

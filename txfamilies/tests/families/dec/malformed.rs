@@ -1,4 +1,4 @@
-//! Damages valid commands, field by field, and applies them in the state in which they were valid.
+//! Corrupts valid commands one field at a time, and applies each variant to the state in which the original was valid.
 
 use std::collections::BTreeSet;
 
@@ -13,7 +13,7 @@ use super::model::Model;
 use super::world::{World, id, public};
 use super::{cbor_json, vectors};
 
-/// Copies of a value in which one part, at any depth, is missing or replaced.
+/// Returns corrupted copies of `value`. In each copy, one part (at any depth) is removed or replaced.
 fn damaged(value: &Value) -> Vec<Value> {
     let replacements =
         json!([null, "", [], {}, true, 0, -1, 0.5, 1e300, 5e-324, u64::MAX, "\n", "9".repeat(5_000)]);

@@ -1,4 +1,4 @@
-//! The family dec, without a ledger.
+//! Tests of the `dec` family that run without a ledger.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 mod attacks;

@@ -1,5 +1,5 @@
-//! A naive model of the rules, for a coin with 2 decimals. Everything of value is in one map, and approvals are a list.
-//! `None` means that a command is rejected.
+//! A naive model of the rules, for a coin with 2 decimals. All assets are kept in one map, and each pending command has
+//! a plain set of approvers. A method returns `None` to reject the command.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -24,7 +24,7 @@ pub(super) enum Place {
     Target(AccountId, AccountId),
 }
 
-/// Deliberate errors, which the comparison with the family must find.
+/// Bugs that can be planted in the model, to check that the comparison with the family detects them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Bug {
     AmountCountedTwice,
@@ -45,7 +45,7 @@ struct Terms {
     has_acted: bool,
 }
 
-/// The payer, which is `None` for the pools, and the transfer id.
+/// Identifies a transfer by its payer (`None` for a payout from a pool) and its transfer id.
 type Transfer = (Option<AccountId>, Label);
 
 #[derive(Clone)]
@@ -72,9 +72,9 @@ pub(super) struct Model {
     pub(super) proposals: BTreeMap<Transfer, Proposal>,
     pub(super) votes: BTreeMap<AccountId, (Command, u64)>,
     pub(super) holds: BTreeMap<(AccountId, Label), Held>,
-    /// Owner and invoice.
+    /// Each target's owner and current invoice.
     pub(super) targets: BTreeMap<AccountId, (AccountId, Option<Invoice>)>,
-    /// Issuer, kind, and the room below the cap.
+    /// Each token's issuer and kind, and how many more units can be minted before the cap is reached.
     pub(super) tokens: BTreeMap<TokenId, (AccountId, TokenKind, u64)>,
     minted: BTreeSet<(TokenId, Label)>,
     accounts: BTreeMap<AccountId, Terms>,
@@ -100,7 +100,7 @@ fn valid(signers: &Signers) -> Option<Signers> {
 }
 
 impl Model {
-    /// Returns how many have approved the command, and how many must.
+    /// Applies a command. Returns the number of approvals that it has and the number that it needs.
     pub(super) fn apply(
         &mut self,
         signer: AccountId,
@@ -404,7 +404,7 @@ impl Model {
         *self.assets.entry(place).or_default() += units;
     }
 
-    /// Creates the account if it does not exist.
+    /// Returns an account's terms, creating the account if it does not exist.
     fn terms(&mut self, account: AccountId) -> Option<&mut Terms> {
         let charter = self.charter.as_ref()?;
         let (limit, period) = (charter.limit.units(2).ok()?, charter.spend_period);

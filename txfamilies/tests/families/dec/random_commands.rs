@@ -1,4 +1,4 @@
-//! Applies random commands to the family and to the model, and compares them after each.
+//! Applies random commands to both the family and the model, and compares the two after every command.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Mutex;
@@ -95,7 +95,7 @@ struct Auditor {
     decoded: BTreeMap<Bytes, DecRecord>,
     assets: Assets,
     committed: Vec<(AccountId, Payload)>,
-    /// For each account, the sum of its balance changes and the transaction that made the latest one.
+    /// For each account, the sum of its balance changes, and the id of the last transaction that changed its balance.
     histories: BTreeMap<AccountId, (u64, Option<TransactionId>)>,
 }
 
@@ -124,13 +124,13 @@ impl Auditor {
                 _ => None,
             };
             let left = supplies.get_mut(&token).unwrap();
-            *left = left.checked_sub(*units).expect("more than the supply");
+            *left = left.checked_sub(*units).expect("the assets should not exceed the supply");
         }
-        assert!(supplies.values().all(|left| *left == 0), "less than the supply: {supplies:?}");
+        assert!(supplies.values().all(|left| *left == 0), "part of the supply is missing: {supplies:?}");
         assets
     }
 
-    /// The events of each account form a chain, and add up to its balance.
+    /// Checks that each account's balance events form a chain, and that their changes add up to its balance.
     fn check_history(&mut self, world: &World, assets: &Assets) {
         let cents = |text: &str| text.parse::<Decimal>().unwrap().units(2).unwrap();
         for event in world.context.events().iter().filter_map(BalanceChange::of) {
@@ -150,7 +150,7 @@ impl Auditor {
         assert!(sums.eq(assets.clone().into_iter().filter(|(place, _)| matches!(place, Place::Account(_)))));
     }
 
-    /// Checks that wherever coins or tokens were taken away, enough of their owners (m of n) sent exactly this command.
+    /// Checks that coins or tokens were debited only if the required number of owners sent exactly this command.
     fn check_losses(&mut self, model: &Model, signer: AccountId, payload: &Payload, assets: Assets) {
         self.committed.push((signer, payload.clone()));
         for (place, _) in self.assets.iter().filter(|(place, units)| assets.get(place) < Some(units)) {

@@ -1,5 +1,5 @@
-//! Reads `tests/vectors/dec.json`: transactions of the legacy client, with the right answers. The test `money` uses
-//! this file too.
+//! Reads `tests/vectors/dec.json`, which contains transactions of the legacy client and their expected results. The
+//! `money` tests use this file too.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -36,13 +36,13 @@ pub(crate) fn private_key(name: &str) -> PrivateKey {
     PrivateKey::from_bytes(Curve::Secp256k1, secret.try_into().unwrap()).unwrap()
 }
 
-/// The network's settings, in an order in which one voter can set them.
+/// The network's settings, ordered so that a single voter can set them all.
 pub(crate) fn settings() -> [(&'static str, &'static str); 3] {
     use ledger_types::setting::{APPROVAL_THRESHOLD, AUTHORIZED_KEYS, DEC_FAUCET};
     [AUTHORIZED_KEYS, DEC_FAUCET, APPROVAL_THRESHOLD].map(|key| (key, text(&VECTORS["settings"][key])))
 }
 
-/// The steps of a scenario, after those of the scenarios that it builds on.
+/// The steps of a scenario, preceded by the steps of the scenarios that it builds on.
 pub(crate) fn steps(scenario: &str) -> Vec<Step> {
     let scenario = find("scenarios", "name", scenario);
     let mut steps = scenario["after"].as_str().map(steps).unwrap_or_default();
@@ -83,7 +83,7 @@ impl Step {
         UnsignedTransaction { family_name, family_version, inputs, outputs, dependencies, nonce, payload }
     }
 
-    /// Checks that the step was committed, or rejected by the right rule.
+    /// Checks that the step had the expected outcome: either committed, or rejected by the expected rule.
     pub(crate) fn check_outcome(&self, rejection: Option<&str>) {
         let (ours, command) = (&self.0["ours"], &self.0["command"]);
         assert_eq!(rejection.is_none(), ours["status"] == "COMMITTED", "{command}: {rejection:?}");
@@ -109,7 +109,7 @@ fn wording(rule: &str) -> &str {
     }
 }
 
-/// Checks all balances in the family's state values against those that the steps lead to.
+/// Checks that the balances in the family's state `values` match the balances expected after `steps`.
 pub(crate) fn check_balances(steps: &[Step], values: impl IntoIterator<Item = impl AsRef<[u8]>>) {
     let changes = steps.iter().filter_map(|step| step.0["ours"]["balances"].as_object()).flatten();
     let expected: BTreeMap<_, _> =

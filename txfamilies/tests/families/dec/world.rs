@@ -1,5 +1,5 @@
-//! A network in memory, and short ways to write its commands. Keys are numbers. Signatures are left out, because the
-//! ledger checks them, not the family.
+//! An in-memory network, with shorthands for writing commands. Keys are identified by number. Transactions are not
+//! signed, because signatures are checked by the ledger, not by the family.
 
 use std::sync::LazyLock;
 
@@ -98,7 +98,7 @@ impl World {
         world
     }
 
-    /// A network with a coin, in which Alice and the consortium have 100 each.
+    /// A network with a coin. Alice and the consortium have 100 coins each.
     pub(super) fn funded() -> Self {
         let mut world = Self::new();
         world.vote(&Command::Emission(Box::new(charter())));
@@ -112,7 +112,7 @@ impl World {
         BANKS[..2].iter().for_each(|voter| self.key(*voter, command.clone()).commits());
     }
 
-    /// Begins a command that this key signs now.
+    /// Prepares a command from `key`, timestamped with the current time.
     pub(super) fn key(&mut self, key: u8, command: impl Into<Command>) -> Attempt<'_> {
         let payload = Payload::new(command, self.now_ms);
         self.post(key, &payload)
@@ -157,7 +157,7 @@ impl World {
         self.context.state().get(&name.address()).map(|value| DecRecord::decode_as(value).unwrap())
     }
 
-    /// An account's balance, which must be whole coins.
+    /// An account's balance, which must be a whole number of coins.
     pub(super) fn coins(&self, key: u8) -> u64 {
         let account = self.record::<Account>(&RecordName::Account(id(key)));
         account.map_or(0, |account| account.amount(account.balance).units(0).unwrap())

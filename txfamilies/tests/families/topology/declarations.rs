@@ -11,8 +11,8 @@ use crate::{apply, public};
 fn a_change_needs_all_newcomers_and_a_quorum_of_the_next_committee() {
     let mut network = Network::of(&[4]);
     let id = network.propose(&[add(5, 1)]).unwrap();
-    assert!(!network.clone().ready(&[1, 2, 3, 4], &id), "the newcomer is missing");
-    assert!(!network.ready(&[5, 1, 2, 2, 5], &id), "a node counts once");
+    assert!(!network.clone().ready(&[1, 2, 3, 4], &id), "the change must wait for the newcomer");
+    assert!(!network.ready(&[5, 1, 2, 2, 5], &id), "a node's repeated READY must count only once");
     assert!(network.ready(&[3], &id));
     let late = format!("Change {id} is not waiting: it has taken effect, was dropped, or was never accepted");
     assert_eq!(network.send(4, &ready(&id, 2_000)), Err(late));
@@ -66,7 +66,7 @@ fn the_committee_changes_once_in_a_block() {
         let refusal = apply(&mut network.context, 3, &second).unwrap_err();
         assert_eq!(refusal, "The committee has already changed in this block: try again");
     }
-    assert!(network.ready(&[3], &id), "a rotation does not save a validator from its removal");
+    assert!(network.ready(&[3], &id), "a validator must not escape removal by rotating its key");
 }
 
 #[test]

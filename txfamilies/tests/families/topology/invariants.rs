@@ -44,14 +44,14 @@ fn check_state(membership: &Membership) {
     assert_eq!(membership.committee.check_delegates(), Ok(()));
     assert!(membership.agreed.len() <= AGREED_CHANGES);
     let effective = membership.prospects().filter(|(_, next)| *next != membership.committee);
-    assert_eq!(effective.count(), membership.agreed.len(), "a waiting change cannot take effect");
+    assert_eq!(effective.count(), membership.agreed.len(), "a waiting change is invalid or has no effect");
     let mut reserved = BTreeSet::new();
     for agreed in &membership.agreed {
         let keys: BTreeSet<_> = agreed.change.keys().collect();
         assert!(keys.into_iter().all(|key| reserved.insert(key)), "two changes share a key");
     }
     for name in membership.addresses.keys().chain(membership.rotated_ms.keys()) {
-        assert!(membership.committee.validators().any(|(_, it)| it.name == *name), "{name} has left");
+        assert!(membership.committee.validators().any(|(_, it)| it.name == *name), "stale entry for {name}");
     }
 }
 

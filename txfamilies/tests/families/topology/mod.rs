@@ -1,4 +1,5 @@
-//! The committee on the ledger. Rejections are hashed into blocks, so these tests compare their whole text.
+//! Tests of committee changes on the ledger. Rejection messages are hashed into blocks, so these tests compare them in
+//! full.
 
 mod declarations;
 mod invariants;

@@ -9,7 +9,7 @@ use txfamilies::{MemoryContext, UnsignedTransaction};
 
 use crate::{apply, key, public};
 
-/// The authorized key.
+/// The key that is authorized to change settings.
 pub(super) const MEMBER: u8 = 255;
 
 #[derive(Clone)]
@@ -19,7 +19,8 @@ pub(super) struct Network {
 }
 
 impl Network {
-    /// Clusters `c1`, `c2`, ... of these sizes. Nodes are numbered from 1, and all are delegates.
+    /// Creates a network whose clusters `c1`, `c2`, ... have the given sizes. Nodes are numbered from 1, and all are
+    /// delegates.
     pub(super) fn of(sizes: &[usize]) -> Self {
         let mut network = Self::with_first_protocol(sizes);
         network.set(PROTOCOL, "2");
@@ -46,7 +47,7 @@ impl Network {
         apply(&mut self.context, signer, transaction)
     }
 
-    /// Returns the proposal's id.
+    /// Proposes `value` for `dgt.topology`, and returns the proposal's id.
     pub(super) fn propose_text(&mut self, value: &str) -> Result<String, String> {
         self.send(MEMBER, &propose(TOPOLOGY, value, "")).map(|()| proposal_id(TOPOLOGY, value, ""))
     }
@@ -80,7 +81,7 @@ impl Network {
         self.membership().agreed.into_iter().map(|agreed| agreed.id).collect()
     }
 
-    /// The id and the reason of each change that the latest transaction dropped.
+    /// The changes that the latest transaction dropped, as (id, reason) pairs.
     pub(super) fn dropped(&self) -> Vec<(&str, &str)> {
         let events = self.context.events().iter().filter(|event| event.event_type == "topology/dropped");
         events.map(|event| (&*event.attributes[0].1, &*event.attributes[1].1)).collect()
@@ -108,7 +109,7 @@ pub(super) fn add(node: u8, cluster: u8) -> Value {
     with(machine("add", node), "cluster", format!("c{cluster}"))
 }
 
-/// Gives a node the keys and the address of another.
+/// A step that gives validator `node` the keys and the address of node `by`.
 pub(super) fn replace(node: u8, by: u8) -> Value {
     with(machine("replace", by), "name", format!("n{node}"))
 }

@@ -1,4 +1,4 @@
-//! What members may propose, and what becomes of the changes that they agree on.
+//! Which changes members may propose, and what happens to a change once they have agreed on it.
 
 use ledger_types::setting::{self, APPROVAL_THRESHOLD, AUTHORIZED_KEYS, TOPOLOGY};
 use ledger_types::topology::QuorumRule;

@@ -1,4 +1,4 @@
-//! Rollbacks into closed files.
+//! Rollbacks to a block in a closed file.
 
 use std::fs;
 
@@ -15,7 +15,8 @@ fn rollbacks_across_pairs_give_the_records_of_a_single_file() {
     let [single, numbered] = folders.each_ref().map(tempfile::TempDir::path);
     let reader = Reader::of_stopped(numbered, NETWORK).unwrap();
     let first_of = |index| reader.committed().block.get(index).first_height;
-    // Within the newest file, to the first and the last block of a closed file, and into the middle of one.
+    // Roll back to a block in the newest file, the first block of a closed file, the last block of one, a block in the
+    // middle of one, and finally block 0.
     let heights = [99, first_of(3), first_of(2) - 1, first_of(1) + 7, 0];
     let rollbacks =
         heights.map(|height| Rollback { height, block: reader.block_id(height).unwrap().unwrap() });
@@ -30,7 +31,7 @@ fn rollbacks_across_pairs_give_the_records_of_a_single_file() {
         assert_eq!(digests(numbered), digests(single), "back to {}", to.height);
         assert_eq!(start(numbered, &lineage).unwrap().id, to.block);
     }
-    assert_eq!(fs::read_dir(numbered).unwrap().count(), 4, "no later file and no filter is left");
+    assert_eq!(fs::read_dir(numbered).unwrap().count(), 4, "later files and filters should be gone");
 }
 
 /// Combines files from before and after the rollback to simulate each state that a crash can leave.

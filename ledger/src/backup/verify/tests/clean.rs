@@ -23,8 +23,8 @@ fn an_intact_ledger_is_summarized_and_not_changed() {
         assert_eq!((summary.receipts_height, summary.state_height), (Some(5), Some(5)));
         assert_eq!(summary.executed_height, executed_height);
     }
-    assert_eq!(FileKind::ALL.map(bytes), before, "a check writes nothing");
-    assert_eq!(std::fs::read_dir(sample.directory()).unwrap().count(), 4, "no lock files are left");
+    assert_eq!(FileKind::ALL.map(bytes), before, "verification should not modify the files");
+    assert_eq!(std::fs::read_dir(sample.directory()).unwrap().count(), 4, "no lock files should remain");
 }
 
 #[test]

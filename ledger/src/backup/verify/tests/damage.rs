@@ -14,7 +14,8 @@ use crate::state::presence;
 use crate::store::{ConsensusFile, FileKind, FileLock, StoreError, schema};
 use crate::testing::{NETWORK, address, history, options, put, several};
 
-/// The error must name the file. The exception is a damaged head, since it is unknown which of the files is wrong.
+/// Asserts that verification fails with an error that names the damaged file. The exception is a damaged head record:
+/// when two heads disagree, the verifier cannot tell which file is wrong.
 fn assert_named(sample: &Sample, kind: FileKind, key: &[u8], what: &str) {
     let error = sample.verify().expect_err(what);
     let is_named = error.to_string().starts_with(kind.file_name());
@@ -80,7 +81,7 @@ fn an_unexpected_record_is_detected() {
         let mut records = sample.records(kind);
         records.dedup_by_key(|(key, _)| table(kind, key));
         for (key, value) in records {
-            // What `mdb_load` into an existing file leaves: a valid record from another history.
+            // Simulate the effect of running `mdb_load` on an existing file: a valid record from another history.
             let mut stray = key.clone();
             stray.push(0);
             sample.write(kind, &stray, Some(&value));
@@ -88,7 +89,7 @@ fn an_unexpected_record_is_detected() {
             sample.write(kind, &stray, None);
         }
         sample.write(kind, &[0xf0], Some(b"of no table"));
-        assert_named(&sample, kind, &[0xf0], "a record of no table");
+        assert_named(&sample, kind, &[0xf0], "a record with an unknown table tag");
         sample.write(kind, &[0xf0], None);
     }
     sample.verify().unwrap();
@@ -107,7 +108,7 @@ fn an_index_record_that_is_written_too_early_is_detected() {
     assert!((0x04..=0x06).all(|tag| early.iter().any(|(key, _)| key[0] == tag)));
     for (key, value) in early {
         sample.write(FileKind::Block, &key, Some(&value));
-        assert_named(&sample, FileKind::Block, &key, "an early record");
+        assert_named(&sample, FileKind::Block, &key, "an index record written too early");
         sample.write(FileKind::Block, &key, None);
     }
     sample.verify().unwrap();
@@ -117,8 +118,8 @@ fn an_index_record_that_is_written_too_early_is_detected() {
 fn an_intact_block_of_another_chain_is_detected() {
     let sample = Sample::new();
     let mut history = history();
-    // Reject a different batch in block 1. This changes all block ids from there on, but not the state, the receipts or
-    // the index positions.
+    // Reject a different batch in block 1. This changes the ids of block 1 and all later blocks, but not the state, the
+    // receipts or the index positions.
     history[0][1] = put(8, b"refuse");
     let key = schema::block_by_height(3);
     let other = Sample::of(&history);
@@ -132,7 +133,7 @@ fn an_intact_block_of_another_chain_is_detected() {
     sample.write(FileKind::Block, &schema::height_by_block(&theirs), Some(&3u64.to_be_bytes()));
     sample.write(FileKind::Block, &key, Some(&record));
     let message = sample.verify().unwrap_err().to_string();
-    assert_eq!(message, "block-01.lmdb: record block 3 is damaged: the parent is not the block below");
+    assert_eq!(message, "block-01.lmdb: record block 3 is damaged: the parent is not the previous block");
 }
 
 #[test]
@@ -156,13 +157,13 @@ fn an_intact_tree_of_another_state_is_detected() {
 fn values_above_the_receipts_are_checked_against_the_tree() {
     let (sample, short) = (Sample::new(), Sample::of_heights(3));
     std::fs::copy(short.path(FileKind::Receipts), sample.path(FileKind::Receipts)).unwrap();
-    // Written in block 4 and never again.
+    // This address is written in block 4 and never again.
     let key = schema::state_value(4, &address(17));
     for value in [Some(&b"E"[..]), Some(b""), None] {
         sample.write(FileKind::Merkle, &key, value);
         let message = sample.verify().unwrap_err().to_string();
         let expected =
-            "merkle-01.lmdb: record values of height 4 is damaged: the state tree has other values";
+            "merkle-01.lmdb: record values of height 4 is damaged: they do not match the state tree";
         assert_eq!(message, expected);
     }
 }
@@ -273,7 +274,7 @@ fn a_value_that_is_not_in_the_tree_is_not_served() {
         }
         assert_eq!(read(1, 3), old);
     }
-    // A value that is not in the tree does not exist, whatever the store has under its key.
+    // A value that is not in the tree is treated as absent, even if the store has a record for it.
     sample.write(FileKind::Merkle, &schema::state_value(5, &address(77)), Some(b"made up"));
     assert_eq!(read(77, 5), Ok(None));
 }

@@ -24,18 +24,18 @@ pub(super) struct Sample {
 }
 
 impl Sample {
-    /// A ledger with six heights and the finalizations of all blocks but genesis.
+    /// A ledger with six blocks, including genesis, and a finalization for every block but genesis.
     pub(super) fn new() -> Self {
         Self::of(&history())
     }
 
-    /// The same ledger with enough empty blocks on top that the index of all other blocks is written completely.
+    /// The ledger of `new`, followed by enough empty blocks that all its index records have been written.
     pub(super) fn indexed() -> Self {
         let empty = std::iter::repeat_n(Vec::new(), SLICES as usize);
         Self::of(&history().into_iter().chain(empty).collect::<Vec<_>>())
     }
 
-    /// The same ledger, truncated to the first heights.
+    /// The first `heights` blocks of the ledger of `new`, including genesis.
     pub(super) fn of_heights(heights: usize) -> Self {
         Self::of(&history()[..heights - 1])
     }
@@ -66,8 +66,8 @@ impl Sample {
         File::open(&self.path(kind), options).unwrap()
     }
 
-    /// Changes a record directly in the file; `None` deletes it. The record gets a valid seal, so that its content is
-    /// tested. Vote store records are the exception, since only the seal protects votes.
+    /// Changes a record directly in the file; `None` deletes it. The record gets a valid seal, so that verification
+    /// goes on to check its content. Vote store records are not resealed, since the seal is the only check on a vote.
     pub(super) fn write(&self, kind: FileKind, key: &[u8], value: Option<&[u8]>) {
         let file = self.open(kind);
         let mut writer = file.write().unwrap();

@@ -35,7 +35,7 @@ fn all_ids_are_found_and_few_others_whatever_fits_into_memory() {
         assert!(ids(0..IDS).all(|id| filter.may_have(id)));
         assert!(ids(IDS..IDS + 10_000).filter(|id| filter.may_have(*id)).count() < 20);
     }
-    assert!(StoredFilter::open(&path, Hash([2; 32]), 0).is_none(), "the filter of another file");
+    assert!(StoredFilter::open(&path, Hash([2; 32]), 0).is_none(), "another file's filter was accepted");
 }
 
 #[test]

@@ -24,7 +24,7 @@ fn encode(headers: &[BlockHeader]) -> Vec<Vec<u8>> {
     headers.iter().map(BlockHeader::encode).collect()
 }
 
-/// Checks headers whose last one was finalized by these validators.
+/// Finalizes the last header with the votes of `signers`, then checks the headers.
 fn checked(headers: &[BlockHeader], signers: &[usize]) -> Result<u64, String> {
     let last = candidate(&headers[headers.len() - 1]);
     let certificate = certificate(Certified::Finalization(last), signers);

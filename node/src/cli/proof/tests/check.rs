@@ -1,4 +1,4 @@
-//! Tests the checker against the trees that create proofs, with which it shares no code.
+//! Tests the checker against the trees that create proofs. The checker shares no code with them.
 
 use std::collections::BTreeMap;
 
@@ -54,7 +54,7 @@ proptest! {
         let own = content.get(&address(n)).map(|value| &value[..]);
         let claimed = check_state(&proof, &root.0, &address(m).0, own);
         match content.get(&address(m)).map(|value| &value[..]) {
-            // An empty or single-leaf subtree proves absence for many addresses.
+            // A proof that ends in an empty or single-leaf subtree can prove the absence of many addresses.
             None if own.is_none() => {}
             truth if n == m => prop_assert_eq!(truth, own),
             _ => prop_assert!(claimed.is_err()),
@@ -73,7 +73,7 @@ proptest! {
         prop_assert!(check_state(&proof, &root.0, &address.0, value).is_err());
     }
 
-    /// The two checkers agree on arbitrary bytes, including proofs that no tree creates.
+    /// This checker and the ledger's agree on arbitrary bytes, including proofs that no tree would create.
     #[test]
     fn both_checkers_agree(
         content in any_content(),
@@ -136,7 +136,7 @@ fn a_leaf_off_the_path_does_not_prove_absence() {
     let (here, there) = (address(1), address(2));
     let content = Content::from([(here, Bytes::from_static(b"x")), (there, Bytes::from_static(b"y"))]);
     let (root, proof) = prove(&content, &here);
-    // A genuine leaf, but with the path of another address, which has a value.
+    // Forge a proof that `here` has no value: combine its siblings with the genuine leaf of `there`.
     let mut forged = vec![2];
     forged.extend_from_slice(&sha256(&[&there.0]).0);
     forged.extend_from_slice(&sha256(&[b"y"]).0);

@@ -1,4 +1,4 @@
-//! Tests of the claims that `dgt verify-proof` derives from a node's answers.
+//! Tests of the claims that `dgt verify-proof` derives from a node's responses.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +19,7 @@ fn base64(bytes: &[u8]) -> Value {
     BASE64_STANDARD.encode(bytes).into()
 }
 
-/// A final block as it appears in a node's answer.
+/// A final block as it appears in a node's response.
 fn block(header: &BlockHeader) -> Value {
     let candidate = Candidate { view: header.view, height: header.height, block: header.id() };
     let certificate = certificate(Certified::Finalization(candidate), &QUORUM);
@@ -30,7 +30,7 @@ fn refusal(answer: &Value) -> String {
     format!("{:#}", proven(&mut ANCHOR.clone(), answer).unwrap_err())
 }
 
-/// The answer for an address in a state that has one value.
+/// A node's response for `address`, when the state contains a single value.
 fn state_answer(address: Address) -> Value {
     let value = Bytes::from_static(b"value");
     let changes = BTreeMap::from([(Address([1; 35]), Some(value.clone()))]);

@@ -1,4 +1,4 @@
-//! Tests of the light client across boundaries.
+//! Tests of the light client across epoch boundaries.
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
@@ -9,7 +9,8 @@ use serde_json::{Value, json};
 use super::super::history::NetworkHistory;
 use super::network::{ANCHOR, GENESIS, certificate_in, header};
 
-/// Epoch 0 has both clusters. Later epochs alternate between the two, so consecutive ones share no key.
+/// Epoch 0 has both clusters. Each later epoch has only one, alternating between the two, so that consecutive later
+/// epochs share no key.
 fn committee(epoch: u64) -> Topology {
     match epoch {
         0 => GENESIS.topology.clone(),
@@ -21,7 +22,7 @@ fn block(epoch: u64, height: u64) -> BlockHeader {
     BlockHeader { epoch, cfg_hash: committee(epoch).cfg_hash(), ..header(height, BlockId::ZERO) }
 }
 
-/// Epoch N begins on block `10 * N`.
+/// The boundary block that precedes `epoch`, at height `10 * epoch`.
 fn boundary(epoch: u64) -> BlockHeader {
     BlockHeader { next_cfg_hash: Some(committee(epoch).cfg_hash()), ..block(epoch - 1, 10 * epoch) }
 }

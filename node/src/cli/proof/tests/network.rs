@@ -1,4 +1,4 @@
-//! A network of two clusters of four, whose secret keys the tests know.
+//! A test network of two clusters with four validators each, and with known secret keys.
 
 use std::sync::LazyLock;
 
@@ -47,7 +47,7 @@ pub(super) fn certificate(certified: Certified, signers: &[usize]) -> Vec<u8> {
     certificate_in(0, &GENESIS.topology, certified, signers)
 }
 
-/// Like [`certificate`], for any committee of these validators.
+/// Like [`certificate`], but for any epoch and any committee drawn from this network's validators.
 pub(super) fn certificate_in(
     epoch: u64,
     topology: &Topology,

@@ -1,9 +1,12 @@
-//! Mutants of V5, V6 and restarts: what must be durable before a message leaves, and what a restart must restore.
+//! Mutants of the rules for durability (SPEC 3.5, V5 and V6) and for restarts: what must be durable before a message is
+//! sent, and what a restart must restore.
 //!
-//! Losing the floor's record has no mutant, because it has no effect: the finalization that raised the floor is written
-//! with that record, is kept as long as it is the highest, and restores the same floor. The mutants that lose votes at
-//! a restart also disable the rollback guard, which would otherwise notice the loss of any vote that a peer has
-//! received.
+//! No mutant loses the floor's record, because that loss has no effect. The finalization that raised the floor is
+//! written together with the record and is kept as long as it is the highest, so a restart derives the same floor from
+//! it.
+//!
+//! The mutants that lose votes at a restart also disable the rollback guard. Otherwise the guard would detect the loss
+//! of any vote that a peer has received.
 
 use super::{Mutant, Patch};
 
@@ -92,7 +95,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "restart-forgets-proposed",
-        breaks: "a restart loses which proposals this node made",
+        breaks: "a restart loses the records of this node's proposals",
         patches: &[
             Patch {
                 file: "core/guard.rs",

@@ -33,7 +33,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "epoch-not-signed",
-        breaks: "E2: signatures of every epoch name epoch 0",
+        breaks: "E2: signatures always cover epoch 0 instead of the current epoch",
         patches: &[Patch {
             file: "committee.rs",
             find: "else { self.epoch }",
@@ -42,7 +42,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "epoch-again-second-vote",
-        breaks: "E3 and V1: a boundary is voted for again after a vote for the view's proposal",
+        breaks: "E3 and V1: a node votes for a view's proposal, then for a boundary in the same view",
         patches: &[
             Patch {
                 file: "core/boundary.rs",

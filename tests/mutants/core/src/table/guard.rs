@@ -1,4 +1,7 @@
 //! Mutants of the rollback guard (SPEC 3.10).
+//!
+//! A node that may have lost vote history is *guarded*. It asks each peer for its *mark*, the highest view in which
+//! that peer may have signed. From the marks it derives its *bound*, the view up to which it must not vote.
 
 use super::{Mutant, Patch};
 
@@ -45,7 +48,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "guard-counts-guarded",
-        breaks: "answers of other guarded nodes count",
+        breaks: "a guarded node counts the answers of other guarded nodes",
         patches: &[Patch {
             file: "core/guard.rs",
             find: "heard.standing == AnswerStanding::Voting",
@@ -63,7 +66,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "guard-hides-bound",
-        breaks: "a node that was guarded answers without its own bound",
+        breaks: "a node that was guarded ignores its own bound when it reports its mark",
         patches: &[
             Patch {
                 file: "safety.rs",
@@ -88,7 +91,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "guard-blind-to-own-votes",
-        breaks: "a node ignores its own lost votes when peers show them",
+        breaks: "a node ignores its own lost votes when it receives them from peers",
         patches: &[Patch {
             file: "core/guard.rs",
             find: "|| matches!(self.guard.phase, Phase::Observing | Phase::Forgot) {",
@@ -114,7 +117,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "guard-trusts-copies",
-        breaks: "a vote store restored on a new machine counts as the newest",
+        breaks: "a vote store restored on a new machine is trusted to be up to date",
         patches: &[Patch {
             file: "guard.rs",
             find: "} else if is_copy {",
@@ -123,7 +126,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "guard-stuck-in-idle-view",
-        breaks: "an idle network does not leave a view in which a restored node must not vote",
+        breaks: "an idle network stays in a view in which a restored node must not vote",
         patches: &[Patch {
             file: "core/peers.rs",
             find: "is_quiet && !is_proposed && is_near",

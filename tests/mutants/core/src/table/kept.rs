@@ -1,4 +1,4 @@
-//! Mutants that the simulator does not detect; tests of a single core do (`consensus/tests/kept.rs`).
+//! Mutants that the simulator does not detect. Tests that drive a single core detect them (`consensus/tests/kept.rs`).
 
 use super::{Mutant, Patch};
 
@@ -14,7 +14,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "epoch-again-uncovered",
-        breaks: "E3: a boundary is voted for again over views that are not covered",
+        breaks: "E3: a node votes for a boundary again although the views in between are not nullified",
         patches: &[Patch {
             file: "core/boundary.rs",
             find: "self.uncovered_view(boundary.view)",
@@ -23,7 +23,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "guard-repeats-below-bound",
-        breaks: "stored votes up to the bound are resent at a start",
+        breaks: "stored votes up to the rollback guard's bound are resent at startup",
         patches: &[Patch {
             file: "core/guard.rs",
             find: "view > self.bound && !matches!",
@@ -32,7 +32,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "guard-forgives-nothing",
-        breaks: "lost votes up to the bound guard the node again",
+        breaks: "lost votes up to the bound trigger the rollback guard again",
         patches: &[Patch {
             file: "core/guard.rs",
             find: "self.safety.set_silence(silence, self.guard.bound);",

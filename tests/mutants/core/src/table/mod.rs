@@ -1,7 +1,7 @@
 //! The mutants. Each breaks one rule of SPEC.md or reproduces a defect found in another implementation.
 //!
-//! A patch names a text that occurs exactly once in a file of `consensus/src`, ignoring white space; otherwise the
-//! build fails. In the replacement, `MUTANT` stands for the mutant's switch.
+//! Each patch's `find` text must occur exactly once in its file in `consensus/src`, ignoring white space; otherwise the
+//! build fails. In the replacement, `MUTANT` stands for a condition that is true while the mutant is active.
 
 mod durability;
 mod epochs;
@@ -22,14 +22,14 @@ pub struct Mutant {
 
 #[derive(Clone, Copy, Debug)]
 pub struct Patch {
-    /// Path below `consensus/src`.
+    /// The path relative to `consensus/src`.
     pub file: &'static str,
     /// Matched without regard to white space.
     pub find: &'static str,
     pub replace: &'static str,
 }
 
-/// The mutants that only tests of a single core detect.
+/// The mutants that are detected only by tests that drive a single core.
 pub fn seen_by_tests() -> impl Iterator<Item = &'static Mutant> {
     kept::MUTANTS.iter()
 }

@@ -1,8 +1,8 @@
 //! Mutants of finality and liveness.
 //!
-//! Two rules have no mutant, because other rules have the same effect a little later: helping lagging peers
-//! (certificates are also resent, and forwarded by each node that enters a view), and requesting nullifications that a
-//! leader lacks (the next leader has them).
+//! Two rules have no mutant, because other rules have the same effect a little later:
+//! - Helping lagging peers: certificates are also resent, and each node forwards them when it enters a view.
+//! - Requesting the nullifications that a leader lacks: the next leader has them.
 
 use super::{Mutant, Patch};
 

@@ -1,7 +1,7 @@
 //! Mutants of the quorum rules.
 //!
-//! Counting one signer twice has no mutant: ballots and certificates are maps by signer, and a section's bitmap has one
-//! bit per signer, so no value can hold a signer twice.
+//! No mutant counts a signer twice, because the data structures cannot represent that: ballots and certificates are
+//! maps keyed by signer, and the bitmap in a certificate's section has one bit per signer.
 
 use super::{Mutant, Patch};
 
@@ -35,7 +35,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "quorum-cluster-less-one",
-        breaks: "one cluster fewer is enough",
+        breaks: "a quorum needs one cluster fewer",
         patches: &[Patch {
             file: "quorum.rs",
             find: "clusters >= self.cluster_quorum",
@@ -87,7 +87,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "quorum-of-the-connected",
-        breaks: "a quorum of the currently connected nodes is enough, as in the F-BFT that this one replaces",
+        breaks: "a quorum of the currently connected nodes is enough, as in the original F-BFT",
         patches: &[
             Patch {
                 file: "core/receive.rs",

@@ -1,7 +1,7 @@
 //! Mutants of signature checks and of what signatures cover.
 //!
-//! The check of a certificate's epoch has no mutant, because it is redundant: the signatures are verified against the
-//! committee's own epoch.
+//! No mutant removes the check of a certificate's epoch, because that check is redundant: the signatures are verified
+//! against the committee's own epoch.
 
 use super::{Mutant, Patch};
 

@@ -1,9 +1,9 @@
-//! Mutants of V0 to V4, the rules that allow a vote.
+//! Mutants of the voting rules V0 to V4 (SPEC 3.5).
 //!
 //! Two rules have no mutant, because another rule implies them:
-//! - V0 for NOTARIZE: V2 requires the certificates of all views since the parent's, and these enter the view.
-//! - V2, the parent is executed here: the shell gets a block only after its parent is executed, and without the
-//!   shell's answer there is no body.
+//! - V0 for NOTARIZE: V2 requires certificates for all views since the parent's, and they move the node into the view.
+//! - V2's requirement that this node has executed the parent: the shell receives a block only after its parent is
+//!   executed, and the core has no body for the block until the shell replies.
 
 use super::{Mutant, Patch};
 
@@ -141,7 +141,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "v3-without-notarization",
-        breaks: "V3: FINALIZE follows this node's own NOTARIZE instead of a quorum's",
+        breaks: "V3: a node signs FINALIZE after its own NOTARIZE, without waiting for a notarization",
         patches: &[
             Patch {
                 file: "core/vote.rs",
@@ -165,7 +165,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "v3-after-nullify",
-        breaks: "V3: FINALIZE in a view that this node has given up",
+        breaks: "V3: a node signs FINALIZE in a view that it has given up",
         patches: &[Patch {
             file: "safety.rs",
             find: "&& !is_given_up",
@@ -174,7 +174,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "v3-without-execution",
-        breaks: "V3: FINALIZE before the block is executed",
+        breaks: "V3: a node signs FINALIZE before it has executed the block",
         patches: &[Patch {
             file: "core/vote.rs",
             find: "matches!(it.check, Check::Valid { is_stored: true })",
@@ -183,7 +183,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "v3-roots-not-compared",
-        breaks: "V3: a block whose roots differ counts as executed",
+        breaks: "V3: a block counts as valid although execution does not give the roots in its header",
         patches: &[
             Patch {
                 file: "core/check.rs",
@@ -199,7 +199,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "v4-nullify-after-finalize",
-        breaks: "V4: NULLIFY for a view in which this node signed FINALIZE",
+        breaks: "V4: a node signs NULLIFY for a view in which it signed FINALIZE",
         patches: &[
             Patch {
                 file: "safety.rs",
