@@ -25,7 +25,7 @@ impl FromStr for ChainSource {
             url if url.rsplit_once(':').is_some_and(is_endpoint) => format!("http://{url}"),
             // Do not treat a mistyped URL as a folder name: folder names are logged in full, which could reveal a
             // password in the URL.
-            url if text.contains(":/") => url.to_owned(),
+            url if text.contains(":/") || has_password(text) => url.to_owned(),
             _ => return Ok(Self::Folder(text.into())),
         };
         let is_base = |url: Uri| matches!(url.scheme_str(), Some("http" | "https")) && url.query().is_none();
@@ -36,6 +36,11 @@ impl FromStr for ChainSource {
             }
         }
     }
+}
+
+/// Whether the text begins with `USER:PASSWORD@`.
+fn has_password(text: &str) -> bool {
+    text.split_once('@').is_some_and(|(user, _)| user.contains(':') && !user.contains('/'))
 }
 
 /// Omits the user and password of a URL, because sources appear in the log and in `/status`.

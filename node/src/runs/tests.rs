@@ -169,6 +169,8 @@ fn sources_are_urls_or_folders_and_hide_passwords() {
     let parse = |text: &str| text.parse::<ChainSource>();
     assert_eq!(parse(" node:8108/"), Ok(ChainSource::Node("http://node:8108".into())));
     assert_eq!(parse("./at:1"), Ok(ChainSource::Folder("./at:1".into())));
+    assert_eq!(parse("./a:b@c"), Ok(ChainSource::Folder("./a:b@c".into())));
+    assert!(parse("ann:secret@node").is_err(), "a folder's name would be logged with the password");
     assert_eq!(parse("https://ann:secret@node/dgt/").unwrap().to_string(), "https://node/dgt");
     for invalid in
         ["", "tcp://node:8101", "http://", "http:/ann:secret@node:1", "http://a b", "http://node?x"]
