@@ -107,31 +107,36 @@ impl EngineHandle {
 
     /// Why the node is not participating in consensus: a fault, or a vote store that it cannot trust.
     pub(crate) fn refusal(&self) -> Option<String> {
-        let doubt = || {
-            match self.status().duty {
-            Duty::Observes | Duty::Forgot => {
-                let later = "peers have received votes from this node that pbft_consensus-01.lmdb does not \
-                             contain, as after a restore";
-                Some(self.doubt.clone().unwrap_or_else(|| later.to_owned()))
-            }
-            Duty::Follows if self.committee.origin().is_none_or(|origin| origin.height <= self.status().decided_height) => Some(
-    "this node has votes from a later epoch than its newest block: it is fetching the missing blocks".to_owned()),
-Duty::Follows => Some(
-                "this node still lacks the block to which its network rolled back (`dgt rollback`): it \
-                 is fetching the blocks up to that one, and does not vote until it has them"
-                    .to_owned(),
+        self.fault.get().or_else(|| {
+            let own = self.why_not_voting()?;
+            // Omit the advice to roll back in a network of one, which has no peers to roll back with.
+            let has_peers = self.committee.topology().validators().nth(1).is_some();
+            Some(match self.too_many_forgot().filter(|_| has_peers) {
+                Some(all) => format!("{own}. {all}"),
+                None => own.to_owned(),
+            })
+        })
+    }
+
+    fn why_not_voting(&self) -> Option<&str> {
+        let status = self.status();
+        let lacks_origin =
+            self.committee.origin().is_some_and(|origin| origin.height > status.decided_height);
+        match status.duty {
+            Duty::Observes | Duty::Forgot => Some(self.doubt.as_deref().unwrap_or(
+                "peers have received votes from this node that pbft_consensus-01.lmdb does not contain, as \
+                 after a restore",
+            )),
+            Duty::Follows if lacks_origin => Some(
+                "this node still lacks the block to which its network rolled back (`dgt rollback`): it is \
+                 fetching the blocks up to that one, and does not vote until it has them",
+            ),
+            Duty::Follows => Some(
+                "this node has votes from a later epoch than its newest block: it is fetching the missing \
+                 blocks",
             ),
             Duty::Votes | Duty::Asks | Duty::SilentUpTo(_) => None,
         }
-        };
-        // Omit the advice to roll back in a network of one, which has no peers to roll back with.
-        let with_peers =
-            || self.committee.topology().validators().nth(1).and_then(|_| self.too_many_forgot());
-        let doubt = || match (doubt()?, with_peers()) {
-            (own, Some(all)) => Some(format!("{own}. {all}")),
-            (own, None) => Some(own),
-        };
-        self.fault.get().or_else(doubt)
     }
 
     /// An explanation if a quorum is reachable but cannot finalize blocks, because too many validators lost
