@@ -41,7 +41,7 @@ impl Applier {
             Ok(()) => {}
             Err(error) if error.is_out_of_space() => self.fault.set(format!("commit: {error}")),
             Err(LedgerError::Check(difference)) => self.fault.set_fatal(format!(
-                "a final block does not produce the state in its header ({difference}): either this replica's \
+                "a final block does not produce the state in its header ({difference}): either this node's \
                  files are damaged, which `dgt start --rebuild` repairs, or it needs another version of dgt"
             )),
             Err(error) => self.fault.set_fatal(format!("commit: {error}")),

@@ -119,14 +119,6 @@ async fn nodes_with_another_network_or_an_unknown_key_are_refused(transport: Tra
     let stranger = start(thief, town.roster(2)).await;
     a.links_to(1).await;
     b.links_to(0).await;
-    // The two outsiders dial as soon as they start, so they have had enough time to connect.
-    for node in [0, 1] {
-        let node = place(node);
-        let is_up = |from: &Node| from.links.states().iter().any(|it| it.peer == node && it.is_up);
-        assert!(!is_up(&foreign) && !is_up(&stranger));
-    }
-    let is_third_up = |node: &Node| node.links.states().iter().any(|it| it.peer == place(2) && it.is_up);
-    assert!(!is_third_up(&a) && !is_third_up(&b));
     // Each node reports why the link is down.
     for (node, peer, trouble) in [
         (&foreign, 0, LinkProblem::Foreign),
@@ -136,6 +128,14 @@ async fn nodes_with_another_network_or_an_unknown_key_are_refused(transport: Tra
     ] {
         node.is_told(peer, &trouble).await;
     }
+    // Every dial has now failed at least once, and none has left a link behind.
+    for node in [0, 1] {
+        let node = place(node);
+        let is_up = |from: &Node| from.links.states().iter().any(|it| it.peer == node && it.is_up);
+        assert!(!is_up(&foreign) && !is_up(&stranger));
+    }
+    let is_third_up = |node: &Node| node.links.states().iter().any(|it| it.peer == place(2) && it.is_up);
+    assert!(!is_third_up(&a) && !is_third_up(&b));
     // A node with the right key and network id can link from the address that `foreign` used.
     foreign.stop.cancel();
     drop(foreign);

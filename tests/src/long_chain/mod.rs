@@ -31,7 +31,10 @@ pub use contents::{BATCH_SIZE, TRANSACTIONS_PER_BLOCK};
 /// transaction id from each batch. Closed receipts files are moved to the folder `spill` (an absolute path) as long as
 /// it has free space.
 pub fn generate(home: &Home, blocks: u64, pairs: u64, spill: Option<&Path>) -> Result<Vec<TransactionId>> {
-    ensure!((1..=blocks.min(256)).contains(&pairs), "cannot divide {blocks} blocks among {pairs} pairs");
+    ensure!(
+        (1..=blocks.min(256)).contains(&pairs),
+        "cannot divide {blocks} blocks among {pairs} pairs (at most 256)"
+    );
     let node = home.start();
     node.client().commit(&sign_batch(&key(Curve::Ed25519, "alice"), &[set(NAME, 0)]));
     node.stop();

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use super::family::Family;
-use super::outcome::Outcome;
+use super::outcome::{LEAST_BLOCKS, Outcome};
 use super::scenario::Scenario;
 use super::shrink::{Shrunk, shrink};
 
@@ -142,7 +142,12 @@ impl fmt::Display for Summary {
             writeln!(f, "VIOLATION in seed {seed} at {text}\n  replay: sim replay {seed}{flag}")?;
         }
         writeln!(f, "violations: {}", self.violations.len())?;
-        writeln!(f, "not run (fewer than 5 blocks): {} {:?}", self.get("not run"), self.not_run)?;
+        writeln!(
+            f,
+            "not run (fewer than {LEAST_BLOCKS} blocks): {} {:?}",
+            self.get("not run"),
+            self.not_run
+        )?;
         writeln!(f, "slowest: {} views to progress in seed {}", self.slowest.0, self.slowest.1)?;
         for (name, values) in &self.distributions {
             let all: u64 = values.values().sum();

@@ -305,7 +305,11 @@ impl Tally {
         };
         let is_certified = header.parent == self.base || self.may_be_notarized(parent_view, &header.parent);
         let bare = (parent_view + 1..view).find(|between| !self.may_be_nullified(*between, view));
-        if header.view != view || parent_view >= view || !is_certified {
+        if header.view != view || parent_view >= view {
+            self.violate(format!(
+                "V2: {name} notarized in view {view} with an invalid header or parent view"
+            ));
+        } else if !is_certified {
             self.violate(format!("V2: {name} notarized in view {view} on a parent without a notarization"));
         } else if let Some(bare) = bare {
             self.violate(format!("V2: {name} notarized in view {view}, but view {bare} cannot be nullified"));
