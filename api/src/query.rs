@@ -231,7 +231,8 @@ mod tests {
     #[test]
     fn ids_must_be_128_lower_case_hex_characters() {
         let limits = ApiLimits { ids: 2, ..ApiLimits::default() };
-        let (a, b) = (BatchId([0xab; 64]), BatchId([1; 64]));
+        let a = BatchId([0xab; 64]);
+        let b = BatchId([1; 64]);
         assert_eq!(query("").ids::<BatchId>(&limits), Ok(None));
         assert_eq!(query(&format!("id={b},{a}")).ids(&limits), Ok(Some(vec![b, a])));
         let upper = a.to_string().to_uppercase();

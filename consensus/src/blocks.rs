@@ -271,7 +271,8 @@ impl BlockTree {
 
     /// The path from a block down to the head.
     pub(crate) fn path(&self, to: Candidate) -> Path {
-        let (mut path, mut id) = (Vec::new(), to.block);
+        let mut path = Vec::new();
+        let mut id = to.block;
         while id != self.head.id {
             let Some(block) = self.by_id.get(&id) else {
                 // Only blocks above the head can be missing.

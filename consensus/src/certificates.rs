@@ -52,7 +52,8 @@ fn check_under(
     committee: &Committee,
     verifier: &dyn Verifier,
 ) -> Result<(), CertificateError> {
-    let (found, expected) = (certificate.epoch(), committee.epoch());
+    let found = certificate.epoch();
+    let expected = committee.epoch();
     if found != expected {
         return Err(CertificateError::Epoch { found, expected });
     }

@@ -41,7 +41,8 @@ impl Evidence {
 
     /// Returns evidence if the proposals differ but have the same proposer and view.
     pub fn proposals(first: &Propose, second: &Propose) -> Option<Self> {
-        let (proposer, view) = (first.header.proposer, first.header.view);
+        let proposer = first.header.proposer;
+        let view = first.header.view;
         let signed = [SignedProposal::of(first), SignedProposal::of(second)];
         let is_evidence = (second.header.proposer, second.header.view) == (proposer, view) && differ(&signed);
         is_evidence.then_some(Self::Proposals { proposer, view, signed })

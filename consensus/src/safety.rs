@@ -312,7 +312,8 @@ impl Safety {
 
     /// Drops the votes and proposals up to the floor.
     pub(crate) fn forget_below_floor(&mut self, journal: &mut Journal) {
-        let (epoch, floor) = (self.committee.epoch(), self.floor);
+        let epoch = self.committee.epoch();
+        let floor = self.floor;
         for view in drop_up_to(&mut self.proposed, floor) {
             journal.delete(RecordKey::Proposed { epoch, view });
         }
@@ -380,7 +381,8 @@ mod tests {
     const OWN: ValidatorId = ValidatorId { cluster: 0, node: 0 };
 
     fn door() -> (Safety, Journal) {
-        let (vote_key, net_key) = (VoteKey([1; 32]), NetKey([2; 32]));
+        let vote_key = VoteKey([1; 32]);
+        let net_key = NetKey([2; 32]);
         let validators = vec![Validator { name: "n".into(), vote_key, net_key, delegate: true }];
         let topology = Topology::new(vec![Cluster { name: "c".into(), validators }]).unwrap();
         let committee = Committee::new(NetworkId::ZERO, 0, topology, &BlockId::ZERO);

@@ -78,7 +78,8 @@ impl Views {
     /// Evidence against the signer, if an earlier vote conflicts with this one.
     pub(crate) fn contradiction(&self, vote: &Vote) -> Option<Evidence> {
         let earlier = |slot: &ViewState, kind| slot.ballot(kind).get(vote.signer);
-        let (view, kind) = (vote.statement.view(), vote.statement.kind());
+        let view = vote.statement.view();
+        let kind = vote.statement.kind();
         let same = self.slots.get(&view).and_then(|slot| earlier(slot, kind));
         // A NULLIFY covers earlier views, so it can conflict with a FINALIZE of any view in its range.
         let (other, range) = match vote.statement {
@@ -150,7 +151,8 @@ impl Views {
         let kept = self.slots.split_off(&floor);
         let mut dropped = std::mem::replace(&mut self.slots, kept);
         if let Some(slot) = self.slots.get_mut(&floor) {
-            let (notarization, nullification) = (slot.notarization.take(), slot.nullification.take());
+            let notarization = slot.notarization.take();
+            let nullification = slot.nullification.take();
             dropped.insert(floor, ViewState { notarization, nullification, ..ViewState::default() });
         }
         for (view, slot) in dropped {

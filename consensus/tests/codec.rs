@@ -274,7 +274,8 @@ proptest! {
         bit in 0..8u8,
     ) {
         let change = Change::Put(record.clone());
-        let (key, value) = (change.key(), Bytes::from(change.value().unwrap()));
+        let key = change.key();
+        let value = Bytes::from(change.value().unwrap());
         prop_assert!(key.len() <= 511 && key[0] != 0);
         prop_assert_eq!(&Record::decode(&key, value.clone()).unwrap(), &record);
         if other.key() != record.key() {

@@ -73,7 +73,8 @@ fn the_proposer_is_asked_first_then_those_who_voted_for_the_block() {
         order.extend(asked(&mut node, &header));
         node.wait(100);
     }
-    let (one, other) = (supporters[0], supporters[1]);
+    let one = supporters[0];
+    let other = supporters[1];
     assert_eq!(order, [header.proposer, one, other, header.proposer]);
 }
 

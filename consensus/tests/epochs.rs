@@ -213,9 +213,11 @@ fn e6_frames_are_routed_by_the_epochs_of_sender_and_subject() {
     cross(&mut node, &boundary, Standing::Trusted);
     let child = node.child(&boundary, 2);
     let certificate = Message::Certificate(finalization(&node, &child, 2));
-    let (run, heartbeat) = (node.run(&[child]), node.heartbeat(node.own, 2, 1, 1));
+    let run = node.run(&[child]);
+    let heartbeat = node.heartbeat(node.own, 2, 1, 1);
     let request = node.request(node.own, Wanted::Blocks { from_height: 1 });
-    let (send_run, send_boundary) = (Route::SendRun { from_height: 1 }, Route::SendBoundary { epoch: 0 });
+    let send_run = Route::SendRun { from_height: 1 };
+    let send_boundary = Route::SendBoundary { epoch: 0 };
     // Each case lists the sender's epoch, a message, and two expected routes. The first route applies if both nodes are
     // validators in epoch 1, the second otherwise.
     let cases = [

@@ -100,7 +100,8 @@ fn two_proposals_in_one_view_are_evidence() {
 #[test]
 fn one_block_proposed_with_two_lists_of_entries_is_evidence() {
     let mut node = node();
-    let (leader, header) = (node.committee.leader(1), node.child_of_genesis(1));
+    let leader = node.committee.leader(1);
+    let header = node.child_of_genesis(1);
     for refs in ["these", "these", "those"] {
         assert_eq!(found(&node), []);
         node.hear(node.propose_with(&header, Bytes::from_static(refs.as_bytes()), None));

@@ -383,7 +383,8 @@ fn the_bound_covers_a_vote_shown_in_an_answer() {
 #[test]
 fn answers_from_before_a_snapshot_of_the_running_machine_do_not_count() {
     let mut node = node(Standing::Old);
-    let (first, answer) = (node.question.expect("a guard request was sent"), reached(&node, 3));
+    let first = node.question.expect("a guard request was sent");
+    let answer = reached(&node, 3);
     hear_answers(&mut node, &answer, 2);
     // A snapshot of the running machine is restored an hour later. Only the wall clock has advanced.
     node.now.wall_ms += 3_600_000;

@@ -137,7 +137,9 @@ fn one_validator_cannot_make_an_idle_network_change_views_for_ever() {
 fn a_node_restored_once_restarts_like_any_other() {
     let mut world = grown(&[4], 2, 2);
     let node = &world.nodes[0];
-    let (store, chain, file) = (node.store.clone(), node.chain.clone(), node.file);
+    let store = node.store.clone();
+    let chain = node.chain.clone();
+    let file = node.file;
     for run in 0..5 {
         world.kill(0);
         world.start(0);

@@ -106,7 +106,8 @@ fn an_idle_network_sends_heartbeats_and_writes_nothing() {
     let mut world = World::new(&[4], 3);
     grow(&mut world, 5);
     world.run_for(10_000);
-    let (sent, syncs) = (world.sent.len(), world.nodes[0].syncs);
+    let sent = world.sent.len();
+    let syncs = world.nodes[0].syncs;
     world.run_for(10_000);
     let heartbeats = world.sent.split_off(sent);
     assert!(heartbeats.iter().all(|(_, message)| matches!(message, Message::Heartbeat(_))));

@@ -78,7 +78,8 @@ fn a_peers_status_includes_its_clock_offset() {
 #[test]
 fn a_heartbeat_only_counts_from_its_signer() {
     let mut node = node(&[4]);
-    let (peer, other) = (node.others()[0], node.others()[1]);
+    let peer = node.others()[0];
+    let other = node.others()[1];
     let heartbeat = node.heartbeat(peer, 9, 2, 5);
     node.hear_from(other, heartbeat);
     assert!(node.core.peers().all(|(place, status)| place == other && status.view == 0));
@@ -261,7 +262,8 @@ fn answered(node: &mut Subject, asker: ValidatorId, questions: usize) -> usize {
 #[test]
 fn a_peer_gets_four_answers_with_blocks_per_delta() {
     let mut node = node(&[4]);
-    let (one, other) = (node.others()[0], node.others()[1]);
+    let one = node.others()[0];
+    let other = node.others()[1];
     assert_eq!(answered(&mut node, one, 40), 4, "a request for blocks counts as four requests");
     assert_eq!(answered(&mut node, other, 3), 3, "each peer has its own limit");
     node.wait(49);
@@ -273,7 +275,8 @@ fn a_peer_gets_four_answers_with_blocks_per_delta() {
 #[test]
 fn a_request_is_only_accepted_from_its_signer() {
     let mut node = node(&[4]);
-    let (asker, thief) = (node.others()[0], node.others()[1]);
+    let asker = node.others()[0];
+    let thief = node.others()[1];
     node.take_effects();
     for signer in [asker, node.own] {
         let request = node.request(signer, Wanted::Blocks { from_height: 0 });

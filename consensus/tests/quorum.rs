@@ -145,7 +145,8 @@ fn may_be_faulty(shape: &[usize], faulty_nodes: &[ValidatorId]) -> bool {
 #[test]
 fn has_honest_is_true_exactly_if_the_nodes_cannot_all_be_faulty() {
     for shape in shapes(8) {
-        let (quorum, members) = (Quorum::new(shape.clone()), members(&shape));
+        let quorum = Quorum::new(shape.clone());
+        let members = members(&shape);
         let chosen = |subset: usize| -> Vec<ValidatorId> {
             let places = members.iter().enumerate();
             places.filter(|(bit, _)| subset >> bit & 1 == 1).map(|(_, member)| *member).collect()
@@ -166,7 +167,8 @@ fn has_honest_is_true_exactly_if_the_nodes_cannot_all_be_faulty() {
 #[test]
 fn a_signer_counts_once_and_only_if_it_is_in_the_committee() {
     for shape in shapes(8) {
-        let (quorum, members) = (Quorum::new(shape.clone()), members(&shape));
+        let quorum = Quorum::new(shape.clone());
+        let members = members(&shape);
         for subset in 0u32..1 << members.len() {
             let signers: Vec<ValidatorId> = (0..)
                 .zip(&members)
@@ -206,7 +208,8 @@ fn occupied(shape: &[usize], taken: &[ValidatorId]) -> Option<Topology> {
     };
     let mut clusters: Vec<Cluster> = shape.iter().enumerate().map(cluster).collect();
     for (number, place) in (1u8..).zip(taken) {
-        let (vote_key, net_key) = (VoteKey([number; 32]), NetKey([!number; 32]));
+        let vote_key = VoteKey([number; 32]);
+        let net_key = NetKey([!number; 32]);
         clusters[usize::from(place.cluster)].validators[usize::from(place.node)] =
             Validator { name: format!("n{number}"), vote_key, net_key, delegate: true };
     }
@@ -253,7 +256,8 @@ fn vacant_places_and_empty_clusters_neither_count_nor_lead() {
         for taken in (0..1 << places.len()).map(|bits| subset(&places, bits)) {
             let Some(topology) = occupied(&shape, &taken) else { continue };
             let sizes: Vec<usize> = topology.shape().into_iter().filter(|size| *size > 0).collect();
-            let (renumbered, dense) = (members(&sizes), Quorum::new(sizes));
+            let renumbered = members(&sizes);
+            let dense = Quorum::new(sizes);
             let committee = Committee::new(NetworkId::ZERO, 1, topology, &BlockId::ZERO);
             let leaders: BTreeSet<_> = (0..16).map(|view| committee.leader(view)).collect();
             assert_eq!(Vec::from_iter(leaders), taken);

@@ -68,7 +68,8 @@ fn a_node_with_an_old_store_votes_again_after_a_full_restart() {
     for seed in 0..4 {
         let mut world = grown(&[4], seed, 3);
         let old = seed as usize % 4;
-        let (store, chain) = (world.nodes[old].store.clone(), world.nodes[old].chain.clone());
+        let store = world.nodes[old].store.clone();
+        let chain = world.nodes[old].chain.clone();
         submit(&mut world, 1_000, 4);
         world.run_to_height(7, 400_000);
         restart_all(&mut world, |world, node| {

@@ -162,7 +162,8 @@ fn a_faulty_node_that_shortens_every_range_does_not_stop_the_leaders() {
     let (parent, time_ms) = asked.expect("the node leads view 12");
     assert_eq!(parent, node.tip.id());
     let header = BlockHeader { time_ms, ..node.child_of_genesis(12) };
-    let (refs, body) = (Bytes::from_static(b"refs"), Bytes::from_static(BODY));
+    let refs = Bytes::from_static(b"refs");
+    let body = Bytes::from_static(BODY);
     node.feed(Input::ProposalBuilt { view: 12, header, refs, body });
     let proposed = node.take_messages().into_iter().find_map(|(_, message)| match message {
         Message::Propose(propose) => Some(propose.nullifications.len()),

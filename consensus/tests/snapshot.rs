@@ -222,7 +222,8 @@ fn meet(one: &mut Subject, other: &mut Subject) -> bool {
         let messages = node.take_messages().into_iter().map(|(_, message)| message);
         messages.filter(|it| matches!(it, Message::Vote(_))).collect()
     };
-    let (first, second) = (said(one), said(other));
+    let first = said(one);
+    let second = said(other);
     second.into_iter().for_each(|message| _ = one.hear(message));
     first.into_iter().for_each(|message| _ = other.hear(message));
     has_lost_votes(one) && has_lost_votes(other)
@@ -230,7 +231,8 @@ fn meet(one: &mut Subject, other: &mut Subject) -> bool {
 
 #[test]
 fn of_two_processes_with_one_key_neither_votes_for_long() {
-    let (mut one, mut other) = (leader(), leader());
+    let mut one = leader();
+    let mut other = leader();
     other.restart(Standing::Current);
     answer(&mut other, &Answer::NEW);
     for round in 0..5 {

@@ -225,7 +225,8 @@ fn every_field_of_heartbeats_and_guard_messages_is_signed() {
 #[test]
 fn an_answer_may_only_show_statements_signed_by_the_asker() {
     let node = subject();
-    let (signer, third) = (node.others()[0], node.others()[1]);
+    let signer = node.others()[0];
+    let third = node.others()[1];
     let incarnation = Incarnation { counter: 3, nonce: [4; 16] };
     let question = node.guard_request(node.own, None, incarnation);
     let said = Statement::Nullify { from_view: 1, view: 1 };

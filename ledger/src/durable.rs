@@ -149,7 +149,8 @@ mod tests {
     #[test]
     fn a_folder_appears_only_when_it_is_published() {
         let place = tempfile::tempdir().unwrap();
-        let (temp, target) = (place.path().join("set.tmp"), place.path().join("set"));
+        let temp = place.path().join("set.tmp");
+        let target = place.path().join("set");
         let fill = |name: &str| {
             let folder = TempFolder::create(&temp).unwrap();
             fs::write(folder.path().join(name), "").unwrap();

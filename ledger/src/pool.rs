@@ -419,7 +419,8 @@ mod tests {
     fn candidates_are_unique_and_in_order_of_arrival() {
         let (_directory, ledger) = ledger();
         let pool = Pool::new();
-        let (a, b) = (put(1, b"a"), put(2, b"b"));
+        let a = put(1, b"a");
+        let b = put(2, b"b");
         pool.admit(vec![b.clone(), a.clone(), b.clone()], BatchSource::Client, &ledger.reader(), 5).unwrap();
         pool.admit(vec![a.clone()], BatchSource::Client, &ledger.reader(), 9).unwrap();
         assert_eq!(candidate_ids(&pool), ids(&[&b, &a]));
@@ -431,7 +432,8 @@ mod tests {
     fn committed_batches_are_not_admitted_again_but_rejected_ones_are() {
         let (_directory, ledger) = ledger();
         let pool = Pool::new();
-        let (good, bad) = (put(1, b"a"), put(2, b"refuse"));
+        let good = put(1, b"a");
+        let bad = put(2, b"refuse");
         pool.admit(vec![good.clone(), bad.clone()], BatchSource::Client, &ledger.reader(), 0).unwrap();
         let executed = commit(&ledger, &[good.clone(), bad.clone()]);
         assert_eq!(pool.waited_ms(executed.block(), 70), [70, 70]);

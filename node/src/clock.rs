@@ -32,9 +32,12 @@ fn millis(value: u128) -> u64 {
 /// Formats a time in UTC as in RFC 3339, to the second: `2026-11-22T08:15:00Z`.
 pub(crate) fn utc(wall_ms: u64) -> String {
     let seconds = wall_ms / 1000;
-    let (day, second) = (seconds / 86_400, seconds % 86_400);
+    let day = seconds / 86_400;
+    let second = seconds % 86_400;
     let (year, month, day) = date_of(day);
-    let (hour, minute, second) = (second / 3600, second / 60 % 60, second % 60);
+    let hour = second / 3600;
+    let minute = second / 60 % 60;
+    let second = second % 60;
     format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}Z")
 }
 
@@ -42,7 +45,8 @@ pub(crate) fn utc(wall_ms: u64) -> String {
 /// that the leap day comes last.
 fn date_of(days: u64) -> (u64, u64, u64) {
     let days = days + 719_468;
-    let (era, day_of_era) = (days / 146_097, days % 146_097);
+    let era = days / 146_097;
+    let day_of_era = days % 146_097;
     let year = (day_of_era - day_of_era / 1_460 + day_of_era / 36_524 - day_of_era / 146_096) / 365;
     let day_of_year = day_of_era - (365 * year + year / 4 - year / 100);
     let from_march = (5 * day_of_year + 2) / 153;

@@ -250,8 +250,8 @@ mod tests {
     #[test]
     fn mismatched_pairs_are_refused_and_half_a_pair_is_not_replaced() {
         let folder = tempfile::tempdir().unwrap();
-        let (one, two) =
-            (pair(folder.path(), "one", Curve::Ed25519), pair(folder.path(), "two", Curve::Ed25519));
+        let one = pair(folder.path(), "one", Curve::Ed25519);
+        let two = pair(folder.path(), "two", Curve::Ed25519);
         std::fs::copy(&two.public, &one.public).unwrap();
         let refusal = read_private(&one.private, Curve::Ed25519).unwrap_err().to_string();
         assert!(refusal.contains("one.pub is not the public key of"), "{refusal}");

@@ -61,7 +61,8 @@ mod tests {
 
     #[test]
     fn a_lag_is_reported_with_its_rate_until_it_is_gone() {
-        let (mut watch, begin) = (Watch::default(), Instant::now());
+        let mut watch = Watch::default();
+        let begin = Instant::now();
         let after = |seconds| begin + Duration::from_secs(seconds);
         assert_eq!(watch.note(10, 41, begin), None, "a lag this small is normal");
         let first = watch.note(10, 1_010, begin).unwrap();

@@ -308,7 +308,8 @@ impl RunningNode {
     }
 
     fn start_sweeper(&self, service: &Service) -> Result<Sweeper> {
-        let (runtime, fault) = (self.runtime.handle().clone(), self.fault.clone());
+        let runtime = self.runtime.handle().clone();
+        let fault = self.fault.clone();
         Sweeper::start(&service.home, service.state.clone(), runtime, move |reason| fault.set_fatal(reason))
     }
 

@@ -29,7 +29,9 @@ fn main() {
     let records = std::env::args().skip(1).find_map(|word| word.parse().ok()).unwrap_or(1_000_000);
     let folder = tempfile::tempdir().unwrap();
     let at = |name: &str| folder.path().join(name).display().to_string();
-    let (file, theirs, ours) = (at("file.lmdb"), at("theirs"), at("ours"));
+    let file = at("file.lmdb");
+    let theirs = at("theirs");
+    let ours = at("ours");
     fill(Path::new(&file), records);
     let dgt = binary::dgt().display();
     println!("{records} records, the fastest of {ROUNDS} runs");

@@ -110,7 +110,8 @@ impl Bench {
             since_height: head.height,
         };
         let candidates: Vec<PendingBatch> = batches.iter().map(candidate).collect();
-        let (ledger, costs) = (&self.ledger, &mut self.costs);
+        let ledger = &self.ledger;
+        let costs = &mut self.costs;
         let (built, deferred) =
             measured(&mut costs[0], || ledger.build(&head.id, &slot, &candidates, usize::MAX).unwrap());
         assert!(deferred.is_empty() && built.block().rejections().next().is_none());
@@ -125,7 +126,8 @@ impl Bench {
 
 fn measured<T>(cost: &mut Cost, work: impl FnOnce() -> T) -> T {
     let cpu = || CpuTimes::of(std::process::id().cast_signed()).total();
-    let (cpu_before, begun) = (cpu(), Instant::now());
+    let cpu_before = cpu();
+    let begun = Instant::now();
     let done = work();
     cost.wall += begun.elapsed().as_secs_f64();
     cost.cpu += cpu() - cpu_before;

@@ -151,7 +151,8 @@ fn measure_start(home: &Home) -> Figures {
 
 /// Starts a node and waits until it is idle.
 fn settled(home: &Home, patience: Duration) -> Node {
-    let (node, began) = (home.start(), Instant::now());
+    let node = home.start();
+    let began = Instant::now();
     let mut is_busy = true;
     while is_busy && began.elapsed() < patience {
         let before = CpuTimes::of(node.pid());
@@ -173,7 +174,8 @@ fn measure_reads(home: &Home, client: &Client) -> Result<Figures> {
     let ids: Vec<_> = sample.lines().collect();
     let height = client.head().height;
     let read = &|reader| {
-        let (client, mut random) = (Client::new(client.url()), Random::new(height * READERS + reader));
+        let client = Client::new(client.url());
+        let mut random = Random::new(height * READERS + reader);
         per_second(Duration::from_secs(seconds()) / 2, || {
             let id = ids[random.index(ids.len())];
             let receipts = client.get(&format!("/receipts?id={id}"));

@@ -38,7 +38,8 @@ fn main() {
     let mut stand = Stand::new(Shape { clusters: 1, nodes: 1 }, None);
     let accounts = number_from_env("DGT_BENCH_ACCOUNTS", ACCOUNTS);
     stand.fill(accounts);
-    let (pid, client) = (stand.network().pids()[0], stand.network().client(0).clone());
+    let pid = stand.network().pids()[0];
+    let client = stand.network().client(0).clone();
     let target = Arc::new(Target::new(&client));
     assert_eq!(target.addresses.len(), accounts as usize, "every account has an address");
     let seconds = Duration::from_secs(number_from_env("DGT_BENCH_SECONDS", 10));
@@ -65,7 +66,8 @@ impl Target {
     /// Lists the addresses of all accounts.
     fn new(client: &Client) -> Self {
         let host = client.url().trim_start_matches("http://").to_owned();
-        let (mut addresses, mut start) = (Vec::new(), String::new());
+        let mut addresses = Vec::new();
+        let mut start = String::new();
         loop {
             let page = client.get(&format!("/state?address={NAMESPACE}&limit=1000{start}"));
             let entries = page["data"].as_array().expect("a list of entries");
@@ -84,7 +86,8 @@ impl Target {
         let mut random = Random::new(seed);
         let mut stream = TcpStream::connect(&self.host).await.expect("a connection");
         stream.set_nodelay(true).expect("an open connection");
-        let (mut times, mut answer) = (Vec::new(), vec![0; ANSWER_BYTES]);
+        let mut times = Vec::new();
+        let mut answer = vec![0; ANSWER_BYTES];
         while !stop.load(Ordering::Relaxed) {
             let address = &self.addresses[random.index(self.addresses.len())];
             let request = format!("GET /state/{address} HTTP/1.1\r\nHost: {}\r\n\r\n", self.host);
@@ -131,7 +134,8 @@ fn measure(pid: i32, target: &Arc<Target>, connections: usize, seconds: Duration
     let ((node, generator), start) = (look(), Instant::now());
     let readers: Vec<_> = (0..connections)
         .map(|number| {
-            let (target, stop) = (Arc::clone(target), Arc::clone(&stop));
+            let target = Arc::clone(target);
+            let stop = Arc::clone(&stop);
             runtime.spawn(async move { target.read(number as u64, &stop).await })
         })
         .collect();

@@ -143,7 +143,8 @@ fn alone() {
 /// Counts the blocks and transactions on the chain of a stopped node, excluding block 0.
 fn count(block_file: &Path) -> (u64, u64) {
     let file = open(block_file, Durability::EveryCommit);
-    let (mut blocks, mut transactions) = (0, 0);
+    let mut blocks = 0;
+    let mut transactions = 0;
     file.read()
         .unwrap()
         .for_each(&[0x02], |_, record| {
@@ -171,7 +172,8 @@ fn open(path: &Path, durability: Durability) -> File {
 
 /// Times the verification of a file's pages and checksums.
 fn check(path: &Path) {
-    let (start, megabytes) = (Instant::now(), std::fs::metadata(path).unwrap().len() as f64 / 1e6);
+    let start = Instant::now();
+    let megabytes = std::fs::metadata(path).unwrap().len() as f64 / 1e6;
     let found = pages::check(path, &mut |_| {}).unwrap();
     let rate = megabytes / start.elapsed().as_secs_f64();
     println!("  {} records, {megabytes:.0} MB of pages checked at {rate:.0} MB/s", found.entries);
@@ -229,7 +231,8 @@ impl StateFile {
     /// put in bytes.
     fn measure(&mut self, blocks: usize, keys: usize) -> (f64, f64, f64) {
         let bytes = |file: &File| std::fs::metadata(file.path()).unwrap().len() as f64;
-        let (cpu, size) = (CpuTimes::of(std::process::id().cast_signed()).total(), bytes(&self.file));
+        let cpu = CpuTimes::of(std::process::id().cast_signed()).total();
+        let size = bytes(&self.file);
         let start = Instant::now();
         let first = self.version as usize;
         for block in first..first + blocks {

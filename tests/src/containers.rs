@@ -110,7 +110,8 @@ impl Project {
 
     /// Reconnects a service to a network, under its alias from the Compose file.
     pub fn connect(&self, service: &str, network: &str) {
-        let (alias, container) = (format!("{service}.{network}"), self.container(service));
+        let alias = format!("{service}.{network}");
+        let container = self.container(service);
         docker(&["network", "connect", "--alias", &alias, &self.full_name(network), &container]);
     }
 

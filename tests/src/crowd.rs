@@ -54,7 +54,8 @@ impl Crowd {
     }
 
     pub fn at(nodes: Vec<(String, Client)>) -> Self {
-        let (away, answered) = (Mutex::default(), Mutex::default());
+        let away = Mutex::default();
+        let answered = Mutex::default();
         Self { nodes, away, answered, is_over: AtomicBool::new(false) }
     }
 

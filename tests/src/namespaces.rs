@@ -75,7 +75,8 @@ impl Namespaces {
     }
 
     fn wire(&self) {
-        let (switch, outside) = (self.switch(), format!("dgt{}", self.pid));
+        let switch = self.switch();
+        let outside = format!("dgt{}", self.pid);
         let tests_address = format!("{}/24", self.host(TESTS_HOST));
         ip(&["netns", "add", &switch]);
         ip(&["-n", &switch, "link", "add", "br0", "up", "type", "bridge"]);
@@ -84,7 +85,8 @@ impl Namespaces {
         ip(&["link", "set", &outside, "up"]);
         ip(&["-n", &switch, "link", "set", "tests", "master", "br0", "up"]);
         for node in 0..self.nodes {
-            let (name, cable) = (self.name(node), format!("node{node}"));
+            let name = self.name(node);
+            let cable = format!("node{node}");
             let address = format!("{}/24", self.address(node));
             ip(&["netns", "add", &name]);
             ip(&[
@@ -100,7 +102,8 @@ impl Namespaces {
     fn settings(&self, network: &Testnet, own: usize) -> String {
         let peer = |node| format!("{}={}:{NETWORK_PORT}", network.name(node), self.address(node));
         let peers: Vec<String> = (0..self.nodes).filter(|node| *node != own).map(peer).collect();
-        let (address, peers) = (self.address(own), peers.join(","));
+        let address = self.address(own);
+        let peers = peers.join(",");
         format!(
             "[api]\naddress = \"{address}:{API_PORT}\"\n\n[admin]\naddress = \"127.0.0.1:{ADMIN_PORT}\"\n\n\
              [network]\naddress = \"{address}:{NETWORK_PORT}\"\npeers = \"{peers}\"\n"

@@ -140,7 +140,8 @@ impl Postgres {
         wait("PostgreSQL accepts connections", || {
             // Startup fails as long as killed processes are still attached to the shared memory, so retry it.
             if !self.postmaster.as_ref().is_some_and(Postmaster::is_running) {
-                let (data, log) = (self.path("data"), self.path("log"));
+                let data = self.path("data");
+                let log = self.path("log");
                 self.postmaster = Some(Postmaster::spawn(&program("postgres"), &data, &log));
             }
             (run(&mut self.client("pg_isready")).code == Some(0)).then_some(()).ok_or_else(|| self.log())

@@ -18,7 +18,8 @@ const BUILD_PACKAGES: [&str; 4] = ["build-essential", "libffi-dev", "libsecp256k
 pub fn with_sdk() -> PathBuf {
     let _lock = workspace::lock("python");
     let environment = workspace::cache_dir().join("sawtooth-sdk-1.2.5");
-    let (python, stamp) = (environment.join("bin/python"), environment.join("complete"));
+    let python = environment.join("bin/python");
+    let stamp = environment.join("complete");
     if !stamp.exists() {
         // The stamp file is written last, so an environment without it is left over from an interrupted run.
         let _ = std::fs::remove_dir_all(&environment);

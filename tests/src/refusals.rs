@@ -127,7 +127,8 @@ impl Script {
     /// Payloads that intkey and bgt reject for the same reasons.
     fn named_values(&mut self, family: &str, address: &Address) {
         let alice = key(Curve::Ed25519, "alice");
-        let (set, name) = (text("set"), text("r-none"));
+        let set = text("set");
+        let name = text("r-none");
         for payload in [
             b"no CBOR".to_vec(),
             [&[0xbf][..], &map(&[("Verb", &set), ("Name", &name), ("Value", &[7])])[1..], &[0xff]].concat(),
@@ -154,7 +155,8 @@ impl Script {
     }
 
     fn bgt(&mut self) {
-        let (alice, bob) = (key(Curve::Ed25519, "alice"), key(Curve::Secp256k1, "bob"));
+        let alice = key(Curve::Ed25519, "alice");
+        let bob = key(Curve::Secp256k1, "bob");
         let wallet = |verb, value| bgt::Payload { verb, name: "r-b".into(), value }.transaction();
         let pay = |to: &str, value| wallet(bgt::Verb::Trans { to: to.to_owned() }, value);
         self.named_values("bgt", &bgt::address("r-none"));
@@ -171,7 +173,8 @@ impl Script {
     }
 
     fn xo(&mut self) {
-        let (alice, bob) = (key(Curve::Ed25519, "alice"), key(Curve::Secp256k1, "bob"));
+        let alice = key(Curve::Ed25519, "alice");
+        let bob = key(Curve::Secp256k1, "bob");
         let address = xo::address("r-game");
         for payload in [
             "r-game,create",
@@ -203,7 +206,8 @@ impl Script {
     }
 
     fn settings(&mut self) {
-        let (admin, alice) = (self.admin.clone(), key(Curve::Ed25519, "alice"));
+        let admin = self.admin.clone();
+        let alice = key(Curve::Ed25519, "alice");
         let payload = |action: Action, data: Vec<u8>| {
             SettingsPayload { action: action.into(), data: data.into() }.encode_to_vec()
         };
@@ -214,9 +218,9 @@ impl Script {
         self.refused(&admin, with(payload(Action::Unset, Vec::new())));
         self.refused(&admin, with(payload(Action::Vote, SettingVote::default().encode_to_vec())));
 
-        let (one, many) = ("ab".repeat(32), |count: u32| {
-            (0..count).map(|number| format!("{number:064x}")).collect::<Vec<_>>().join(",")
-        });
+        let one = "ab".repeat(32);
+        let many =
+            |count: u32| (0..count).map(|number| format!("{number:064x}")).collect::<Vec<_>>().join(",");
         for (key, value) in [
             ("", "1"),
             (PROPOSALS, ""),
@@ -241,7 +245,8 @@ impl Script {
 
     /// Triggers the rejections that concern voting on settings. Uses two authorized keys, both of which must approve.
     fn ballot(&mut self) {
-        let (admin, bob) = (self.admin.clone(), key(Curve::Secp256k1, "bob"));
+        let admin = self.admin.clone();
+        let bob = key(Curve::Secp256k1, "bob");
         let [one, both] = [vec![&admin], vec![&admin, &bob]]
             .map(|keys| keys.iter().map(|key| key.public_key().to_string()).collect::<Vec<_>>().join(","));
         self.set(AUTHORIZED_KEYS, &both);

@@ -34,7 +34,8 @@ pub fn dgt() -> &'static Path {
 /// its crates have the same names as the current ones.
 fn build(program: &Path) {
     let folder = program.parent().expect("invariant: the program has a folder");
-    let (source, target) = (folder.join("source"), folder.join("target"));
+    let source = folder.join("source");
+    let target = folder.join("target");
     std::fs::create_dir_all(&source).unwrap_or_else(|error| panic!("{}: {error}", source.display()));
     let archive = folder.join("source.tar");
     let mut git = Command::new("git");

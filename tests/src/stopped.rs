@@ -23,7 +23,8 @@ pub fn fill(node: &Node, prefix: &str) {
     for number in 0..3 {
         let sets: Vec<_> = (0..20).map(|index| set(&format!("{prefix}{number}-{index}"), 1)).collect();
         node.client().commit(&sign_batch(&key(Curve::Secp256k1, "bob"), &sets));
-        let (change, never) = (inc(&format!("{prefix}{number}-0"), 2), format!("{prefix}never"));
+        let change = inc(&format!("{prefix}{number}-0"), 2);
+        let never = format!("{prefix}never");
         node.client().commit(&sign_batch(&key(Curve::Ed25519, "alice"), &[change]));
         node.client().decide(&sign_batch(&key(Curve::Ed25519, "alice"), &[dec(&never, number)]));
     }

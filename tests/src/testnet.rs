@@ -85,7 +85,8 @@ impl Testnet {
         let text = std::fs::read_to_string(&path).expect("reading network.toml");
         let file = NetworkFile::parse(&text).expect("parsing network.toml");
         let seat = |validator: ValidatorId| {
-            let (cluster, node) = (validator.cluster + 1, validator.node + 1);
+            let cluster = validator.cluster + 1;
+            let node = validator.node + 1;
             let home = Home::within(&folder, format!("{FOLDER}/dgt_clust/c{cluster}/dgt{node}"));
             Seat { validator, home, node: None, wrapper: Vec::new() }
         };
@@ -278,7 +279,8 @@ impl Testnet {
     /// Commits batches until all running nodes vote. A restarted node does not vote in views in which it may have voted
     /// before.
     pub fn commit_until_all_vote(&self, name: &str) {
-        let (deadline, alice) = (Instant::now() + PATIENCE, key(Curve::Ed25519, "alice"));
+        let deadline = Instant::now() + PATIENCE;
+        let alice = key(Curve::Ed25519, "alice");
         for number in 0.. {
             let running = self.running();
             let batch = sign_batch(&alice, &[set(&format!("{name}-{number}"), 1)]);
@@ -346,7 +348,8 @@ impl Testnet {
     pub fn check_votes(&self) {
         let mut finals: BTreeMap<u64, (BlockId, usize)> = BTreeMap::new();
         for index in 0..self.len() {
-            let (mut votes, mut proposals) = (Vec::new(), BTreeMap::new());
+            let mut votes = Vec::new();
+            let mut proposals = BTreeMap::new();
             for record in self.consensus_records(index) {
                 match record {
                     Record::Voted { vote, .. } => votes.push(vote),

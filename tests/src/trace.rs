@@ -165,7 +165,8 @@ pub fn check_batch(calls: &[Call], batch_id: &str) -> Result<(), String> {
 /// Returns the numbers of the trace lines at which vote store commits became durable, ignoring calls before `line`.
 fn commits_since(calls: &[Call], line: usize) -> Result<Vec<usize>, String> {
     let mut commits = Vec::new();
-    let (mut pages_written, mut synced) = (0, false);
+    let mut pages_written = 0;
+    let mut synced = false;
     for call in calls.iter().filter(|call| call.begin >= line && call.is_on(CONSENSUS)) {
         if call.is_sync() {
             synced |= pages_written < call.begin && call.end != usize::MAX;

@@ -50,8 +50,10 @@ fn keygen_writes_a_key_pair_and_replaces_it_only_with_force() {
     let folder = keys.to_str().unwrap();
     for (kind, curve) in [("ed25519", Curve::Ed25519), ("secp256k1", Curve::Secp256k1)] {
         let printed = home.dgt(["keygen", kind, "--key-type", kind, "--key-dir", folder]).ok();
-        let (private, public) = (keys.join(format!("{kind}.priv")), keys.join(format!("{kind}.pub")));
-        let (secret, key) = (line(&private), line(&public));
+        let private = keys.join(format!("{kind}.priv"));
+        let public = keys.join(format!("{kind}.pub"));
+        let secret = line(&private);
+        let key = line(&public);
         assert_eq!(mode(&private), 0o600);
         assert_eq!(key.parse::<PublicKey>().unwrap().curve(), curve);
         assert!(printed.contains(&key) && !printed.contains(&secret), "{printed}");
@@ -115,7 +117,8 @@ fn the_first_start_creates_a_node_and_prints_its_folder_and_address() {
 
 #[test]
 fn start_refuses_an_address_in_use() {
-    let (home, other) = (Home::new(), Home::new());
+    let home = Home::new();
+    let other = Home::new();
     let node = home.start();
     let address = node.client().url().strip_prefix("http://").unwrap();
     let mut command = other.command();
@@ -172,7 +175,8 @@ fn only_the_owner_can_change_a_wallet_with_keys_of_either_curve() {
     }
     let key = |kind: &str| keys.join(format!("{kind}.priv")).to_str().unwrap().to_owned();
     for (wallet, stranger) in [("ed25519", "secp256k1"), ("secp256k1", "ed25519")] {
-        let (owner, stranger) = (key(wallet), key(stranger));
+        let owner = key(wallet);
+        let stranger = key(stranger);
         bgt(&home, &node, &["set", wallet, "10", "--key", &owner]).ok();
         for change in [&["inc", wallet, "1"][..], &["dec", wallet, "1"], &["trans", wallet, wallet, "1"]] {
             let refusal = bgt(&home, &node, &[change, &["--key", &stranger]].concat()).failed(1);

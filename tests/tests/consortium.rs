@@ -127,7 +127,8 @@ fn number(name: &str, default: u64) -> u64 {
 fn no_outcome_is_lost_or_changed_by_kills_and_pauses_under_load() {
     let mut random = Random::from_env();
     let mut network = Testnet::start(2, 4);
-    let (crowd, mut choices) = (Crowd::of(&network), random.fork());
+    let crowd = Crowd::of(&network);
+    let mut choices = random.fork();
     let rounds = number("DGT_NETWORK_KILLS", 20);
     crowd.submit_during(&mut random, || (0..rounds).for_each(|_| trouble(&mut network, &mut choices)));
     network.wait_ready();
@@ -230,7 +231,8 @@ fn without_a_quorum_nodes_refuse_batches_and_answer_reads() {
     network.stop(3);
     network.commit(0, &batch("with three"));
     network.stop(2);
-    let (height, never) = (network.client(0).head().height, batch("refused"));
+    let height = network.client(0).head().height;
+    let never = batch("refused");
     for index in [0, 1] {
         let client = network.client(index);
         network.wait(&format!("{} reports that it is not ready", network.name(index)), || {

@@ -73,12 +73,15 @@ fn kill_under_load(
         let filling = pairs::filling(&format!("full{}", answered.len()));
         answered.insert(filling.header_signature.clone(), node.client().decide(&filling));
     }
-    let (killed, client) = (AtomicBool::new(false), node.client().clone());
+    let killed = AtomicBool::new(false);
+    let client = node.client().clone();
     let (sender, decided): (_, Receiver<(String, Outcome)>) = channel();
     std::thread::scope(|scope| {
         for load in loads {
             load.renew();
-            let (client, killed, sender) = (client.clone(), &killed, sender.clone());
+            let client = client.clone();
+            let killed = &killed;
+            let sender = sender.clone();
             scope.spawn(move || submit_until_gone(&client, load, killed, &sender));
         }
         // Sleep for a random time, so that the kill comes at an arbitrary moment.

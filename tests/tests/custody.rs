@@ -120,7 +120,8 @@ fn a_second_process_is_refused_and_the_first_is_named() {
 
 #[test]
 fn a_node_with_the_vote_key_of_a_running_node_is_refused() {
-    let (home, other) = (Home::new(), Home::new());
+    let home = Home::new();
+    let other = Home::new();
     home.start().stop();
     let node = home.start();
     std::fs::create_dir_all(other.path()).unwrap();
@@ -241,7 +242,8 @@ fn commands_that_read_files_work_on_a_read_only_mount() {
     let digests = dgt(&[word("digest"), data.as_os_str()]).ok();
     for (name, digest) in FILES.into_iter().zip(home.digests()) {
         assert!(digests.contains(&digest), "{name}: {digests}");
-        let (there, here) = (data.join(name), home.file(name));
+        let there = data.join(name);
+        let here = home.file(name);
         let dumped = dgt(&[word("dump"), there.as_os_str()]).ok();
         assert!(dumped == lmdb::dump(&here), "{name}");
         for tool in ["dump", "stat", "copy"] {

@@ -158,7 +158,8 @@ impl From<StoreError> for Unread {
 
 /// Reads everything that a node serves, and its votes.
 fn read_all(ledger: &Ledger) -> Result<Vec<Vec<u8>>, Unread> {
-    let (reader, mut found) = (ledger.reader(), Vec::new());
+    let reader = ledger.reader();
+    let mut found = Vec::new();
     let head = reader.head();
     found.push(format!("{head:?}").into_bytes());
     for height in 0..=head.height {
@@ -219,7 +220,8 @@ fn check_changed_bytes(site: &Site, flips: usize) {
     for (file, bytes) in site.files.iter().enumerate() {
         let mut named = 0;
         for _ in 0..flips {
-            let (at, change) = (random.index(bytes.len()), random.below(1..256) as u8);
+            let at = random.index(bytes.len());
+            let change = random.below(1..256) as u8;
             let mut changed = bytes.clone();
             changed[at] ^= change;
             named += usize::from(site.check(
@@ -242,13 +244,16 @@ fn check_changed_bytes(site: &Site, flips: usize) {
 
 #[test]
 fn zeroed_missing_and_swapped_pages_are_reported() {
-    let (site, mut random) = (Site::new(), Random::from_env());
+    let site = Site::new();
+    let mut random = Random::from_env();
     for (file, bytes) in site.files.iter().enumerate() {
         let pages = bytes.len() / PAGE;
-        let (mut zeroed, mut swapped) = (0, 0);
+        let mut zeroed = 0;
+        let mut swapped = 0;
         for _ in 0..flips().div_ceil(8) {
             let place = |page: usize| page * PAGE..(page + 1) * PAGE;
-            let (one, other) = (random.index(pages), random.index(pages));
+            let one = random.index(pages);
+            let other = random.index(pages);
             let mut changed = bytes.clone();
             changed[place(one)].fill(0);
             zeroed += usize::from(site.check(file, &changed, &format!("{} page {one} zeroed", FILES[file])));
@@ -323,7 +328,8 @@ fn answers(home: &Home) -> Vec<Value> {
 
 #[test]
 fn the_binary_refuses_damaged_files_and_ignores_damage_in_unused_space() {
-    let (site, mut random) = (Site::new(), Random::from_env());
+    let site = Site::new();
+    let mut random = Random::from_env();
     let home = &site.home;
     let before = answers(home);
     assert!(before.len() > 60, "{}", before.len());
@@ -345,7 +351,8 @@ fn the_binary_refuses_damaged_files_and_ignores_damage_in_unused_space() {
 
 #[test]
 fn damage_found_in_the_background_stops_the_node_with_the_files_name() {
-    let (site, mut random) = (Site::new(), Random::from_env());
+    let site = Site::new();
+    let mut random = Random::from_env();
     let home = &site.home;
     std::fs::write(home.path().join("etc/dgt.toml"), "store.check_mib = 0\n").unwrap();
     home.start().stop();

@@ -143,7 +143,8 @@ fn problems_with_keys_and_owners_are_found() {
     fix(examine(&home).only("folder", "error", &["all users can write"]));
     examine(&home).assert_no_findings();
 
-    let (vote, net) = (keys.join("vote.pub"), keys.join("net.pub"));
+    let vote = keys.join("vote.pub");
+    let net = keys.join("net.pub");
     let public = std::fs::read(&vote).unwrap();
     std::fs::copy(&net, &vote).unwrap();
     examine(&home).only("keys", "error", &["vote.pub is not the public key of"]);
@@ -216,8 +217,8 @@ fn problems_with_settings_and_ports_are_found() {
 #[test]
 fn missing_damaged_and_foreign_files_are_found() {
     let ((home, _), (other, _)) = (stopped::node(), stopped::node());
-    let (own_file, foreign_file) =
-        (home.path().join("etc/network.toml"), other.path().join("etc/network.toml"));
+    let own_file = home.path().join("etc/network.toml");
+    let foreign_file = other.path().join("etc/network.toml");
     let kept = home.scratch("kept.toml");
     std::fs::copy(&own_file, &kept).unwrap();
     std::fs::copy(&foreign_file, &own_file).unwrap();

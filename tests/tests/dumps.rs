@@ -29,7 +29,8 @@ fn dumps_equal_those_of_the_stock_tools_and_load_in_both() {
         let stock = lmdb::dump(&file);
         let ours = dgt(&home, &[&"dump", &file]).ok();
         assert!(ours == stock, "the dump of {name} differs from mdb_dump's");
-        let (plain, packed) = (home.scratch("plain.dump"), home.scratch("packed.dump"));
+        let plain = home.scratch("plain.dump");
+        let packed = home.scratch("packed.dump");
         dgt(&home, &[&"dump", &file, &"-o", &plain]).ok();
         dgt(&home, &[&"dump", &file, &"--compress", &"-o", &packed]).ok();
         assert!(std::fs::read_to_string(&plain).unwrap() == stock, "{name} with -o");
@@ -53,7 +54,8 @@ fn dumps_equal_those_of_the_stock_tools_and_load_in_both() {
 #[test]
 fn dgt_load_reads_standard_input_and_creates_the_file() {
     let (home, _) = stopped::node();
-    let (file, copy) = (home.file(MERKLE), home.scratch("copy.lmdb"));
+    let file = home.file(MERKLE);
+    let copy = home.scratch("copy.lmdb");
     let text = home.scratch("text");
     dgt(&home, &[&"dump", &file, &"-o", &text]).ok();
     let mut command = home.command();
@@ -205,7 +207,8 @@ fn a_changed_dump_is_refused_with_its_line_number_or_loaded_exactly() {
 #[test]
 fn dgt_load_reports_errors_and_changes_nothing() {
     let (home, head) = stopped::node();
-    let (file, text) = (home.file(BLOCK), home.scratch("text"));
+    let file = home.file(BLOCK);
+    let text = home.scratch("text");
     dgt(&home, &[&"dump", &file, &"-o", &text]).ok();
     let whole = std::fs::read_to_string(&text).unwrap();
     let refusal = dgt(&home, &[&"load", &"-f", &text, &file]).failed(1);

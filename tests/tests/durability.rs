@@ -14,7 +14,8 @@ fn votes_are_synced_before_they_take_effect() {
     let home = Home::new();
     let recorded = home.scratch("trace");
     let node = Start::under(&home, &trace::strace(&recorded)).serve();
-    let (alice, bob) = (key(Curve::Ed25519, "alice"), key(Curve::Secp256k1, "bob"));
+    let alice = key(Curve::Ed25519, "alice");
+    let bob = key(Curve::Secp256k1, "bob");
     let batches = [
         sign_batch(&alice, &[set("a", 1)]),
         sign_batch(&bob, &[inc("a", 2)]),

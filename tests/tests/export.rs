@@ -34,7 +34,8 @@ const ALL: [&str; 5] = ["blocks", "batches", "transactions", "state", "receipts"
 #[test]
 fn files_and_rest_export_the_same_lines_in_the_format_of_rest() {
     let (home, head) = stopped::node();
-    let (path, middle) = (home.path(), (head.height / 2).to_string());
+    let path = home.path();
+    let middle = (head.height / 2).to_string();
     let ranges: [&[&str]; 2] = [&[], &["--from", "2", "--to", &middle]];
     let formats = ["jsonl", "csv"];
     let collect = |source: &[&dyn AsRef<OsStr>]| {
@@ -78,7 +79,8 @@ fn files_and_rest_export_the_same_lines_in_the_format_of_rest() {
         items.iter().map(|item| item["header_signature"].to_string()).collect::<BTreeSet<_>>()
     };
     for what in ["batches", "transactions"] {
-        let (exported, listed) = (documents(of(what)), listed(&format!("/{what}?limit=1000")));
+        let exported = documents(of(what));
+        let listed = listed(&format!("/{what}?limit=1000"));
         assert_eq!(exported.len(), listed.len());
         assert_eq!(ids(&exported), ids(&listed), "{what}");
     }
@@ -102,7 +104,8 @@ fn files_and_rest_export_the_same_lines_in_the_format_of_rest() {
 #[test]
 fn exports_to_files_are_atomic_and_invalid_ranges_are_refused() {
     let (home, head) = stopped::node();
-    let (path, file) = (home.path(), home.scratch("blocks.jsonl"));
+    let path = home.path();
+    let file = home.scratch("blocks.jsonl");
     export(&home, &[&"blocks", &"--home", &path, &"-o", &file]);
     assert!(std::fs::read_to_string(&file).unwrap() == export(&home, &[&"blocks", &home.data()]));
     let beyond = (head.height + 1).to_string();

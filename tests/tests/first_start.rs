@@ -50,7 +50,8 @@ fn id_of(home: &Home, file: &Path) -> String {
 #[test]
 fn a_missing_network_file_or_key_is_named_and_not_replaced() {
     let network = Testnet::create(1, 4);
-    let (home, file) = (network.home(0), network.path().join("network.toml"));
+    let home = network.home(0);
+    let file = network.path().join("network.toml");
     let own = home.path().join("etc/network.toml");
     std::fs::remove_file(&own).unwrap();
     refuses(home, as_settled(home), &["network.peers is set", "dgt start --network"]);
@@ -60,7 +61,8 @@ fn a_missing_network_file_or_key_is_named_and_not_replaced() {
     assert!(doctor(&[]).failed(1).contains("problem"));
     doctor(&["--network", file.to_str().unwrap()]).ok();
 
-    let (keys, away) = (home.path().join("keys"), home.path().join("away"));
+    let keys = home.path().join("keys");
+    let away = home.path().join("away");
     std::fs::rename(&keys, &away).unwrap();
     refuses(home, as_settled(home).arg("--network").arg(&file), &["vote.priv is missing", "put it back"]);
     let _ = std::fs::remove_dir_all(&keys);
@@ -80,7 +82,8 @@ fn a_missing_network_file_or_key_is_named_and_not_replaced() {
 #[test]
 fn a_mistaken_single_node_network_can_be_replaced_only_while_it_is_empty() {
     let network = Testnet::create(1, 4);
-    let (home, file) = (network.home(0), network.path().join("network.toml"));
+    let home = network.home(0);
+    let file = network.path().join("network.toml");
     std::fs::remove_file(home.path().join("etc/network.toml")).unwrap();
     let alone = || Start::new(home).arg("--set").arg("network.peers=").arg("--set").arg("network.address=");
     let mistaken = alone().serve();
@@ -97,7 +100,8 @@ fn a_mistaken_single_node_network_can_be_replaced_only_while_it_is_empty() {
     assert_eq!(std::fs::metadata(home.file(FILES[0])).unwrap().ino(), before);
 
     // Once the network created by mistake has a block, the error names the files that would be lost.
-    let (lone, file) = (Home::new(), network.path().join("network.toml"));
+    let lone = Home::new();
+    let file = network.path().join("network.toml");
     for name in ["vote", "net", "admin"] {
         for half in ["priv", "pub"] {
             let from = network.home(1).path().join(format!("keys/{name}.{half}"));
@@ -112,7 +116,8 @@ fn a_mistaken_single_node_network_can_be_replaced_only_while_it_is_empty() {
     node.stop();
     let settings = std::fs::read_to_string(network.home(1).path().join("etc/dgt.toml")).unwrap();
     std::fs::write(lone.path().join("etc/dgt.toml"), settings).unwrap();
-    let (stored, data) = (lone.path().join("etc/network.toml"), lone.data());
+    let stored = lone.path().join("etc/network.toml");
+    let data = lone.data();
     let named = format!("remove {} and {}/*.lmdb", stored.display(), data.display());
     refuses(&lone, as_settled(&lone).arg("--network").arg(&file), &["the ledger in", &named]);
     std::fs::remove_file(stored).unwrap();
@@ -125,12 +130,14 @@ fn a_mistaken_single_node_network_can_be_replaced_only_while_it_is_empty() {
 #[test]
 fn an_invalid_network_file_is_not_copied() {
     let network = Testnet::create(1, 4);
-    let (home, file) = (network.home(0), network.path().join("network.toml"));
+    let home = network.home(0);
+    let file = network.path().join("network.toml");
     std::fs::remove_file(home.path().join("etc/network.toml")).unwrap();
     let text = std::fs::read_to_string(&file).unwrap();
     let key =
         |name: &str| std::fs::read_to_string(home.path().join("keys").join(name)).unwrap().trim().to_owned();
-    let (vote, net) = (key("vote.pub"), key("net.pub"));
+    let vote = key("vote.pub");
+    let net = key("net.pub");
     let swapped = text.replace(&vote, "V").replace(&net, &vote).replace('V', &net);
     let time = text.lines().find_map(|line| line.strip_prefix("time_ms = ")).unwrap();
     for (text, words) in [

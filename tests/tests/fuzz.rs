@@ -32,7 +32,8 @@ struct Fuzzed {
 
 /// Runs a fuzz body on its seeds and on `executions` generated inputs. If it panics, the error shows the input in hex.
 fn fuzz(body: &Body, executions: u64, random: &mut Random) -> Result<Fuzzed, String> {
-    let (seeds, start) = ((body.seeds)(), Instant::now());
+    let seeds = (body.seeds)();
+    let start = Instant::now();
     let run = |input: &[u8]| {
         catch_unwind(AssertUnwindSafe(|| (body.run)(input)))
             .map_err(|_| format!("{} panics on {}", body.name, HEXLOWER.encode(input)))
@@ -67,10 +68,12 @@ fn fuzz(body: &Body, executions: u64, random: &mut Random) -> Result<Fuzzed, Str
 
 #[test]
 fn no_body_panics() {
-    let (mut random, executions) = (Random::from_env(), executions());
+    let mut random = Random::from_env();
+    let executions = executions();
     // Each body gets its own random sequence, independent of the order in which they run.
     let queue: Vec<_> = BODIES.iter().map(|body| (body, random.fork())).collect();
-    let (queue, results) = (Mutex::new(queue), Mutex::new(Vec::new()));
+    let queue = Mutex::new(queue);
+    let results = Mutex::new(Vec::new());
     std::thread::scope(|scope| {
         for _ in 0..std::thread::available_parallelism().map_or(1, usize::from) {
             scope.spawn(|| {

@@ -111,7 +111,8 @@ impl Request {
 
 /// Valid requests about committed data.
 fn sound_requests(client: &Client, batch: &proto::Batch) -> Vec<Request> {
-    let (head, id) = (client.head().id, &batch.header_signature);
+    let head = client.head().id;
+    let id = &batch.header_signature;
     let transaction = &batch.transactions[0].header_signature;
     let address = txfamilies::intkey::address("a");
     let targets = [
@@ -163,7 +164,8 @@ fn mutated(requests: &[Request], random: &mut Random) -> Request {
 fn every_request_gets_an_answer_and_the_node_survives() {
     let requests = std::env::var("DGT_FUZZ_REQUESTS")
         .map_or(4_000, |text| text.parse().expect("DGT_FUZZ_REQUESTS must be a number"));
-    let (home, mut random) = (Home::new(), Random::from_env());
+    let home = Home::new();
+    let mut random = Random::from_env();
     let node = home.start();
     let batch = sign_batch(&key(Curve::Ed25519, "alice"), &[set("a", 1)]);
     node.client().commit(&batch);

@@ -47,7 +47,8 @@ impl Trial {
     /// Prints an attack's effects, and records a failure if they exceed the limits.
     fn judge(&mut self, attack: impl Debug, outcomes: &Outcomes, most_bytes: u64, most_ms: u128) {
         let Outcomes { acts, latency, grown } = outcomes;
-        let (bytes, files) = (grown.anonymous / MIB, grown.files);
+        let bytes = grown.anonymous / MIB;
+        let files = grown.files;
         let report =
             format!("{attack:?}: {acts} acts; {latency}; at most {bytes} MiB and {files} more files");
         eprintln!("{report}");
@@ -87,7 +88,8 @@ fn three_nodes_and_a_faulty_validator() -> (Trial, Arc<Liar>) {
 #[test]
 fn outsiders_do_not_stop_a_network() {
     let network = Testnet::start(1, 4);
-    let (doors, id) = (doors(&network), network_file(&network).network_id());
+    let doors = doors(&network);
+    let id = network_file(&network).network_id();
     let mut trial = Trial::of(Siege::of(network, async {}));
     let most_ms = trial.most_ms();
     for attack in [Stranger::Floods, Stranger::StopsHalfway, Stranger::HasNoKey, Stranger::IsOfAnotherNetwork]

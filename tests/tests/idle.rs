@@ -59,7 +59,8 @@ fn an_idle_node_builds_no_blocks_and_writes_nothing() {
 fn each_batch_gets_one_final_outcome() {
     let home = Home::new();
     let node = home.start();
-    let (alice, bob) = (key(Curve::Ed25519, "alice"), key(Curve::Secp256k1, "bob"));
+    let alice = key(Curve::Ed25519, "alice");
+    let bob = key(Curve::Secp256k1, "bob");
     // The first batch would become valid once the second has executed, but it is rejected before that happens.
     let batches = [sign_batch(&alice, &[inc("a", 1)]), sign_batch(&bob, &[set("a", 1)])];
     node.client().submit(&batches);

@@ -36,8 +36,10 @@ fn check(report: &Value) -> u64 {
     assert_eq!(number("/whole_run/posted"), number("/whole_run/committed"), "{report}");
     assert!(number("/measured/committed") > 0.0, "{report}");
     assert!(number("/measured/committed") <= number("/whole_run/committed"), "{report}");
-    let (p50, p90) = (number("/measured/latency/p50_ms"), number("/measured/latency/p90_ms"));
-    let (p99, max) = (number("/measured/latency/p99_ms"), number("/measured/latency/max_ms"));
+    let p50 = number("/measured/latency/p50_ms");
+    let p90 = number("/measured/latency/p90_ms");
+    let p99 = number("/measured/latency/p99_ms");
+    let max = number("/measured/latency/max_ms");
     assert!(0.0 < p50 && p50 <= p90 && p90 <= p99 && p99 <= max, "{report}");
     assert!(number("/generator/cpu_seconds") > 0.0, "{report}");
     let rate = number("/measured/committed") / number("/measured/seconds");

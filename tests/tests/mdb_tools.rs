@@ -78,7 +78,8 @@ fn copies_equal_those_of_the_stock_tool() {
     for name in FILES {
         let file = home.file(name);
         for options in ["-n", "-nc"] {
-            let (theirs, ours) = (home.scratch("theirs"), home.scratch("ours"));
+            let theirs = home.scratch("theirs");
+            let ours = home.scratch("ours");
             // The stock tool does not accept combined options.
             let words: &[Word<'_>] = if options == "-n" { &[&"-n"] } else { &[&"-n", &"-c"] };
             ran("mdb_copy", &[words, &[&file, &theirs]].concat()).ok();
@@ -102,7 +103,8 @@ fn copies_equal_those_of_the_stock_tool() {
 fn mdb_load_merges_like_the_stock_tool_but_atomically() {
     lmdb::require_tools();
     let (home, _) = stopped::node();
-    let (tool, text) = (under_name(&home, "mdb_load"), home.scratch("text"));
+    let tool = under_name(&home, "mdb_load");
+    let text = home.scratch("text");
     let part = |lines: &str| {
         format!("VERSION=3\nformat=bytevalue\ntype=btree\nmapsize=1048576\nHEADER=END\n{lines}DATA=END\n")
     };

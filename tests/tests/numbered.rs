@@ -97,7 +97,8 @@ fn nodes_with_different_files_agree_on_duplicates_digests_and_exports() {
     node.stop();
     network.stop_all();
 
-    let (numbered, single) = (network.home(0), network.home(1));
+    let numbered = network.home(0);
+    let single = network.home(1);
     assert_eq!([numbered, single].map(pairs::count), [3, 1]);
     assert!(pairs::count(&replica) > 1);
     let digests = single.digests();
@@ -116,7 +117,8 @@ fn nodes_with_different_files_agree_on_duplicates_digests_and_exports() {
 fn a_closed_file_is_dumped_and_moved_under_load() {
     lmdb::require_tools();
     let home = Layout::PairPerMib.new_home();
-    let (node, early) = (home.start(), filling("early"));
+    let node = home.start();
+    let early = filling("early");
     let client = node.client();
     client.commit(&early);
     client.commit(&batch(&["next pair"]));

@@ -231,7 +231,8 @@ impl Scene<'_> {
         batch: &proto::Batch,
         random: &mut Random,
     ) -> Result<Duration, String> {
-        let (mut is_accepted, mut waiting) = (false, shuffled(random));
+        let mut is_accepted = false;
+        let mut waiting = shuffled(random);
         loop {
             if !is_accepted {
                 let answer =

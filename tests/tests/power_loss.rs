@@ -189,7 +189,9 @@ fn check_power_losses(layout: Layout) {
     }
     let syncs = events.iter().filter(|event| event.is_sync()).count();
     let started = Instant::now();
-    let (mut sync, mut outcomes, mut lossy) = (0, 0, 0);
+    let mut sync = 0;
+    let mut outcomes = 0;
+    let mut lossy = 0;
     let mut reported: Vec<BatchId> = Vec::new();
     let first = random.index(extent.every);
     let starts: BTreeSet<usize> = (0..STARTS).map(|_| random.index(syncs / extent.every)).collect();

@@ -36,7 +36,8 @@ fn key_file(home: &Home, name: &str) -> String {
 
 /// Starts a node of a new network in which these keys may change settings.
 fn governed(home: &Home, keys: &[&str], threshold: &str) -> Node {
-    let (folder, file) = (home.path(), home.scratch("network.toml"));
+    let folder = home.path();
+    let file = home.scratch("network.toml");
     let mut new = home.command();
     new.args(["genesis", "new", "--approval-threshold", threshold, "--home"]).arg(&folder);
     new.arg("--out").arg(&file);

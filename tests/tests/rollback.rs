@@ -81,8 +81,10 @@ fn rolled_back_nodes_continue_and_exclude_those_that_were_not() {
     for number in 0..6 {
         network.commit(number % 4, &batch(&format!("early {number}")));
     }
-    let (head, first) = (network.wait_same_head(), network.status(0)["network_id"].clone());
-    let (low, high) = (2, head.height - 2);
+    let head = network.wait_same_head();
+    let first = network.status(0)["network_id"].clone();
+    let low = 2;
+    let high = head.height - 2;
     let [low_block, high_block] = [low, high].map(|height| block_at(network.client(0), height));
     let refused = roll_back(network.home(0), high, &high_block).failed(1);
     assert!(refused.contains("is held by process") && refused.contains("node.lock"), "{refused}");
@@ -204,15 +206,18 @@ fn check_killed_rollbacks(layout: Layout) {
         let transactions: Vec<_> = (0..20).map(|index| set(&format!("{number}-{index}"), 1)).collect();
         node.client().commit(&sign_batch(&key(Curve::Ed25519, "alice"), &transactions));
     }
-    let (head, block) = (node.client().head(), block_at(node.client(), 3));
+    let head = node.client().head();
+    let block = block_at(node.client(), 3);
     node.stop();
-    let (kept, network) = (home.scratch("kept"), home.path().join("etc/network.toml"));
+    let kept = home.scratch("kept");
+    let network = home.path().join("etc/network.toml");
     let lives = home.path().join("keys/vote-generation");
     copy_files(&home.data(), &kept);
     let [text, last_life] = [&network, &lives].map(|file| std::fs::read_to_string(file).unwrap());
     let began = Instant::now();
     roll_back(&home, 3, &block).ok();
-    let (length, done) = (began.elapsed(), home.digests());
+    let length = began.elapsed();
+    let done = home.digests();
     assert_eq!(pairs::count(&home), if layout == Layout::OnePair { 1 } else { 2 });
     let mut stages = [0; 3];
     for _ in 0..kills() {

@@ -151,7 +151,8 @@ fn each_seed_gives_one_reproducible_and_distinct_run() {
 #[test]
 fn verbosity_does_not_affect_a_run() {
     let scenario = Scenario::draw(7, &Family::default());
-    let (short, long) = (run(&scenario, Verbosity::Figures), run(&scenario, Verbosity::Story));
+    let short = run(&scenario, Verbosity::Figures);
+    let long = run(&scenario, Verbosity::Story);
     assert_eq!(short.trace, long.trace);
     assert!(short.story.is_empty() && long.story.len() > 100);
 }
@@ -160,8 +161,8 @@ fn verbosity_does_not_affect_a_run() {
 fn too_many_faulty_validators_can_fork_the_chain_and_the_fork_is_detected() {
     let family = Family { model: Some(Model::Beyond), ..Family::default() };
     let summary = play(0..BEYOND_SEEDS, &family, JOBS);
-    let (forked, halted) =
-        (summary.get("beyond: forked seeds"), summary.get("beyond: seeds with a halted node"));
+    let forked = summary.get("beyond: forked seeds");
+    let halted = summary.get("beyond: seeds with a halted node");
     say!("{BEYOND_SEEDS} seeds with too many faults: {forked} forked, {halted} halted a node");
     assert_eq!(summary.violations.len(), 0, "{summary}");
     assert!(forked > 0 && halted > 0, "too many faulty validators must be able to fork the chain");

@@ -67,7 +67,9 @@ fn stat(pid: i32) -> Option<Vec<String>> {
 /// Waits until a child process of the node runs at idle priority and has used some CPU time. Returns its PID.
 fn busy_worker(node: &Node) -> i32 {
     const SCHED_IDLE: &str = "5";
-    let (parent, user_ticks, policy) = (1, 11, 38);
+    let parent = 1;
+    let user_ticks = 11;
+    let policy = 38;
     let is_busy = |fields: Vec<String>| {
         fields[parent] == node.pid().to_string()
             && fields[policy] == SCHED_IDLE
@@ -196,7 +198,8 @@ fn a_worker_ends_with_its_client_or_its_node_and_its_crash_does_no_harm() {
     wait_for_end(worker);
 
     std::thread::scope(|scope| {
-        let (home, url) = (&home, node.client().url());
+        let home = &home;
+        let url = node.client().url();
         let query = scope.spawn(move || home.dgt(["query", "--url", url, ENDLESS]));
         kill_process(Pid::from_raw(busy_worker(&node)).unwrap(), Signal::KILL).unwrap();
         assert!(query.join().unwrap().failed(1).contains("worker process failed"));

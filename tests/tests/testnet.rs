@@ -141,8 +141,8 @@ fn the_compose_files_in_the_repository_equal_those_that_create_writes() {
         ];
         let printed = home.dgt(create).ok();
         assert!(printed.contains("docker-compose up -d"), "{printed}");
-        let (made, ready) =
-            (home.scratch("net"), workspace::root().join("docker").join(format!("{clusters}x{nodes}")));
+        let made = home.scratch("net");
+        let ready = workspace::root().join("docker").join(format!("{clusters}x{nodes}"));
         assert_eq!(files(&made), files(&ready));
         for file in files(&made) {
             let text = |folder: &Path| std::fs::read_to_string(folder.join(&file)).unwrap();
@@ -160,9 +160,11 @@ fn volumes_are_filled_once_and_an_interrupted_run_continues_with_its_keys() {
     let net = home.scratch("net");
     std::fs::create_dir_all(net.join("dgt_clust/c1/dgt2")).unwrap();
     fill();
-    let (key, network) = (net.join("dgt_clust/c1/dgt2/keys/vote.priv"), net.join("network.toml"));
+    let key = net.join("dgt_clust/c1/dgt2/keys/vote.priv");
+    let network = net.join("network.toml");
     let read = |path: &Path| std::fs::read_to_string(path).unwrap();
-    let (first_key, first_network) = (read(&key), read(&network));
+    let first_key = read(&key);
+    let first_network = read(&network);
     assert!(fill().contains("nothing to do"));
     assert_eq!((read(&key), read(&network)), (first_key.clone(), first_network));
     std::fs::remove_file(&network).unwrap();
@@ -221,7 +223,8 @@ fn up_down_and_status_manage_the_processes() {
     assert_eq!(detached.column(&["up"], "state"), ["started"; 4]);
     let started = detached.column(&["status"], "pid");
     for row in detached.rows(&["status"]) {
-        let (role, heard) = (row["role"].as_str().unwrap(), row["heard"].as_str().unwrap());
+        let role = row["role"].as_str().unwrap();
+        let heard = row["heard"].as_str().unwrap();
         assert!(["leader", "validator"].contains(&role) && heard.ends_with("/3"), "{row}");
         assert_eq!(row["state"], "up", "{row}");
     }

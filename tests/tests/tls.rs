@@ -12,7 +12,8 @@ use tests::testnet::{Testnet, free_ports, wait};
 /// A self-signed certificate for 127.0.0.1 and its key.
 fn certificate(home: &Home, name: &str) -> (PathBuf, PathBuf) {
     packages::require("openssl", "openssl");
-    let (chain, key) = (home.scratch(&format!("{name}.pem")), home.scratch(&format!("{name}.key")));
+    let chain = home.scratch(&format!("{name}.pem"));
+    let key = home.scratch(&format!("{name}.key"));
     let mut openssl = Command::new("openssl");
     openssl.args(["req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes"]);
     openssl.args(["-subj", "/CN=dgt-test", "-addext", "subjectAltName=IP:127.0.0.1", "-days", "2"]);
@@ -60,7 +61,8 @@ fn healthcheck_works_over_tls() {
     let (chain, key) = certificate(network.home(0), "node");
     let set = |name: &str, path: &std::path::Path| format!("--set=api.{name}={}", path.display());
     network.start_with(0, &[&set("tls_certificate", &chain), &set("tls_key", &key)]);
-    let (home, url) = (network.home(0), network.client(0).url());
+    let home = network.home(0);
+    let url = network.client(0).url();
     assert!(url.starts_with("https://"), "{url}");
     // `healthcheck` must work even if `DGT_API_URL` is set. Docker containers set that variable for the other commands.
     let mut check = home.command();

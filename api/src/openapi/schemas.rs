@@ -67,7 +67,8 @@ fn envelopes() -> Vec<(&'static str, Value)> {
 fn money() -> Vec<(&'static str, Value)> {
     let amount = json!({"type": "string", "pattern": r"^-?[0-9]+(\.[0-9]+)?$"});
     let account = json!({"type": "string", "pattern": "^0x[0-9a-f]{44}$"});
-    let (flag, integer) = (json!({"type": "boolean"}), json!({"type": "integer"}));
+    let flag = json!({"type": "boolean"});
+    let integer = json!({"type": "integer"});
     let summary = json!({
         "account": account, "address": address(), "balance": amount, "frozen": flag, "limit": amount, "on": flag,
         "spend_period": integer,

@@ -106,7 +106,8 @@ struct NodeShape<'a> {
 
 impl<'a> NodeShape<'a> {
     fn of(status: &'a NodeStatus, api: &'a ApiState) -> Self {
-        let (head, description) = (api.reader.head(), &api.description);
+        let head = api.reader.head();
+        let description = &api.description;
         let epoch = description.epochs.current();
         let validators = epoch.topology.validators().count();
         Self {

@@ -25,7 +25,8 @@ fn put(value: &str) -> String {
 #[tokio::test]
 async fn ids_are_found_by_any_prefix_in_memory_and_in_the_file() {
     let node = Node::start().await;
-    let (good, bad) = (batch(1, &[put("x")]), batch(2, &["no".into()]));
+    let good = batch(1, &[put("x")]);
+    let bad = batch(2, &["no".into()]);
     node.commit_all(&[&good, &bad]).await;
     let block = node.ledger.head().id.to_string();
     let rejections = node.get(&format!("/blocks/{block}/rejections")).await.json();

@@ -35,7 +35,8 @@ fn headers(block: &Value) -> Vec<BlockHeader> {
 
 /// Computes the Merkle root from a leaf and its inclusion path, as in RFC 9162, section 2.1.3.2.
 fn root_of(leaf: Hash, mut index: usize, count: usize, path: &[Hash]) -> Hash {
-    let (mut last, mut hash) = (count - 1, leaf);
+    let mut last = count - 1;
+    let mut hash = leaf;
     for sibling in path {
         if index % 2 == 1 || index == last {
             hash = sha256(&[&[1], &sibling.0, &hash.0]);

@@ -56,7 +56,8 @@ async fn the_status_has_the_links_the_leader_and_the_lag() {
     node.commit();
     let data = node.get("/status").await.json()["data"].clone();
     let link = |validator: &str, endpoint: &str, is_up: bool| {
-        let (trouble, offset) = ((!is_up).then_some("it hangs up"), is_up.then_some(-1_500));
+        let trouble = (!is_up).then_some("it hangs up");
+        let offset = is_up.then_some(-1_500);
         json!({
             "clock_offset_ms": offset, "endpoint": endpoint, "final_height": is_up.then_some("4"),
             "is_up": is_up, "trouble": trouble, "validator": validator,

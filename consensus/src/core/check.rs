@@ -167,7 +167,8 @@ impl Core {
             return Err(Ignored::Unasked);
         }
         let propose = self.blocks.get(&id).and_then(TrackedBlock::proposal).ok_or(Ignored::Stale)?;
-        let (header, refs) = (propose.header.clone(), propose.refs.clone());
+        let header = propose.header.clone();
+        let refs = propose.refs.clone();
         self.effects.push(Effect::CheckProposal { header, refs, entries });
         Ok(())
     }

@@ -56,7 +56,8 @@ impl Core {
     /// floor's view. This node cannot just wait for a higher finalization, because none will ever come if the damaged
     /// one was for a boundary.
     fn replaces_lost_finalization(&self, candidate: Candidate) -> bool {
-        let (floor, head) = (self.safety.floor(), &self.blocks.head().header);
+        let floor = self.safety.floor();
+        let head = &self.blocks.head().header;
         let known_view = self.highest_finalization().map_or(0, Certificate::view).max(head.view);
         known_view < candidate.view && candidate.view <= floor && !self.has_finalization_of(candidate)
     }

@@ -88,7 +88,8 @@ impl Guard {
             Standing::Observer => Phase::Observing,
             Standing::Trusted => Phase::Voting,
         };
-        let (answers, seen) = (BTreeMap::new(), BTreeMap::new());
+        let answers = BTreeMap::new();
+        let seen = BTreeMap::new();
         Self {
             start,
             phase,
@@ -359,7 +360,8 @@ impl Core {
         // The timestamp and the incarnation together make each request unique. This holds even if a snapshot of the
         // running process is restored, because the clock will have advanced.
         let asked_ms = self.now.wall_ms;
-        let (signer, signature) = (self.own, Signature::ZERO);
+        let signer = self.own;
+        let signature = Signature::ZERO;
         let request =
             self.safety.guard_request(GuardRequest { signer, previous, current, asked_ms, signature });
         let hash = sha512_256(&[&question_bytes(&self.committee, &request)]);

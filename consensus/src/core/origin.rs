@@ -51,7 +51,8 @@ impl Core {
     /// Raises the floor to the view of a block at or below the origin, and enters the next view. No certificate is
     /// needed, because the view after the origin's view is the first one under the new network id.
     pub(super) fn rise_to_origin(&mut self, header: &BlockHeader) {
-        let (view, epoch) = (header.view, self.committee.epoch());
+        let view = header.view;
+        let epoch = self.committee.epoch();
         self.former.retain(|height, _| *height > header.height);
         if view <= self.safety.floor() {
             return;

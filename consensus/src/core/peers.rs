@@ -90,7 +90,8 @@ impl Core {
     /// Records that a peer is not voting: it has asked for its vote bound, or asked the other validators to skip the
     /// view that it is in.
     pub(super) fn note_not_voting(&mut self, peer: ValidatorId) {
-        let (now_ms, lasts_ms) = (self.now.monotonic_ms, self.asked_ms());
+        let now_ms = self.now.monotonic_ms;
+        let lasts_ms = self.asked_ms();
         if peer != self.own && self.committee.vote_key(peer).is_some() {
             let (since_ms, last_ms) = self.peers.asking.entry(peer).or_insert((now_ms, now_ms));
             if last_ms.saturating_add(lasts_ms) <= now_ms {
@@ -126,7 +127,8 @@ impl Core {
 
     /// The reachable validators that have not voted for a while because they may have lost vote history.
     pub fn doubtful(&self) -> impl Iterator<Item = ValidatorId> + '_ {
-        let (now_ms, lasts_ms) = (self.now.monotonic_ms, self.asked_ms());
+        let now_ms = self.now.monotonic_ms;
+        let lasts_ms = self.asked_ms();
         let lasts = move |(since_ms, last_ms): &(u64, u64)| {
             last_ms.saturating_add(lasts_ms) > now_ms && since_ms.saturating_add(DOUBT_MS) <= now_ms
         };
@@ -217,7 +219,8 @@ impl Core {
     /// view.
     fn ask_to_leave(&mut self) {
         if matches!(self.duty(), Duty::SilentUpTo(_)) {
-            let (from_view, to_view) = (self.view, self.view);
+            let from_view = self.view;
+            let to_view = self.view;
             let request = self.safety.request(Wanted::Range { from_view, to_view });
             self.send(Recipients::Others, Message::Request(request));
         }

@@ -62,7 +62,8 @@ impl Core {
         // SPEC 3.5 V2: use the proposer's clock, but keep the block's time later than its parent's.
         let time_ms = self.now.wall_ms.max(parent_time_ms.saturating_add(1));
         self.building = Building::Asked { parent, time_ms, allow_empty };
-        let (view, height) = (self.view, parent.height + 1);
+        let view = self.view;
+        let height = parent.height + 1;
         self.effects.push(Effect::BuildProposal { view, parent: parent.block, height, time_ms, allow_empty });
         true
     }

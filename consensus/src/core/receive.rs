@@ -251,7 +251,8 @@ impl Core {
             self.answer(asker, Message::Certificate(finalization));
         }
         let newest = if self.would_leave_idle_view() { self.view } else { self.view.saturating_sub(1) };
-        let (from_view, to_view) = (from_view.max(floor + 1), to_view.min(newest));
+        let from_view = from_view.max(floor + 1);
+        let to_view = to_view.min(newest);
         let in_range = |view: u64| (from_view..=to_view).contains(&view);
         let slots = self.views.iter().rev().filter(|(view, _)| in_range(*view));
         let held = slots.flat_map(|(_, slot)| slot.nullification.iter().chain(&slot.notarization));

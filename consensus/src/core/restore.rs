@@ -145,7 +145,8 @@ impl Core {
     /// Drops records below the floor. Since transactions are atomic, such records exist only if the block store is
     /// newer than the vote store.
     fn forget_below_floor(&mut self) {
-        let (floor, epoch) = (self.safety.floor(), self.committee.epoch());
+        let floor = self.safety.floor();
+        let epoch = self.committee.epoch();
         self.views.drop_to_floor(floor, epoch, &mut self.journal);
         self.safety.forget_below_floor(&mut self.journal);
     }

@@ -33,7 +33,8 @@ impl Core {
     /// Votes NOTARIZE for the current view's proposal if V2 allows it.
     pub(super) fn notarize(&mut self) -> bool {
         let Some(block) = self.current_proposal() else { return false };
-        let (candidate, proposer) = (block.candidate(), block.header().proposer);
+        let candidate = block.candidate();
+        let proposer = block.header().proposer;
         let is_outdated = self.is_outdated(block.header());
         match self.judge(block) {
             Verdict::Accept => {

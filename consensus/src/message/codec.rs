@@ -193,7 +193,8 @@ impl Wanted {
         match reader.u8("wanted tag")? {
             1 => Ok(Self::Proposal { block: BlockId(reader.array("block")?) }),
             2 => {
-                let (from_view, to_view) = (reader.u64("from view")?, reader.u64("to view")?);
+                let from_view = reader.u64("from view")?;
+                let to_view = reader.u64("to view")?;
                 if from_view > to_view { reader.bad("range") } else { Ok(Self::Range { from_view, to_view }) }
             }
             3 => {

@@ -208,7 +208,8 @@ fn check_header(header: &BlockHeader, committee: &Committee) -> Result<(), Verif
     if !is_ours {
         return Err(VerifyError::ForeignHeader);
     }
-    let (proposer, view) = (header.proposer, header.view);
+    let proposer = header.proposer;
+    let view = header.view;
     if view == 0 || committee.leader(view) != proposer {
         return Err(VerifyError::NotLeader { proposer, view });
     }

@@ -161,7 +161,8 @@ impl World {
         let shell = &self.nodes[node];
         let (key, view) = match message {
             Message::Vote(vote) if vote.signer == shell.place => {
-                let (kind, view) = (vote.statement.kind(), vote.statement.view());
+                let kind = vote.statement.kind();
+                let view = vote.statement.view();
                 (RecordKey::Voted { kind, epoch: 0, view }, view)
             }
             Message::Propose(propose) if propose.header.proposer == shell.place => {

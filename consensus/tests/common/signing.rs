@@ -121,7 +121,8 @@ impl Subject {
     /// Builds a peer's answer to the given guard request.
     pub fn guard_answer_to(&self, question: &GuardRequest, signer: ValidatorId, answer: Answer) -> Message {
         let Answer { standing, mark, proof, seen_request, seen_vote } = answer;
-        let (asker, question) = (question.signer, self.hash_of(question));
+        let asker = question.signer;
+        let question = self.hash_of(question);
         let fields = [&place(signer)[..], &place(asker), &question.0, &[standing as u8], &mark.to_be_bytes()];
         let signature = self.sign(signer, 8, &fields);
         Message::GuardAnswer(Box::new(GuardAnswer {

@@ -92,7 +92,8 @@ impl Ledger {
     /// Replays stored blocks until receipts and state have caught up with the block store.
     fn recover(&self) -> Result<(), LedgerError> {
         let CommittedStores { block, receipts, merkle, head, .. } = &*self.committed;
-        let (block, receipts) = (block.newest(), receipts.newest());
+        let block = block.newest();
+        let receipts = receipts.newest();
         let blocks = Head::of(block)?.ok_or_else(|| {
             StoreError::damaged(block.name(), "head", "missing although the file has blocks")
         })?;

@@ -37,7 +37,8 @@ impl Reader {
             }
             Ok::<_, ReadError>(())
         };
-        let (blocks, lowest) = (&self.0.block, prefix.lowest());
+        let blocks = &self.0.block;
+        let lowest = prefix.lowest();
         scan(blocks, &schema::height_by_block(&BlockId(lowest)), |id| ItemId::Block(BlockId(id)))?;
         scan(blocks, &schema::batch_place(&BatchId(lowest)), |id| ItemId::Batch(BatchId(id)))?;
         scan(blocks, &schema::transaction_place(&TransactionId(lowest)), |id| {

@@ -45,7 +45,8 @@ fn bounds(query: &StateQuery) -> (Address, Address) {
         address.0[..prefix.len()].copy_from_slice(prefix);
         address
     };
-    let (low, high) = (padded(0), padded(0xff));
+    let low = padded(0);
+    let high = padded(0xff);
     match query.start {
         None => (low, high),
         Some(start) if query.reverse => (low, high.min(start)),

@@ -103,7 +103,8 @@ impl TreeWalk<'_> {
     ) -> Result<(), StateError> {
         for nibble in 0..16 {
             let child = |branch: Option<&Branch>| branch.and_then(|branch| branch.child(nibble));
-            let (old, new) = (child(old), child(new));
+            let old = child(old);
+            let new = child(new);
             if old != new {
                 self.children(&place.child(self.version, nibble), old, new)?;
             }

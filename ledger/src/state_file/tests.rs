@@ -171,7 +171,8 @@ fn the_same_chain_always_makes_the_same_state_file() {
 #[test]
 fn receipts_that_lag_behind_are_rebuilt_while_the_state_is_kept() {
     for (receipts_at, is_kept) in [(20, false), (36, false), (37, true), (95, true)] {
-        let (chain, short) = (Chain::new(100, (1, 64)), Chain::new(receipts_at, (1, 64)));
+        let chain = Chain::new(100, (1, 64));
+        let short = Chain::new(receipts_at, (1, 64));
         let expected = chain.digest();
         let receipts = |folder: &TempDir| folder.path().join(FileKind::Receipts.file_name());
         std::fs::copy(receipts(&short.folder), receipts(&chain.folder)).unwrap();
@@ -191,7 +192,8 @@ fn receipts_that_lag_behind_are_rebuilt_while_the_state_is_kept() {
 #[test]
 fn a_state_ahead_of_the_receipts_is_not_pruned_twice() {
     // The setting comes late, so every height has more to prune than the per-block limit allows.
-    let (chain, short) = (Chain::new(90, (80, 64)), Chain::new(85, (80, 64)));
+    let chain = Chain::new(90, (80, 64));
+    let short = Chain::new(85, (80, 64));
     let expected = chain.digest();
     let receipts = |folder: &TempDir| folder.path().join(FileKind::Receipts.file_name());
     std::fs::copy(receipts(&short.folder), receipts(&chain.folder)).unwrap();

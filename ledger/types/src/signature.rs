@@ -243,11 +243,13 @@ mod tests {
     #[test]
     fn an_invalid_signature_is_reported_before_a_later_invalid_key() {
         let key = PrivateKey::from_bytes(Curve::Ed25519, [7; 32]).unwrap();
-        let (public, no_point) = (key.public_key(), PublicKey::Ed25519([2; 32]));
+        let public = key.public_key();
+        let no_point = PublicKey::Ed25519([2; 32]);
         let signature = key.sign(b"message");
         let claim = |key, message| SignedMessage { key, message, signature };
-        let (good, bad, other) =
-            (claim(&public, b"message"), claim(&public, b"messagf"), claim(&no_point, b"message"));
+        let good = claim(&public, b"message");
+        let bad = claim(&public, b"messagf");
+        let other = claim(&no_point, b"message");
         let [invalid, no_key] =
             [SignatureError::Invalid, SignatureError::KeyInvalid].map(|error| error(Curve::Ed25519));
         assert_eq!(verify_all([good, bad, other]), Err((1, invalid)));

@@ -50,8 +50,8 @@ fn keys_and_signatures_of_real_clients_verify() {
     for vector in list(&vectors, "signatures") {
         let secret = bytes(&vector["private"]).try_into().unwrap();
         let key = PrivateKey::from_bytes(Curve::Secp256k1, secret).unwrap();
-        let (message, signature) =
-            (bytes(&vector["message_hex"]), Signature(bytes(&vector["signature"]).try_into().unwrap()));
+        let message = bytes(&vector["message_hex"]);
+        let signature = Signature(bytes(&vector["signature"]).try_into().unwrap());
         key.public_key().verify(&message, &signature).unwrap();
         assert_eq!(key.sign(&message), signature);
     }

@@ -39,7 +39,8 @@ impl TextEncoding {
     /// Detects the encoding from the content. Reads the whole file, because its only non-ASCII character may be in the
     /// last line.
     fn by_content(mut file: impl BufRead) -> Result<Self, ImportError> {
-        let (mut has_utf8, mut has_other) = (false, false);
+        let mut has_utf8 = false;
+        let mut has_other = false;
         let mut part = Vec::new();
         while read_whole_characters(&mut file, &mut part)? {
             for chunk in part.utf8_chunks() {

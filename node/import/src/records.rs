@@ -56,7 +56,8 @@ impl<'a> CsvRecords<'a> {
     }
 
     fn read(&mut self) -> Result<Option<CsvRecord>, ImportError> {
-        let (line, mut record) = (self.line, PartialRecord::default());
+        let line = self.line;
+        let mut record = PartialRecord::default();
         while let Some(byte) = self.bytes.next().transpose()? {
             let previous = mem::replace(&mut self.previous, byte);
             self.line += u64::from(byte == b'\r' || (byte == b'\n' && previous != b'\r'));

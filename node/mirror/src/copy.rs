@@ -61,7 +61,9 @@ impl CopyField<'_> {
                     .expect("invariant: writing to a vector does not fail");
             }
             Self::Texts(texts) => {
-                let (dimensions, has_null, lower_bound) = (1, texts.contains(&None).into(), 1);
+                let dimensions = 1;
+                let has_null = texts.contains(&None).into();
+                let lower_bound = 1;
                 let header = [dimensions, has_null, Type::TEXT.oid(), texts.len() as u32, lower_bound];
                 out.extend(header.into_iter().flat_map(u32::to_be_bytes));
                 texts.iter().for_each(|text| text.as_deref().map_or(Self::Null, Self::Text).write(out));

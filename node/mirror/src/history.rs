@@ -67,7 +67,8 @@ impl HistoryRows {
     }
 
     pub(crate) fn add_receipt(&mut self, at: MirrorPosition, receipt: &Receipt) {
-        let (height, position) = (Bigint(at.height), Integer(at.position));
+        let height = Bigint(at.height);
+        let position = Integer(at.position);
         for change in &receipt.state_changes {
             let value = change.value.as_deref().map_or(Null, Bytea);
             self.changes.push(&[height, position, Hex(&change.address.0), value]);

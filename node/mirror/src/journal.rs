@@ -178,7 +178,8 @@ impl<'a> JournalWriter<'a> {
         if entries.is_empty() {
             return;
         }
-        let (step, subject) = (&mut self.step, (at.height, container, verb));
+        let step = &mut self.step;
+        let subject = (at.height, container, verb);
         let repeats_key = entries.iter().any(|entry| step.keys.contains(&entry.key));
         if step.subject != subject || step.keys.len() >= STEP_ROWS || repeats_key {
             *step = JournalStep { number: step.number + 1, subject, keys: HashSet::new() };

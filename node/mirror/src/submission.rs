@@ -20,7 +20,9 @@ pub(crate) struct PublishedRows {
 
 impl PublishedRows {
     fn transactions(&self) -> Result<Vec<UnsignedTransaction>, String> {
-        let (mut transactions, mut rows, mut bytes) = (Vec::new(), Vec::new(), 0);
+        let mut transactions = Vec::new();
+        let mut rows = Vec::new();
+        let mut bytes = 0;
         for (number, fields) in (1..).zip(&self.rows) {
             let row = self.parse(fields).map_err(|reason| format!("row {number}, {reason}"))?;
             let size = encoded_len(&row);

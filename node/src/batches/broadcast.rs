@@ -121,7 +121,8 @@ mod tests {
     #[test]
     fn long_pending_batches_are_resent_at_intervals() {
         let directory = tempfile::tempdir().unwrap();
-        let (ledger, pool) = (ledger(directory.path(), &network(4)), Arc::new(Pool::new()));
+        let ledger = ledger(directory.path(), &network(4));
+        let pool = Arc::new(Pool::new());
         let links = Links::to([validator(2)]);
         let broadcast = Broadcast::new(links.clone(), pool.clone());
         let from_a_peer = vec![batch(1)];
@@ -141,7 +142,8 @@ mod tests {
     #[test]
     fn a_resend_is_one_frame_of_the_oldest_batches() {
         let directory = tempfile::tempdir().unwrap();
-        let (ledger, pool) = (ledger(directory.path(), &network(4)), Arc::new(Pool::new()));
+        let ledger = ledger(directory.path(), &network(4));
+        let pool = Arc::new(Pool::new());
         let links = Links::to([validator(2)]);
         let broadcast = Broadcast::new(links.clone(), pool.clone());
         let given: Vec<_> = (0..14).map(|number| large_batch(number, 90)).collect();

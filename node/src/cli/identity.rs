@@ -142,7 +142,8 @@ impl Signing {
 /// Fails with upgrade instructions if the network's protocol is too old. The ledger itself would only report an unknown
 /// family.
 fn require_protocol(connection: &Connection) -> Result<()> {
-    let (key, needed) = (setting::PROTOCOL, Protocol::V2.number());
+    let key = setting::PROTOCOL;
+    let needed = Protocol::V2.number();
     let protocol = read_setting(connection, key)?.and_then(|value| value.parse().ok());
     ensure!(
         protocol >= Some(needed),

@@ -54,7 +54,8 @@ impl ResolvedSettings {
             ("api.limits.page_default", limits.page_default, "api.limits.page_max", limits.page_max),
         ] {
             if low_value > high_value {
-                let (low_value, high_value) = (low_value.to_string(), high_value.to_string());
+                let low_value = low_value.to_string();
+                let high_value = high_value.to_string();
                 return Err(ConfigError::Order { low, low_value, high, high_value });
             }
         }

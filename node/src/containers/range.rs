@@ -32,7 +32,8 @@ impl RowRange<'_> {
         state: ScannedState<'_>,
         bounds: PageBounds<'_>,
     ) -> Result<JsonPage, ContainerError> {
-        let (prefix, addresses) = (self.definition.rows_prefix(), self.addresses());
+        let prefix = self.definition.rows_prefix();
+        let addresses = self.addresses();
         let (group, row) = bounds.start.map(parse_position).transpose()?.unzip();
         if group.is_some_and(|group| !prefix.covers(&group)) {
             return Err(ContainerError::InvalidStart);

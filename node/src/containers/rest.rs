@@ -46,7 +46,8 @@ impl ContainerSource for ContainerRecords {
         bounds: PageBounds<'_>,
     ) -> Result<JsonPage, ContainerError> {
         let definition = &existing(state, name)?;
-        let (schema, block_time_ms) = (&definition.schema, state.block_time_ms()?);
+        let schema = &definition.schema;
+        let block_time_ms = state.block_time_ms()?;
         match selection {
             RowSelection::Key(key) => {
                 let items = match find_row(definition, key, block_time_ms, |address| read(state, address))? {
@@ -57,7 +58,8 @@ impl ContainerSource for ContainerRecords {
             }
             RowSelection::Range { from, to, reverse } => {
                 let parse = |text| json::parse_value(&schema.columns()[schema.key()[0]], text);
-                let (from, to) = (from.map(parse).transpose()?, to.map(parse).transpose()?);
+                let from = from.map(parse).transpose()?;
+                let to = to.map(parse).transpose()?;
                 RowRange { definition, block_time_ms, from, to, reverse }
                     .page(ScannedState::Pinned(state), bounds)
             }

@@ -168,7 +168,8 @@ impl SweepWorker {
     }
 
     async fn submit(&self, batch: Batch) -> Result<()> {
-        let (id, mut head) = (batch.id, self.node.head.clone());
+        let id = batch.id;
+        let mut head = self.node.head.clone();
         self.node.intake.submit(vec![batch]).await?;
         while self.node.reader.batch_place(&id)?.is_none() {
             if let Some(rejection) = self.node.reader.rejection(&id)? {

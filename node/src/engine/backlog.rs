@@ -46,7 +46,8 @@ mod tests {
 
     #[test]
     fn execution_waits_for_the_disk_but_not_for_a_stopped_committer() {
-        let (backlog, fault) = (Arc::new(Backlog::default()), Arc::new(Fault::none()));
+        let backlog = Arc::new(Backlog::default());
+        let fault = Arc::new(Fault::none());
         let waits = || {
             let (backlog, fault, (tell, told)) = (backlog.clone(), fault.clone(), channel());
             std::thread::spawn(move || {

@@ -125,7 +125,8 @@ impl FollowerState {
             true => "its sources are behind too, or cannot reach a quorum of validators".to_owned(),
             false => causes.join("; "),
         };
-        let (limit, behind) = (READY_WITHIN.as_secs(), behind.as_secs());
+        let limit = READY_WITHIN.as_secs();
+        let behind = behind.as_secs();
         Some(format!("this replica is more than {limit} s behind ({behind} s): {cause}"))
     }
 }

@@ -79,7 +79,8 @@ fn read(pieces: Vec<Vec<u8>>) -> (Vec<Vec<u8>>, StreamError, usize) {
     let meter = RateLimiter::new(StreamKind::Batches);
     let mut reader =
         FrameReader::new(Pieces(pieces.into_iter().filter(|it| !it.is_empty()).collect()), &meter);
-    let (mut frames, mut most) = (Vec::new(), 0);
+    let mut frames = Vec::new();
+    let mut most = 0;
     loop {
         let next = reader.next(|| {}).now_or_never().expect("this reader never has to wait");
         most = most.max(reader.held());

@@ -283,7 +283,8 @@ mod tests {
 
     #[test]
     fn only_the_newest_addresses_of_a_peer_are_remembered() {
-        let (mut gate, peer) = (gate(), PeerId::random());
+        let mut gate = gate();
+        let peer = PeerId::random();
         (1..200).for_each(|last| gate.know(peer, ip(last).unwrap()));
         let known: Vec<IpAddr> = gate.of_known.keys().copied().collect();
         assert_eq!(known, [196, 197, 198, 199].map(|last| ip(last).unwrap()));

@@ -112,7 +112,8 @@ mod tests {
     #[tokio::test]
     async fn a_full_lane_drops_the_oldest_or_the_newest_frame() {
         let frame = |byte: u8| Bytes::from(vec![byte; 10]);
-        let (newest, oldest) = (Lane::new(30, Overflow::DropOldest), Lane::new(30, Overflow::Refuse));
+        let newest = Lane::new(30, Overflow::DropOldest);
+        let oldest = Lane::new(30, Overflow::Refuse);
         for byte in 0..5 {
             newest.push(frame(byte));
             oldest.push(frame(byte));

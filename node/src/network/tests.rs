@@ -52,7 +52,8 @@ over_each_transport! {
 
 async fn frames_arrive_in_order_on_each_stream_in_both_directions(transport: Transport) {
     let town = Town::over(transport, 2);
-    let (mut a, mut b) = (town.start(0).await, town.start(1).await);
+    let mut a = town.start(0).await;
+    let mut b = town.start(1).await;
     a.links_to(1).await;
     b.links_to(0).await;
     for way in [StreamKind::Consensus, StreamKind::Blocks, StreamKind::Batches] {
@@ -112,7 +113,8 @@ async fn a_link_comes_back_when_the_peer_does(transport: Transport) {
 
 async fn nodes_with_another_network_or_an_unknown_key_are_refused(transport: Transport) {
     let town = Town::over(transport, 3);
-    let (a, b) = (town.start(0).await, town.start(1).await);
+    let a = town.start(0).await;
+    let b = town.start(1).await;
     let other = Config { network_id: NetworkId([8; 32]), ..town.config(2) };
     let foreign = start(other, town.roster(2)).await;
     let thief = Config { net_key: key(9), address: free_port(transport), ..town.config(2) };
@@ -178,7 +180,8 @@ async fn the_reason_for_a_missing_link_is_reported(transport: Transport) {
 
 async fn a_protocol_violation_leads_to_a_short_ban(transport: Transport) {
     let town = Town::over(transport, 2);
-    let (mut a, b) = (town.start(0).await, town.start(1).await);
+    let mut a = town.start(0).await;
+    let b = town.start(1).await;
     a.links_to(1).await;
     b.links_to(0).await;
     b.says(StreamKind::Batches, b"junk");
@@ -190,7 +193,8 @@ async fn a_protocol_violation_leads_to_a_short_ban(transport: Transport) {
 
 async fn a_frame_that_causes_a_panic_counts_as_a_protocol_violation(transport: Transport) {
     let town = Town::over(transport, 2);
-    let (mut a, b) = (town.start(0).await, town.start(1).await);
+    let mut a = town.start(0).await;
+    let b = town.start(1).await;
     a.links_to(1).await;
     b.links_to(0).await;
     b.says(StreamKind::Batches, b"panic");
@@ -202,7 +206,8 @@ async fn a_frame_that_causes_a_panic_counts_as_a_protocol_violation(transport: T
 
 async fn a_second_process_with_the_same_key_is_refused_and_notified(transport: Transport) {
     let town = Town::over(transport, 3);
-    let (mut a, b) = (town.start(0).await, town.start(1).await);
+    let mut a = town.start(0).await;
+    let b = town.start(1).await;
     let first = town.start(2).await;
     a.links_to(2).await;
     b.links_to(2).await;
@@ -271,7 +276,8 @@ async fn the_unspecified_ipv6_address_includes_ipv4(transport: Transport) {
     config.address.set_ip(Ipv6Addr::UNSPECIFIED.into());
     // Only node 1 can dial successfully, and it uses node 0's IPv4 address.
     roster.peers.get_mut(&net_key(1)).unwrap().addresses = vec![free_port(transport).to_string()];
-    let (a, b) = (start(config, roster).await, town.start(1).await);
+    let a = start(config, roster).await;
+    let b = town.start(1).await;
     b.links_to(0).await;
     a.links_to(1).await;
 }

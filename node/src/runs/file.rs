@@ -68,7 +68,8 @@ impl RunFile {
         let mut input = BufReader::new(File::open(&self.path)?);
         loop {
             let prefix = RunPrefix::read(&mut input)?;
-            let (next, found) = (self.readable_end, prefix.heights.start());
+            let next = self.readable_end;
+            let found = prefix.heights.start();
             ensure!(prefix.heights.contains(&next), "expected block {next}, found block {found}");
             self.claimed_end = prefix.heights.end().saturating_add(1);
             let offset = prefix.skip_rest(&mut input)?;

@@ -38,7 +38,8 @@ impl SqlWriter {
     pub(super) fn start(folder: PathBuf, reader: Reader, head: watch::Receiver<u64>) -> io::Result<Self> {
         let (tasks, queue) = mpsc::channel(1);
         let (report, progress) = watch::channel(Err("the SQL file is being opened".to_owned()));
-        let (hurry, stop) = (Arc::new(Notify::new()), CancellationToken::new());
+        let hurry = Arc::new(Notify::new());
+        let stop = CancellationToken::new();
         let mut state =
             WriterState { folder, reader, file: None, is_wanted: false, report, stop: stop.clone() };
         let hurried = hurry.clone();

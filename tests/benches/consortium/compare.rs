@@ -59,12 +59,14 @@ impl Compare {
         if let Some(rate) = rate {
             words += &format!(" --rate {rate}");
         }
-        let (mut of_base, mut of_with) = (Vec::new(), Vec::new());
+        let mut of_base = Vec::new();
+        let mut of_with = Vec::new();
         for _ in 0..number_from_env("DGT_BENCH_RUNS", RUNS) {
             for (name, binary, runs) in [("base", base, &mut of_base), ("with", with, &mut of_with)] {
                 let figures = measure(binary, &words);
                 let get = |figure: &str| figures.get(figure).unwrap_or(f64::NAN);
-                let (rate, cpu) = (get("committed_per_second"), get("cpu_us_per_tx"));
+                let rate = get("committed_per_second");
+                let cpu = get("cpu_us_per_tx");
                 println!("  {name}  {rate:>6.0} tx/s  {cpu:>5.0} us CPU/tx  {}", binary.display());
                 runs.push(figures);
             }
@@ -115,13 +117,15 @@ fn ratios(base: &Figures, with: &Figures) -> Figures {
 fn print_ratios(base: &Summary, with: &Summary, pairs: &Summary) {
     println!("  {:<34} {:>10} {:>10}   with / base", "medians", "base", "with");
     for (name, spread) in pairs.whole() {
-        let (base, with) = (base.median(name), with.median(name));
+        let base = base.median(name);
+        let with = with.median(name);
         let verdict = match (spread.min > 1.0, spread.max < 1.0) {
             (true, _) => "higher in all pairs",
             (_, true) => "lower in all pairs",
             _ => "",
         };
-        let (least, most) = (spread.min, spread.max);
+        let least = spread.min;
+        let most = spread.max;
         println!(
             "  {name:<34} {base:>10.1} {with:>10.1}   {:.3}  pairs {least:.3} to {most:.3}  {verdict}",
             with / base

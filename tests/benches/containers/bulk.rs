@@ -49,7 +49,8 @@ pub(crate) fn import(network: &Testnet, rows: u32) -> f64 {
     let lines: String = (0..rows).map(reading).map(line).collect();
     let home = network.home(0);
     std::fs::write(home.scratch("readings.csv"), format!("ts,meter,value\n{lines}")).unwrap();
-    let (before, start) = (CpuTimes::of_all(&network.pids()), Instant::now());
+    let before = CpuTimes::of_all(&network.pids());
+    let start = Instant::now();
     let printed =
         home.dgt(["container", "import", "readings", "readings.csv", "--url", network.client(0).url()]).ok();
     assert_eq!(printed, format!("readings: {rows} rows written\n"));

@@ -21,10 +21,12 @@ const SAMPLE_EVERY: Duration = Duration::from_millis(20);
 /// Puts 10,000 rows per second. Returns the SQL thread's CPU time in microseconds per row, and its longest delay in
 /// seconds.
 pub(crate) fn sql_thread(network: &Testnet, first_row: u32, span: Duration) -> (f64, f64) {
-    let (node, rows) = (network.client(0), span.div_duration_f64(PUT_EVERY).round() as u32 * 1_000);
+    let node = network.client(0);
+    let rows = span.div_duration_f64(PUT_EVERY).round() as u32 * 1_000;
     let batches: Vec<_> =
         (first_row..first_row + rows).step_by(1_000).map(|first| put(first..first + 1_000)).collect();
-    let (before, start) = (CpuTimes::of_all(&network.pids()), Instant::now());
+    let before = CpuTimes::of_all(&network.pids());
+    let start = Instant::now();
     let delay = scope(|threads| {
         let sender = threads.spawn(|| {
             for (number, batch) in (1..).zip(batches.chunks(1)) {
@@ -44,7 +46,8 @@ pub(crate) fn sql_thread(network: &Testnet, first_row: u32, span: Duration) -> (
 
 /// The longest time from seeing a height committed to seeing it in the SQL file.
 fn longest_delay(network: &Testnet, is_load_over: impl Fn() -> bool) -> Duration {
-    let (mut awaited, mut longest) = (VecDeque::new(), Duration::ZERO);
+    let mut awaited = VecDeque::new();
+    let mut longest = Duration::ZERO;
     loop {
         let is_over = is_load_over();
         awaited.push_back((height(network, 0), Instant::now()));
@@ -63,7 +66,8 @@ fn longest_delay(network: &Testnet, is_load_over: impl Fn() -> bool) -> Duration
 pub(crate) fn slowdown_by_queries(network: &Testnet, span: Duration) -> f64 {
     let mut quiet = commit_times(network, "before", span / 2);
     let busy = scope(|threads| {
-        let (node, end) = (network.client(0), Instant::now() + span);
+        let node = network.client(0);
+        let end = Instant::now() + span;
         for _ in 0..2 {
             threads.spawn(move || {
                 while Instant::now() < end {
@@ -81,8 +85,10 @@ pub(crate) fn slowdown_by_queries(network: &Testnet, span: Duration) -> f64 {
 
 /// Submits batches one at a time, and returns the milliseconds from POST to COMMITTED for each.
 fn commit_times(network: &Testnet, phase: &str, span: Duration) -> Vec<f64> {
-    let (signer, mut times) = (key(Curve::Ed25519, "client"), Vec::new());
-    let (before, start) = (CpuTimes::of_all(&network.pids()), Instant::now());
+    let signer = key(Curve::Ed25519, "client");
+    let mut times = Vec::new();
+    let before = CpuTimes::of_all(&network.pids());
+    let start = Instant::now();
     while start.elapsed() < span {
         let batch = sign_batch(&signer, &[set(&format!("{phase}-{}", times.len()), 1)]);
         let posted = Instant::now();

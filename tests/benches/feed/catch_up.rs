@@ -50,7 +50,8 @@ fn compare(
 ) -> Figures {
     postgres.restore(MIRROR, &home.dgt(["feed", "--sql"]).ok());
     postgres.psql(SUPERUSER, "CHECKPOINT");
-    let (nodes_before, began) = (CpuTimes::of_all(&nodes), Instant::now());
+    let nodes_before = CpuTimes::of_all(&nodes);
+    let began = Instant::now();
     let mut feed = Feed::start(&mut feed_command(home, source, &postgres.url(MIRROR)));
     feed.await_output("in step");
     let feed_seconds = began.elapsed().as_secs_f64();

@@ -77,7 +77,8 @@ fn in_step(postgres: &Postgres, stand: &mut Stand, load: &str) -> Figures {
         Feed::start(&mut feed_command(stand.network().home(0), source.url(), &postgres.url(MIRROR)));
     feed.await_output("in step");
     postgres.psql(MIRROR, "CHECKPOINT");
-    let (profile, before) = (Profile::start(postgres, &feed, stand.network().pids()), stand.transactions());
+    let profile = Profile::start(postgres, &feed, stand.network().pids());
+    let before = stand.transactions();
     let with = stand.measure(load, 0.0);
     let mut figures = profile.per("tx", (stand.transactions() - before) as f64);
     let delays = delay::sample(&source, &postgres.url(MIRROR), || drop(stand.measure(load, 0.0)));

@@ -29,7 +29,8 @@ impl Profile {
     pub(crate) fn per(&self, unit: &str, count: f64) -> Figures {
         let [nodes, feed, backend] =
             [0, 1, 2].map(|at| CpuTimes::of_all(&self.pids[at]).since(&self.before[at]));
-        let (serving, fetching) = (nodes.threads()["runs"], feed.threads()["fetch"]);
+        let serving = nodes.threads()["runs"];
+        let fetching = feed.threads()["fetch"];
         let mut figures = Figures::default();
         for (stage, seconds) in [
             ("", nodes.total() + feed.total() + backend.total()),

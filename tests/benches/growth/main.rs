@@ -130,7 +130,8 @@ impl Growth {
         let ceiling = ceiling(self.verifications, shape.all_nodes(), 100);
         let mut figures = stand.measure(load, at_most(ceiling, shape.all_nodes(), 100));
         let get = |name| figures.get(name).expect("invariant: every run reports this figure");
-        let (committed, cpu) = (get("committed_per_second"), get("cpu_us_per_tx"));
+        let committed = get("committed_per_second");
+        let cpu = get("cpu_us_per_tx");
         figures.add("share_of_ceiling", committed / ceiling);
         figures.add("cpu_us_per_tx_and_node", cpu / shape.all_nodes() as f64);
         figures

@@ -76,7 +76,8 @@ fn timed(network: &mut Testnet, index: usize, until: impl FnOnce(&Testnet)) -> D
 }
 
 fn await_height(network: &Testnet, index: usize, target: u64) {
-    let (mut reached, mut since) = (0, Instant::now());
+    let mut reached = 0;
+    let mut since = Instant::now();
     loop {
         let now = height(network, index);
         if now >= target {

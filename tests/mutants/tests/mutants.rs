@@ -29,7 +29,8 @@ const JOBS: usize = 2;
 
 /// Processes the items on all threads and returns the results in the order of the items.
 fn on_all_threads<T: Sync, R: Send>(items: &[T], work: impl Fn(&T) -> R + Sync) -> Vec<R> {
-    let (next, done) = (Mutex::new(0), Mutex::new(BTreeMap::new()));
+    let next = Mutex::new(0);
+    let done = Mutex::new(BTreeMap::new());
     let take = || {
         let mut next = next.lock().expect("the lock is not poisoned");
         *next += 1;

@@ -28,7 +28,8 @@ fn a_shrunk_scenario_is_smaller_and_violates_the_same_invariant_again() {
         mutant::set(None);
         assert_eq!((again.at_ms, &again.text), (shrunk.violation.at_ms, &shrunk.violation.text), "{name}");
         assert_eq!(again.kind(), violation.kind(), "{name}");
-        let (before, after) = (size(&scenario), size(&replayed));
+        let before = size(&scenario);
+        let after = size(&replayed);
         assert!(before.iter().zip(after).all(|(before, after)| after <= *before), "{name}: {shrunk}");
         assert!(2 * after.iter().sum::<usize>() <= before.iter().sum(), "{name}: {shrunk}");
         let unmutated = run(&replayed, Verbosity::Figures).violation;

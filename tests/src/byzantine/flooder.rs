@@ -91,7 +91,8 @@ impl Flooder {
     }
 
     fn question(stage: &mut Stage<'_>, face: &Face) -> Message {
-        let (view, head) = (face.view(), face.head());
+        let view = face.view();
+        let head = face.head();
         let block = if stage.random.once_in(2) { head.id() } else { BlockId([1; 64]) };
         let wanted = match stage.random.below(0..5) {
             0 => Wanted::Proposal { block },
@@ -106,7 +107,8 @@ impl Flooder {
     fn guard_question(stage: &mut Stage<'_>) -> Message {
         let nonce = [stage.random.draw().to_be_bytes()[0]; 16];
         let current = consensus::guard::Incarnation { counter: stage.random.draw(), nonce };
-        let (signer, asked_ms) = (stage.own, stage.random.draw());
+        let signer = stage.own;
+        let asked_ms = stage.random.draw();
         let request = GuardRequest { signer, previous: None, current, asked_ms, signature: Signature::ZERO };
         Message::GuardRequest(stage.guard_request(request))
     }

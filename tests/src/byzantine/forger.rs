@@ -63,13 +63,17 @@ impl Forger {
         if stage.committee.leader(view) == stage.own {
             return;
         }
-        let (proposer, time_ms) = (stage.own, header.time_ms.saturating_add(1));
+        let proposer = stage.own;
+        let time_ms = header.time_ms.saturating_add(1);
         let order = Order { view, proposer, parent: header.id(), time_ms };
         let (header, _) = execution::build(stage.committee, None, order, header, &[]);
-        let (refs, nullifications) = (execution::refs(&[]), Vec::new());
+        let refs = execution::refs(&[]);
+        let nullifications = Vec::new();
         let unsigned = Propose { header, refs, parent: None, nullifications, signature: Signature::ZERO };
         let usurping = stage.propose(unsigned);
-        let (honest, voters, candidate) = (stage.honest(), stage.liars, usurping.candidate());
+        let honest = stage.honest();
+        let voters = stage.liars;
+        let candidate = usurping.candidate();
         stage.send(&honest, &Message::Propose(Box::new(usurping)));
         support(stage, &honest, candidate, voters);
         stage.act("proposed in another leader's view");
@@ -94,7 +98,8 @@ impl Forger {
             }),
             2 => {
                 let current = Incarnation { counter: head.height, nonce: [0; 16] };
-                let (previous, asked_ms) = (None, head.time_ms);
+                let previous = None;
+                let asked_ms = head.time_ms;
                 Message::GuardRequest(GuardRequest { signer, previous, current, asked_ms, signature })
             }
             _ => {

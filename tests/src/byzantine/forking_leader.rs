@@ -58,7 +58,9 @@ impl ForkingLeader {
             return say(stage, face, &word);
         };
         let halves = self.plot.halves_of_view(stage, view);
-        let (honest, accomplices, voters) = (stage.honest(), stage.accomplices(), stage.liars);
+        let honest = stage.honest();
+        let accomplices = stage.accomplices();
+        let voters = stage.liars;
         let audience = if stage.random.once_in(2) { honest } else { halves.half(0).to_vec() };
         let candidate = lie.candidate();
         stage.send(&audience, &Message::Propose(Box::new(lie.clone())));
@@ -123,7 +125,8 @@ fn extend_boundary(stage: &mut Stage<'_>, boundary: &BlockHeader) {
         time_ms: boundary.time_ms.saturating_add(1),
     };
     let (header, _) = execution::build(stage.committee, None, order, boundary, &[]);
-    let (refs, nullifications) = (execution::refs(&[]), Vec::new());
+    let refs = execution::refs(&[]);
+    let nullifications = Vec::new();
     let child =
         stage.propose(Propose { header, refs, parent: None, nullifications, signature: Signature::ZERO });
     stage.send(&stage.honest(), &Message::Propose(Box::new(child)));

@@ -59,7 +59,8 @@ impl LyingArbitrator {
     fn forge(&mut self, stage: &mut Stage<'_>, candidate: Candidate) {
         let kinds = [Certified::Notarization(candidate), Certified::Finalization(candidate)];
         let Some(certified) = stage.pick(&kinds) else { return };
-        let (view, everybody) = (candidate.view, stage.committee.topology().validators());
+        let view = candidate.view;
+        let everybody = stage.committee.topology().validators();
         let nothing = CertificateVote { from_view: view, signature: Signature::ZERO };
         let everybody: Vec<_> = everybody.map(|(id, _)| (id, nothing)).collect();
         let own = self.ballots.with_liars(stage, certified);

@@ -32,7 +32,8 @@ impl LyingCluster {
 
     /// Sends FINALIZE to the first half and NULLIFY to the second.
     fn waver(&mut self, stage: &mut Stage<'_>, candidate: Candidate) {
-        let (own, view) = (stage.own, candidate.view);
+        let own = stage.own;
+        let view = candidate.view;
         let halves = self.plot.halves_of_view(stage, view);
         let sides = [Statement::Finalize(candidate), Statement::Nullify { from_view: view, view }];
         for (half, statement) in sides.into_iter().enumerate() {

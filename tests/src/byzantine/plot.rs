@@ -120,7 +120,9 @@ impl Plot {
 }
 
 fn part(honest: &[ValidatorId], stream: &mut Random) -> Halves {
-    let (style, share, order) = (stream.below(0..4), stream.below(1..8), stream.draw());
+    let style = stream.below(0..4);
+    let share = stream.below(1..8);
+    let order = stream.draw();
     let mut halves = Halves::default();
     for id in honest {
         let is_second = match style {

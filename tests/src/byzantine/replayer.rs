@@ -117,7 +117,8 @@ impl Twist for Replayer {
 /// must cover.
 fn committees(stage: &Stage<'_>) -> Vec<(Committee, &'static str)> {
     let here = stage.committee;
-    let (network, epoch) = (here.network_id(), here.epoch());
+    let network = here.network_id();
+    let epoch = here.epoch();
     let topology = here.topology().clone();
     let first = BlockId::ZERO;
     let other_network = NetworkId(network.0.map(|byte| byte ^ 1));

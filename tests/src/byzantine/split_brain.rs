@@ -88,7 +88,8 @@ impl SplitBrain {
 
     /// Proposes for both faces if they know the same parent. After a fork each face proposes for itself.
     fn propose(&mut self, stage: &mut Stage<'_>, faces: &mut [Face; 2], face: usize, propose: &Propose) {
-        let (view, other) = (propose.header.view, 1 - face);
+        let view = propose.header.view;
+        let other = 1 - face;
         if view <= self.proposed {
             return;
         }

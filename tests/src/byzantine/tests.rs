@@ -89,7 +89,9 @@ impl Theatre {
         let (committee, genesis) = committee(shape);
         let liars: Vec<_> =
             liars.iter().map(|(cluster, node)| ValidatorId { cluster: *cluster, node: *node }).collect();
-        let (random, acts, decided) = (Random::new(seed), BTreeMap::new(), BTreeMap::new());
+        let random = Random::new(seed);
+        let acts = BTreeMap::new();
+        let decided = BTreeMap::new();
         let players = BTreeMap::new();
         let mut theatre = Self { committee, genesis, liars, players, random, acts, decided };
         let plot = theatre.random.fork();
@@ -113,7 +115,8 @@ impl Theatre {
         now_ms: u64,
         play: impl FnOnce(&mut Stage<'_>) -> T,
     ) -> (T, Vec<(ValidatorId, Bytes)>) {
-        let (mut outbox, mut acts) = (Vec::new(), Vec::new());
+        let mut outbox = Vec::new();
+        let mut acts = Vec::new();
         let liars = self.liars.clone();
         let mut random = self.random.fork();
         let may_sign = |id: ValidatorId| id == own || (liars.contains(&id) && liars.contains(&own));

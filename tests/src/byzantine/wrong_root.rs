@@ -47,7 +47,8 @@ impl WrongRoot {
 
     fn propose(&mut self, stage: &mut Stage<'_>, right: &Propose) {
         let halves = self.plot.halves_of_view(stage, right.header.view);
-        let (honest, accomplices) = (stage.honest(), stage.accomplices());
+        let honest = stage.honest();
+        let accomplices = stage.accomplices();
         stage.send(&accomplices, &Message::Propose(Box::new(right.clone())));
         let wrong = if stage.random.once_in(4) { self.misname(stage, right) } else { spoil(stage, right) };
         let is_one_block = wrong.header == right.header;

@@ -72,7 +72,8 @@ pub(super) fn remove(project: &str) {
 
 /// Lists the Compose projects whose names start with `prefix`, including projects that have only volumes left.
 pub(super) fn projects(prefix: &str) -> Vec<String> {
-    let (has_project, format) = (format!("label={PROJECT}"), format!("{{{{.Label \"{PROJECT}\"}}}}"));
+    let has_project = format!("label={PROJECT}");
+    let format = format!("{{{{.Label \"{PROJECT}\"}}}}");
     let list = |words: &[&str]| {
         try_docker(&[words, &["--filter", &has_project, "--format", &format]].concat()).stdout
     };

@@ -46,7 +46,8 @@ fn build() -> [String; 2] {
         let tag = format!("dgt-test-{:x}:{release}", place.finish());
         let old = docker::try_docker(&["image", "inspect", "--format", "{{.Id}}", &tag]);
         let dockerfile = workspace::root().join("docker/Dockerfile");
-        let (version, context) = (format!("VERSION={release}"), context.path().display().to_string());
+        let version = format!("VERSION={release}");
+        let context = context.path().display().to_string();
         let dockerfile = dockerfile.display().to_string();
         let id = docker::docker(&[
             "build",

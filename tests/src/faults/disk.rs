@@ -30,7 +30,8 @@ impl Image {
         put(&mut self.durable, offset, bytes);
         // Also overwrite the overlapping parts of earlier unsynced writes, as the page cache would.
         for (start, older) in &mut self.pending {
-            let (from, to) = (offset.max(*start), (offset + bytes.len()).min(*start + older.len()));
+            let from = offset.max(*start);
+            let to = (offset + bytes.len()).min(*start + older.len());
             if from < to {
                 older[from - *start..to - *start].copy_from_slice(&bytes[from - offset..to - offset]);
             }
@@ -220,7 +221,8 @@ mod tests {
 
     #[test]
     fn synced_data_survives_and_unsynced_data_may_be_lost() {
-        let (mut disk, mut random) = (disk(), Random::new(1));
+        let mut disk = disk();
+        let mut random = Random::new(1);
         disk.apply(&write(0, &[1; 8], false));
         disk.apply(&write(4, &[2; 8], true));
         assert_eq!(block(&disk, Kept::Nothing, &mut random), [0, 0, 0, 0, 2, 2, 2, 2, 2, 2, 2, 2]);
@@ -238,7 +240,8 @@ mod tests {
 
     #[test]
     fn writes_are_torn_between_sectors_and_a_file_may_grow_without_its_data() {
-        let (mut disk, mut random) = (disk(), Random::new(1));
+        let mut disk = disk();
+        let mut random = Random::new(1);
         disk.apply(&write(256, &[1; 1_024], false));
         let found: Vec<Vec<u8>> = (0..200).map(|_| block(&disk, Kept::Pieces(512, 4), &mut random)).collect();
         let has = |bytes: &Vec<u8>, at: usize| bytes.get(at) == Some(&1);

@@ -157,8 +157,10 @@ fn shim() -> &'static Path {
     SHIM.get_or_init(|| {
         packages::require("cc", "gcc");
         let _lock = workspace::lock("shim");
-        let (library, new) = ("dgt-faults.so", "dgt-faults.new");
-        let (library, new) = (workspace::cache_dir().join(library), workspace::cache_dir().join(new));
+        let library = "dgt-faults.so";
+        let new = "dgt-faults.new";
+        let library = workspace::cache_dir().join(library);
+        let new = workspace::cache_dir().join(new);
         let source = workspace::root().join("tests/src/faults/shim.c");
         let mut cc = Command::new("cc");
         cc.args(["-Wall", "-Wextra", "-Werror", "-O1", "-fPIC", "-shared", "-pthread", "-o"])

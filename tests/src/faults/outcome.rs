@@ -37,7 +37,8 @@ impl Network {
 
     fn genesis_block(&self) -> GenesisBlock {
         let Genesis { lineage, cfg_hash, time_ms, batches, .. } = &self.genesis;
-        let (lineage, batches) = (lineage.clone(), batches.clone());
+        let lineage = lineage.clone();
+        let batches = batches.clone();
         GenesisBlock { lineage, cfg_hash: *cfg_hash, time_ms: *time_ms, batches }
     }
 

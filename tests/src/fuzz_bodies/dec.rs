@@ -54,7 +54,8 @@ pub(super) fn seeds() -> Vec<Vec<u8>> {
 }
 
 fn commands() -> impl Iterator<Item = Vec<u8>> {
-    let (own, to) = (SIGNER.account, AccountId::of_text("other"));
+    let own = SIGNER.account;
+    let to = AccountId::of_text("other");
     let token = || "GOLD".parse::<TokenId>().expect("a valid id");
     let name = || "name".parse::<Label>().expect("a valid name");
     let amount = |whole: u64| Quantity::Amount(whole.into());

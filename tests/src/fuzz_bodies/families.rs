@@ -135,7 +135,8 @@ pub(super) fn transaction(family: &str, payload: &[u8]) -> Transaction {
         signer_public_key: signer,
         ..proto::TransactionHeader::default()
     };
-    let (header, payload) = (header.encode_to_vec().into(), Bytes::copy_from_slice(payload));
+    let header = header.encode_to_vec().into();
+    let payload = Bytes::copy_from_slice(payload);
     Transaction::from_parts(TransactionId::ZERO, header, payload)
         .expect("fuzz payloads are below the size limit")
 }

@@ -25,7 +25,8 @@ pub fn csv_file(input: &[u8]) -> bool {
 
 fn good_rows(input: &[u8], schema: &TableSchema) -> Option<Vec<Row>> {
     let times = TimeOptions { zone: "Europe/Berlin".parse().ok(), ..TimeOptions::default() };
-    let (options, mut file) = (CsvOptions { times, ..CsvOptions::default() }, Cursor::new(input));
+    let options = CsvOptions { times, ..CsvOptions::default() };
+    let mut file = Cursor::new(input);
     let table = CsvTable::survey(&mut file, schema, &options).ok()?;
     let rows = table.rows(&mut file).ok()?.map(|row| row.expect("`survey` already read every record"));
     Some(rows.filter_map(|row| row.values.ok()).collect())

@@ -20,9 +20,13 @@ fn mutate_once(input: &mut Vec<u8>, others: &[Vec<u8>], random: &mut Random) {
     let mut place = |len: usize| {
         usize::try_from(random.below(0..len as u64 + 1)).expect("invariant: bounded by a usize length")
     };
-    let (at, to, other) = (place(input.len()), place(input.len()), place(others.len() - 1));
-    let (range, from) = (at.min(to)..at.max(to), place(others[other].len()));
-    let (number, kind) = (random.draw(), random.below(0..10));
+    let at = place(input.len());
+    let to = place(input.len());
+    let other = place(others.len() - 1);
+    let range = at.min(to)..at.max(to);
+    let from = place(others[other].len());
+    let number = random.draw();
+    let kind = random.below(0..10);
     match kind {
         0 => input.iter_mut().skip(at).take(1).for_each(|byte| *byte ^= 1 << (number % 8)),
         1 => input.iter_mut().skip(at).take(1).for_each(|byte| *byte = number as u8),

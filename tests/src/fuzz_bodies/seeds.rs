@@ -71,7 +71,8 @@ fn written(write: impl FnOnce(&mut Encoder)) -> Vec<u8> {
 }
 
 fn batches() -> Vec<proto::Batch> {
-    let (alice, bob) = (key(Curve::Ed25519, "alice"), key(Curve::Secp256k1, "bob"));
+    let alice = key(Curve::Ed25519, "alice");
+    let bob = key(Curve::Secp256k1, "bob");
     let chained = inc("a", 2).after("ab".repeat(64)).with_nonce("nonce");
     vec![
         sign_batch(&alice, &[set("a", 1)]),

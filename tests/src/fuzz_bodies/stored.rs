@@ -63,7 +63,8 @@ pub fn rejection(input: &[u8]) -> bool {
 }
 
 pub fn pages(input: &[u8]) -> bool {
-    let (bytes, mut keys) = (input.to_vec(), Vec::new());
+    let bytes = input.to_vec();
+    let mut keys = Vec::new();
     let visit = &mut |_, key: &[u8], _: &[u8]| {
         keys.push(key.to_vec());
         Ok(())

@@ -185,7 +185,8 @@ impl Liar {
     /// every message sent, because some strategies rarely report an action.
     pub async fn play(self: Arc<Self>, casting: Casting, acts: Acts) {
         let (tell, told) = sync_channel(WAITING);
-        let (mut carriers, mut outs) = (JoinSet::new(), Vec::new());
+        let mut carriers = JoinSet::new();
+        let mut outs = Vec::new();
         for door in self.doors.clone() {
             let (out, say) = mpsc::channel(WAITING);
             outs.push((door.validator, out));

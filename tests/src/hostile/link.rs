@@ -115,7 +115,8 @@ impl Link {
         if answer != WELCOME {
             return Err(io::Error::other(format!("the node refused this process with code {answer}")));
         }
-        let (blocks, batches) = (self.open_way(BLOCKS).await?, self.open_way(BATCHES).await?);
+        let blocks = self.open_way(BLOCKS).await?;
+        let batches = self.open_way(BATCHES).await?;
         Ok(Ways { consensus, blocks, batches })
     }
 

@@ -100,7 +100,8 @@ impl Ears {
         let mut head = [0; HEAD];
         self.0.read_exact(&mut head).await?;
         let [_, kind, f0, f1, s0, s1, s2, s3, l0, l1, l2, l3] = head;
-        let (stream, length) = (u32::from_be_bytes([s0, s1, s2, s3]), u32::from_be_bytes([l0, l1, l2, l3]));
+        let stream = u32::from_be_bytes([s0, s1, s2, s3]);
+        let length = u32::from_be_bytes([l0, l1, l2, l3]);
         Ok(match kind {
             DATA => {
                 let mut rest = (&mut self.0).take(u64::from(length));

@@ -85,7 +85,10 @@ impl Latency {
 
 impl fmt::Display for Latency {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (count, p50, p99, refused) = (self.count(), self.p50(), self.p99(), self.refused);
+        let count = self.count();
+        let p50 = self.p50();
+        let p99 = self.p99();
+        let refused = self.refused;
         write!(f, "{count} commits, p50 {p50} ms, p99 {p99} ms, {refused} refused")
     }
 }
@@ -98,7 +101,8 @@ impl Held {
     }
 
     fn most(self, other: Self) -> Self {
-        let (anonymous, files) = (self.anonymous.max(other.anonymous), self.files.max(other.files));
+        let anonymous = self.anonymous.max(other.anonymous);
+        let files = self.files.max(other.files);
         Self { anonymous, files }
     }
 
@@ -123,7 +127,8 @@ impl Siege {
         let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build();
         let runtime = runtime.expect("a runtime");
         let honest = network.running();
-        let (peace, memory) = (Latency::default(), BTreeMap::new());
+        let peace = Latency::default();
+        let memory = BTreeMap::new();
         let mut siege = Self { network, honest, runtime, peace, memory, batches: 0 };
         let company = siege.runtime.spawn(company);
         // Warm up first, so that resources allocated on first use do not count as an increase later.
@@ -147,7 +152,8 @@ impl Siege {
     ) -> Outcomes {
         let acts = Acts::default();
         let attack = self.runtime.spawn(attack(acts.clone()));
-        let (is_over, pids) = (AtomicBool::new(false), self.pids());
+        let is_over = AtomicBool::new(false);
+        let pids = self.pids();
         let (latency, most) = std::thread::scope(|scope| {
             let watcher = scope.spawn(|| watch(&pids, &is_over));
             let latency = self.commit_for(time);
@@ -162,7 +168,8 @@ impl Siege {
     /// Commits batches one at a time, submitting them to the honest nodes round-robin.
     fn commit_for(&mut self, time: Duration) -> Latency {
         let alice = key(Curve::Ed25519, "alice");
-        let (begin, mut latency) = (Instant::now(), Latency::default());
+        let begin = Instant::now();
+        let mut latency = Latency::default();
         while begin.elapsed() < time || latency.millis.is_empty() {
             self.batches += 1;
             let batch = sign_batch(&alice, &[set(&format!("siege-{}", self.batches), 1)]);

@@ -32,7 +32,8 @@ pub async fn make_accounts(options: &Options, seed: u64, accounts: Range<u32>) -
     let routes = Routes::new(&nodes, Counters::new());
     let workload = Arc::new(Workload::new(options, seed));
     let sign = |first: u32| {
-        let (workload, end) = (Arc::clone(&workload), accounts.end.min(first.saturating_add(SIGNED_AHEAD)));
+        let workload = Arc::clone(&workload);
+        let end = accounts.end.min(first.saturating_add(SIGNED_AHEAD));
         tokio::task::spawn_blocking(move || workload.sign_accounts(first..end))
     };
     let step = SIGNED_AHEAD as usize;

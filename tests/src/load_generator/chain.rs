@@ -35,7 +35,9 @@ pub(super) async fn walk(
     to: &BlockId,
     mut own: BTreeSet<TransactionId>,
 ) -> Result<Walk> {
-    let (mut counted, mut expected, mut start) = (Vec::new(), to.to_string(), None);
+    let mut counted = Vec::new();
+    let mut expected = to.to_string();
+    let mut start = None;
     loop {
         let page = node.blocks(to, start.as_deref()).await?;
         for block in &page.blocks {

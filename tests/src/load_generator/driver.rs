@@ -162,7 +162,9 @@ impl Driver {
     }
 
     fn launch(&mut self, due: Instant) {
-        let (routes, supply, batch) = (Arc::clone(&self.routes), Arc::clone(&self.supply), self.next);
+        let routes = Arc::clone(&self.routes);
+        let supply = Arc::clone(&self.supply);
+        let batch = self.next;
         self.in_flight.spawn(async move { routes.carry(batch, &supply[batch], due).await });
         self.next += 1;
     }
@@ -203,8 +205,10 @@ impl Driver {
 
 /// The time from the start until batch `number` is due. Rounding errors do not accumulate.
 fn due_after(number: u64, rate: u32, batch_size: u32) -> Duration {
-    let (transactions, rate) = (number * u64::from(batch_size), u64::from(rate));
-    let (seconds, rest) = (transactions / rate, transactions % rate);
+    let transactions = number * u64::from(batch_size);
+    let rate = u64::from(rate);
+    let seconds = transactions / rate;
+    let rest = transactions % rate;
     Duration::from_secs(seconds) + Duration::from_nanos(rest * 1_000_000_000 / rate)
 }
 

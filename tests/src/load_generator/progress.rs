@@ -57,8 +57,10 @@ impl Drop for Progress {
 }
 
 async fn show(counters: Arc<Counters>) {
-    let (mut ticks, start) = (interval(EVERY), Instant::now());
-    let (mut last, mut last_at) = (0, start);
+    let mut ticks = interval(EVERY);
+    let start = Instant::now();
+    let mut last = 0;
+    let mut last_at = start;
     loop {
         let now = ticks.tick().await;
         let posted = counters.posted.load(Ordering::Relaxed);

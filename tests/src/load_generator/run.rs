@@ -127,7 +127,9 @@ async fn mark<S: Send + 'static>(
     look: &Arc<impl Fn() -> S + Send + Sync + 'static>,
 ) -> Result<Mark<S>> {
     let head = node.head().await?;
-    let (at, cpu, look) = (Instant::now(), cpu_time(), Arc::clone(look));
+    let at = Instant::now();
+    let cpu = cpu_time();
+    let look = Arc::clone(look);
     Ok(Mark { at, head, cpu, seen: tokio::task::spawn_blocking(move || look()).await? })
 }
 

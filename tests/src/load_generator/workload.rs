@@ -99,7 +99,8 @@ impl Workload {
     }
 
     fn opening(&self, account: u32) -> UnsignedTransaction {
-        let (name, value) = (self.name(account), FIRST_VALUE);
+        let name = self.name(account);
+        let value = FIRST_VALUE;
         match self.family {
             FamilyName::Intkey => intkey::Payload { verb: intkey::Verb::Set, name, value }.transaction(),
             FamilyName::Bgt => bgt::Payload { verb: bgt::Verb::Set, name, value }.transaction(),
@@ -107,7 +108,8 @@ impl Workload {
     }
 
     fn change(&self, account: u32) -> UnsignedTransaction {
-        let (name, value) = (self.name(account), 1);
+        let name = self.name(account);
+        let value = 1;
         let mut change = match self.family {
             FamilyName::Intkey => intkey::Payload { verb: intkey::Verb::Inc, name, value }.transaction(),
             FamilyName::Bgt => bgt::Payload { verb: bgt::Verb::Inc, name, value }.transaction(),
@@ -130,7 +132,8 @@ impl Prepared {
     fn of(batch: proto::Batch) -> Self {
         let ours = "invariant: the id is a valid signature";
         let ids = batch.transactions.iter().map(|it| it.header_signature.parse().expect(ours));
-        let (id, transactions) = (batch.header_signature.parse().expect(ours), ids.collect());
+        let id = batch.header_signature.parse().expect(ours);
+        let transactions = ids.collect();
         let list = proto::BatchList { batches: vec![batch], ..proto::BatchList::default() };
         Self { id, transactions, body: list.encode_to_vec().into() }
     }
@@ -199,7 +202,9 @@ mod tests {
             "--accounts 150 --batch-size 3 --curve secp256k1",
             "--accounts 2100 --batch-size 20 --family bgt --hot-share 50 --payload-bytes 1000",
         ] {
-            let (load, mut context, mut seen) = (workload(words), MemoryContext::new(0), BTreeSet::new());
+            let load = workload(words);
+            let mut context = MemoryContext::new(0);
+            let mut seen = BTreeSet::new();
             // Another run that uses the same accounts.
             let later = workload(&format!("{words} --accounts-of 7 --seed 8"));
             let accounts = [load.sign_accounts(0..100), load.sign_accounts(100..load.accounts)].concat();
@@ -234,8 +239,8 @@ mod tests {
             let distinct: BTreeSet<_> = payloads.iter().collect();
             distinct.iter().map(|one| payloads.iter().filter(|it| it == one).count()).max().unwrap()
         };
-        let (none, third) =
-            ("--batch-size 50 --accounts 1000", "--batch-size 50 --accounts 1000 --hot-share 33");
+        let none = "--batch-size 50 --accounts 1000";
+        let third = "--batch-size 50 --accounts 1000 --hot-share 33";
         assert!(most(payloads(none)) < 20, "no account should be hot");
         assert!((250..420).contains(&most(payloads(third))), "the hot account should get about a third");
     }

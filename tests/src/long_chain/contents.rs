@@ -82,7 +82,9 @@ impl BlockMaker {
     }
 
     pub(super) fn make(&self, block: u64) -> Contents {
-        let (mut entries, mut leaves, mut batches) = (Encoder::new(), Vec::new(), Vec::new());
+        let mut entries = Encoder::new();
+        let mut leaves = Vec::new();
+        let mut batches = Vec::new();
         for batch in block * BATCHES..(block + 1) * BATCHES {
             let (entry, ids) = self.entry(batch);
             entries.bytes(&entry);
@@ -103,7 +105,9 @@ impl BlockMaker {
     }
 
     fn entry(&self, batch: u64) -> (Vec<u8>, BatchIds) {
-        let (mut header, mut encoded, mut transactions) = (self.header.clone(), Encoder::new(), Vec::new());
+        let mut header = self.header.clone();
+        let mut encoded = Encoder::new();
+        let mut transactions = Vec::new();
         for number in batch * BATCH_SIZE..(batch + 1) * BATCH_SIZE {
             header.nonce = format!("{number:x}");
             let header = header.encode_to_vec();

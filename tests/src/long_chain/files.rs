@@ -88,7 +88,8 @@ impl ChainFiles {
     }
 
     fn append_block(&mut self, body: &[u8], batches: &[BatchIds]) -> Result<(), StoreError> {
-        let (height, id) = (self.head.height, self.head.id());
+        let height = self.head.height;
+        let id = self.head.id();
         self.block_ids.0.push((id.0, place(height, 0, 0)));
         for (entry, batch) in batches.iter().enumerate() {
             self.batch_ids.0.push((batch.id.0, place(height, entry, 0)));

@@ -108,7 +108,8 @@ impl Verifying {
     fn measure(curve: Curve) -> Self {
         let message = [7; 300];
         let key = key(curve, "calibration");
-        let (public, signature) = (key.public_key(), key.sign(&message));
+        let public = key.public_key();
+        let signature = key.sign(&message);
         // The size of a typical batch.
         let claims = [SignedMessage { key: &public, message: &message, signature }; 100];
         let ours = per_second(SPAN, || verify_all(claims).expect("valid signatures")) * claims.len() as f64;

@@ -94,7 +94,8 @@ impl Stand {
 
     /// Creates accounts until there are `accounts` in total, and prints how long it took.
     pub fn fill(&mut self, accounts: u32) {
-        let (start, new) = (Instant::now(), self.accounts..accounts);
+        let start = Instant::now();
+        let new = self.accounts..accounts;
         let options = self.options(&format!("--accounts {accounts}"));
         let made = runtime().block_on(make_accounts(&options, ACCOUNTS, new));
         made.unwrap_or_else(|error| panic!("creating accounts: {error:#}"));
@@ -145,8 +146,8 @@ impl Stand {
     /// If a batch is rejected or stays undecided, or if a node fails.
     pub fn measure(&mut self, words: &str, per_second: f64) -> Figures {
         self.runs += 1;
-        let (warm_up, seconds) =
-            (number_from_env("DGT_BENCH_WARM_UP", WARM_UP), number_from_env("DGT_BENCH_SECONDS", SECONDS));
+        let warm_up = number_from_env("DGT_BENCH_WARM_UP", WARM_UP);
+        let seconds = number_from_env("DGT_BENCH_SECONDS", SECONDS);
         let fixed = format!(
             "--accounts {} --accounts-of {ACCOUNTS} --seed {} --warm-up {warm_up} --seconds {seconds}",
             self.accounts, self.runs
@@ -246,7 +247,8 @@ fn runtime() -> Runtime {
 fn copy_folder(from: &Path, to: &Path) {
     create_dir(to).unwrap_or_else(|error| panic!("{}: {error}", to.display()));
     for entry in read_dir(from).expect("a folder").flatten() {
-        let (from, to) = (entry.path(), to.join(entry.file_name()));
+        let from = entry.path();
+        let to = to.join(entry.file_name());
         if from.is_dir() {
             copy_folder(&from, &to);
         } else {

@@ -60,8 +60,8 @@ impl Gauge {
         let on_disk = self.files.iter().map(size).sum();
         let metrics: Vec<String> = self.clients.iter().map(metrics).collect();
         let sum = |name| metrics.iter().map(|text| metric(text, name)).sum();
-        let (frames, frame_bytes) =
-            (sum("dgt_network_sent_frames_total"), sum("dgt_network_sent_bytes_total"));
+        let frames = sum("dgt_network_sent_frames_total");
+        let frame_bytes = sum("dgt_network_sent_bytes_total");
         Usage { cpu, dirtied, written, on_disk, frames, frame_bytes }
     }
 
@@ -100,7 +100,8 @@ fn metric(text: &str, name: &str) -> f64 {
 /// The path of the kernel's statistics file for the disk that holds a folder.
 fn disk(folder: &Path) -> PathBuf {
     let device = std::fs::metadata(folder).expect("a folder").st_dev();
-    let (major, minor) = (rustix::fs::major(device), rustix::fs::minor(device));
+    let major = rustix::fs::major(device);
+    let minor = rustix::fs::minor(device);
     format!("/sys/dev/block/{major}:{minor}/stat").into()
 }
 
@@ -115,7 +116,8 @@ fn dirtied(pid: i32) -> f64 {
     let path = format!("/proc/{pid}/io");
     let text = std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{path}: {error}"));
     let line = |name| text.lines().find_map(|line| line.strip_prefix(name)?.trim().parse::<f64>().ok());
-    let (written, cancelled) = (line("write_bytes:"), line("cancelled_write_bytes:"));
+    let written = line("write_bytes:");
+    let cancelled = line("cancelled_write_bytes:");
     written.zip(cancelled).map(|(written, cancelled)| written - cancelled).unwrap_or_else(|| panic!("{text}"))
 }
 

@@ -14,8 +14,10 @@ impl Common {
     pub(super) fn end_epoch(&mut self, boundary: &BlockHeader, certificate: Option<&Certificate>) {
         let epoch = boundary.next_epoch();
         self.recorder.tell(|| format!("epoch {epoch} begins on block {}", boundary.height));
-        let (old, new) = (self.roster(boundary.epoch), self.roster(epoch));
-        let (has_added, has_removed) = (new.nodes() & !old.nodes() != 0, old.nodes() & !new.nodes() != 0);
+        let old = self.roster(boundary.epoch);
+        let new = self.roster(epoch);
+        let has_added = new.nodes() & !old.nodes() != 0;
+        let has_removed = old.nodes() & !new.nodes() != 0;
         let facts = [
             ("epochs begun", true),
             ("epoch: after a repeated vote", certificate.is_some_and(|it| it.view() > boundary.view)),

@@ -86,10 +86,12 @@ impl Shell {
             "rule: block built"
         });
         common.recorder.tell(|| {
-            let (view, height) = (order.view, block.header.height);
+            let view = order.view;
+            let height = block.header.height;
             format!("{} builds block {height} for view {view} with {} batches", self.place, batches.len())
         });
-        let (header, body) = (block.header.clone(), block.body.clone());
+        let header = block.header.clone();
+        let body = block.body.clone();
         let refs = execution::refs(&batches);
         self.handle(common, Input::ProposalBuilt { view: order.view, header, refs, body });
     }

@@ -292,7 +292,8 @@ fn draw_m2(shape: &[usize], random: &mut Random) -> Vec<usize> {
     loop {
         let count = upto(tolerated(shape.len()), random);
         let wholly = some_of(&(0..shape.len()).collect::<Vec<_>>(), count, random);
-        let (mut nodes, mut first) = (Vec::new(), 0);
+        let mut nodes = Vec::new();
+        let mut first = 0;
         for (cluster, size) in shape.iter().enumerate() {
             let members: Vec<usize> = (first..first + size).collect();
             first += size;
@@ -307,7 +308,8 @@ fn draw_m2(shape: &[usize], random: &mut Random) -> Vec<usize> {
 
 /// Draws just enough faulty nodes to break both M1 and M2, or a few more.
 fn draw_beyond(shape: &[usize], random: &mut Random) -> Vec<usize> {
-    let (arithmetic, size) = (Arithmetic::new(shape), shape.iter().sum());
+    let arithmetic = Arithmetic::new(shape);
+    let size = shape.iter().sum();
     let everybody: Vec<usize> = (0..size).collect();
     loop {
         let count = tolerated(size) + 1 + index(random, 0, 3);

@@ -67,13 +67,16 @@ impl Liar {
         epoch: u64,
         turn: impl FnOnce(&mut dyn Character, &mut Stage<'_>),
     ) {
-        let (era, roster) = (common.era(epoch), common.roster(epoch));
+        let era = common.era(epoch);
+        let roster = common.roster(epoch);
         let Some(own) = roster.seat_of(self.node) else { return };
         // All faulty validators in a simulation use the same random seed here, so they follow the same plan.
         let plot = Random::new(mixing::mix(common.scenario.seed, 0x706c_6f74));
         let character = self.characters.entry(epoch).or_insert_with(|| cast(self.casting, &plot));
-        let (signatures, lying) = (common.scenario.signatures, common.lying);
-        let (mut outbox, mut acts) = (Vec::new(), Vec::new());
+        let signatures = common.scenario.signatures;
+        let lying = common.lying;
+        let mut outbox = Vec::new();
+        let mut acts = Vec::new();
         let liars = roster.places_of(lying);
         let signer = |place: ValidatorId| -> Option<Box<dyn Signer>> {
             roster.at(place).filter(|seat| has(lying, seat.node)).map(|seat| signatures.signer(seat.key()))

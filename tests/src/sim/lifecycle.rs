@@ -172,7 +172,8 @@ impl Shell {
             return;
         }
         self.life += 1;
-        let (left, is_warm) = (self.epoch, self.process == Process::Crossing);
+        let left = self.epoch;
+        let is_warm = self.process == Process::Crossing;
         self.disk.sync_chain();
         if self.crashes_after(common, left, Step::BlockSynced) {
             return;
@@ -241,7 +242,8 @@ impl Shell {
             Standing::Observer => "start: observer",
         });
         common.recorder.tell(|| {
-            let (height, records) = (self.height(), loaded.records.len());
+            let height = self.height();
+            let records = loaded.records.len();
             format!("{} starts at height {height} with {records} records, {:?}", self.place, start.standing)
         });
         (!self.crashes_after(common, self.epoch, Step::FileWritten)).then_some((start, loaded.records))

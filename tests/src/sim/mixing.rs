@@ -4,7 +4,8 @@
 pub fn mix(one: u64, other: u64) -> u64 {
     let product = u128::from(one ^ 0xa076_1d64_78bd_642f) * u128::from(other ^ 0xe703_7ed1_a0b4_28db);
     #[allow(clippy::cast_possible_truncation, reason = "the truncation is intended")]
-    let (low, high) = (product as u64, (product >> 64) as u64);
+    let low = product as u64;
+    let high = (product >> 64) as u64;
     low ^ high
 }
 

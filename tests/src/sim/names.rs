@@ -50,7 +50,9 @@ pub(super) fn describe(message: &Message) -> String {
     match message {
         Message::Propose(propose) => {
             let header = &propose.header;
-            let (view, height, block) = (header.view, header.height, header.id());
+            let view = header.view;
+            let height = header.height;
+            let block = header.id();
             format!(
                 "PROPOSE view {view} height {height} {block:?} with {} nullifications",
                 propose.nullifications.len()

@@ -246,7 +246,9 @@ impl Shell {
             // Once a committee change may be proposed, blocks of the old epoch no longer count as progress.
             let counts = header.epoch == common.epoch() && !common.era(header.epoch).is_ending;
             if is_late && counts && common.progress.is_none() {
-                let (height, view, at_ms) = (header.height, header.view, common.now_ms);
+                let height = header.height;
+                let view = header.view;
+                let at_ms = common.now_ms;
                 common.progress = Some(Progress { height, view, at_ms });
             }
         }

@@ -11,8 +11,10 @@ use super::summary::shape_name;
 
 impl fmt::Display for Scenario {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (shape, model) = (shape_name(&self.shape), self.model.name());
-        let (seed, delta_ms) = (self.seed, self.timing.delta_ms);
+        let shape = shape_name(&self.shape);
+        let model = self.model.name();
+        let seed = self.seed;
+        let delta_ms = self.timing.delta_ms;
         let drill = self.drill.map_or(String::new(), |drill| format!(", {} drill", drill.name()));
         writeln!(f, "seed {seed}: network {shape}, model {model}, expected delay {delta_ms} ms{drill}")?;
         let mut events = self.events();
@@ -49,8 +51,9 @@ impl Scenario {
             events.push((network.begin_ms, format!("{} are lost", share(network.loss_permille))));
         }
         for cut in &network.cuts {
-            let (from, to, lasts_ms) =
-                (named(cut.from), named(cut.to), cut.end_ms.saturating_sub(cut.begin_ms));
+            let from = named(cut.from);
+            let to = named(cut.to);
+            let lasts_ms = cut.end_ms.saturating_sub(cut.begin_ms);
             events
                 .push((cut.begin_ms, format!("messages from {from} to {to} are dropped for {lasts_ms} ms")));
         }
@@ -75,7 +78,9 @@ impl Scenario {
         let mut events =
             Vec::from_iter((plan.dead != 0).then(|| (0, format!("{} never starts", named(plan.dead)))));
         for (epoch, PlannedChange { at_ms, roster }) in (0..).zip(&plan.changes) {
-            let (next, nodes, rule) = (epoch + 1, named(roster.nodes()), roster.rule);
+            let next = epoch + 1;
+            let nodes = named(roster.nodes());
+            let rule = roster.rule;
             events.push((*at_ms, format!("members agree on epoch {next}: {nodes}, quorum by {rule:?}")));
             for BoundaryFault { moment, delay_ms, harm, .. } in
                 plan.faults.iter().filter(|it| it.epoch == epoch)

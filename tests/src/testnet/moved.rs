@@ -22,7 +22,8 @@ impl Testnet {
         let first = *old.iter().min().expect("a network has ports");
         let base = free_ports(self.seats.len() as u64 * PORTS_PER_NODE);
         let seat = |seat: &Seat| {
-            let (from, home) = (&seat.home, Home::within(&self.folder, place(seat.validator)));
+            let from = &seat.home;
+            let home = Home::within(&self.folder, place(seat.validator));
             for folder in ["etc", "keys", "data"] {
                 std::fs::create_dir_all(home.path().join(folder)).expect("creating a folder");
             }

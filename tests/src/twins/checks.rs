@@ -105,10 +105,12 @@ mod tests {
 
     #[test]
     fn contradictions_are_detected_in_either_order() {
-        let (one, other) = (Statement::Notarize(block(2, 1)), Statement::Notarize(block(2, 2)));
+        let one = Statement::Notarize(block(2, 1));
+        let other = Statement::Notarize(block(2, 2));
         assert_eq!(contradiction(&[one, one, Statement::Notarize(block(3, 2))]), None);
         assert!(contradiction(&[one, other]).is_some());
-        let (lock, range) = (Statement::Finalize(block(2, 1)), Statement::Nullify { from_view: 1, view: 3 });
+        let lock = Statement::Finalize(block(2, 1));
+        let range = Statement::Nullify { from_view: 1, view: 3 };
         assert!(contradiction(&[lock, range]).is_some());
         assert!(contradiction(&[range, lock]).is_some());
         assert_eq!(contradiction(&[lock, Statement::Nullify { from_view: 3, view: 3 }]), None);

@@ -24,7 +24,8 @@ impl Scenario {
     /// is a fair sample.
     pub(crate) fn new(number: u64) -> Self {
         let shuffled = number.wrapping_mul(SHUFFLE) % SCENARIOS;
-        let (rounds, twin) = (shuffled >> 2, shuffled & 3);
+        let rounds = shuffled >> 2;
+        let twin = shuffled & 3;
         Self { twin: usize::try_from(twin).expect("invariant: the index is below 4"), rounds }
     }
 

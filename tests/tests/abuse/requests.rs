@@ -25,7 +25,8 @@ fn get(path: &str) -> Vec<u8> {
 fn unsupported_methods_paths_and_content_types_get_their_errors() {
     let mut victim = Victim::start(&[]);
     let line = |line: &str| request(line, "", b"");
-    let (octets, json) = ("application/octet-stream", "application/json");
+    let octets = "application/octet-stream";
+    let json = "application/json";
     let ids = format!("[\"{}\"]", "0".repeat(128));
     let deep = [b"[".repeat(1 << 20), b"]".repeat(1 << 20)].concat();
     let cases = [
@@ -70,7 +71,8 @@ fn unsupported_methods_paths_and_content_types_get_their_errors() {
 #[test]
 fn queries_with_extreme_or_invalid_values_get_their_errors() {
     let mut victim = Victim::start(&[]);
-    let (unknown, all_f) = ("0".repeat(128), "f".repeat(70));
+    let unknown = "0".repeat(128);
+    let all_f = "f".repeat(70);
     let mut cases: Vec<(&str, String)> = Vec::new();
     for list in ["blocks", "batches", "transactions", "state"] {
         let mut ask = |kind, query: &str| cases.push((kind, format!("/{list}?{query}")));

@@ -127,7 +127,8 @@ fn subscribers_that_never_read_are_replaced_by_others() {
     // Repeatedly request the deltas of a block with many changes.
     let deltas = json!({"action": "get_block_deltas", "block_id": victim.client().head().id, "address_prefixes": [""]});
     let deltas = Arc::new(frame(&deltas.to_string()).repeat(TIMES));
-    let (address, runtime) = (victim.address(), Runtime::new().unwrap());
+    let address = victim.address();
+    let runtime = Runtime::new().unwrap();
     let mut answers = Answers::default();
     let never_read: Vec<TcpStream> = runtime.block_on(async {
         let mut subscribers = JoinSet::new();

@@ -22,7 +22,8 @@ fn forgeries(key: &PrivateKey, other: &PrivateKey) -> Vec<(&'static str, proto::
     };
     let with_key = |text: String| with_header(key, |header| header.signer_public_key = text);
     let own = key.public_key().to_string();
-    let (verify, id_format) = ("signature does not verify", "is not 128 lower-case hex characters");
+    let verify = "signature does not verify";
+    let id_format = "is not 128 lower-case hex characters";
     let two = [set("one", 1), set("two", 2)];
     let mut cases = vec![
         (verify, signed(flipped(&good.header_signature))),
@@ -69,7 +70,8 @@ fn forgeries(key: &PrivateKey, other: &PrivateKey) -> Vec<(&'static str, proto::
 fn a_forged_batch_is_refused_with_its_reason_and_so_is_its_whole_list() {
     let mut victim = Victim::start(&[]);
     for curve in [Curve::Secp256k1, Curve::Ed25519] {
-        let (bob, eve) = (key(curve, "bob"), key(curve, "eve"));
+        let bob = key(curve, "bob");
+        let eve = key(curve, "eve");
         for (words, forged) in forgeries(&bob, &eve) {
             let answer = victim.submit(std::slice::from_ref(&forged));
             assert_eq!(kind(answer.status, &answer.text), "400/30", "{words}: {answer:?}");

@@ -133,7 +133,9 @@ impl Victim {
         }
         let memory = self.memory();
         let mib = |bytes: u64| bytes >> 20;
-        let (peak, anonymous, mapped) = (mib(memory.peak), mib(memory.anonymous), mib(memory.mapped));
+        let peak = mib(memory.peak);
+        let anonymous = mib(memory.anonymous);
+        let mapped = mib(memory.mapped);
         eprintln!(
             "{abuse}: peak memory {peak} MiB (now {anonymous} + {mapped} mapped), answers {:?}",
             self.answers.0

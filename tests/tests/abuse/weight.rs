@@ -124,7 +124,8 @@ fn unread_answers_use_bounded_memory() {
     const CAP: u64 = 384 << 20;
     let mut victim =
         victim_with_large_pages(&["api.limits.concurrent_heavy=2", "api.limits.write_timeout_ms=120000"]);
-    let (address, runtime) = (victim.address(), Runtime::new().unwrap());
+    let address = victim.address();
+    let runtime = Runtime::new().unwrap();
     let mut unread = Vec::new();
     runtime.block_on(async {
         let mut readers = JoinSet::new();

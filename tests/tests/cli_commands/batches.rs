@@ -50,7 +50,8 @@ fn a_file_of_batches_is_submitted_and_the_command_waits_for_the_outcomes() {
 #[test]
 fn the_command_fails_if_a_batch_is_rejected_or_refused() {
     let site = Site::new();
-    let (good, bad) = (batch("good"), sign_batch(&key(Curve::Ed25519, "cli"), &[dec("never", 1)]));
+    let good = batch("good");
+    let bad = sign_batch(&key(Curve::Ed25519, "cli"), &[dec("never", 1)]);
     let path = file(&site, &encode(&[good.clone(), bad.clone()]));
     let ran = site.dgt(&["batch", "submit", path.to_str().unwrap(), "--wait", "60"]);
     let lines = format!("COMMITTED {}\nINVALID {}\n", good.header_signature, bad.header_signature);

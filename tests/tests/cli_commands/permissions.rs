@@ -90,7 +90,8 @@ fn our_batches_equal_those_of_sawtooth() {
 fn after_sawtooths_requests_an_unknown_key_is_refused_and_its_pending_batch_rejected() {
     let operator = Operator::start();
     let client = operator.node.client();
-    let (early, dependency) = (by("stranger", "early"), by("teller", "dependency"));
+    let early = by("stranger", "early");
+    let dependency = by("teller", "dependency");
     let waiting = set("pending", 1).after(&dependency.transactions[0].header_signature);
     let pending = sign_batch(&test_key("stranger"), &[waiting]);
     client.commit(&early);
@@ -116,7 +117,8 @@ fn after_sawtooths_requests_an_unknown_key_is_refused_and_its_pending_batch_reje
 fn a_replica_refuses_unknown_keys_and_forwards_permitted_ones() {
     let operator = Operator::start();
     operator.replay_sawtooth();
-    let (source, home) = (operator.node.client(), Home::new());
+    let source = operator.node.client();
+    let home = Home::new();
     let start = Start::new(&home).arg("--network").arg(operator.home.path().join("etc/network.toml"));
     let replica = start.arg("--follow").arg(source.url()).serve();
     wait("the replica has caught up", || {

@@ -14,7 +14,8 @@ use crate::site::{Site, text};
 
 /// Verifies a saved REST response offline, using only the network file.
 fn verify(home: &Home, command: &str, answer: &Path, network: &Path) -> Ran {
-    let (answer, network) = (answer.to_str().unwrap(), network.to_str().unwrap());
+    let answer = answer.to_str().unwrap();
+    let network = network.to_str().unwrap();
     home.dgt([command, answer, "--network", network, "-F", "json"])
 }
 
@@ -30,8 +31,8 @@ fn certificates_and_proofs_are_verified_with_only_the_network_file() {
     let transaction =
         text(&site.client().get("/transactions?limit=1"), "/data/0/header_signature").to_owned();
     let blocks = site.client().get("/blocks");
-    let (newest, block_0) =
-        (text(&blocks, "/data/0/header_signature"), text(&blocks, "/data/3/header_signature"));
+    let newest = text(&blocks, "/data/0/header_signature");
+    let block_0 = text(&blocks, "/data/3/header_signature");
     let certificate = site.save(&format!("/blocks/{newest}/certificate"), "certificate.json");
     let value = site.save(&format!("/state/{address}?proof=true"), "value.json");
     let absence = site.save(&format!("/state/{absent}?proof=true"), "absence.json");

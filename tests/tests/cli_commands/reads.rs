@@ -256,8 +256,8 @@ fn wallets_are_listed_in_every_format() {
 fn ids_can_be_abbreviated() {
     let site = Site::with_blocks(3);
     let listed = |path: &str, id: &str| text(&site.client().get(path), id).to_owned();
-    let (block, batch) =
-        (listed("/blocks", "/data/1/header_signature"), listed("/batches", "/data/1/header_signature"));
+    let block = listed("/blocks", "/data/1/header_signature");
+    let batch = listed("/batches", "/data/1/header_signature");
     let transaction = listed("/transactions", "/data/1/header_signature");
     let address = listed("/state?address=1cf126", "/data/1/address");
     for (command, whole) in [

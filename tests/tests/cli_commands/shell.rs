@@ -76,7 +76,8 @@ fn local_nodes_are_reached_without_the_proxy() {
 fn a_wrong_url_is_not_reported_as_a_missing_wallet() {
     let mut network = Testnet::create(1, 1);
     network.start_node(0);
-    let (home, url) = (network.home(0), network.client(0).url().to_owned());
+    let home = network.home(0);
+    let url = network.client(0).url().to_owned();
     let show = |url: &str| home.dgt(["bgt", "show", "alice", "--url", url]).failed(1);
     assert_eq!(show(&url), "error: there is no wallet \"alice\"\n");
     let admin = std::fs::read_to_string(home.path().join("etc/dgt.toml")).unwrap();

@@ -31,7 +31,8 @@ fn a_terminal_shows_one_line_for_each_of_the_newest_items() {
         ("transaction list", &["transaction", "list"]),
         ("state list", &["state", "list"]),
     ] {
-        let (shown, whole) = (lines(&site, list), site.table(piped));
+        let shown = lines(&site, list);
+        let whole = site.table(piped);
         // The output consists of the heading, the items, the head block (for `state` only), and a line that gives the
         // `--start` value for the next page.
         let end = shown.iter().position(|line| line.starts_with("more items: use --start ")).unwrap();

@@ -21,7 +21,8 @@ fn every_recipe_prints_what_the_page_says() {
     let mut network = four_nodes();
     let user = User::of(&network, 0);
     user.save_griddb_export();
-    let (mut script, mut outputs) = ("", Vec::<String>::new());
+    let mut script = "";
+    let mut outputs = Vec::<String>::new();
     for (language, block) in blocks {
         if language == "text" {
             assert!(outputs.iter().all(|output| output.ends_with(block)), "{script}printed {outputs:#?}");

@@ -61,7 +61,8 @@ impl Browser {
 
     fn check_events(&mut self) {
         for event in self.chromium.events.drain(..) {
-            let (request, entry) = (&event["params"]["request"], &event["params"]["entry"]);
+            let request = &event["params"]["request"];
+            let entry = &event["params"]["entry"];
             let is_fine = match event["method"].as_str().unwrap() {
                 "Network.requestWillBeSent" => {
                     request["method"] == "GET" && request["url"].as_str().unwrap().starts_with(&self.base)

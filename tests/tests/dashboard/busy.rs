@@ -179,7 +179,9 @@ fn tab_percent(browser: &mut Browser, step: impl FnMut(u32)) -> [f64; 2] {
             all.map(time).sum(),
         ]
     };
-    let (before, factor, after) = (seconds(), paced(step), seconds());
+    let before = seconds();
+    let factor = paced(step);
+    let after = seconds();
     [0, 1].map(|at| factor * (after[at] - before[at]))
 }
 

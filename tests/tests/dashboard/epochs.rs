@@ -11,7 +11,8 @@ use crate::sample::{genesis, signed};
 fn the_network_file_proves_blocks_of_later_committees_and_after_a_rollback() {
     let mut browser = Browser::start();
     let mut network = Testnet::start(1, 1);
-    let (client, file) = (network.client(0).clone(), network.home(0).path().join("etc/network.toml"));
+    let client = network.client(0).clone();
+    let file = network.home(0).path().join("etc/network.toml");
     browser.open(client.url());
     browser.trust(&genesis(network.home(0), &file));
     network.commit(0, &network.rotation(0));

@@ -24,7 +24,8 @@ fn gzipped(text: &str) -> usize {
 
 #[test]
 fn the_files_keep_their_budgets() {
-    let (mut all, mut one_by_one) = (String::new(), 0);
+    let mut all = String::new();
+    let mut one_by_one = 0;
     for path in files(&workspace::root().join("dashboard/web")) {
         let text = std::fs::read_to_string(&path).unwrap();
         assert!(text.lines().count() <= 150, "{} has more than 150 lines", path.display());

@@ -52,7 +52,8 @@ fn markup_control_characters_and_a_mebibyte_of_text_stay_text() {
     const MARKUP: &str = "<img src=x onerror=console.error(1)>";
     let (mut browser, lone) = Lone::start();
     let client = lone.node.client();
-    let (name, shown) = ("=<i>\u{202e}a\u{0}\u{1b}[2J", r"=<i>\u{202e}a\u{0}\u{1b}[2J");
+    let name = "=<i>\u{202e}a\u{0}\u{1b}[2J";
+    let shown = r"=<i>\u{202e}a\u{0}\u{1b}[2J";
     // Stay 256 bytes below the limit of 1 MiB, to leave room for the game's board and the receipt.
     let huge = MARKUP.repeat(((1 << 20) - 256) / MARKUP.len());
     let batch = signed(&[wallet(name, 1).with_nonce(MARKUP), game(&huge, xo::Action::Create)]);

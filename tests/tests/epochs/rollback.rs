@@ -92,7 +92,8 @@ fn a_rollback_brings_removed_validators_back() {
 /// still be the same whether the chain is stored in one pair of files or several.
 #[test]
 fn closed_files_and_epochs_give_the_digests_of_a_single_file() {
-    let (numbered, single) = (Layout::PairPerMib.new_home(), Home::new());
+    let numbered = Layout::PairPerMib.new_home();
+    let single = Home::new();
     let node = numbered.start();
     let heads = ["nodes", "clusters"].map(|quorum| {
         node.client().commit(&pairs::filling(quorum));

@@ -69,7 +69,8 @@ fn a_panic_in_a_family_rejects_only_its_batch() {
 #[test]
 fn undeclared_addresses_are_neither_read_nor_written() {
     let mut chain = Chain::new();
-    let (declared, other) = (address("a"), address("b"));
+    let declared = address("a");
+    let other = address("b");
     let no_inputs = UnsignedTransaction { inputs: vec![other.to_string()], ..set("a", 1) };
     let no_outputs = UnsignedTransaction { outputs: vec![other.to_string()], ..set("a", 1) };
     let message = rejected(&mut chain, &one(&no_inputs), Reason::Unauthorized);
@@ -281,7 +282,8 @@ fn stores_behind_the_block_store_catch_up() {
     let mut chain = loaded(1, &[5, 5, 5]);
     let older = chain.copy();
     more_blocks(&mut chain, &["x", "y", "z"]);
-    let (head, digests) = (chain.head(), chain.digests());
+    let head = chain.head();
+    let digests = chain.digests();
     for files in
         [&["merkle-01.lmdb"][..], &["txn-receipts-01.lmdb"], &["merkle-01.lmdb", "txn-receipts-01.lmdb"]]
     {
@@ -297,7 +299,9 @@ fn stores_behind_the_block_store_catch_up() {
 #[test]
 fn stores_ahead_of_the_block_store_are_refused_until_rebuilt() {
     let mut chain = loaded(2, &[4, 4]);
-    let (older, old_head, old_digests) = (chain.copy(), chain.head(), chain.digests());
+    let older = chain.copy();
+    let old_head = chain.head();
+    let old_digests = chain.digests();
     more_blocks(&mut chain, &["x", "y"]);
     chain.restore(&older, &["block-01.lmdb"]);
     match chain.try_open(false).err() {
@@ -316,7 +320,8 @@ fn stores_ahead_of_the_block_store_are_refused_until_rebuilt() {
 #[test]
 fn missing_stores_are_rebuilt_only_on_request() {
     let mut chain = loaded(3, &[6, 6]);
-    let (head, digests) = (chain.head(), chain.digests());
+    let head = chain.head();
+    let digests = chain.digests();
     chain.delete(&["merkle-01.lmdb", "txn-receipts-01.lmdb"]);
     let refused = chain.try_open(false).err().unwrap().to_string();
     assert!(refused.contains("merkle-01.lmdb is missing, but block-01.lmdb exists"), "{refused}");

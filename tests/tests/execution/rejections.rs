@@ -49,7 +49,8 @@ const NO_REJECTION: [&str; 9] = [
 
 /// Steps that trigger the rejections that require a buggy family, invalid state or a very long wait.
 fn more_steps() -> Vec<Step> {
-    let (admin, alice) = (key(Curve::Ed25519, "admin"), key(Curve::Ed25519, "alice"));
+    let admin = key(Curve::Ed25519, "admin");
+    let alice = key(Curve::Ed25519, "alice");
     let by = |signer, transaction: UnsignedTransaction, is_refused| Step {
         batch: sign_batch(signer, &[transaction]),
         is_refused,

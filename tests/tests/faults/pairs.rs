@@ -18,7 +18,8 @@ type Step = (&'static str, Operation, u32);
 fn interrupt((file, operation, skip): Step, action: Action, check: impl Fn(Node, &Rig)) {
     let mut rig = Rig::new();
     pairs::close_at_every_mib(&rig.home);
-    let (node, filling) = (rig.start(), pairs::filling("full"));
+    let node = rig.start();
+    let filling = pairs::filling("full");
     node.client().commit(&filling);
     rig.committed.push(filling.header_signature);
     let undecided = rig.break_under_batch(&node, &[Rule::new(file, operation, action).after(skip)], "amid");

@@ -134,7 +134,8 @@ fn memory_maps_grow_repeatedly_under_load() {
     let (home, _) = stopped::node();
     // Give each file the smallest possible map: `dgt load` takes the size from the dump.
     for name in FILES {
-        let (file, dump) = (home.file(name), home.scratch("dump"));
+        let file = home.file(name);
+        let dump = home.scratch("dump");
         let text = home.dgt([OsStr::new("dump"), file.as_os_str()]).ok();
         let size = text.lines().find(|line| line.starts_with("mapsize=")).unwrap().to_owned();
         std::fs::write(&dump, text.replace(&size, "mapsize=1048576")).unwrap();

@@ -45,7 +45,8 @@ struct Servers {
 
 impl Servers {
     fn start() -> Self {
-        let (mut site, mut spare) = (Site::start(), Postgres::start());
+        let mut site = Site::start();
+        let mut spare = Postgres::start();
         for server in [&site.postgres, &spare] {
             server.psql(SUPERUSER, ROLES);
             server.configure("listen_addresses = localhost\nlog_connections = on\nlog_line_prefix = '%h '");
@@ -72,7 +73,8 @@ impl Servers {
     /// Runs a script in which the function `connect` calls `client`. Returns the script's output and the logins that
     /// the servers recorded.
     fn run(&self, client: &Command, script: &str) -> (Ran, BTreeSet<String>) {
-        let (home, main) = (Home::new(), &self.site.postgres);
+        let home = Home::new();
+        let main = &self.site.postgres;
         let mut bash = home.at_home("bash");
         bash.args(["-c", &format!("{}\n{script}", include_str!("connecting.sh")), "bash"]);
         self.spare.set_environment(&mut bash).arg(client.get_program()).args(client.get_args());

@@ -42,7 +42,8 @@ impl Member<'_> {
 
 #[test]
 fn four_members_follow_the_page() {
-    let (network, postgres) = (&Testnet::start(1, 4), &Postgres::start());
+    let network = &Testnet::start(1, 4);
+    let postgres = &Postgres::start();
     let members = [0, 1, 2, 3].map(|index| Member { network, postgres, index, name: format!("bank{index}") });
     let [history, mirror] = blocks("A first mirror", "sh");
     run(&mut members[0].shell(&history)).ok();

@@ -73,7 +73,8 @@ impl Chain {
             proposer,
             time_ms: 2,
         };
-        let (folder, families) = (TempDir::new().unwrap(), Arc::<Rendezvous>::default());
+        let folder = TempDir::new().unwrap();
+        let families = Arc::<Rendezvous>::default();
         let options = OpenOptions {
             directory: folder.path().to_owned(),
             map_bytes: 1 << 30,
@@ -126,7 +127,8 @@ impl Chain {
     }
 
     fn values(&self) -> Vec<Bytes> {
-        let (prefix, height) = (NAMESPACE.parse().unwrap(), self.ledger.head().height);
+        let prefix = NAMESPACE.parse().unwrap();
+        let height = self.ledger.head().height;
         let query = StateQuery { prefix, height, start: None, reverse: false, limit: 1_000 };
         self.ledger.reader().state_range(&query).unwrap().into_iter().map(|(_, value)| value).collect()
     }
@@ -214,7 +216,8 @@ struct Exchange {
 impl Exchange {
     fn new(needed: usize, price: u64) -> Self {
         let (mut chain, [partner, seller, buyer]) = Chain::funded();
-        let (token, item) = (|| "ART".parse().unwrap(), || Quantity::Item("vase".parse().unwrap()));
+        let token = || "ART".parse().unwrap();
+        let item = || Quantity::Item("vase".parse().unwrap());
         let define = Order::TokenDefine { token: token(), kind: TokenKind::Unique, cap: None };
         let mint = Order::TokenMint { token: token(), to: seller.account, quantity: item() };
         let owners = Some(Signers { needed, members: vec![seller.account, partner.account] });

@@ -103,7 +103,8 @@ fn from_the_emission_to_a_sale_and_ten_thousand_payments() {
     assert!(shell(&net, 0, &to_alias).failed(1).contains("is the id of an alias"));
     check_schemas(net.client(0), shell(&net, 0, "dgt dec account id bob.pub").ok().trim());
 
-    let (issuer, payers) = (Payer::voter_of(&net), Vec::from_iter((0..150).map(Payer::numbered)));
+    let issuer = Payer::voter_of(&net);
+    let payers = Vec::from_iter((0..150).map(Payer::numbered));
     commit_everywhere(
         &net,
         &batches(payers.iter().map(|it| issuer.gives(tests::money::payout(it.account, 1_000)))),

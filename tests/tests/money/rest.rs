@@ -36,7 +36,8 @@ fn signed_now(step: &Step) -> proto::Batch {
 /// Replays test vectors. Steps recorded less than a spend period apart are posted together. Any other payment is
 /// delayed until its payer's spend period has passed.
 fn play(client: &Client, steps: &[Step]) {
-    let (mut played, mut paid_ms) = (0, BTreeMap::new());
+    let mut played = 0;
+    let mut paid_ms = BTreeMap::new();
     for group in steps.chunk_by(|first, next| next.time_ms() < first.time_ms() + PERIOD_MS) {
         let payload = Payload::decode(&group[0].signed().payload).ok();
         let payer = payload.filter(|it| ["send", "pay"].contains(&it.command.verb())).and_then(|it| it.by);

@@ -158,7 +158,8 @@ fn dashboard_and_alerts_match_the_metrics_of_a_node() {
         if counted >= 2.0 && has_reports { Ok(scraped) } else { Err(format!("{counted}, {has_reports}")) }
     });
 
-    let (dashboard, alerts) = (dashboard(), alerts());
+    let dashboard = dashboard();
+    let alerts = alerts();
     assert!(
         dashboard.len() > 30 && alerts.len() > 15,
         "{} queries, {} alerts",

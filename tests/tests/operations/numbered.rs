@@ -58,7 +58,8 @@ fn the_second_backup_of_ten_closed_pairs_writes_only_what_is_new_and_each_set_re
 #[test]
 fn pairs_may_close_during_a_backup_and_a_damaged_dump_is_not_linked() {
     let site = Site::start_in(Home::new(), &["store.file_mib=1"]);
-    let (home, client) = (&site.home, site.node.client());
+    let home = &site.home;
+    let client = site.node.client();
     grow_to(home, client, 2);
     std::thread::scope(|scope| {
         scope.spawn(|| grow_to(home, client, 4));

@@ -83,7 +83,9 @@ impl ContainerAccess<'_> {
             Some(live) if *live.name() == name => return reject(format!("container {name} already exists")),
             Some(live) => return reject(format!("container {} has the same address as {name}", live.name())),
         };
-        let (id, owner, created_ms) = (self.transaction.id, self.transaction.signer, self.now_ms);
+        let id = self.transaction.id;
+        let owner = self.transaction.signer;
+        let created_ms = self.now_ms;
         let definition =
             Definition { name, id, created_ms, drops, owner, schema, options, expired_until: None };
         self.set(self.name.address(), &definition.encode())

@@ -67,9 +67,11 @@ impl DefinitionSlot {
             Ok(())
         };
         TypedReader::whole(bytes, |reader| reader.map(read))?;
-        let (name, drops) = (required("Name", name)?, required("Drops", drops)?);
+        let name = required("Name", name)?;
+        let drops = required("Drops", drops)?;
         let Some(id) = id else { return Ok(Self::Dropped { name, drops }) };
-        let (created_ms, owner) = (required("Created", created_ms)?, required("Owner", owner)?);
+        let created_ms = required("Created", created_ms)?;
+        let owner = required("Owner", owner)?;
         let (schema, options) = table.finish()?;
         Ok(Self::Live(Box::new(Definition {
             name,

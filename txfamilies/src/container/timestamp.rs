@@ -12,7 +12,10 @@ pub fn format(ms: i64) -> String {
     let ms = ms.clamp(*RANGE.start(), *RANGE.end());
     let (year, month, day) = date_of(ms.div_euclid(DAY_MS));
     let time = ms.rem_euclid(DAY_MS);
-    let (hour, minute, second, milli) = (time / 3_600_000, time / 60_000 % 60, time / 1000 % 60, time % 1000);
+    let hour = time / 3_600_000;
+    let minute = time / 60_000 % 60;
+    let second = time / 1000 % 60;
+    let milli = time % 1000;
     format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}.{milli:03}Z")
 }
 

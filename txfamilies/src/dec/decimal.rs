@@ -27,7 +27,8 @@ pub struct Decimal {
 impl Decimal {
     /// The number `units` * 10^-`decimals`.
     pub fn of(units: u64, decimals: u8) -> Self {
-        let (mut digits, mut scale) = (units, u16::from(decimals));
+        let mut digits = units;
+        let mut scale = u16::from(decimals);
         while scale > 0 && digits.is_multiple_of(10) {
             (digits, scale) = (digits / 10, scale - 1);
         }
@@ -61,7 +62,8 @@ impl Decimal {
     /// Rounds to the nearest integer, with ties to even, as Python does.
     pub(super) fn rounded(self) -> u64 {
         let Some(one) = 10_u64.checked_pow(self.scale.into()) else { return 0 };
-        let (whole, rest) = (self.digits / one, self.digits % one);
+        let whole = self.digits / one;
+        let rest = self.digits % one;
         whole + u64::from(rest + whole % 2 > one - rest)
     }
 

@@ -237,7 +237,8 @@ mod tests {
     #[test]
     fn authorized_keys_must_be_distinct_public_keys() {
         let check = |value: &str| check_value(setting::AUTHORIZED_KEYS, value);
-        let (a, b) = ("02".repeat(33), "ab".repeat(32));
+        let a = "02".repeat(33);
+        let b = "ab".repeat(32);
         for good in [a.clone(), format!("{a},{b}"), format!(" {a} ,, {b},")] {
             assert_eq!(check(&good), Ok(()), "{good}");
         }

@@ -87,7 +87,8 @@ fn payloads_and_state_are_described() {
         ),
         (Payload::role("a\nb", "p"), "role \"a\\nb\" uses policy p"),
     ] {
-        let (transaction, text) = (payload.transaction(), Some(format!("identity: {text}")));
+        let transaction = payload.transaction();
+        let text = Some(format!("identity: {text}"));
         assert_eq!(describe::transaction(FAMILY, "1.0", &transaction.payload), text);
         apply(&mut context, 2, &transaction).unwrap();
         let address = transaction.outputs[0].parse().unwrap();

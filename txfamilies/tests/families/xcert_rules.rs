@@ -49,7 +49,8 @@ fn set_adds_upd_replaces_and_crt_does_both() {
 #[test]
 fn only_the_owner_and_the_first_signer_may_replace_a_certificate() {
     let mut context = under_protocol_2();
-    let (notary, owner) = (public(1), public(2));
+    let notary = public(1);
+    let owner = public(2);
     apply(&mut context, 1, &store(Verb::Set, &owner, b"first")).unwrap();
     for verb in [Verb::Upd, Verb::Crt] {
         let results = [2, 1, 3].map(|signer| apply(&mut context, signer, &store(verb, &owner, b"next")));

@@ -53,7 +53,8 @@ impl LiveEvents {
 pub(super) async fn publish(shared: Arc<ApiContext>, channel: watch::Sender<LiveEvents>) {
     let api = &shared.api;
     let mut events = LiveEvents::default();
-    let (mut last_height, mut last_status) = (None, None);
+    let mut last_height = None;
+    let mut last_status = None;
     for tick in (0_u64..).take_while(|_| !channel.is_closed()) {
         let height = Some(api.reader.head().height);
         // Keep going if the read fails: the error is already logged, and listeners still need the status.

@@ -115,7 +115,8 @@ impl FileUpdate<'_> {
             |address: Address| u128::from_be_bytes(std::array::from_fn(|index| address.0[skipped + index]));
         let rank_of =
             |query| self.reader.state_range(query).map(|found| rank(found.first().map_or(next, |row| row.0)));
-        let (first, last) = (rank_of(&first)?, rank_of(&last)?);
+        let first = rank_of(&first)?;
+        let last = rank_of(&last)?;
         Ok((rank(next).saturating_sub(first) / (last.saturating_sub(first) / 100 + 1)).min(99) as u8)
     }
 

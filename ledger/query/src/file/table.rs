@@ -19,7 +19,8 @@ impl<'a> RowTable<'a> {
     }
 
     pub(super) fn create(db: &'a Connection, definition: &'a Definition) -> Result<Self> {
-        let (width, key) = (definition.schema.columns().len(), key_of(definition));
+        let width = definition.schema.columns().len();
+        let key = key_of(definition);
         db.execute("INSERT INTO _tables (width, key, expire_at) VALUES (?, ?, 0)", (width as i64, &key))?;
         let number = db.last_insert_rowid();
         db.execute("UPDATE _containers SET number = ? WHERE name = ?", (number, definition.name.as_str()))?;
@@ -98,7 +99,8 @@ impl<'a> RowTable<'a> {
 
     /// The positions of the columns to index. The first key column needs no index, because the table is sorted by it.
     fn wanted_indexes(&self) -> impl Iterator<Item = usize> {
-        let (columns, key) = (self.definition.schema.columns(), self.definition.schema.key());
+        let columns = self.definition.schema.columns();
+        let key = self.definition.schema.key();
         (0..columns.len()).filter(|position| columns[*position].indexed && *position != key[0])
     }
 

@@ -84,7 +84,8 @@ fn authorize(context: AuthContext<'_>) -> Authorization {
 }
 
 fn bind(statement: &mut Statement<'_>, parameters: &[Json]) -> Result<(), SelectError> {
-    let (expected, given) = (statement.parameter_count(), parameters.len());
+    let expected = statement.parameter_count();
+    let given = parameters.len();
     if expected != given {
         return Err(SelectError::Invalid(format!(
             "wrong number of parameters: expected {expected}, got {given}"

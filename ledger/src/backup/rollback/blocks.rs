@@ -10,7 +10,8 @@ use crate::store::{FileKind, NumberedStore, StoreError, Writer, lineage};
 
 /// Removes the blocks above `to` from the newest file, and records the rollback.
 pub(super) fn truncate(blocks: &NumberedStore, to: &Head, after: &Lineage) -> Result<(), StoreError> {
-    let (file, head) = (blocks.newest(), blocks.last().head()?.height);
+    let file = blocks.newest();
+    let head = blocks.last().head()?.height;
     let mut writer = file.write()?;
     for height in to.height + 1..=head {
         let block = blocks.read_block(height)?;

@@ -31,7 +31,8 @@ impl Files {
         let open = |kind| File::open_existing(&FileName::first(kind).path_in(directory));
         let block = NumberedStore::open_blocks(directory, &File::open_existing)?;
         let receipts = NumberedStore::open_receipts(&block, &File::open_existing)?;
-        let (merkle, consensus) = (open(FileKind::Merkle)?, open(FileKind::Consensus)?);
+        let merkle = open(FileKind::Merkle)?;
+        let consensus = open(FileKind::Consensus)?;
         let lineage =
             network_of([block.newest(), &merkle, receipts.newest(), &consensus], block.at(0), expected)?;
         let (consensus, _) = ConsensusFile::new(consensus, lineage.current())?;

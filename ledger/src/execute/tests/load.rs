@@ -176,7 +176,9 @@ impl Load {
     }
 
     fn steps(&mut self) -> Made {
-        let (mut inputs, mut outputs, mut payload) = (Vec::new(), Vec::new(), Vec::new());
+        let mut inputs = Vec::new();
+        let mut outputs = Vec::new();
+        let mut payload = Vec::new();
         for _ in 0..=self.random.below(4) {
             let what = if self.random.once_in(500) { b'p' } else { *self.random.pick(b"ggggggsssssdiercw") };
             let address = match self.random.once_in(6) {

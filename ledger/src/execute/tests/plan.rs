@@ -99,8 +99,8 @@ fn only_conflicting_batches_share_a_group() {
         ([&["zz", "a"], &["AA"], &[], &["aa"]], false),
     ];
     for (number, ([inputs, outputs, other_inputs, other_outputs], meet)) in (1..).zip(cases) {
-        let (a, b) =
-            (declaring(2 * number, inputs, outputs), declaring(2 * number + 1, other_inputs, other_outputs));
+        let a = declaring(2 * number, inputs, outputs);
+        let b = declaring(2 * number + 1, other_inputs, other_outputs);
         for pair in [[&*a, &*b], [&*b, &*a]] {
             assert_eq!(groups(&pair).len(), if meet { 1 } else { 2 }, "case {number}");
         }

@@ -164,10 +164,16 @@ fn check(
 
 #[test]
 fn parallel_execution_gives_the_same_result_as_sequential_execution() {
-    let (mut batches, mut conflicting, mut split) = (0, 0, 0u64);
+    let mut batches = 0;
+    let mut conflicting = 0;
+    let mut split = 0u64;
     let mut detected = 0;
-    let (mut valid, mut rejected, mut deferred, mut left) = (0, 0, 0, 0);
-    let (in_turn, at_once) = (executor(1, planned), executor(3, planned));
+    let mut valid = 0;
+    let mut rejected = 0;
+    let mut deferred = 0;
+    let mut left = 0;
+    let in_turn = executor(1, planned);
+    let at_once = executor(3, planned);
     for seed in 0..CHAINS {
         for_each_case(seed, BLOCKS, |case| {
             let Case { name, parent, in_turn: expected, .. } = case;

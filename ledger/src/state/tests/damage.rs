@@ -155,7 +155,8 @@ proptest! {
 
     #[test]
     fn a_misplaced_node_gives_an_error_or_another_root(history in any_history(), from: Index, to: Index) {
-        let (from, to) = (some_node(&history, &from), some_node(&history, &to));
+        let from = some_node(&history, &from);
+        let to = some_node(&history, &to);
         prop_assume!(history.nodes[&from] != history.nodes[&to]);
         let root = tree::root(&history.nodes, history.head());
         let mut nodes = history.nodes.clone();

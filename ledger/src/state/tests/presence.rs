@@ -26,7 +26,8 @@ fn prefixes() -> Vec<AddressPrefix> {
 /// Start addresses for queries: every test address, its two neighbours, and both ends of the address space.
 fn starts() -> Vec<Option<Address>> {
     let around = ADDRESSES.iter().flat_map(|address| {
-        let (mut below, mut above) = (*address, *address);
+        let mut below = *address;
+        let mut above = *address;
         below.0[34] -= 1;
         above.0[34] += 1;
         [below, *address, above]
@@ -106,8 +107,10 @@ proptest! {
             (address.0[0], address.0[34]) = (ends[0], ends[1]);
             (address, version)
         };
-        let (a, b) = (full(a), full(b));
-        let (key_a, key_b) = (presence::key(&a.0, a.1), presence::key(&b.0, b.1));
+        let a = full(a);
+        let b = full(b);
+        let key_a = presence::key(&a.0, a.1);
+        let key_b = presence::key(&b.0, b.1);
         prop_assert_eq!(key_a.cmp(&key_b), a.0.cmp(&b.0).then(b.1.cmp(&a.1)));
         prop_assert_eq!(presence::parse_key(&key_a).unwrap(), a);
     }

@@ -137,7 +137,9 @@ fn all_kinds_of_proof_occur() {
     let mut history = History::default();
     history.commit(&ADDRESSES[..3].iter().map(|address| (*address, Some(Bytes::from("a")))).collect());
     let ends = ADDRESSES.iter().map(|address| prove(&history, 0, address).end());
-    let (mut present, mut vacant, mut other) = (0, 0, 0);
+    let mut present = 0;
+    let mut vacant = 0;
+    let mut other = 0;
     ends.for_each(|end| match end {
         ProofEnd::Present => present += 1,
         ProofEnd::Vacant => vacant += 1,
@@ -164,7 +166,8 @@ fn encoded(key_hash: Hash, value_hash: Hash, siblings: usize) -> StateProof {
 
 #[test]
 fn an_absence_proof_needs_another_leaf_on_the_path_of_the_address() {
-    let (address, other) = (&ADDRESSES[0], &ADDRESSES[1]);
+    let address = &ADDRESSES[0];
+    let other = &ADDRESSES[1];
     let value_hash = hashing::value_hash(b"a");
     let own = hashing::key_hash(address);
     let root = hashing::leaf(&own, &value_hash);

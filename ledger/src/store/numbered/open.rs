@@ -59,7 +59,8 @@ impl NumberedStore {
             ids: Vec::new().into(),
             leftovers: existing_files(directory, kind)?,
         };
-        let (mut name, mut first_height) = (FileName::first(kind), 0);
+        let mut name = FileName::first(kind);
+        let mut first_height = 0;
         loop {
             let path = name.path_in(directory);
             if !path.exists() && (name.number > 1 || FileName::has_later_pairs(directory)) {
@@ -133,7 +134,8 @@ impl NumberedStore {
 
     /// Checks that a receipts file ends at the same height as its block file, or can still catch up with it.
     fn check_pair(&self, blocks: &Self, index: usize) -> Result<(), StoreError> {
-        let (receipts, partner) = (self.get(index), blocks.get(index));
+        let receipts = self.get(index);
+        let partner = blocks.get(index);
         let is_closed = |store: &Self| index + 1 < store.count();
         let fits = match (is_closed(self), is_closed(blocks)) {
             (true, true) => receipts.head()? == partner.head()?,

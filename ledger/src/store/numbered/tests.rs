@@ -44,7 +44,8 @@ fn assert_refused(folder: &Path, words: &str) {
 
 /// The results of looking up each id in the chain, and of resubmitting a transaction from each early block.
 fn answers(ledger: &Ledger) -> Vec<String> {
-    let (reader, mut answers) = (ledger.reader(), Vec::new());
+    let reader = ledger.reader();
+    let mut answers = Vec::new();
     for height in 0..=reader.head().height {
         let block = reader.block(height).unwrap().unwrap();
         assert_eq!(reader.height_of(&block.id()).unwrap(), Some(height));
@@ -118,7 +119,8 @@ fn verification_detects_a_forged_filter_and_the_duplicate_that_it_lets_in() {
 fn pairs_begin_while_readers_hold_the_files() {
     let folder = chain_of(3, 0);
     let ledger = open(folder.path(), TINY).unwrap();
-    let (reader, moment) = (ledger.reader(), ledger.hold().unwrap());
+    let reader = ledger.reader();
+    let moment = ledger.hold().unwrap();
     let dumps = || {
         let mut text = Vec::new();
         for file in &moment.files {
@@ -173,7 +175,8 @@ fn a_missing_file_is_reported_with_its_heights() {
         ("txn-receipts-01", "0 to 3"),
         ("txn-receipts-03", "5 to 5"),
     ] {
-        let (path, aside) = (folder.path().join(format!("{stem}.lmdb")), folder.path().join("aside"));
+        let path = folder.path().join(format!("{stem}.lmdb"));
+        let aside = folder.path().join("aside");
         let words = format!("{stem}.lmdb is missing; it holds the heights from {heights}");
         fs::rename(&path, &aside).unwrap();
         assert_refused(folder.path(), &words);
@@ -192,7 +195,8 @@ fn a_missing_file_is_reported_with_its_heights() {
 
 #[test]
 fn an_older_copy_and_a_file_of_another_node_are_refused() {
-    let (older, other) = (chain_of(0, 0), chain_of(30, SMALL));
+    let older = chain_of(0, 0);
+    let other = chain_of(30, SMALL);
     for (name, source, words) in [
         ("block-01.lmdb", &older, "it is not closed"),
         ("txn-receipts-01.lmdb", &older, "it is not closed"),
@@ -208,7 +212,8 @@ fn an_older_copy_and_a_file_of_another_node_are_refused() {
 /// A crash may leave a new, unused file behind, and an older version of dgt may then keep writing to the first pair.
 #[test]
 fn an_unused_file_is_dropped_even_if_its_predecessor_went_on() {
-    let (crashed, continued) = (chain_of(2, 0), chain_of(4, 0));
+    let crashed = chain_of(2, 0);
+    let continued = chain_of(4, 0);
     open(crashed.path(), 0).unwrap().reader().committed().block.begin_next().unwrap();
     let before = digests(continued.path());
     copy("block-02.lmdb", &crashed, &continued);
@@ -219,11 +224,13 @@ fn an_unused_file_is_dropped_even_if_its_predecessor_went_on() {
 
 #[test]
 fn a_rebuild_closes_receipts_with_their_blocks_and_can_be_resumed() {
-    let (folder, archive) = (chain_of(5, TINY), tempfile::tempdir().unwrap());
+    let folder = chain_of(5, TINY);
+    let archive = tempfile::tempdir().unwrap();
     let contents = || (digests(folder.path()), FileName::all_in(folder.path()).unwrap());
     let before = contents();
     let receipts = |number| FileName { kind: FileKind::Receipts, number };
-    let (link, target) = (receipts(2).path_in(folder.path()), receipts(2).path_in(archive.path()));
+    let link = receipts(2).path_in(folder.path());
+    let target = receipts(2).path_in(archive.path());
     fs::rename(&link, &target).unwrap();
     std::os::unix::fs::symlink(&target, &link).unwrap();
     rebuild(folder.path()).unwrap();

@@ -149,7 +149,8 @@ fn a_changed_byte_is_detected_or_has_no_effect() {
     let bytes = sample.bytes();
     let copy = sample.path.with_extension("copy");
     let mut random = random(77);
-    let (mut found, mut dead) = (0, 0);
+    let mut found = 0;
+    let mut dead = 0;
     for round in 0..1_500 {
         // Only a few bytes of the meta pages matter, so every second round targets those bytes.
         let end = if round % 2 == 0 { 152 } else { bytes.len() };
@@ -177,7 +178,8 @@ fn a_changed_byte_is_detected_or_has_no_effect() {
 #[test]
 fn swapped_zeroed_truncated_and_stale_pages_are_detected() {
     let mut sample = Sample::new(2, 30);
-    let (older, older_records) = (sample.bytes(), sample.records.clone());
+    let older = sample.bytes();
+    let older_records = sample.records.clone();
     sample.commit(&mut random(5));
     let newer = sample.bytes();
     let size = 4096;

@@ -98,7 +98,8 @@ impl GridDbProperties {
 
     /// Whether the rows after the line `"$","LABEL"` belong to this container.
     pub(super) fn has_label(&self, label: &str) -> bool {
-        let (label, name) = (label.trim().to_ascii_lowercase(), self.name().to_ascii_lowercase());
+        let label = label.trim().to_ascii_lowercase();
+        let name = self.name().to_ascii_lowercase();
         let rest = label.strip_prefix("public.").unwrap_or(&label).strip_prefix(&name);
         // An export that is split into time intervals appends each interval's dates to the label.
         let is_interval = |rest: &str| rest.replace(|it: char| it.is_ascii_digit(), "") == "_--_--";

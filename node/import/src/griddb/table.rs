@@ -112,7 +112,8 @@ impl GridDbTable {
     }
 
     fn values(&self, folder: &ExportFolder<'_>, record: &CsvRecord, number: i64) -> Result<Row, RowError> {
-        let (types, columns) = (self.properties.types(), self.schema.columns());
+        let types = self.properties.types();
+        let columns = self.schema.columns();
         if let Some(flaw) = &record.flaw {
             return Err(flaw.clone().into());
         }

@@ -31,7 +31,8 @@ fn describe(schema: &TableSchema, row: SourceRow) -> String {
 
 /// Reads a CSV file. Returns one line per row, or the error that aborted the import.
 fn read(kind: ColumnType, file: impl AsRef<[u8]>, options: &CsvOptions) -> String {
-    let (schema, mut file) = (schema(kind), Cursor::new(file));
+    let schema = schema(kind);
+    let mut file = Cursor::new(file);
     let lines = CsvTable::survey(&mut file, &schema, options).and_then(|table| {
         table.rows(&mut file)?.map(|row| Ok(describe(&schema, row?))).collect::<Result<Vec<_>, ImportError>>()
     });

@@ -57,7 +57,8 @@ fn parse_uri(uri: &str) -> ConnectResult<KeywordValues> {
     let (servers, dbname) = split(rest, '/');
     let (hosts, ports): (Vec<_>, Vec<_>) =
         servers.split(',').map(host_and_port).collect::<ConnectResult<_>>()?;
-    let (host, port) = (hosts.join(","), ports.join(","));
+    let host = hosts.join(",");
+    let port = ports.join(",");
     let parts =
         [("user", user), ("password", password), ("host", &host), ("port", &port), ("dbname", dbname)];
     let parts = parts.into_iter().filter(|(_, value)| !value.is_empty()).map(Ok);

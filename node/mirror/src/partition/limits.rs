@@ -95,7 +95,8 @@ impl KeySlice {
                 section.parse(key, "0 to 255", |text| text.parse::<u8>().ok().map(u128::from))
             }
         });
-        let (min, max) = (min?.unwrap_or(0), max?.unwrap_or(self.highest()));
+        let min = min?.unwrap_or(0);
+        let max = max?.unwrap_or(self.highest());
         if min <= max { Ok((min, max)) } else { Err(section.error("MinLimit is above MaxLimit")) }
     }
 
@@ -112,7 +113,8 @@ impl KeySlice {
         let gap = |place: String, value| {
             PartitionError(format!("gap {place}: no partition takes {:?}", self.spell(value)))
         };
-        let (mut next, mut previous) = (0, "");
+        let mut next = 0;
+        let mut previous = "";
         for &((min, max), &PartitionSection { name, .. }) in &ranges {
             match min.cmp(&next) {
                 Ordering::Equal => (next, previous) = (max + 1, name),

@@ -34,7 +34,8 @@ fn unverified(batch: &Verified<Batch>) -> Batch {
 
 #[tokio::test]
 async fn small_queued_batches_are_processed_together() {
-    let (bench, links) = (Bench::new(), Links::to([validator(2)]));
+    let bench = Bench::new();
+    let links = Links::to([validator(2)]);
     let intake = intake(&bench, &links);
     let release = occupy(&bench.verifiers, BatchSource::Client);
     let mut submitted =
@@ -51,7 +52,8 @@ async fn small_queued_batches_are_processed_together() {
 
 #[tokio::test]
 async fn a_submission_is_admitted_as_a_whole_or_not_at_all() {
-    let (bench, links) = (Bench::new(), Links::to([validator(2)]));
+    let bench = Bench::new();
+    let links = Links::to([validator(2)]);
     let intake = intake(&bench, &links);
     let release = occupy(&bench.verifiers, BatchSource::Client);
     let submissions = [
@@ -72,7 +74,8 @@ async fn a_submission_is_admitted_as_a_whole_or_not_at_all() {
 
 #[tokio::test]
 async fn batches_of_a_client_that_disconnects_are_dropped() {
-    let (bench, links) = (Bench::new(), Links::to([validator(2)]));
+    let bench = Bench::new();
+    let links = Links::to([validator(2)]);
     let intake = intake(&bench, &links);
     let release = occupy(&bench.verifiers, BatchSource::Client);
     let mut gone = intake.submit(vec![unverified(&batch(1))]);
@@ -87,7 +90,8 @@ async fn batches_of_a_client_that_disconnects_are_dropped() {
 
 #[test]
 fn a_stopping_node_does_not_wait_for_submissions() {
-    let (bench, links) = (Bench::new(), Links::none());
+    let bench = Bench::new();
+    let links = Links::none();
     let intake = intake(&bench, &links);
     let release = occupy(&bench.verifiers, BatchSource::Client);
     let mut submitted = intake.submit(vec![unverified(&batch(1))]);
@@ -100,11 +104,13 @@ fn a_stopping_node_does_not_wait_for_submissions() {
 
 #[tokio::test]
 async fn unverified_submissions_are_bounded_even_if_clients_disconnect() {
-    let (bench, links) = (Bench::new(), Links::none());
+    let bench = Bench::new();
+    let links = Links::none();
     let intake = intake(&bench, &links);
     let release = occupy(&bench.verifiers, BatchSource::Client);
     let large = unverified(&large_batch(1, 600));
-    let (each, mut taken) = (large.encoded_len(), 0);
+    let each = large.encoded_len();
+    let mut taken = 0;
     for number in 0..100 {
         let mut gone = intake.submit(vec![large.clone()]);
         assert!(gone.as_mut().now_or_never().is_none());
@@ -119,7 +125,8 @@ async fn unverified_submissions_are_bounded_even_if_clients_disconnect() {
 
 #[tokio::test]
 async fn a_node_that_is_not_ready_refuses_batches() {
-    let (bench, links) = (Bench::new(), Links::none());
+    let bench = Bench::new();
+    let links = Links::none();
     let not_ready = Arc::new(|| Some("too few are heard".to_owned()));
     let intake = intake_with(&bench, &links, EngineHooks { not_ready, ..bench.hooks() });
     let refused = intake.submit(vec![unverified(&batch(1))]).await;

@@ -21,7 +21,8 @@ fn collect(bench: &Bench, wanted: &[BatchId], sent: Bytes) -> Vec<BatchId> {
 #[test]
 fn an_arriving_batch_is_verified_at_once() {
     let bench = Bench::new();
-    let (one, other) = (batch(1), batch(2));
+    let one = batch(1);
+    let other = batch(2);
     let wanted = [one.id, other.id];
     let hold = |from, batch: Batch| {
         let held = bench.admission.arriving.hold(net_key(from), vec![batch], &Arc::new(Permit::unlimited()));
@@ -43,7 +44,8 @@ fn an_arriving_batch_is_verified_at_once() {
 #[test]
 fn only_the_wanted_batches_of_a_peer_are_taken() {
     let bench = Bench::new();
-    let (wanted, stranger) = (batch(1), batch(2));
+    let wanted = batch(1);
+    let stranger = batch(2);
     let sent = batch_list::encode([&*stranger, &*wanted, &forged(&wanted)]);
     assert_eq!(collect(&bench, &[wanted.id], sent), [wanted.id], "the forged duplicate must be ignored");
     assert!(bench.pool.contains(&wanted.id) && !bench.pool.contains(&stranger.id));

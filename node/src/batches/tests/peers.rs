@@ -133,7 +133,8 @@ fn a_stopping_node_does_not_wait_for_arriving_batches() {
 fn the_last_quarter_of_the_pool_is_reserved_for_clients() {
     let one = [batch(1).into_inner()];
     let len = one[0].encoded_len();
-    let (batches, bytes) = (POOL_BATCHES / 4 * 3, POOL_BYTES / 4 * 3);
+    let batches = POOL_BATCHES / 4 * 3;
+    let bytes = POOL_BYTES / 4 * 3;
     assert!(has_room(0, 0, &one));
     assert!(has_room(batches - 1, bytes - len, &one));
     assert!(!has_room(batches, 0, &one));

@@ -108,8 +108,11 @@ impl<'a> RowChecker<'a> {
     /// Unstages the rows that are already on the ledger unchanged, so that a repeated import sends only what is
     /// missing.
     fn skip_unchanged(&mut self, nodes: &Failover) -> Result<()> {
-        let (prefix, all) = (self.definition.rows_prefix(), self.staged.count());
-        let (mut next, mut limit, mut compared) = (self.staged.first_from(&Address::ZERO)?, 1, 0);
+        let prefix = self.definition.rows_prefix();
+        let all = self.staged.count();
+        let mut next = self.staged.first_from(&Address::ZERO)?;
+        let mut limit = 1;
+        let mut compared = 0;
         while let Some(from) = next {
             let page = nodes.retry(|node| {
                 // Require a ready node: one that is catching up may return outdated rows.

@@ -26,7 +26,8 @@ impl PutRow {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         let writer = ContainerWriter::connect(&self.signing, &[])?;
         let definition = writer.definition(&self.name)?;
-        let (schema, now_ms) = (&definition.schema, writer.now_ms());
+        let schema = &definition.schema;
+        let now_ms = writer.now_ms();
         let mut row = vec![Value::Null; schema.columns().len()];
         for (name, text) in &self.values {
             let at = position(schema, name)?;

@@ -51,7 +51,8 @@ impl Failover {
 
     /// Tries one node after another until the request succeeds, fails permanently, or times out.
     pub(super) fn retry<T>(&self, mut request: impl FnMut(&Connection) -> Result<T>) -> Result<T> {
-        let (start, first) = (Instant::now(), self.current.get());
+        let start = Instant::now();
+        let first = self.current.get();
         let mut has_warned = false;
         loop {
             let error = match request(&self.nodes[self.current.get()]) {

@@ -167,7 +167,8 @@ fn create(out: &mut dyn Write, writer: &ContainerWriter, planned: Definition) ->
 }
 
 fn writable(writer: &ContainerWriter, definition: Definition) -> Result<Definition> {
-    let (key, name) = (writer.public_key(), &definition.name);
+    let key = writer.public_key();
+    let name = &definition.name;
     ensure!(definition.may_write(&key), "{key} is not a writer of {name}; see `dgt container show {name}`");
     Ok(definition)
 }

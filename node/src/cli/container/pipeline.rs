@@ -100,7 +100,8 @@ impl<'a> BatchPipeline<'a> {
     fn without_expired_rows(&self, batch: &proto::Batch) -> Result<Option<Payload>> {
         let payload = Payload::decode(&batch.transactions[0].payload).map_err(Error::msg)?;
         let (Some(definition), Verb::Put(mut rows)) = (self.target, payload.verb) else { return Ok(None) };
-        let (count, soon_ms) = (rows.len(), self.writer.now_ms().saturating_add(EXPIRY_MARGIN_MS));
+        let count = rows.len();
+        let soon_ms = self.writer.now_ms().saturating_add(EXPIRY_MARGIN_MS);
         rows.retain(|row| !definition.has_expired(row, soon_ms));
         Ok((rows.len() < count).then(|| self.writer.payload_for(definition, Verb::Put(rows))))
     }

@@ -59,7 +59,8 @@ impl ListedContainer {
     }
 
     fn row(self) -> Row {
-        let (columns, keep) = (Cell::Number(self.columns.len() as u64), Cell::Text(self.keep()));
+        let columns = Cell::Number(self.columns.len() as u64);
+        let keep = Cell::Text(self.keep());
         vec![Cell::Text(self.name), Cell::Text(self.kind), columns, keep, Cell::Id(self.owner)]
     }
 

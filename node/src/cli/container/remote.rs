@@ -35,7 +35,9 @@ pub(super) fn values(
     from: Address,
     limit: usize,
 ) -> Result<ValuePage> {
-    let (prefix, start, limit) = (prefix.to_string(), from.to_string(), limit.to_string());
+    let prefix = prefix.to_string();
+    let start = from.to_string();
+    let limit = limit.to_string();
     let page = node.get("/state", &[("address", &prefix), ("from", &start), ("limit", &limit)])?;
     let items = page["data"].as_array().context("/state: the response has no list")?;
     let values = items.iter().map(|item| Ok((text_at(item, "/address")?.parse()?, bytes_at(item, "/data")?)));

@@ -49,7 +49,8 @@ impl SweepRows {
 
 fn sweep_all(writer: &ContainerWriter) -> Result<u64> {
     let namespace = NAMESPACE.parse()?;
-    let (mut next, mut swept) = (Some(Address::ZERO), 0);
+    let mut next = Some(Address::ZERO);
+    let mut swept = 0;
     while let Some(from) = next {
         let page = writer.nodes.retry(|node| remote::values(node, namespace, from, 1))?;
         let Some((address, slot)) = page.values.first() else { break };
@@ -69,7 +70,8 @@ fn sweep(writer: &ContainerWriter, slot: &DefinitionSlot) -> Result<u64> {
     BatchPipeline::commit_one(writer, &writer.payload(slot.name(), Verb::Sweep(Vec::new())))?;
     let newest = writer.nodes.retry(|node| node.get("/dag", &[("limit", "1")]))?;
     let mut due = due_at(number_at(&newest, "/data/0/time_ms")?).peekable();
-    let (mut pipeline, mut progress) = (BatchPipeline::new(writer, None), Progress::default());
+    let mut pipeline = BatchPipeline::new(writer, None);
+    let mut progress = Progress::default();
     while due.peek().is_some() {
         let rows = due.by_ref().take(ROWS_PER_TRANSACTION).map(|address| address.map(Into::into));
         pipeline.push(&writer.payload(slot.name(), Verb::Sweep(rows.collect::<Result<_>>()?)))?;

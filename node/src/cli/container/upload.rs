@@ -25,7 +25,8 @@ pub(super) fn upload(
     rows: &CheckedRows,
 ) -> Result<()> {
     let all = rows.staged.count();
-    let (mut pipeline, mut progress) = (BatchPipeline::new(writer, Some(definition)), Progress::default());
+    let mut pipeline = BatchPipeline::new(writer, Some(definition));
+    let mut progress = Progress::default();
     let mut show = |done| progress.show("import", "rows", done, Some(all));
     let pushed = for_each_put(&rows.staged, |rows| {
         show(pipeline.committed_rows);
@@ -49,7 +50,8 @@ pub(super) fn upload(
 }
 
 fn for_each_put(staged: &StagedRows, mut put: impl FnMut(Vec<Row>) -> Result<()>) -> Result<()> {
-    let (mut rows, mut bytes) = (Vec::new(), 0);
+    let mut rows = Vec::new();
+    let mut bytes = 0;
     staged.try_for_each(|row| {
         bytes += encoded_len(&row);
         rows.push(row);

@@ -79,7 +79,8 @@ pub(in crate::cli) struct Deal {
 
 impl Deal {
     fn check(&self, offer: &Offer) -> Result<()> {
-        let (token, quantity) = (&self.lot.token, self.lot.quantity()?);
+        let token = &self.lot.token;
+        let quantity = self.lot.quantity()?;
         ensure!(
             offer.token == *token && offer.quantity == quantity,
             "the offer is for {} of {}, not {quantity} of {token}",
@@ -97,7 +98,8 @@ impl Exchange {
             Self::Offer { lot, to, price, owner } => {
                 let wallet = Wallet { now: true, ..owner.wallet()? };
                 price.positive_units(wallet.node.coin()?.charter.decimals).context("--price")?;
-                let (to, quantity) = (wallet.node.payee(&to)?, lot.quantity()?);
+                let to = wallet.node.payee(&to)?;
+                let quantity = lot.quantity()?;
                 let transfer = wallet.sign(Order::TokenTransfer {
                     token: lot.token,
                     to,

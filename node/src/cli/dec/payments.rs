@@ -107,7 +107,8 @@ impl Payments {
 impl Settle {
     fn run(self, out: &mut dyn Write, how: Settlement) -> Result<()> {
         let wallet = self.owner.wallet()?;
-        let (payer, name) = (wallet.account_or_own(self.payer.as_deref())?, self.name);
+        let payer = wallet.account_or_own(self.payer.as_deref())?;
+        let name = self.name;
         let hold = wallet.node.record::<Hold>(&RecordName::Hold(payer, name.clone()))?;
         let hold = hold.with_context(|| {
             format!("{payer} has no hold {name}; use --payer to name the account that created it")

@@ -124,7 +124,8 @@ impl Reports {
 }
 
 fn balance(out: &mut dyn Write, whose: &Whose, format: DocumentFormat) -> Result<()> {
-    let (node, id) = (Lookup(&whose.connection), whose.id()?);
+    let node = Lookup(&whose.connection);
+    let id = whose.id()?;
     let units = node.record::<Account>(&RecordName::Account(id))?.map_or(0, |account| account.balance);
     let balance = node.coin()?.amount(units).to_string();
     match format {
@@ -159,8 +160,11 @@ fn report_supply(out: &mut dyn Write, supply: &Supply, decimals: u8, format: Doc
         Ok(Decimal::of(units.try_into().context("the sum of the records' coins is out of range")?, decimals)
             .to_string())
     };
-    let (total, accounts, holds) = (coins(supply.total)?, coins(supply.accounts)?, coins(supply.holds)?);
-    let (pools, burnt) = (coins(supply.pools)?, coins(supply.burnt)?);
+    let total = coins(supply.total)?;
+    let accounts = coins(supply.accounts)?;
+    let holds = coins(supply.holds)?;
+    let pools = coins(supply.pools)?;
+    let burnt = coins(supply.burnt)?;
     let sum = format!("accounts {accounts} + holds {holds} + pools {pools} + burnt {burnt}");
     ensure!(supply.coins_add_up(), "the total of {total} differs from {sum}");
     if let Some(token) = supply.unbalanced_token() {

@@ -124,7 +124,8 @@ impl Tokens {
             }
             Self::Transfer { lot, to, owner } => {
                 let wallet = owner.wallet()?;
-                let (to, quantity) = (wallet.node.payee(&to)?, lot.quantity()?);
+                let to = wallet.node.payee(&to)?;
+                let quantity = lot.quantity()?;
                 wallet.send(out, Order::TokenTransfer { token: lot.token, to, quantity, price: None })
             }
             Self::Burn { lot, owner } => {

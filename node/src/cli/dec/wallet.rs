@@ -145,8 +145,8 @@ impl<'a> Wallet<'a> {
         let receipts = self.node.0.get("/receipts", &[("id", transaction), ("after", batch)])?;
         let event = &receipts["data"][0]["events"][0];
         if event["event_type"] == APPROVAL_EVENT {
-            let (approvals, needed) =
-                (text_at(event, "/attributes/0/value")?, text_at(event, "/attributes/1/value")?);
+            let approvals = text_at(event, "/attributes/0/value")?;
+            let needed = text_at(event, "/attributes/1/value")?;
             let subject = self.tid.as_ref().map_or_else(|| "this".to_owned(), Label::to_string);
             writeln!(out, "{approvals} of {needed} have approved {subject}")?;
         }

@@ -128,7 +128,8 @@ fn numbered_files(data: &Path) -> Vec<Finding> {
         };
         Some(Finding::warning(what, fix))
     });
-    let (pairs, most) = (FileName::newest_in(data, FileKind::Block).number, FileName::LAST_NUMBER);
+    let pairs = FileName::newest_in(data, FileKind::Block).number;
+    let most = FileName::LAST_NUMBER;
     let few_left = (pairs > most / 10 * 9).then(|| {
         let what = format!(
             "the ledger has {pairs} of at most {most} file pairs; the last pair will never be closed"

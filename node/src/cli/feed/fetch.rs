@@ -36,7 +36,8 @@ pub(super) fn start(
 ) -> Result<mpsc::Receiver<Result<Arrival>>> {
     let mut reader = RunReader::new(&plan.sources, RunVerifier::new(&plan.lineage, epoch), cursor)?;
     let mut tracker = SourceTracker::new(&plan.sources);
-    let (scope, once) = (plan.scope, plan.once);
+    let scope = plan.scope;
+    let once = plan.once;
     let mut is_in_step = false;
     let mut next = move || {
         let fetched = reader.fetch(if is_in_step { POLL } else { Duration::ZERO });

@@ -128,7 +128,8 @@ impl<'a, 'out> Following<'a, 'out> {
     async fn store(&mut self, arrivals: Vec<Result<Arrival>>) -> Result<()> {
         ensure!(!arrivals.is_empty(), "the fetch thread panicked");
         let was_in_step = self.is_in_step;
-        let (mut runs, mut goal) = (Vec::new(), None);
+        let mut runs = Vec::new();
+        let mut goal = None;
         let fetched = arrivals.into_iter().try_for_each(|arrival| {
             let Arrival { rows, source_height, is_in_step, working } = arrival?;
             runs.extend(rows);

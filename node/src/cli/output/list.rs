@@ -34,7 +34,8 @@ impl<'a> List<'a> {
 
     /// A list whose columns have the same names in all formats.
     pub(in crate::cli) fn named(out: &'a mut dyn Write, format: Format, headings: Vec<String>) -> Self {
-        let (keys, terminal) = (headings.clone(), terminal_width());
+        let keys = headings.clone();
+        let terminal = terminal_width();
         Self { out, format, keys, headings, has_head: false, terminal, table: None, count: 0 }
     }
 

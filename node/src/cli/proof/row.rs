@@ -17,7 +17,8 @@ pub(super) fn check_row(
     header: &BlockHeader,
     proven: &BTreeMap<Address, Option<Bytes>>,
 ) -> Result<Value> {
-    let (name, key) = (text_at(answer, "/container")?, text_at(answer, "/key")?);
+    let name = text_at(answer, "/container")?;
+    let key = text_at(answer, "/key")?;
     let read =
         |address| proven.get(&address).cloned().context("the proof belongs to another container or key");
     let found = row_claim(name, key, header.time_ms, read)?;

@@ -53,7 +53,8 @@ fn check(bench: &Bench, (header, refs): &(BlockHeader, Bytes), entries: Bytes) -
 
 #[test]
 fn missing_entries_from_a_peer_complete_a_block() {
-    let (leader, voter) = (Bench::new(4), Bench::new(4));
+    let leader = Bench::new(4);
+    let voter = Bench::new(4);
     // A rejected batch is not stored in the block, but a voter needs it to check the block.
     let batches = [batch(1), batch(2), rejected_batch(1), batch(3)];
     let proposal = propose(&leader, &batches);
@@ -69,8 +70,10 @@ fn missing_entries_from_a_peer_complete_a_block() {
 
 #[test]
 fn unwanted_and_forged_entries_are_ignored() {
-    let (leader, voter) = (Bench::new(4), Bench::new(4));
-    let (wanted, stranger) = (batch(1), batch(2));
+    let leader = Bench::new(4);
+    let voter = Bench::new(4);
+    let wanted = batch(1);
+    let stranger = batch(2);
     let proposal = propose(&leader, std::slice::from_ref(&wanted));
     for junk in [
         batch_list::encode([&forged(&wanted)]),
@@ -88,7 +91,9 @@ fn unwanted_and_forged_entries_are_ignored() {
 
 #[test]
 fn refs_of_another_block_name_no_missing_batch() {
-    let (leader, other, voter) = (Bench::new(4), Bench::new(4), Bench::new(4));
+    let leader = Bench::new(4);
+    let other = Bench::new(4);
+    let voter = Bench::new(4);
     let (header, _) = propose(&leader, &[batch(1)]);
     let (_, refs) = propose(&other, &[batch(2)]);
     voter.admit(&[batch(1), batch(2)]);

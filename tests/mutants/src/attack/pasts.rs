@@ -49,9 +49,11 @@ pub const LONE_WITNESS: Attack = Attack {
     draw: |seed| {
         let (mut scenario, mut random) = busy(seed, &[4]);
         let order = shuffled(&mut random, 4);
-        let (witness, away) = (order[0], 1 << order[1]);
+        let witness = order[0];
+        let away = 1 << order[1];
         let begin_ms = random.below(2_800..4_300);
-        let (back_ms, down_ms) = (begin_ms + random.below(20..400), random.below(1..30));
+        let back_ms = begin_ms + random.below(20..400);
+        let down_ms = random.below(1..30);
         part(&mut scenario, away, !away, begin_ms, back_ms + 3_000);
         // Stay muted past the restart, so that the votes that the witness resends are lost too.
         mute(&mut scenario, 1 << witness, begin_ms, back_ms + down_ms + 20);
@@ -76,7 +78,9 @@ pub const FOUR_FORGET: Attack = Attack {
     draw: |seed| {
         let (mut scenario, mut random) = busy(seed, &[7]);
         let order = shuffled(&mut random, 7);
-        let (forgetful, lagging, knowing) = (&order[..4], set(&order[4..6]), set(&order[6..]));
+        let forgetful = &order[..4];
+        let lagging = set(&order[4..6]);
+        let knowing = set(&order[6..]);
         let back_ms = 3_900 + random.below(0..600);
         let lag_ms = random.below(3_000..3_300);
         part(&mut scenario, lagging, !lagging, lag_ms, back_ms);
@@ -98,10 +102,14 @@ pub const ONE_FORGETS: Attack = Attack {
     draw: |seed| {
         let (mut scenario, mut random) = busy(seed, &[4]);
         let order = shuffled(&mut random, 4);
-        let (forgetful, liar, lagging, knowing) = (order[0], order[1], 1 << order[2], 1 << order[3]);
+        let forgetful = order[0];
+        let liar = order[1];
+        let lagging = 1 << order[2];
+        let knowing = 1 << order[3];
         scenario.model = Model::M1;
         scenario.cast = vec![Role { node: liar, casting: Casting::LiarAboutItsPast, begin_ms: 0 }];
-        let (back_ms, lag_ms) = (3_900 + random.below(0..600), random.below(3_000..3_300));
+        let back_ms = 3_900 + random.below(0..600);
+        let lag_ms = random.below(3_000..3_300);
         part(&mut scenario, lagging, !lagging, lag_ms, back_ms);
         copy(&mut scenario, forgetful, lag_ms);
         mute(&mut scenario, 1 << forgetful, back_ms - random.below(20..400), back_ms);
@@ -119,8 +127,11 @@ pub const FORGETS_AND_DIES: Attack = Attack {
     draw: |seed| {
         let (mut scenario, mut random) = busy(seed, &[4]);
         let order = shuffled(&mut random, 4);
-        let (forgetful, lagging, knowing) = (order[0], 1 << order[1], set(&order[2..]));
-        let (back_ms, lag_ms) = (3_900 + random.below(0..600), random.below(3_000..3_300));
+        let forgetful = order[0];
+        let lagging = 1 << order[1];
+        let knowing = set(&order[2..]);
+        let back_ms = 3_900 + random.below(0..600);
+        let lag_ms = random.below(3_000..3_300);
         part(&mut scenario, lagging, !lagging, lag_ms, back_ms);
         copy(&mut scenario, forgetful, lag_ms);
         // The restored node is isolated at first, so that it learns nothing before it is killed.
@@ -140,8 +151,10 @@ pub const TWO_NEW_MACHINES: Attack = Attack {
     draw: |seed| {
         let (mut scenario, mut random) = busy(seed, &[4]);
         let order = shuffled(&mut random, 4);
-        let (lagging, knowing) = (1 << order[2], 1 << order[3]);
-        let (back_ms, lag_ms) = (3_900 + random.below(0..600), random.below(3_000..3_300));
+        let lagging = 1 << order[2];
+        let knowing = 1 << order[3];
+        let back_ms = 3_900 + random.below(0..600);
+        let lag_ms = random.below(3_000..3_300);
         part(&mut scenario, lagging, !lagging, lag_ms, back_ms);
         for node in &order[..2] {
             copy(&mut scenario, *node, lag_ms);
@@ -164,9 +177,11 @@ pub const TWO_ROLLED_BACK: Attack = Attack {
     draw: |seed| {
         let (mut scenario, mut random) = busy(seed, &[4]);
         let order = shuffled(&mut random, 4);
-        let (lagging, knowing) = (1 << order[2], 1 << order[3]);
+        let lagging = 1 << order[2];
+        let knowing = 1 << order[3];
         scenario.model = Model::Beyond;
-        let (back_ms, lag_ms) = (3_900 + random.below(0..600), random.below(3_000..3_300));
+        let back_ms = 3_900 + random.below(0..600);
+        let lag_ms = random.below(3_000..3_300);
         part(&mut scenario, lagging, !lagging, lag_ms, back_ms);
         for node in &order[..2] {
             happen(&mut scenario, *node, lag_ms, 0, Trouble::Copied);

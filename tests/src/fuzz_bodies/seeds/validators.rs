@@ -18,7 +18,8 @@ const SIGNER: ValidatorId = ValidatorId { cluster: 0, node: 1 };
 const ASKER: ValidatorId = ValidatorId { cluster: 0, node: 2 };
 
 fn sign(signer: ValidatorId, kind: u8, fields: &[&[u8]]) -> Signature {
-    let (network_id, cfg_hash) = (committee().network_id(), committee().cfg_hash());
+    let network_id = committee().network_id();
+    let cfg_hash = committee().cfg_hash();
     let head = [&b"FBFT1"[..], &[kind], &network_id.0, &EPOCH.to_be_bytes(), &cfg_hash.0];
     vote_key(signer.node).sign(&[head.concat(), fields.concat()].concat())
 }
@@ -107,7 +108,10 @@ fn run() -> BlockRange {
 }
 
 fn heartbeat() -> Heartbeat {
-    let (view, final_view, final_height, wall_ms) = (VIEW, VIEW - 1, 3, 1_700_000_000_000);
+    let view = VIEW;
+    let final_view = VIEW - 1;
+    let final_height = 3;
+    let wall_ms = 1_700_000_000_000;
     let fields = [view, final_view, final_height, wall_ms].map(u64::to_be_bytes).concat();
     Heartbeat {
         signer: SIGNER,
@@ -125,7 +129,8 @@ fn life(counter: u64) -> Incarnation {
 
 /// A guard request, and its signed fields.
 fn guard_request(previous: Option<Incarnation>) -> (GuardRequest, Vec<u8>) {
-    let (current, asked_ms) = (life(7), 1_700_000_000_000);
+    let current = life(7);
+    let asked_ms = 1_700_000_000_000;
     let fields = written(|writer| {
         writer.u16(ASKER.cluster).u16(ASKER.node).u8(u8::from(previous.is_some()));
         if let Some(previous) = previous {
@@ -140,7 +145,8 @@ fn guard_request(previous: Option<Incarnation>) -> (GuardRequest, Vec<u8>) {
 /// A guard answer with all optional parts, or with none.
 fn guard_answer(standing: AnswerStanding, is_full: bool) -> GuardAnswer {
     let (request, fields) = guard_request(Some(life(6)));
-    let (question, mark) = (sha512_256(&[&fields]), if is_full { VIEW } else { 0 });
+    let question = sha512_256(&[&fields]);
+    let mark = if is_full { VIEW } else { 0 };
     let signed = written(|writer| {
         writer.u16(SIGNER.cluster).u16(SIGNER.node).u16(ASKER.cluster).u16(ASKER.node);
         writer.raw(&question.0).u8(standing as u8).u64(mark);

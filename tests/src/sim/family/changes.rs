@@ -180,8 +180,9 @@ impl Draft<'_> {
             self.attempt(|draft| draft.scenario.membership.dead = dead);
         }
         if self.family.crashes.draw(&mut self.random, 3) {
-            let (node, at_ms, down_ms) =
-                (self.node(), self.random.below(0..500), self.random.below(500..4_000));
+            let node = self.node();
+            let at_ms = self.random.below(0..500);
+            let down_ms = self.random.below(500..4_000);
             self.scenario.mishaps.push(Mishap { at_ms, node, trouble: Trouble::Killed, down_ms });
         }
     }
@@ -206,14 +207,16 @@ impl Draft<'_> {
             // Favour cuts that drop all messages to one side. Nodes that receive the proposal but no votes then nullify
             // a view that the other nodes finalize.
             let (from, to) = self.pick(&[(all, side), (all, side), (side, all), (side, rest)]);
-            let (moment, lasts_ms) = (self.moment(), self.random.below(400..1_500));
+            let moment = self.moment();
+            let lasts_ms = self.random.below(400..1_500);
             self.aim(epoch, moment, 1_200, Harm::Cut { from, to, lasts_ms });
         }
     }
 
     /// Copies a node's files early in the run, and restores them around the time of a boundary.
     fn draw_restore(&mut self, epoch: u64) {
-        let (node, down_ms) = (self.node(), self.up_to(300));
+        let node = self.node();
+        let down_ms = self.up_to(300);
         let trouble = self.pick(&[
             Trouble::Restored,
             Trouble::Restored,

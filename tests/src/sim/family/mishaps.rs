@@ -36,7 +36,8 @@ impl Scenario {
             // Crash all nodes at about the same time.
             let at_ms = random.below(0..self.heal_ms);
             for node in 0..self.size() {
-                let (trouble, down_ms) = (crash(random), random.below(1..2_000));
+                let trouble = crash(random);
+                let down_ms = random.below(1..2_000);
                 let at_ms = at_ms + random.below(0..20);
                 self.mishaps.push(Mishap { at_ms, node, trouble, down_ms });
             }
@@ -94,7 +95,8 @@ impl Scenario {
 
     fn add(&mut self, trouble: Trouble, random: &mut Random) {
         let node = index(random, 0, self.size());
-        let (at_ms, down_ms) = (random.below(0..self.heal_ms), random.below(1..4_000));
+        let at_ms = random.below(0..self.heal_ms);
+        let down_ms = random.below(1..4_000);
         self.mishaps.push(Mishap { at_ms, node, trouble, down_ms });
     }
 }

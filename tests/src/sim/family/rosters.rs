@@ -25,7 +25,8 @@ impl Roster {
     fn change(&mut self, mut newcomers: impl Iterator<Item = Seat>, random: &mut Random) {
         let seats: Vec<_> = self.seats().collect();
         let (place, seat) = seats[random.index(seats.len())];
-        let (cluster, node) = (usize::from(place.cluster), usize::from(place.node));
+        let cluster = usize::from(place.cluster);
+        let node = usize::from(place.node);
         match random.below(0..20) {
             0..=9 if seats.len() == 1 => newcomers.take(3).for_each(|new| self.add(cluster, new)),
             0..=3 => newcomers.take(1).for_each(|new| self.add(random.index(self.clusters.len()), new)),

@@ -137,7 +137,8 @@ impl Tally {
             _ => None,
         });
         if let Some(bound) = bound.filter(|bound| *bound > self.entered + 3 && !self.is_beyond) {
-            let (name, entered) = (self.name(node), self.entered);
+            let name = self.name(node);
+            let entered = self.entered;
             self.violate(format!(
                 "guard: {name} has bound {bound}, but the highest view entered is {entered}"
             ));
@@ -173,7 +174,8 @@ impl Tally {
     }
 
     fn on_proposal(&mut self, node: usize, block: BlockId, header: Header, refs: &[u8], disk: &Disk) {
-        let (view, refs) = (header.view, mixing::hash(0, refs));
+        let view = header.view;
+        let refs = mixing::hash(0, refs);
         match self.pasts[node].proposed.insert(view, (block, refs)) {
             Some(first) if first == (block, refs) => return,
             Some(_) => self.violate(format!("{} proposed twice in view {view}", self.name(node))),
@@ -280,7 +282,8 @@ impl Tally {
             return self.violate(format!("V1: {name} notarized a second leader's block in view {view}"));
         }
         let voters = self.notarized.get(&(view, said.block)).copied().unwrap_or(0) | self.liars;
-        let (cluster, proposing) = (self.places[node].0, header.proposer.0);
+        let cluster = self.places[node].0;
+        let proposing = header.proposer.0;
         if cluster != proposing && !self.arithmetic.has_section(proposing, voters) {
             self.violate(format!("V2: {name} notarized in view {view} before the leader's cluster did"));
         }

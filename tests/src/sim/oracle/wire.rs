@@ -87,7 +87,9 @@ impl<'a> Cursor<'a> {
     }
 
     fn said(&mut self) -> Option<Said> {
-        let (kind, view, height) = (self.u8()?, self.u64()?, self.u64()?);
+        let kind = self.u8()?;
+        let view = self.u64()?;
+        let height = self.u64()?;
         Some(Said { kind, view, height, block: BlockId(self.array()?), from_view: self.u64()? })
     }
 }
@@ -108,12 +110,16 @@ pub(super) fn read(frame: &[u8]) -> Option<Wire<'_>> {
     match cursor.u8()? {
         1 => {
             let header = cursor.bytes()?;
-            let (block, header, refs) = (block_id(header), read_header(header)?, cursor.bytes()?);
+            let block = block_id(header);
+            let header = read_header(header)?;
+            let refs = cursor.bytes()?;
             Some(Wire::Propose { block, header, refs })
         }
         2 => {
             let body = cursor.0;
-            let (place, said, signature) = (cursor.place()?, cursor.said()?, cursor.array()?);
+            let place = cursor.place()?;
+            let said = cursor.said()?;
+            let signature = cursor.array()?;
             Some(Wire::Vote { place, said, signature, body })
         }
         9 => {
@@ -134,8 +140,11 @@ pub(super) fn block_id(header: &[u8]) -> BlockId {
 pub(super) fn read_header(bytes: &[u8]) -> Option<Header> {
     let mut cursor = Cursor(bytes);
     cursor.take(1 + 32 + 8)?;
-    let (view, height, parent) = (cursor.u64()?, cursor.u64()?, BlockId(cursor.array()?));
-    let (proposer, time_ms) = (cursor.place()?, cursor.u64()?);
+    let view = cursor.u64()?;
+    let height = cursor.u64()?;
+    let parent = BlockId(cursor.array()?);
+    let proposer = cursor.place()?;
+    let time_ms = cursor.u64()?;
     cursor.take(2 * 4 + 4 * 32)?;
     Some(Header {
         view,
@@ -151,11 +160,14 @@ pub(super) fn read_header(bytes: &[u8]) -> Option<Header> {
 pub(super) fn read_certificate(bytes: &[u8]) -> Option<(Said, Vec<Signer>)> {
     let mut cursor = Cursor(bytes);
     cursor.take(1 + 8)?;
-    let (kind, view, height) = (cursor.u8()?, cursor.u64()?, cursor.u64()?);
+    let kind = cursor.u8()?;
+    let view = cursor.u64()?;
+    let height = cursor.u64()?;
     let said = Said { kind, view, height, block: BlockId(cursor.array()?), from_view: 0 };
     let mut signers = Vec::new();
     for _ in 0..cursor.u16()? {
-        let (cluster, bitmap) = (cursor.u16()?, cursor.u64()?);
+        let cluster = cursor.u16()?;
+        let bitmap = cursor.u64()?;
         for node in (0..64).filter(|node| bitmap >> node & 1 == 1) {
             let from_view = if kind == 3 { cursor.u64()? } else { view };
             signers.push(Signer { place: (cluster, node), from_view, signature: cursor.array()? });

@@ -103,7 +103,8 @@ impl World {
         else {
             return;
         };
-        let (current, next) = (common.roster(epoch), &change.roster);
+        let current = common.roster(epoch);
+        let next = &change.roster;
         let newcomers = next.nodes() & !current.nodes();
         let mut ready = common.era(epoch).ready | common.lying;
         for actor in &mut self.actors {

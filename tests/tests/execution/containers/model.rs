@@ -57,7 +57,8 @@ impl Model {
 
 impl ModelTable {
     fn put(mut self, row: &Row) -> Option<Self> {
-        let (key, mut row) = (key_of(row), row.clone());
+        let key = key_of(row);
+        let mut row = row.clone();
         while row.pop_if(|last| *last == Value::Null).is_some() {}
         let is_expired = key.0 <= self.expired_until;
         let replaces = self.rows.insert(key, row.clone()).is_some_and(|old| old != row);

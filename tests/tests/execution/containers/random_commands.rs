@@ -34,7 +34,8 @@ struct Case<'a> {
 #[test]
 fn state_sql_file_and_model_are_equal() {
     let cases = std::env::var("DGT_CONTAINER_CASES").map_or(8, |text| text.parse().unwrap());
-    let (mut random, mut counts) = (Random::from_env(), BTreeMap::new());
+    let mut random = Random::from_env();
+    let mut counts = BTreeMap::new();
     for _ in 0..cases {
         // Copy only a few rows per step, so that many blocks are committed while a table is being copied.
         let site = Site::new(TableLimits { portion: 2 + random.index(4), ..TableLimits::default() });
@@ -52,7 +53,8 @@ impl Case<'_> {
     fn run(&mut self) {
         self.run_blocks(BLOCKS / 2);
         self.site.file = None;
-        let (backup, history) = (self.site.chain.copy(), self.history.clone());
+        let backup = self.site.chain.copy();
+        let history = self.history.clone();
         self.run_blocks(BLOCKS / 4);
         self.site.file = None;
         self.site.chain.restore(&backup, &["block-01.lmdb", "merkle-01.lmdb", "txn-receipts-01.lmdb"]);
@@ -96,7 +98,8 @@ impl Case<'_> {
         if rows(&model) < before {
             self.count("expiry");
         }
-        let (mut batches, mut expected) = (Vec::new(), Vec::new());
+        let mut batches = Vec::new();
+        let mut expected = Vec::new();
         for index in 0..self.random.below(0..5) {
             let name = NAMES[self.random.index(NAMES.len())];
             let sweep = if index == 0 { self.sweep(name, &model) } else { None };
@@ -136,7 +139,8 @@ impl Case<'_> {
             (_, 0) => Verb::Drop,
             (None, _) | (_, 1) => {
                 let schema = parse_columns("ts TIMESTAMP, meter STRING, v DOUBLE, PRIMARY KEY (ts, meter)");
-                let (keep_ms, insert_only) = (self.keep_ms(), self.random.once_in(6));
+                let keep_ms = self.keep_ms();
+                let insert_only = self.random.once_in(6);
                 Verb::Create(
                     schema.unwrap(),
                     TableOptions { keep_ms, insert_only, ..TableOptions::default() },

@@ -186,7 +186,8 @@ impl CommandReader<'_> {
         let is_coin =
             self.fields.optional("asset_type", PayloadField::text)?.is_none_or(|it| it == COIN_CODE);
         require!(is_coin, Unsupported { reason: "use token_transfer for other tokens" });
-        let (to, amount) = (self.receiver()?, self.amount()?);
+        let to = self.receiver()?;
+        let amount = self.amount()?;
         let number = self.fields.optional("provement_key", PayloadField::parse)?;
         let target = self.fields.optional("target_info", PayloadField::parse)?;
         // A payment with an invoice number but no target would transfer the coins without buying anything.

@@ -146,7 +146,8 @@ impl<'a> PayloadField<'a> {
     }
 
     pub(super) fn reference(self) -> Decoded<RecordReference> {
-        let (field, invalid) = (self.name, self.invalid("[name, group, DID]"));
+        let field = self.name;
+        let invalid = self.invalid("[name, group, DID]");
         let [name, group, did] =
             self.list(Self::text).ok().and_then(|parts| parts.try_into().ok()).ok_or(invalid)?;
         require!(did == DID, ForeignDid);

@@ -43,7 +43,8 @@ fn column(number: usize) -> Json {
 
 #[test]
 fn a_definition_has_limits() {
-    let (empty, none) = (&Tables::empty(), &json!({}));
+    let empty = &Tables::empty();
+    let none = &json!({});
     let wide = &json!({"Columns": list(101, column), "Key": ["c0"]});
     check_list(empty, "create", wide, "Columns", 1_000, column);
     check_list(empty, "create", wide, "Key", 16, name);
@@ -65,7 +66,8 @@ fn a_definition_has_limits() {
 
 #[test]
 fn a_transaction_names_at_most_1000_rows() {
-    let (tables, none) = (&Tables::with(json!({})), &json!({}));
+    let tables = &Tables::with(json!({}));
+    let none = &json!({});
     check_list(tables, "put", none, "Rows", 1_000, |number| json!([number]));
     check_list(tables, "delete", none, "Keys", 1_000, |number| json!([number]));
     check_list(tables, "sweep", none, "Rows", 1_000, |number| json!(format!("#581801{number:046}")));

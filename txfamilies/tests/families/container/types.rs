@@ -86,7 +86,8 @@ fn nothing_is_rounded_or_converted_from_another_type() {
 #[test]
 fn every_half_float_has_the_value_that_ieee_754_defines() {
     for half in 0..=u16::MAX {
-        let (exponent, fraction) = (half >> 10 & 31, f64::from(half & 1023));
+        let exponent = half >> 10 & 31;
+        let fraction = f64::from(half & 1023);
         let units =
             if exponent == 0 { 2.0 * fraction } else { (1024.0 + fraction) * f64::from(1_u32 << exponent) };
         let number = if half >> 15 == 1 { -units } else { units } / f64::from(1 << 25);

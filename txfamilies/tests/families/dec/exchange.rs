@@ -8,7 +8,8 @@ use super::world::{ALICE, BOB, DAY_MS, MALLORY, id, pay, public};
 
 /// Alice offers Bob 3 GOLD for 50 coins.
 fn transfer() -> Payload {
-    let (token, quantity) = ("GOLD".parse().unwrap(), Quantity::Amount(3.into()));
+    let token = "GOLD".parse().unwrap();
+    let quantity = Quantity::Amount(3.into());
     let order = Order::TokenTransfer { token, to: id(BOB), quantity, price: Some(50.into()) };
     Payload { now: true, network: Some(NetworkId::ZERO), ..Payload::new(order, DAY_MS) }
 }

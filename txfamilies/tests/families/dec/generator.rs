@@ -67,7 +67,9 @@ impl Generator {
     }
 
     fn command(&mut self, model: &Model, now_ms: u64) -> Option<(AccountId, Command)> {
-        let (anyone, to, amount) = (self.account(), self.account(), self.amount(2_000));
+        let anyone = self.account();
+        let to = self.account();
+        let amount = self.amount(2_000);
         let admin = model.charter.as_ref().map_or(anyone, |charter| charter.admin);
         let kind = match model.assets.len() {
             0 if !self.once_in(5) => 0,
@@ -76,14 +78,16 @@ impl Generator {
         };
         Some(match kind {
             0 => {
-                let (limit, spend_period) = ((self.below(2) * 19).into(), self.seed % 2);
+                let limit = (self.below(2) * 19).into();
+                let spend_period = self.seed % 2;
                 (anyone, Command::Emission(Box::new(Charter { limit, spend_period, ..charter() })))
             }
             1 => (anyone, Command::Open { options: self.options(), owners: self.maybe(Self::signers) }),
             2 | 3 => (anyone, Command::Faucet { to, amount: self.amount(110_000) }),
             4 => (anyone, self.pick(model.votes.values())?.0.clone()),
             5 => {
-                let (issuers, signers) = (self.maybe(Self::signers), self.maybe(Self::signers));
+                let issuers = self.maybe(Self::signers);
+                let signers = self.maybe(Self::signers);
                 (
                     anyone,
                     Command::Appoint(Appointment { admin: Some(self.often_shared(model)), issuers, signers }),
@@ -111,8 +115,10 @@ impl Generator {
     }
 
     fn coin_order(&mut self, model: &Model, now_ms: u64) -> Option<(AccountId, Order)> {
-        let (by, to, amount, name) =
-            (self.account(), self.often_shared(model), self.amount(2_000), self.name(3));
+        let by = self.account();
+        let to = self.often_shared(model);
+        let amount = self.amount(2_000);
+        let name = self.name(3);
         Some(match self.below(18) {
             0 | 13 => (self.often_shared(model), Order::Options(self.options())),
             1 => {
@@ -151,7 +157,8 @@ impl Generator {
     }
 
     fn token_order(&mut self, model: &Model) -> Option<(AccountId, Order)> {
-        let (to, kind) = (self.often_shared(model), self.below(8));
+        let to = self.often_shared(model);
+        let kind = self.below(8);
         if kind == 0 {
             let token: TokenId = format!("TK{}", self.below(5)).parse().unwrap();
             let kind = self.pick([TokenKind::Unique, TokenKind::Fungible { decimals: 3 }])?;

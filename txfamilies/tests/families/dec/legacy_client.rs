@@ -151,7 +151,9 @@ fn lines(key: &str, value: &Value) -> Vec<String> {
         Value::Null => Vec::new(),
         time if ["timestamp", "date", "till"].iter().any(|end| key.ends_with(end)) => {
             let seconds = time.as_f64().unwrap() as u64 - JANUARY_2026;
-            let (day, hour, minute) = (1 + seconds / 86_400, seconds / 3_600 % 24, seconds / 60 % 60);
+            let day = 1 + seconds / 86_400;
+            let hour = seconds / 3_600 % 24;
+            let minute = seconds / 60 % 60;
             vec![format!("{key}: 2026-01-{day:02} {hour:02}:{minute:02}:{:02}", seconds % 60)]
         }
         number => vec![format!("{key}: {}", number.as_f64().unwrap())],

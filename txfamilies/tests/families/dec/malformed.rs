@@ -60,7 +60,9 @@ fn check_damaged(world: &World, signer: PublicKey, valid: &UnsignedTransaction) 
 #[test]
 fn every_verb_with_each_field_missing_empty_of_another_type_or_huge() {
     let mut verbs = BTreeSet::from_iter(Dec.describe().commands.iter().copied());
-    let (mut world, mut model, mut generator) = (World::new(), Model::default(), Generator::new(0));
+    let mut world = World::new();
+    let mut model = Model::default();
+    let mut generator = Generator::new(0);
     for _ in 0..5_000 {
         let (key, payload) = generator.next(&model, &mut world.now_ms);
         let before = world.clone();
@@ -81,7 +83,9 @@ fn the_same_for_the_payloads_of_the_legacy_client() {
     let mut world = World::with(vectors::private_key("corp").public_key(), vectors::settings());
     for step in vectors::steps("everyday") {
         world.now_ms = step.time_ms();
-        let (before, signer, transaction) = (world.clone(), step.key().public_key(), step.unsigned());
+        let before = world.clone();
+        let signer = step.key().public_key();
+        let transaction = step.unsigned();
         if world.apply(signer, transaction.clone()).is_ok()
             && verbs.insert(Payload::decode(&transaction.payload).unwrap().command.verb())
         {

@@ -161,7 +161,8 @@ impl Model {
         payload: &Payload,
     ) -> Option<(usize, usize)> {
         let Signers { needed, members } = self.signers(payer)?;
-        let (command, now_ms) = (&payload.command, self.now_ms);
+        let command = &payload.command;
+        let now_ms = self.now_ms;
         need(members.contains(&signer))?;
         self.proposals.retain(|_, it| now_ms < it.begun_ms + WEEK_MS && !it.signers.is_empty());
         let Some(tid) = &payload.tid else {
@@ -407,7 +408,8 @@ impl Model {
     /// Returns an account's terms, creating the account if it does not exist.
     fn terms(&mut self, account: AccountId) -> Option<&mut Terms> {
         let charter = self.charter.as_ref()?;
-        let (limit, period) = (charter.limit.units(2).ok()?, charter.spend_period);
+        let limit = charter.limit.units(2).ok()?;
+        let period = charter.spend_period;
         Some(self.accounts.entry(account).or_insert(match account == charter.consortium {
             true => Terms { limit: 10_000_100, period: 1, ..Terms::default() },
             false => Terms { limit, most: limit, period, least_period: period, ..Terms::default() },

@@ -70,7 +70,9 @@ fn each_planted_bug_is_found() {
 }
 
 fn run(seed: u64, bug: Option<Bug>, counts: &Mutex<BTreeMap<&'static str, Counts>>) {
-    let (mut world, mut model, mut generator) = (World::new(), Model::default(), Generator::new(seed));
+    let mut world = World::new();
+    let mut model = Model::default();
+    let mut generator = Generator::new(seed);
     model.bug = bug;
     let mut auditor = Auditor::default();
     for _ in 0..COMMANDS_PER_NETWORK {
@@ -102,7 +104,8 @@ struct Auditor {
 impl Auditor {
     /// Reads the family's state, and checks that coins and tokens add up.
     fn conserved_assets(&mut self, world: &World) -> Assets {
-        let (mut assets, mut supplies) = (Assets::new(), BTreeMap::new());
+        let mut assets = Assets::new();
+        let mut supplies = BTreeMap::new();
         for value in world.values() {
             match self.decoded.entry(value.clone()).or_insert_with(|| DecRecord::decode(value).unwrap()) {
                 DecRecord::Coin(coin) => {

@@ -85,7 +85,8 @@ impl Step {
 
     /// Checks that the step had the expected outcome: either committed, or rejected by the expected rule.
     pub(crate) fn check_outcome(&self, rejection: Option<&str>) {
-        let (ours, command) = (&self.0["ours"], &self.0["command"]);
+        let ours = &self.0["ours"];
+        let command = &self.0["command"];
         assert_eq!(rejection.is_none(), ours["status"] == "COMMITTED", "{command}: {rejection:?}");
         if let Some(message) = rejection {
             let expected = wording(text(&ours["why"])).to_lowercase();
@@ -114,7 +115,8 @@ pub(crate) fn check_balances(steps: &[Step], values: impl IntoIterator<Item = im
     let changes = steps.iter().filter_map(|step| step.0["ours"]["balances"].as_object()).flatten();
     let expected: BTreeMap<_, _> =
         changes.map(|(name, coins)| (name.clone(), text(coins).parse().unwrap())).collect();
-    let (mut found, mut supply) = (BTreeMap::new(), Supply::default());
+    let mut found = BTreeMap::new();
+    let mut supply = Supply::default();
     for record in values.into_iter().map(|value| DecRecord::decode(value.as_ref()).unwrap()) {
         supply.add(&record);
         if let DecRecord::Account(account) = &record {

@@ -63,7 +63,8 @@ fn the_files_of_a_running_node_are_refused() {
 
 #[test]
 fn stores_that_lag_after_a_crash_are_valid() {
-    let (whole, short) = (Sample::new(), Sample::of_heights(3));
+    let whole = Sample::new();
+    let short = Sample::of_heights(3);
     for kinds in [&[FileKind::Merkle][..], &[FileKind::Merkle, FileKind::Receipts]] {
         for kind in kinds {
             std::fs::copy(short.path(*kind), whole.path(*kind)).unwrap();
@@ -76,7 +77,8 @@ fn stores_that_lag_after_a_crash_are_valid() {
 
 #[test]
 fn without_receipts_the_values_are_checked_against_the_tree() {
-    let (whole, short) = (Sample::new(), Sample::of_heights(3));
+    let whole = Sample::new();
+    let short = Sample::of_heights(3);
     std::fs::copy(short.path(FileKind::Receipts), whole.path(FileKind::Receipts)).unwrap();
     let summary = whole.verify().unwrap();
     assert_eq!((summary.receipts_height, summary.state_height), (Some(2), Some(5)));
@@ -84,7 +86,8 @@ fn without_receipts_the_values_are_checked_against_the_tree() {
 
 #[test]
 fn an_older_block_store_is_refused() {
-    let (whole, short) = (Sample::new(), Sample::of_heights(3));
+    let whole = Sample::new();
+    let short = Sample::of_heights(3);
     std::fs::copy(short.path(FileKind::Block), whole.path(FileKind::Block)).unwrap();
     assert!(matches!(whole.verify().unwrap_err(), LedgerError::Ahead { height: 5, blocks: 2, .. }));
 }

@@ -97,7 +97,8 @@ fn an_unexpected_record_is_detected() {
 
 #[test]
 fn an_index_record_that_is_written_too_early_is_detected() {
-    let (sample, indexed) = (Sample::new(), Sample::indexed());
+    let sample = Sample::new();
+    let indexed = Sample::indexed();
     let places = |sample: &Sample| {
         let mut records = sample.records(FileKind::Block);
         records.retain(|(key, _)| (0x04..=0x06).contains(&key[0]));
@@ -155,7 +156,8 @@ fn an_intact_tree_of_another_state_is_detected() {
 
 #[test]
 fn values_above_the_receipts_are_checked_against_the_tree() {
-    let (sample, short) = (Sample::new(), Sample::of_heights(3));
+    let sample = Sample::new();
+    let short = Sample::of_heights(3);
     std::fs::copy(short.path(FileKind::Receipts), sample.path(FileKind::Receipts)).unwrap();
     // This address is written in block 4 and never again.
     let key = schema::state_value(4, &address(17));
@@ -258,7 +260,8 @@ fn a_value_that_is_not_in_the_tree_is_not_served() {
         let ledger = Ledger::open(&options(&sample.directory())).unwrap();
         ledger.reader().proven_state(&address(number), height).map_err(|error| error.to_string())
     };
-    let (old, new) = (Ok(Some(b"a"[..].into())), Ok(Some(b"a2"[..].into())));
+    let old = Ok(Some(b"a"[..].into()));
+    let new = Ok(Some(b"a2"[..].into()));
     assert_eq!((read(1, 3), read(1, 4), read(1, 5)), (old.clone(), new.clone(), new));
     assert_eq!((read(2, 4), read(77, 5), read(1, 0)), (Ok(None), Ok(None), Ok(None)));
     for (value, reason) in [

@@ -135,7 +135,8 @@ impl CertificateCheck for Certificates {
             return Ok(None);
         }
         let block = record.get(8..).and_then(|id| id.try_into().ok()).ok_or("a forged certificate")?;
-        let (height, block_height) = (number(&key[1..])?, number(&record[..8])?);
+        let height = number(&key[1..])?;
+        let block_height = number(&record[..8])?;
         Ok(Some(Finalized { height, block_height, block: BlockId(block) }))
     }
 }

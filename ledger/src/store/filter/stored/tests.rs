@@ -42,7 +42,8 @@ fn all_ids_are_found_and_few_others_whatever_fits_into_memory() {
 fn damage_is_noticed_and_hides_no_id() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("filter");
-    let (other, intact) = (write(&path), write(&path));
+    let other = write(&path);
+    let intact = write(&path);
     let check = |damage: &dyn Fn(&mut Vec<u8>)| {
         let mut bytes = intact.clone();
         damage(&mut bytes);

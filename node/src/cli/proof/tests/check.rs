@@ -100,7 +100,8 @@ proptest! {
     ) {
         let contents: Vec<[u8; 4]> = (0..count as u32).map(u32::to_be_bytes).collect();
         let leaves: Vec<Hash> = contents.iter().map(|content| roots::leaf(b"list", content)).collect();
-        let (index, other) = (index.index(count), other.index(count + 3));
+        let index = index.index(count);
+        let other = other.index(count + 3);
         let root = roots::root(&leaves).0;
         let path: Vec<Digest> = roots::path(&leaves, index).unwrap().iter().map(|hash| hash.0).collect();
         let check = |content: &[u8], domain: &[u8], index: usize, path: &[Digest]| {
@@ -133,7 +134,8 @@ fn an_empty_list_contains_no_item() {
 
 #[test]
 fn a_leaf_off_the_path_does_not_prove_absence() {
-    let (here, there) = (address(1), address(2));
+    let here = address(1);
+    let there = address(2);
     let content = Content::from([(here, Bytes::from_static(b"x")), (there, Bytes::from_static(b"y"))]);
     let (root, proof) = prove(&content, &here);
     // Forge a proof that `here` has no value: combine its siblings with the genuine leaf of `there`.
