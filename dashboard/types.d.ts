@@ -53,7 +53,7 @@ type Trust = { network: string; committee: string; genesis: string };
 type Topology = Rest.HistoryAnswer['data']['topology'];
 type Committee = { epoch: bigint; topology: Topology; hash: string; boundary?: Header };
 type Rollback = { height: bigint; block: string; network: string };
-/** A network's first id, its rollbacks (newest first), its proven committees and the trusted id of block 0. */
+/** A network's original id, its rollbacks (newest first), its proven committees and the trusted id of block 0. */
 type Anchor = { first: string; rollbacks: Rollback[]; committees: Committee[]; genesis?: string };
 type Header = ReturnType<typeof import('./web/proof/header.js').decodeHeader>;
 /** `data` is base64, or null if the address has no value. */

@@ -15,7 +15,7 @@ STOPSIGNAL SIGTERM
 HEALTHCHECK --interval=5s --timeout=6s --start-period=2m --retries=3 CMD ["/usr/local/bin/dgt", "healthcheck", "--home", "/dgt"]
 ENTRYPOINT ["/usr/local/bin/dgt"]
 CMD ["start"]
-# These come last, since they change at every build.
+# These lines come last, because their values change with every build.
 ARG VERSION=unknown
 ARG REVISION=unknown
 ARG CREATED=unknown

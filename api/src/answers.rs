@@ -39,7 +39,7 @@ pub(crate) struct GuardedBody<T> {
     body: Body,
     /// The maximum number of bytes in one frame.
     part_bytes: usize,
-    /// The unsent remainder of the body's last frame.
+    /// The unsent remainder of the most recent frame read from `body`.
     rest: Bytes,
     _until_then: T,
 }
@@ -50,8 +50,8 @@ impl<T> GuardedBody<T> {
         Self { body, part_bytes: usize::MAX, rest: Bytes::new(), _until_then: until_then }
     }
 
-    /// Sends the content in small parts, as the client reads them. A single large part would move into the connection's
-    /// buffer at once, and the guard would be dropped while the content was still in memory.
+    /// Sends the content in small parts, at the pace at which the client reads. Otherwise the whole content would move
+    /// into the connection's buffer at once, and the guard would be dropped while the content was still in memory.
     fn in_parts(self) -> Self {
         Self { part_bytes: PART_BYTES, ..self }
     }

@@ -15,7 +15,7 @@ use parking_lot::Mutex;
 use serde::Serialize;
 use tokio::time::Instant;
 
-/// Longer text from a client is truncated.
+/// Text from a client is truncated to this many bytes.
 const TEXT_BYTES: usize = 1024;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -79,7 +79,7 @@ struct HandlerFields {
     detail: Option<String>,
 }
 
-/// Lets a handler add to the event of its request. Does nothing if the request is not audited.
+/// Lets a handler add fields to its request's audit event. Does nothing if the request is not audited.
 #[derive(Clone, Default)]
 pub(crate) struct AuditNote(Option<Arc<Mutex<HandlerFields>>>);
 

@@ -31,7 +31,7 @@ pub(crate) fn has_content_type(headers: &HeaderMap, wanted: &str) -> bool {
 
 /// # Errors
 /// `BodyTooLarge` if the body is too large, `BodyIncomplete` if it does not arrive in time, `Busy` if no memory becomes
-/// free in that time.
+/// free before the timeout.
 pub(crate) async fn read(shared: &ApiContext, headers: &HeaderMap, body: Body) -> ApiResult<HeldBody> {
     read_up_to(shared, headers, body, usize::MAX).await
 }

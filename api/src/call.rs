@@ -64,7 +64,7 @@ impl Call {
         self.link_to(&self.path, changes)
     }
 
-    /// A link to another path with this request's parameters, some of them changed.
+    /// A link to another path. It keeps this request's parameters, with `changes` applied.
     pub(crate) fn link_to(&self, path: &str, changes: &[(&str, &str)]) -> String {
         self.base_url.link(path, &self.query, changes)
     }

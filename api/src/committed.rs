@@ -1,4 +1,4 @@
-//! Reads blocks and headers that must exist, because their height is committed.
+//! Reads blocks and headers at committed heights, where they must exist.
 
 use std::fmt::Display;
 
@@ -16,7 +16,8 @@ pub(crate) fn header_at(reader: &Reader, height: u64) -> Result<BlockHeader, Rea
     reader.header(height)?.ok_or_else(|| missing(&format_args!("block {height}")))
 }
 
-/// The error for committed data that cannot be found. Such data is never removed, so the store is damaged.
+/// The error for committed data that cannot be found. Committed data is never removed, so this means that the store is
+/// damaged.
 pub(crate) fn missing(what: &dyn Display) -> ReadError {
     ReadError::damaged("block", what.to_string(), "missing although it is committed")
 }

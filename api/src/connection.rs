@@ -32,8 +32,8 @@ use crate::tls::{OverTls, Tls};
 /// (64 KiB).
 const BUFFER_BYTES: usize = 128 * 1024;
 
-/// Serves requests until `shutdown` completes. Then it closes subscriptions and gives requests in progress
-/// [`ApiLimits::shutdown_grace`] to finish. With `tls`, it serves only TLS connections.
+/// Serves requests until `shutdown` completes. Then closes subscriptions, and waits up to [`ApiLimits::shutdown_grace`]
+/// for requests in progress to finish. If `tls` is set, only TLS connections are served.
 pub async fn serve(
     listener: TcpListener,
     router: Router,
@@ -70,7 +70,8 @@ pub async fn serve(
     }
     drop(gate);
     close.send_replace(true);
-    // A connection keeps its slot until it ends, even if it becomes a WebSocket.
+    // Wait for all connections to end by acquiring every slot. This covers WebSockets too, because they keep their
+    // slots.
     let all = u32::try_from(connections).expect("invariant: clamped above");
     if timeout(limits.shutdown_grace, slots.acquire_many(all)).await.is_err() {
         tracing::info!("shutting down: dropping the requests that are still in progress");
@@ -120,7 +121,7 @@ async fn converse<S>(
         }
     });
     let connection = http1::Builder::new()
-        // `ClientSocket` enforces all time limits, including the one between two requests.
+        // Disable hyper's timeout. `ClientSocket` enforces all timeouts, including the idle timeout between requests.
         .header_read_timeout(None)
         .max_buf_size(BUFFER_BYTES)
         .serve_connection(TokioIo::new(stream), answer)

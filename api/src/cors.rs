@@ -8,7 +8,8 @@ use crate::limits::Cors;
 use crate::link::forwarded_host;
 
 impl Cors {
-    /// The layer that adds the CORS headers, if there are any to add. Ignores origins that are not valid header values.
+    /// The layer that adds the CORS headers, or `None` if CORS is off. Ignores origins that are not valid header
+    /// values.
     pub(crate) fn layer(&self) -> Option<CorsLayer> {
         let origins = match self {
             Self::Off => return None,
@@ -44,7 +45,7 @@ impl Cors {
     }
 }
 
-/// Whether an origin belongs to a host. Browsers omit the default port of the scheme, but proxies may include it.
+/// Whether `origin` refers to `host`. Browsers omit the scheme's default port, but proxies may include it.
 fn is_at(origin: &str, host: &str) -> bool {
     let Some((scheme, authority)) = origin.split_once("://") else { return false };
     let default_port = if scheme == "https" { ":443" } else { ":80" };

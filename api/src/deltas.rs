@@ -30,7 +30,7 @@ pub(crate) struct BlockDelta {
     changes: Vec<(Address, Option<Bytes>)>,
 }
 
-/// Caches the newest delta that was requested.
+/// Caches the delta of the highest block requested so far.
 #[derive(Default)]
 pub(crate) struct Deltas(Mutex<Option<Arc<BlockDelta>>>);
 
@@ -76,7 +76,7 @@ impl BlockDelta {
         Ok(Self { height, id: block.id(), parent: header.parent, state_root: header.state_root, changes })
     }
 
-    /// The changes at addresses with one of the prefixes. Without prefixes, all changes.
+    /// The changes whose address starts with one of `prefixes`, or all changes if `prefixes` is empty.
     fn changes<'a>(&'a self, prefixes: &'a [String]) -> impl Iterator<Item = &'a (Address, Option<Bytes>)> {
         self.changes.iter().filter(move |(address, _)| {
             let text = address.to_string();

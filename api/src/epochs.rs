@@ -15,8 +15,8 @@ const PLACE_BYTES: usize = 350;
 
 #[derive(Serialize)]
 pub(crate) struct EpochShape {
-    /// The boundary's finalization by the previous committee. It may be absent only if the network was rolled back to
-    /// this boundary.
+    /// The finalization of the boundary block, signed by the previous committee. It may be absent only if the network
+    /// was rolled back to this boundary.
     certificate: Option<Base64<Vec<u8>>>,
     epoch: String,
     /// The header of the boundary block that ends the previous epoch.

@@ -11,16 +11,16 @@
 //! | 105 | 503 | the memory budget for requests or for unread responses is used up |
 //! | 106 | 404 | this node has no certificate for the block; the first block never has one |
 //! | 107 | 400 | a height is not a decimal number, or is above the head |
-//! | 108 | 503 | the node accepts no batches, as it has a fault or can reach too few validators; reads still work |
+//! | 108 | 503 | the node refuses batches: it has a fault or cannot reach enough validators; reads still work |
 //! | 109 | 503 | the node already serves its maximum number of subscriptions |
 //! | 110 | 400 | the request does not ask for a WebSocket |
-//! | 111 | 403 | web pages of this origin may not open a WebSocket |
+//! | 111 | 403 | web pages from this origin may not open a WebSocket |
 //! | 112 | 400 | the log filter is invalid (admin port) |
 //! | 113 | 404 | the state of the block is no longer kept |
 //! | 114 | 500 | the receipts of a block are too large for a run |
 //! | 115 | 400 | `from_epoch` is not a number |
-//! | 116 | 400 | the id to find is not 8 to 128 hex characters |
-//! | 117 | 400 | the signer to filter by is not a public key |
+//! | 116 | 400 | the id prefix for `/find` is not 8 to 128 hex characters |
+//! | 117 | 400 | the `signer` parameter is not a public key |
 //! | 118 | 404 | the coin has not been issued |
 //! | 119 | 400 | an account is malformed, or has a wrong checksum |
 //! | 120 | 404 | the account does not exist |
@@ -137,19 +137,19 @@ error_table! {
     HeightInvalid 107 BAD_REQUEST "Invalid Height"
         "A height must be a decimal number, and not above the height of the newest block: "
     NodeNotReady 108 SERVICE_UNAVAILABLE "Node Not Ready"
-        "The node accepts no batches now: "
+        "The node is not accepting batches: "
     TooManyStreams 109 SERVICE_UNAVAILABLE "Too Many Subscriptions"
         "The node already serves the maximum number of subscriptions: "
     WebSocketExpected 110 BAD_REQUEST "WebSocket Expected"
         "Subscriptions use a WebSocket, so the request must ask for an upgrade to one."
     OriginNotAllowed 111 FORBIDDEN "Origin Not Allowed"
-        "This node does not accept WebSockets from web pages of this origin."
+        "This node does not accept WebSockets from web pages with this origin."
     FilterInvalid 112 BAD_REQUEST "Invalid Log Filter"
         "The log filter is invalid: "
     StateNotKept 113 NOT_FOUND "State Not Kept"
         "This network keeps only the state of its newest blocks. The height of the oldest available state is: "
     RunTooLarge 114 INTERNAL_SERVER_ERROR "Run Too Large"
-        "The receipts of this block exceed 256 MiB, the limit of a run."
+        "The receipts of this block exceed 256 MiB, the size limit for a run."
     EpochInvalid 115 BAD_REQUEST "Invalid Epoch"
         "The 'from_epoch' query parameter must be a decimal number."
     IdPrefixInvalid 116 BAD_REQUEST "Invalid Id Prefix"
@@ -159,13 +159,13 @@ error_table! {
     CoinNotFound 118 NOT_FOUND "Coin Not Found"
         "This network has not issued its coin yet."
     AccountInvalid 119 BAD_REQUEST "Invalid Account"
-        "An account is 0x and 44 lower-case hex characters that end with its checksum."
+        "An account must be 0x followed by 44 lower-case hex characters, ending in a valid checksum."
     AccountNotFound 120 NOT_FOUND "Account Not Found"
-        "The account has not been opened, and has received nothing."
+        "The account does not exist: it has never been opened or received anything."
     ContainerNotFound 121 NOT_FOUND "Container Not Found"
         "There is no container with this name: "
     ContainerNameInvalid 122 BAD_REQUEST "Invalid Container Name"
-        "The path does not name a container: "
+        "The container name is invalid: "
     RowKeyInvalid 123 BAD_REQUEST "Invalid Row Key"
         "The 'key', 'from' or 'to' query parameter is invalid: "
     SqlInvalid 124 BAD_REQUEST "Invalid Query"
@@ -173,7 +173,7 @@ error_table! {
     SqlAborted 125 UNPROCESSABLE_ENTITY "Query Aborted"
         "The query was aborted: "
     SqlUnavailable 126 SERVICE_UNAVAILABLE "SQL Unavailable"
-        "SQL is unavailable for now: "
+        "SQL is temporarily unavailable: "
     SqlDisabled 127 NOT_FOUND "SQL Disabled"
         "SQL is turned off on this node (setting query.enabled)."
     TokenRequired 128 UNAUTHORIZED "Token Required"
@@ -192,7 +192,7 @@ error_table! {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct ApiError {
     pub(crate) kind: ErrorKind,
-    /// Appended to the kind's message: the invalid id, the limit or the reason.
+    /// Text appended to the fixed message of `kind`: the invalid id, the limit or the reason.
     detail: String,
 }
 
@@ -284,7 +284,7 @@ struct ErrorShape {
 }
 
 /// The response that is sent when a handler panics. The panic itself is logged.
-#[allow(clippy::needless_pass_by_value, reason = "the layer defines the signature")]
+#[allow(clippy::needless_pass_by_value, reason = "CatchPanicLayer requires this signature")]
 pub(crate) fn of_panic(_panic: Box<dyn Any + Send>) -> Response {
     ApiError::from(ErrorKind::UnknownValidatorError).into_response()
 }

@@ -20,7 +20,8 @@ pub(crate) struct FinalityProof {
 
 impl FinalityProof {
     /// # Errors
-    /// `CertificateNotFound` if the node has no certificate for the block or a close enough descendant.
+    /// `CertificateNotFound` if the node has no certificate for the block or for a descendant within [`HEADERS`]
+    /// blocks.
     pub(crate) fn of(shared: &ApiContext, height: u64) -> ApiResult<Self> {
         let api = &shared.api;
         let certificate = api.finality.finalization(height)?;
@@ -28,7 +29,8 @@ impl FinalityProof {
             Some(certificate) => certificate.certified().candidate().map(|candidate| candidate.height),
             None => (height == 0).then_some(0),
         };
-        // The certificate may name a block that is final but not committed yet, so its header cannot be read.
+        // Stop at the head: the certificate may name a block that is final but not committed yet, and such a block's
+        // header cannot be read.
         let end = api.reader.head().height.min(height.saturating_add(HEADERS - 1));
         let near = last.filter(|last| (height..=end).contains(last));
         let last = near.ok_or(ErrorKind::CertificateNotFound)?;

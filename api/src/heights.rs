@@ -7,7 +7,7 @@ use crate::paging::{Listed, Page};
 use crate::query::{PageRequest, SortOrder};
 use crate::shared::Pin;
 
-/// A page of the items that `read` returns for the heights up to the pinned block.
+/// Builds a page by calling `read` for each height. The list covers all blocks up to and including the pinned block.
 ///
 /// # Errors
 /// `PagingInvalid` if the page starts above the pinned block.

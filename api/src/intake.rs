@@ -23,13 +23,13 @@ pub trait BatchIntake: Send + Sync + 'static {
     /// The pending batches whose ids have this prefix.
     fn pending_with(&self, prefix: &IdPrefix) -> Vec<BatchId>;
 
-    /// The uncommitted transaction that a pending batch waits for, if there is one.
+    /// The uncommitted transaction that a pending batch depends on, if there is one.
     fn missing_dependency(&self, id: &BatchId) -> Option<String>;
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum IntakeError {
-    /// A signature is invalid, or the batch breaks a rule. The reason is for the client.
+    /// A signature is invalid, or the batch breaks a rule. The reason is shown to the client.
     #[error("batch {batch}: {reason}")]
     Invalid { batch: BatchId, reason: String },
     /// The batches were forwarded to another node, which found them invalid. Contains that node's reason.
@@ -40,7 +40,8 @@ pub enum IntakeError {
     ReadOnly(String),
     #[error("the pool is full")]
     QueueFull,
-    /// The node is starting or stopping, has a fault, or can reach too few validators. The reason is for the client.
+    /// The node is starting or stopping, has a fault, or cannot reach enough validators. The reason is shown to the
+    /// client.
     #[error("not ready: {0}")]
     NotReady(String),
 }

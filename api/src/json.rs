@@ -10,7 +10,7 @@ use axum::response::{IntoResponse as _, Response};
 use serde::Serialize;
 use serde_json::ser::{Formatter, PrettyFormatter, Serializer};
 
-/// A response with a value as its body.
+/// Builds a response with `value` as its JSON body.
 pub(crate) fn response(status: StatusCode, value: &impl Serialize) -> Response {
     let text = to_text(value).expect("invariant: response types have string keys and always serialize");
     let content_type = HeaderValue::from_static("application/json; charset=utf-8");

@@ -1,8 +1,8 @@
 //! The node's REST interface. Its routes, envelopes and errors are compatible with clients of Hyperledger Sawtooth 1.x.
 //!
 //! This crate handles REST and committed data, and does not depend on consensus. It submits batches to a
-//! [`BatchIntake`], and reads everything else through [`ledger::Reader`]. [`ApiLimits`] bounds the memory and the work
-//! that clients can cause.
+//! [`BatchIntake`], and reads everything else through [`ledger::Reader`]. [`ApiLimits`] bounds the memory and CPU time
+//! that clients can consume.
 //!
 //! Four modules produce a response: `call` reads the request line and headers, a handler in `routes` reads the ledger,
 //! `shapes` defines the JSON form of the values, and `json` writes them like Python's `json.dumps`.

@@ -13,8 +13,8 @@ pub struct ApiLimits {
     pub sql_bytes: usize,
     /// The memory budget for all request bodies. At least `body_bytes`.
     pub bodies_bytes: usize,
-    /// The memory budget for large responses that clients have not read yet. Beyond this, requests with large
-    /// responses are refused.
+    /// The memory budget for large responses that clients have not read yet. When it is used up, any request that
+    /// produces a large response is refused.
     pub answers_bytes: usize,
     /// How long a request body may take to arrive.
     pub body_timeout: Duration,
@@ -26,7 +26,7 @@ pub struct ApiLimits {
     pub page_default: usize,
     /// The maximum number of items on a page.
     pub page_max: usize,
-    /// The content size at which a page ends early. The first item is always included.
+    /// The maximum total size of the items on a page. The first item is always included.
     pub page_bytes: usize,
     /// How many heavy operations (reading a list, decoding a large submission) may run concurrently. Others wait.
     pub concurrent_heavy: usize,
@@ -36,8 +36,8 @@ pub struct ApiLimits {
     pub connections: usize,
     /// How long the header of a request may take to arrive, and how long a new connection may stay silent.
     pub header_timeout: Duration,
-    /// How long a connection may stay open between two requests. Proxies usually close idle connections after 60 s, so
-    /// this should be longer: if the node closes first, the proxy's next request may already be on its way.
+    /// How long a connection may stay idle between requests. Keep this above the idle timeout of any proxy, usually 60
+    /// s. Otherwise the node may close a connection just as the proxy sends a request on it.
     pub idle_timeout: Duration,
     /// The maximum number of concurrent subscriptions (WebSockets and event streams). Others are refused.
     pub streams: usize,
@@ -61,7 +61,7 @@ pub struct ApiLimits {
 pub enum Cors {
     Off,
     Any,
-    /// Only pages of these origins, for example `https://wallet.example`.
+    /// Only pages from these origins, for example `https://wallet.example`.
     Origins(Vec<String>),
 }
 

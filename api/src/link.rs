@@ -29,7 +29,7 @@ impl BaseUrl {
         Self(format!("{scheme}://{host}{path}"))
     }
 
-    /// A link to a path with the request's parameters. `changes` replaces or adds parameters.
+    /// Builds a link to `path` that keeps the request's query parameters. `changes` replaces or adds parameters.
     pub(crate) fn link(&self, path: &str, query: &Query, changes: &[(&str, &str)]) -> String {
         let mut parameters: BTreeMap<&str, &str> = query.iter().collect();
         parameters.extend(changes.iter().copied());
@@ -53,8 +53,9 @@ pub(crate) fn forwarded_host(headers: &HeaderMap) -> Option<&str> {
     forwarded(headers, "host", "x-forwarded-host")
 }
 
-/// A value forwarded by a proxy. It is taken from `key=value` or `key="value"` in `Forwarded`, otherwise from `header`.
-/// If there are several proxies, the first value wins, because it comes from the proxy nearest to the client.
+/// Returns a value forwarded by a proxy. Looks for `key=value` or `key="value"` in the `Forwarded` header, then falls
+/// back to the header named `header`. If there are several proxies, the first value wins, because it comes from the
+/// proxy nearest to the client.
 fn forwarded<'a>(headers: &'a HeaderMap, key: &str, header: &str) -> Option<&'a str> {
     let text = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
     let first = |list: &'a str| list.split(',').next().unwrap_or(list).trim();

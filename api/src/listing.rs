@@ -15,7 +15,7 @@ use crate::paging::{ListFilter, Listed, Page};
 use crate::query::{PageRequest, SortOrder};
 use crate::shared::Pin;
 
-/// An item that blocks contain: a batch or a transaction.
+/// An item in a block: a batch or a transaction.
 pub(crate) trait InBlock: Listed + Sized {
     type Id: Copy + PartialEq + Display + FromStr;
 
@@ -27,7 +27,7 @@ pub(crate) trait InBlock: Listed + Sized {
     fn find(reader: &Reader, id: &Self::Id) -> Result<Option<Self>, ReadError>;
 }
 
-/// A page of all items in the blocks up to the pinned block.
+/// A page of the list of all items, up to and including the pinned block.
 ///
 /// # Errors
 /// `PagingInvalid` if the page starts at an id that is not in these blocks.

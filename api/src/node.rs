@@ -26,8 +26,8 @@ pub trait StatusSource: Send + Sync + 'static {
     /// The fault that keeps the node from taking part in its network, if there is one.
     fn fault(&self) -> Option<String>;
 
-    /// The reason, if any, why the node currently refuses batches: it has a fault, or can reach too few validators.
-    /// [`crate::BatchIntake`] refuses batches with the same reason.
+    /// Why the node currently refuses batches, or `None` if it accepts them. It refuses them if it has a fault or
+    /// cannot reach enough validators. [`crate::BatchIntake`] reports the same reason.
     fn not_ready(&self) -> Option<String>;
 
     /// The traffic on the links to the other validators since the node started.
@@ -41,8 +41,8 @@ pub trait StatusSource: Send + Sync + 'static {
 
 /// Provides certificates. The node implements this trait, because consensus stores them.
 pub trait FinalitySource: Send + Sync + 'static {
-    /// The finalization of the block at a height, or of its nearest descendant that has one. Returns `None` for the
-    /// first block, or if this node has no such finalization.
+    /// The finalization of the block at `height`, or else of the block's nearest descendant that has one. Returns
+    /// `None` for the first block, or if this node has no such finalization.
     fn finalization(&self, height: u64) -> Result<Option<Certificate>, ReadError>;
 }
 
@@ -53,7 +53,7 @@ pub struct NodeStatus {
     pub links: Vec<Link>,
     /// The node's clock, in milliseconds since 1970.
     pub time_ms: u64,
-    /// The current view of consensus.
+    /// The current consensus view.
     pub view: u64,
     /// The leader of this view.
     pub leader: ValidatorId,
@@ -89,7 +89,7 @@ impl NodeStatus {
         self.links.iter().filter(|link| link.is_up).map(|link| link.endpoint.as_str())
     }
 
-    /// How many final blocks are not readable here yet. `head` is the height of the newest readable one.
+    /// How many final blocks are not yet readable on this node. `head` is the height of the newest readable block.
     pub(crate) fn lag(&self, head: u64) -> u64 {
         self.final_height.saturating_sub(head)
     }
@@ -103,15 +103,15 @@ pub struct CatchingUp {
     pub remaining_seconds: Option<u64>,
 }
 
-/// Whether a node is in the committee, or on its way in or out.
+/// Whether a node is in the committee, or is joining or leaving it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SeatStatus {
     /// `None` unless the node is a validator.
     pub place: Option<ValidatorId>,
     pub joining: Option<Transition>,
     pub leaving: Option<Transition>,
-    /// Why an agreed committee change has not taken effect yet. If there are several, this describes the oldest change
-    /// in which this validator keeps its seat.
+    /// Why an agreed committee change has not taken effect yet. If several changes are waiting, this refers to the
+    /// oldest one in which this validator keeps its seat.
     pub change: Option<String>,
 }
 
@@ -124,7 +124,7 @@ impl SeatStatus {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Transition {
-    /// A human-readable description of what is still missing.
+    /// A human-readable description of what the transition is still waiting for.
     pub detail: String,
     pub stage: TransitionStage,
 }
@@ -134,7 +134,7 @@ pub struct Transition {
 pub enum TransitionStage {
     /// Joining: the members have not accepted the node yet.
     Waits,
-    /// Joining: the node lacks blocks or links.
+    /// Joining: the node is still missing blocks, or links to its peers.
     Follows,
     /// Joining: the node has declared itself ready, and waits for other nodes.
     Ready,
@@ -147,7 +147,7 @@ pub enum TransitionStage {
 /// The state of a replica.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Following {
-    /// An upper bound on the age of any final block that the replica is missing.
+    /// An upper bound on the replica's lag: no final block that it is missing is older than this.
     pub behind_ms: u64,
     pub sources: Vec<FollowedSource>,
 }
@@ -167,7 +167,7 @@ pub struct Link {
     /// The validator's address, for example `tcp://127.0.0.1:8102`.
     pub endpoint: String,
     pub is_up: bool,
-    /// Why the link is down, or why this node cannot dial the peer although the link is up. `None` if no problem is
+    /// Why the link is down. If the link is up, why this node cannot dial the peer itself. `None` if no problem is
     /// known.
     pub trouble: Option<String>,
     /// The validator's last report. `None` while the link is down.
@@ -204,7 +204,7 @@ pub enum VotingState {
     /// The node may have lost vote history. It signs nothing until its peers have reported the highest view it voted
     /// in.
     Forgot,
-    /// The node may have voted in the current view and lost that vote, so it does not vote in this view.
+    /// The node does not vote in the current view, because it may already have voted in it and lost the record.
     Silent,
     /// The node is a replica, or is catching up to the block that its network rolled back to.
     Follows,
@@ -215,7 +215,7 @@ pub enum VotingState {
 /// A faulty validator that signed two conflicting statements.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Offender {
-    /// The epoch of the statements.
+    /// The epoch in which the statements were signed.
     pub epoch: String,
     /// Both statements in hex, encoded as in the vote store (SPEC 3.9).
     pub evidence: String,

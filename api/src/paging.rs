@@ -31,8 +31,8 @@ pub(crate) trait Listed {
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Page<T> {
     items: Vec<T>,
-    /// `start` is the position of the page and `limit` its effective item limit, as they appear in the response's link.
-    /// In an unpaged response, `start` is empty and `limit` is 0.
+    /// The `start` and `limit` parameters for the response's link: the position of the page and its effective item
+    /// limit. In an unpaged response, `start` is empty and `limit` is 0.
     start: String,
     limit: usize,
     next: Option<String>,
@@ -79,7 +79,7 @@ impl<T: Listed> Page<T> {
         filter: Option<&ListFilter<'_, T>>,
     ) -> Result<Self, ReadError> {
         let Some(filter) = filter else { return Self::collect(source, request) };
-        // The clock starts after the first item, so that every page makes progress.
+        // The timer starts only once the first item has been read, so that every page makes progress.
         let mut began: Option<Instant> = None;
         let mut unexamined = None;
         let in_time = source.take_while(|item| {

@@ -31,7 +31,7 @@ pub(crate) struct PageRequest {
     pub(crate) limit: Option<u64>,
     /// The maximum number of items on the page.
     pub(crate) items: usize,
-    /// The content size at which the page ends.
+    /// The maximum total size of the items on the page.
     pub(crate) bytes: usize,
 }
 
@@ -64,7 +64,7 @@ impl Query {
         Self(first)
     }
 
-    /// The value of a parameter. It is empty if the parameter has no value.
+    /// The value of a parameter, or an empty string if the parameter is present but has no value.
     pub(crate) fn get(&self, name: &str) -> Option<&str> {
         self.0.get(name).map(String::as_str)
     }

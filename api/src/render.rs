@@ -18,7 +18,7 @@ pub fn receipt(receipt: &Receipt) -> Value {
     serde_json::to_value(ReceiptShape::of(receipt)).unwrap_or_default()
 }
 
-/// A value in state, as in `/state`.
+/// A state entry, as in `/state`.
 pub fn state(address: Address, value: Bytes) -> Value {
     serde_json::to_value(StateShape { address, data: Base64(value) }).unwrap_or_default()
 }

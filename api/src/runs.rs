@@ -14,14 +14,15 @@ pub mod run_headers {
     pub const HEIGHT: &str = "dgt-height";
     /// The id of the node's newest block.
     pub const HEAD: &str = "dgt-head";
-    /// Milliseconds since the node's newest block was last known to be the newest in the network. Absent if unknown.
+    /// Milliseconds since the node was last known to be up to date with the network. Absent if unknown.
     pub const BEHIND_MS: &str = "dgt-behind-ms";
 }
 
 pub type PreparedRun<'a> = Pin<Box<dyn Future<Output = Result<Option<Bytes>, RunError>> + Send + 'a>>;
 
 pub trait RunSource: Send + Sync + 'static {
-    /// The encoded run that begins at a height, or `None` if this node cannot prove that block final yet.
+    /// The encoded run that begins at `from_height`, or `None` if this node cannot yet prove that the block at that
+    /// height is final.
     fn run(&self, from_height: u64) -> PreparedRun<'_>;
 }
 

@@ -14,7 +14,7 @@ use crate::error::{ApiResult, ErrorKind};
 
 /// The first bytes of a block's `consensus` field.
 const CONSENSUS_TAG: &[u8] = b"FBFT1";
-/// The parent of the first block, as in Sawtooth.
+/// The parent id reported for the first block, as in Sawtooth.
 const NO_PARENT: &str = "0000000000000000";
 
 /// Bytes that are serialized as base64.

@@ -133,7 +133,7 @@ impl ApiContext {
     /// Pins a response to the block with the requested id, or by default to the newest block.
     ///
     /// # Errors
-    /// The error given as `missing` if no committed block has the id.
+    /// Returns the `missing` error if no committed block has the requested id.
     pub(crate) fn pin(&self, wanted: Option<BlockId>, missing: ErrorKind) -> ApiResult<Pin> {
         let Some(id) = wanted else {
             let Head { height, id, .. } = self.api.reader.head();

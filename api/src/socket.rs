@@ -33,7 +33,8 @@ pub(crate) struct RequestCounter(Arc<Count>);
 #[derive(Debug, Default)]
 struct Count {
     turns: AtomicU64,
-    /// Wakes the task that reads from the client when a response ends, because the read timeout changes at that point.
+    /// The waker of the task that reads from the client. It is woken when a response ends, because the read timeout
+    /// changes at that point.
     reader: AtomicWaker,
 }
 
@@ -53,7 +54,7 @@ impl RequestCounter {
 }
 
 impl RequestInProgress {
-    /// Keeps the request in progress permanently, because the connection has become a WebSocket.
+    /// Leaves the request marked as in progress forever. Used when the connection is upgraded to a WebSocket.
     pub(crate) fn never_ends(mut self) {
         self.0 = None;
     }

@@ -9,7 +9,7 @@ use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use thiserror::Error;
 use tokio_rustls::TlsAcceptor;
 
-/// The configuration of a listener for TLS 1.2 and 1.3. Cheap to clone.
+/// A listener's TLS configuration. Supports TLS 1.2 and 1.3. Cheap to clone.
 #[derive(Clone)]
 pub struct Tls(pub(crate) TlsAcceptor);
 
@@ -42,6 +42,6 @@ impl Tls {
     }
 }
 
-/// Marks requests that came over TLS, so that their links begin with https.
+/// Marks a request that arrived over TLS, so that the links in the response use `https`.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct OverTls;

@@ -1,5 +1,5 @@
-//! Splits a protobuf message into its submessages without decoding them, so that they can be counted first. The count
-//! must be limited, because an empty 2-byte submessage takes about 90 bytes of memory once decoded.
+//! Splits a protobuf message into its submessages, so that they can be counted before they are decoded. The count must
+//! be limited, because an empty submessage takes 2 bytes on the wire but about 90 bytes once decoded.
 
 use bytes::{Buf as _, Bytes};
 use prost::decode_length_delimiter as varint;
@@ -28,7 +28,7 @@ pub(crate) fn submessages(
     })
 }
 
-/// Reads one field, and returns its content if it has the wanted number.
+/// Reads one field. Returns its content if the field number is `wanted`.
 fn next_field(message: &mut Bytes, wanted: u32) -> Result<Option<Bytes>, InvalidMessage> {
     let key = take_varint(message)?;
     let number = key >> 3;

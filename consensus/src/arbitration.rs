@@ -1,5 +1,5 @@
-//! The second stage of voting. Once the proposing cluster has certified a block, the other clusters vote on it. Each
-//! cluster's votes are one section of the resulting certificate.
+//! The second stage of voting. Once the leader's cluster (the *proposing* cluster) has certified a block, the other
+//! clusters vote on it. Each cluster's votes form one section of the resulting certificate.
 
 use ledger_types::certificate::{Candidate, Certificate, CertificateVote, Certified};
 
@@ -16,8 +16,8 @@ pub(crate) fn is_open(cluster: u16, candidate: Candidate, notarize: &Ballot, com
 }
 
 /// Builds the certificate for an outcome if the votes for it form a quorum. A notarization or finalization includes
-/// every known vote. A nullification includes only as many votes as a quorum needs, starting with those that cover the
-/// most views, because a vote with a short range of views would narrow the certificate's range.
+/// every known vote. A nullification includes only as many votes as a quorum needs, and prefers those that cover the
+/// most views. Adding a vote that covers fewer views would narrow the certificate's range.
 pub(crate) fn certify(certified: Certified, ballot: &Ballot, committee: &Committee) -> Option<Certificate> {
     let mut votes: Vec<&Vote> = ballot.votes_for(certified).collect();
     votes.sort_by_key(|vote| vote.statement.from_view());

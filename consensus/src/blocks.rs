@@ -1,4 +1,4 @@
-//! The tree of undecided blocks above the decided head.
+//! The tree of undecided blocks. Its root, called the head in this file, is the newest decided block.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
@@ -53,7 +53,7 @@ pub(crate) struct KnownBody {
 }
 
 impl TrackedBlock {
-    /// A block of which only the proposal is known.
+    /// A block that has been proposed, but whose body has not been assembled yet.
     pub(crate) fn proposed(propose: Propose) -> Self {
         Self {
             source: BlockSource::Proposed(Box::new(propose)),
@@ -68,7 +68,7 @@ impl TrackedBlock {
         Self { check, ..Self::proposed(propose) }
     }
 
-    /// A block that this node built and executed. Its PROPOSE is recorded with the body, but not durable yet.
+    /// A block that this node built and executed. Its PROPOSE and body are in the journal, but are not durable yet.
     pub(crate) fn built(header: BlockHeader) -> Self {
         Self {
             source: BlockSource::HeaderOnly(Box::new(header)),
@@ -134,7 +134,8 @@ pub(crate) struct DecidedHead {
 /// The result of following parent links from a block down to the head.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Path {
-    /// The path reaches the head. Contains the blocks above the head up to the requested one, in height order.
+    /// The path reaches the head. The vector lists the blocks in height order, from the head's child to the requested
+    /// block.
     Complete(Vec<BlockId>),
     /// The path stops at this block, which is unknown.
     Missing(BlockId),
@@ -210,15 +211,15 @@ impl BlockTree {
         self.by_id.values().any(|block| block.is_final)
     }
 
-    /// The next block of a run to decide.
+    /// The next block to decide among those that arrived in a run: the one whose parent is the head.
     pub(crate) fn next_final(&self) -> Option<BlockId> {
         let follows = |block: &TrackedBlock| block.is_final && block.header().parent == self.head.id;
         self.by_id.iter().find(|(_, block)| follows(block)).map(|(id, _)| *id)
     }
 
     /// Drops the unexecuted blocks of a run; they can be requested again. A block whose body is in the vote store is
-    /// kept, because this node may have voted for it. The exception is the block being executed, whose body has turned
-    /// out to be invalid. Returns the dropped blocks, and whether each has a stored body.
+    /// kept, because this node may have voted for it. The block that is being executed is always dropped, because its
+    /// body has turned out to be invalid. Returns the dropped blocks, and whether each has a stored body.
     pub(crate) fn drop_run(&mut self) -> Vec<(BlockId, bool)> {
         let mut dropped = Vec::new();
         for (id, block) in self.by_id.iter_mut().filter(|(_, block)| block.is_final) {
@@ -233,7 +234,8 @@ impl BlockTree {
         dropped.into_iter().map(take).collect()
     }
 
-    /// The blocks proposed in views up to `view` whose check has not begun. Excludes blocks that arrived in a run.
+    /// The blocks that were proposed in views up to `view` and that this node has not begun to check. Excludes blocks
+    /// that arrived in a run.
     pub(crate) fn untouched_up_to(&self, view: u64) -> impl Iterator<Item = BlockId> {
         let is_untouched = move |block: &TrackedBlock| {
             block.header().view <= view && matches!(block.check, Check::Waiting(None)) && !block.is_final
@@ -275,7 +277,8 @@ impl BlockTree {
         let mut id = to.block;
         while id != self.head.id {
             let Some(block) = self.by_id.get(&id) else {
-                // Only blocks above the head can be missing.
+                // An unknown block counts as missing only if it is above the head. Otherwise the path is on another
+                // branch.
                 let is_above = to.height > self.head.header.height + path.len() as u64;
                 return if is_above { Path::Missing(id) } else { Path::Conflict };
             };

@@ -24,7 +24,8 @@ pub enum CertificateError {
     BadSignature(ValidatorId),
 }
 
-/// Checks the epoch, the signers, the quorum and then every signature: the cheap checks come first.
+/// Verifies a certificate. Checks its epoch, signers and quorum first, because those checks are cheap, and then every
+/// signature.
 pub fn check(
     certificate: &Certificate,
     committee: &Committee,
@@ -75,7 +76,8 @@ fn check_under(
     Ok(())
 }
 
-/// Selects the fewest nullifications that cover every view strictly between `parent` and `child`, newest first.
+/// Selects the fewest nullifications that cover every view strictly between `parent` and `child`. Returns them newest
+/// first.
 ///
 /// # Errors
 /// Returns the highest view that no nullification covers.

@@ -1,4 +1,5 @@
-//! Collects the votes of one kind in one view, and checks whether a cluster's votes form a cluster certificate.
+//! Collects the votes of one kind in one view. Also checks whether enough of a cluster's validators have voted to form
+//! a cluster certificate.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +10,8 @@ use crate::ignored::Ignored;
 use crate::message::Vote;
 use crate::quorum::Quorum;
 
-/// Holds at most one vote per signer, so it never grows beyond the size of the committee.
+/// The votes of one kind in one view. A ballot holds at most one vote per signer, so it never grows beyond the size of
+/// the committee.
 #[derive(Debug, Default)]
 pub(crate) struct Ballot(BTreeMap<ValidatorId, Vote>);
 

@@ -1,4 +1,4 @@
-//! The committee of an epoch: its keys, its leaders, and the bytes that its members sign.
+//! The committee of an epoch: its keys, its leaders, and the bytes that its validators sign.
 
 use ledger_types::certificate::Statement;
 use ledger_types::codec::Encoder;

@@ -4,7 +4,7 @@
 use ledger_types::signature::Curve;
 use ledger_types::{PrivateKey, PublicKey, Signature, VoteKey};
 
-/// Signs with this node's vote key. Only `safety` holds a signer.
+/// Signs with this node's vote key. Only the `safety` module holds a signer.
 pub trait Signer: Send {
     /// Must be deterministic: the same message always gets the same signature.
     fn sign(&self, message: &[u8]) -> Signature;

@@ -16,12 +16,12 @@ pub enum Recipients {
     One(ValidatorId),
 }
 
-/// One action. The shell starts effects in the given order, and need not wait for one to finish unless its
-/// description says so.
+/// One action. The shell starts effects in the given order. It need not wait for an effect to finish, unless the
+/// effect's documentation says so.
 #[derive(Clone, Debug)]
 pub enum Effect {
-    /// This node leads the view: build a block on the parent, execute it, and answer with `ProposalBuilt` or
-    /// `NothingToPropose`. Each `BuildProposal` replaces an earlier one that is still unanswered.
+    /// This node leads the view. Build a block on the parent, execute it, and answer with `ProposalBuilt` or
+    /// `NothingToPropose`. A new `BuildProposal` supersedes any earlier one that is still unanswered.
     BuildProposal {
         /// The view to write into the header.
         view: u64,
@@ -34,8 +34,8 @@ pub enum Effect {
         /// final.
         allow_empty: bool,
     },
-    /// Assemble a peer's block from the pool and answer `ProposalAssembled` or `ProposalMissing`. Then execute it on
-    /// its parent, which was checked before, and answer `ProposalChecked`.
+    /// Assemble a peer's block from the pool, and answer with `ProposalAssembled` or `ProposalMissing`. Then execute
+    /// the block on top of its parent, and answer with `ProposalChecked`. The parent has already been checked.
     CheckProposal {
         header: BlockHeader,
         /// The proposer's references to the entries.
@@ -44,8 +44,8 @@ pub enum Effect {
         /// the core.
         entries: Bytes,
     },
-    /// Execute a block whose body was restored or came from a peer. Answer `ProposalChecked`, or `ProposalMissing` if
-    /// the body does not match the header.
+    /// Execute a block whose body came from the vote store or from a peer. Answer with `ProposalChecked`, or with
+    /// `ProposalMissing` if the body does not match the header.
     CheckStored {
         header: BlockHeader,
         /// The encoded block.
@@ -58,8 +58,8 @@ pub enum Effect {
         /// The indices of the entries, ascending. They may be out of range.
         indices: Vec<u32>,
     },
-    /// Answer a peer's request with a RUN message from the block store. The run starts at `from_height`, ends at a
-    /// committed block that has its own finalization, and includes as many bodies as fit.
+    /// Answer a peer's request with a RUN message built from the block store. The run starts at `from_height`, ends at
+    /// a committed block that has its own finalization, and includes as many bodies as fit.
     SendRun {
         to: ValidatorId,
         /// The first height. It may be above the head.
@@ -69,7 +69,7 @@ pub enum Effect {
     /// and may share one sync, but they must be written and answered in order. If one fails, stop the process; nothing
     /// that depends on it has been sent.
     Persist {
-        /// The number to return in `Persisted`, counted from 1 at each start.
+        /// The id to return in `Persisted`. Numbering restarts at 1 whenever the core starts.
         id: PersistId,
         /// At least one change.
         changes: Vec<Change>,
@@ -85,8 +85,8 @@ pub enum Effect {
     Commit {
         block: BlockId,
         header: BlockHeader,
-        /// The finalization of the block or of its nearest descendant that has one. `None` if the block is final only
-        /// because the members agreed on a rollback.
+        /// The block's finalization or, if it has none, that of its nearest descendant that has one. `None` if the
+        /// block is final only because the members agreed on a rollback.
         certificate: Option<Certificate>,
     },
     /// The block can never become final: discard the results of its execution.

@@ -1,4 +1,4 @@
-//! Proof that a validator is faulty: two signed statements that an honest node would never both sign. The proof
+//! Proof that a validator is faulty: two signed statements that conflict. An honest node never signs both. The proof
 //! contains only the signed statements, so every node reaches the same verdict.
 
 use ledger_types::certificate::Statement;
@@ -78,9 +78,9 @@ impl Evidence {
         }
     }
 
-    /// Encodes the evidence as a kind (u8) followed by its fields. Kind 1 has two votes. Kind 2 has the cluster (u16),
-    /// node (u16) and view (u64), then for each of the two proposals the block id (64 bytes), the hash of the refs (32
-    /// bytes) and the signature (64 bytes).
+    /// Encodes the evidence as a kind (u8) followed by its fields. Kind 1 consists of two votes. Kind 2 consists of the
+    /// proposer's cluster (u16) and node (u16), the view (u64), and two proposals. Each proposal consists of the block
+    /// id (64 bytes), the hash of the refs (32 bytes) and the signature (64 bytes).
     pub fn encode(&self, writer: &mut Encoder) {
         match self {
             Self::Votes(votes) => {
@@ -134,7 +134,8 @@ fn differ([first, second]: &[SignedProposal; 2]) -> bool {
 
 fn are_exclusive(first: &Statement, second: &Statement) -> bool {
     match (first, second) {
-        // SPEC 3.5 V1, and a consequence of V3: at most one block per view.
+        // A validator signs at most one NOTARIZE per view (SPEC 3.5 V1) and at most one FINALIZE (this follows from
+        // V3).
         (Statement::Notarize(one), Statement::Notarize(other))
         | (Statement::Finalize(one), Statement::Finalize(other)) => one.view == other.view && one != other,
         // SPEC 3.5 V3 and V4.

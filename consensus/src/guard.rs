@@ -23,9 +23,9 @@ pub struct Host {
     pub store_id: [u8; 8],
     /// Fresh random bytes.
     pub random: [u8; 8],
-    /// Whether there are other validators. They may hold votes of this node that the store lacks.
+    /// Whether there are other validators. If so, they may have received votes from this node that its store lacks.
     pub has_peers: bool,
-    /// The epoch of the block that follows the committed head.
+    /// The epoch of the next block after the committed head.
     pub epoch: u64,
 }
 
@@ -49,8 +49,8 @@ impl Incarnation {
 /// How far a node can trust its vote store before it asks any peer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Standing {
-    /// The store and `vote-generation` agree. The store has all votes unless both were rolled back together, which
-    /// only peers can detect.
+    /// The store and `vote-generation` agree. The store has all votes, unless the store and the file were rolled back
+    /// together. Only peers can detect that case.
     Current,
     /// `vote-generation` is missing or behind the store, and the store is not a copy. There is no way to tell whether
     /// the store is outdated.
@@ -60,7 +60,7 @@ pub enum Standing {
     Old,
     /// The store is damaged. This node signs nothing until the operator acts.
     Observer,
-    /// The operator vouches for the store, whatever the evidence says.
+    /// The operator vouches for the store, whatever the startup check finds.
     Trusted,
 }
 
@@ -69,14 +69,15 @@ pub enum Standing {
 pub struct Start {
     /// The incarnation that the store contained.
     pub previous: Option<Incarnation>,
-    /// The new incarnation. The shell writes it to the store, syncs the store, then updates `vote-generation`, all
-    /// before `restore`.
+    /// The new incarnation. Before the shell calls `Core::restore`, it writes the incarnation to the store, syncs the
+    /// store, and then updates `vote-generation`.
     pub current: Incarnation,
     pub standing: Standing,
 }
 
 impl Start {
-    /// Compares the incarnations in the store and in the file. A copy without votes counts as a missing store.
+    /// Compares the incarnation in the store with the one in `vote-generation`. A copied store that contains no votes
+    /// is treated like a missing store.
     pub fn new(stored: Option<Incarnation>, has_votes: bool, host: &Host) -> Self {
         let last = stored.max(host.file).map_or(0, |incarnation| incarnation.counter);
         let mut nonce = [0; 16];

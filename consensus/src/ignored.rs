@@ -8,11 +8,12 @@ pub enum Ignored {
     Duplicate,
     /// Too far ahead of this node to keep.
     TooFarAhead,
-    /// Conflicts with an earlier statement of the same signer; the first one counts.
+    /// The input conflicts with an earlier statement by the same signer. Only the earlier statement counts.
     Conflicting,
     /// The input is unexpected, such as an answer to a request that this node did not send.
     Unasked,
-    /// A guard answer claims a view too far above both the attached certificate and this node's floor.
+    /// A guard answer claims a view that is too high: neither the attached certificate nor this node's floor is close
+    /// enough to support the claim.
     Unproven,
     /// The peer exceeded its request limit.
     TooMany,

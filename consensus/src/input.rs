@@ -12,7 +12,7 @@ use crate::params::Timing;
 pub struct Now {
     /// A clock that never goes backwards. Drives the timers.
     pub monotonic_ms: u64,
-    /// This node's clock, in milliseconds since 1970. Only compared with the times of proposals.
+    /// This node's wall clock, in milliseconds since 1970. It is used to set and check timestamps.
     pub wall_ms: u64,
 }
 
@@ -22,23 +22,23 @@ pub struct Now {
 pub enum Input {
     /// The pool changed. Send this input again whenever a batch arrives that the last proposal did not include.
     Pending {
-        /// The monotonic arrival time of the oldest pending batch, or `None` if there is none. A batch is pending if
-        /// it is valid on the committed head and not final yet.
+        /// When the oldest pending batch arrived, on the monotonic clock. `None` if no batch is pending. A batch is
+        /// pending if it is not final yet and is valid in the state of the committed head.
         since_ms: Option<u64>,
     },
     /// Answers `BuildProposal`: the block is built and executed.
     ProposalBuilt {
         /// The view from `BuildProposal`.
         view: u64,
-        /// Its view, parent, height and time must be those of `BuildProposal`.
+        /// The block's header. Its view, parent, height and time must match those in `BuildProposal`.
         header: BlockHeader,
-        /// What peers need to assemble the block from their pools; opaque to the core.
+        /// References to the block's entries, with which peers assemble the block from their pools. Opaque to the core.
         refs: Bytes,
         /// The encoded block; opaque to the core.
         body: Bytes,
     },
-    /// Answers `BuildProposal`: the pool has no batch for that parent. The leader waits for the next `Pending` with a
-    /// batch, or until the tip has gone too long without becoming final.
+    /// Answers `BuildProposal`: the pool has no batch to put in a block on the given parent. The leader tries again
+    /// when a `Pending` input reports a batch, or when the tip has gone too long without becoming final.
     NothingToPropose {
         /// The view from `BuildProposal`.
         view: u64,
@@ -49,8 +49,8 @@ pub enum Input {
         /// The encoded block; opaque to the core.
         body: Bytes,
     },
-    /// Replaces `ProposalAssembled` when entries are missing or the given ones do not match the header. The block may
-    /// still be valid with entries from another peer.
+    /// Sent instead of `ProposalAssembled` if entries are missing, or if the supplied entries do not match the header.
+    /// The block may still prove valid with entries from another peer.
     ProposalMissing {
         block: BlockId,
         /// The indices of the missing entries, ascending. Empty if the refs or the body cannot belong to this header.
@@ -64,7 +64,7 @@ pub enum Input {
     },
     /// A message from a peer, with verified signatures.
     Message {
-        /// The peer that delivered it, authenticated by the link. Other validators may have signed it.
+        /// The peer that delivered the message, as authenticated by the link. It need not be the message's signer.
         from: ValidatorId,
         message: VerifiedMessage,
     },

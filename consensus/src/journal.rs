@@ -2,12 +2,12 @@
 //! durable.
 //!
 //! Every signature that needs a record is created inside an [`Unsynced`]. Opening an `Unsynced` requires a [`Synced`]
-//! that covers the record, and only the shell's `Persisted` input produces one. Sending a vote before it is durable is
-//! therefore a type error (SPEC 3.5 V5).
+//! that covers the record. A `Synced` covers only what the shell has confirmed with a `Persisted` input. The types
+//! therefore prevent a vote from being sent before it is durable (SPEC 3.5 V5).
 
 use crate::record::{Change, Record, RecordKey};
 
-/// The number of a `Persist`, counted from 1 at each start.
+/// The sequence number of a `Persist` effect. Numbering restarts at 1 whenever the core starts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct PersistId(pub u64);
 
@@ -36,7 +36,7 @@ impl<T> Unsynced<T> {
     }
 }
 
-/// Proof that everything up to a `Persist` is durable.
+/// Proof that a given `Persist` and all earlier ones are durable.
 #[derive(Debug)]
 pub(crate) struct Synced(PersistId);
 
@@ -49,23 +49,23 @@ pub(crate) struct Journal {
 }
 
 impl Journal {
-    /// Writes a record with this turn's `Persist`.
+    /// Adds a record to this turn's `Persist`.
     pub(crate) fn put(&mut self, record: Record) {
         self.changes.push(Change::Put(record));
     }
 
-    /// Removes a record with this turn's `Persist`.
+    /// Adds the deletion of a record to this turn's `Persist`.
     pub(crate) fn delete(&mut self, key: RecordKey) {
         self.changes.push(Change::Delete(key));
     }
 
-    /// Wraps a value that must wait for everything written so far, this turn included.
+    /// Wraps a value so that it cannot be used until all changes so far are durable, including this turn's.
     pub(crate) fn hold<T>(&self, value: T) -> Unsynced<T> {
         let open = u64::from(!self.changes.is_empty());
         Unsynced { value, needs: PersistId(self.last_closed + open) }
     }
 
-    /// Ends the turn. Returns what its `Persist` must write, if anything.
+    /// Ends the turn. Returns the id and the changes for the turn's `Persist`, or `None` if nothing changed.
     pub(crate) fn close_turn(&mut self) -> Option<(PersistId, Vec<Change>)> {
         if self.changes.is_empty() {
             return None;

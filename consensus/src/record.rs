@@ -1,8 +1,8 @@
 //! The records of the vote store: their keys and values (SPEC 3.9).
 //!
-//! Keys begin with a tag byte; 0x00 is reserved for the code that manages the store's file. Records with a tag below
-//! 0x20 are *live*: there are few of them, and all are read at every start. Records with a tag of 0x20 or higher form
-//! an archive, which grows with the chain and is never needed to resume after a restart.
+//! Keys begin with a tag byte. Tag 0x00 is reserved for the code that manages the store's file. Records with a tag
+//! below 0x20 are *live*: there are few of them, and all are read at every start. Records with a tag of 0x20 or higher
+//! form the *archive*, which grows with the chain and is never needed to resume after a restart.
 
 use bytes::Bytes;
 use ledger_types::certificate::{Certificate, VoteKind};
@@ -13,18 +13,18 @@ use crate::evidence::Evidence;
 use crate::guard::Incarnation;
 use crate::message::{Propose, Vote};
 
-/// The first tag of the archive. [`crate::Core::restore`] needs no record with this or a higher tag.
+/// The lowest tag of an archive record. [`crate::Core::restore`] needs only the records with lower tags.
 pub const ARCHIVE_TAG: u8 = 0x20;
 
 const PROPOSED: u8 = 0x01;
-/// The base tag of votes. Adding the vote's kind gives 0x02 to 0x04.
+/// The base tag for votes. A vote's tag is this value plus its `VoteKind`: 0x02 to 0x04.
 const VOTED: u8 = 0x01;
 const BODY: u8 = 0x05;
 const FLOOR: u8 = 0x06;
 const INCARNATION: u8 = 0x07;
 const GUARD: u8 = 0x08;
 const EVIDENCE: u8 = 0x09;
-/// The base tag of certificates. Adding the kind of their votes gives 0x11 to 0x13.
+/// The base tag for certificates. A certificate's tag is this value plus its `VoteKind`: 0x11 to 0x13.
 const CERTIFICATE: u8 = 0x10;
 const FINALIZED_AT: u8 = 0x20;
 
@@ -63,7 +63,7 @@ pub enum RecordKey {
         epoch: u64,
         view: u64,
     },
-    /// The finalization of the block at a height (archive).
+    /// The finalization for the block at `height`. This record belongs to the archive.
     FinalizedAt {
         height: u64,
     },
@@ -101,7 +101,7 @@ pub enum Record {
         /// The block's PROPOSE is in its `Body` record.
         block: BlockId,
     },
-    /// A vote of this node.
+    /// A vote that this node signed.
     Voted {
         epoch: u64,
         /// The vote as sent.
@@ -113,23 +113,24 @@ pub enum Record {
         /// The encoded block; opaque to the core.
         body: Bytes,
     },
-    /// This node holds the finalization of this view. It signs nothing in this view, in lower views or in earlier
-    /// epochs.
+    /// The highest view for which this node has a finalization. The node signs nothing in that view, in lower views or
+    /// in earlier epochs.
     Floor { epoch: u64, view: u64 },
     /// The running incarnation. It is written before the node sends anything.
     Incarnation(Incarnation),
     /// This node lost vote history in this epoch.
     Guard {
         epoch: u64,
-        /// The node signs nothing in this view or below. With `None` it signs nothing at all, until its peers have
-        /// reported the last view in which it may have voted.
+        /// The node signs nothing in this view or below. If the bound is `None`, the node signs nothing at all until
+        /// its peers have reported the last view in which it may have voted.
         bound: Option<u64>,
     },
     /// Proof that a validator is faulty. Only the first proof per validator is kept.
     Evidence { epoch: u64, evidence: Evidence },
     /// A certificate that is still needed to resume after a restart.
     Certificate(Certificate),
-    /// The finalization of the block at a height, or of its nearest descendant that has one.
+    /// The finalization of the block at `height`. If that block has none of its own, this is the finalization of its
+    /// nearest descendant that has one.
     FinalizedAt { height: u64, certificate: Certificate },
 }
 
@@ -157,7 +158,8 @@ impl Record {
         }
     }
 
-    /// The epoch at whose end the record becomes obsolete. `None` for records that outlast epochs.
+    /// The epoch to which the record belongs. The record becomes obsolete when that epoch ends. `None` for records that
+    /// outlast epochs.
     pub(crate) fn ends_with(&self) -> Option<u64> {
         match self {
             Self::Proposed { epoch, .. } | Self::Voted { epoch, .. } | Self::Guard { epoch, .. } => {

@@ -1,6 +1,7 @@
-//! The sole owner of the vote key. It enforces V0, V1, V3, V4 and V6 of SPEC 3.5, regardless of what the caller
-//! requests. The caller is responsible for V2, and for the parts of V3 that concern execution and bodies. Votes and
-//! proposals are returned only inside [`Unsynced`], which stays closed until their records are durable (V5).
+//! The sole owner of the vote key. This module enforces rules V0, V1, V3, V4 and V6 of SPEC 3.5, regardless of what the
+//! caller requests. The caller is responsible for V2, and for the parts of V3 that concern execution and block bodies.
+//! Votes and proposals are returned wrapped in an [`Unsynced`], which cannot be opened until their records are durable
+//! (V5).
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -28,8 +29,8 @@ pub(crate) enum Silence {
 }
 
 /// Everything that this node signed before it restarted. All of it is durable, so it may be read and resent. To sign
-/// anything new, convert this into a [`Safety`]. `Safety` does not expose its votes, because new ones may not be
-/// durable yet.
+/// anything new, convert this value into a [`Safety`]. Unlike this type, `Safety` does not expose its votes, because
+/// new votes may not be durable yet.
 pub(crate) struct RestoredSafety(Safety);
 
 /// The vote key, and everything that this node signed above the floor.
@@ -38,13 +39,13 @@ pub(crate) struct Safety {
     own: ValidatorId,
     signer: Box<dyn Signer>,
     floor: u64,
-    /// Whether the recorded floor belongs to a later epoch, which happens when only the block store was restored. The
-    /// votes of this epoch were deleted when that floor was written. The node must therefore sign nothing in this epoch
-    /// and must not overwrite the floor's record (V6).
+    /// Whether the recorded floor belongs to a later epoch. This happens when the block store is restored from a backup
+    /// but the vote store is not. The votes of this epoch were deleted when the later floor was written. The node must
+    /// therefore sign nothing in this epoch, and must not overwrite the floor's record (V6).
     has_left_epoch: bool,
     silence: Silence,
-    /// Votes up to this view may have been lost, and this node never signs in those views again. Seeing one of the lost
-    /// votes therefore does not trigger the rollback guard again.
+    /// This node may have lost its votes up to this view, and never signs in those views again. So if it receives one
+    /// of the lost votes from a peer, the rollback guard is not triggered again.
     forgiven: u64,
     proposed: BTreeMap<u64, BlockId>,
     notarized: BTreeMap<u64, Vote>,
@@ -53,8 +54,8 @@ pub(crate) struct Safety {
 }
 
 impl RestoredSafety {
-    /// Starts without any signed statements. Committed blocks are final even if the record of the finalization is
-    /// lost, so the floor is at least the view of the committed head.
+    /// Starts without any signed statements. The floor is at least the view of the committed head, because a committed
+    /// block stays final even if the record of its finalization is lost.
     pub(crate) fn new(
         committee: Arc<Committee>,
         own: ValidatorId,
@@ -112,14 +113,14 @@ impl RestoredSafety {
 }
 
 impl From<RestoredSafety> for Safety {
-    /// Ends the restore. The result can sign votes as soon as the rollback guard allows it.
+    /// Ends the restore phase. The returned `Safety` can sign votes as soon as the rollback guard allows it.
     fn from(RestoredSafety(safety): RestoredSafety) -> Self {
         safety
     }
 }
 
 impl Safety {
-    /// The highest view known to be final. This node signs nothing in it or below.
+    /// The highest view known to be final. This node signs nothing at or below that view.
     pub(crate) fn floor(&self) -> u64 {
         self.floor
     }
@@ -128,8 +129,8 @@ impl Safety {
         self.has_left_epoch
     }
 
-    /// Sets the views in which the rollback guard forbids signing, and the view up to which lost votes are already
-    /// accounted for.
+    /// Sets the views in which the rollback guard forbids signing. Lost votes in views up to `forgiven` will not
+    /// trigger the guard again.
     pub(crate) fn set_silence(&mut self, silence: Silence, forgiven: u64) {
         let silence = if self.has_left_epoch { Silence::All } else { silence };
         (self.silence, self.forgiven) = (silence, forgiven);
@@ -156,8 +157,8 @@ impl Safety {
         signed.copied().unwrap_or(0).max(bound).max(self.floor)
     }
 
-    /// Whether a vote with this node's signature is missing from its records. Above the floor no vote is ever
-    /// dropped, so a missing one means lost vote history.
+    /// Whether this node has no record of a vote that bears its signature. Votes above the floor are never deleted, so
+    /// a missing record means that the node has lost vote history.
     pub(crate) fn has_forgotten(&self, statement: &Statement) -> bool {
         let view = statement.view();
         let held = self.votes(statement.kind()).get(&view);
@@ -169,8 +170,8 @@ impl Safety {
         self.is_remembered(view) && self.proposed.get(&view) != Some(&block)
     }
 
-    /// Whether the records of a view must be complete: it is above the floor, and above the views whose votes may
-    /// have been lost.
+    /// Whether this node's records for `view` should be complete. They should be if the view is above the floor and
+    /// above all views whose votes may have been lost.
     fn is_remembered(&self, view: u64) -> bool {
         view > self.floor && view > self.forgiven && !self.has_left_epoch
     }
@@ -179,14 +180,14 @@ impl Safety {
         self.proposed.contains_key(&view)
     }
 
-    /// Whether this node signed a vote of this kind in this view. Does not return the vote, which may not be durable
-    /// yet.
+    /// Whether this node has signed a vote of this kind in this view. The vote itself is not returned, because it may
+    /// not be durable yet.
     pub(crate) fn has_voted(&self, kind: VoteKind, view: u64) -> bool {
         self.votes(kind).contains_key(&view)
     }
 
-    /// The highest view that a NULLIFY of `view` must not cover: the maximum of the floor, the rollback guard's
-    /// bound, and the last view up to `view` in which this node signed FINALIZE.
+    /// A NULLIFY that ends at `view` may cover only views above the returned one. The result is the highest of the
+    /// floor, the rollback guard's bound, and the last view up to `view` in which this node signed FINALIZE.
     pub(crate) fn locked_up_to(&self, view: u64) -> u64 {
         let locked = self.finalized.range(..=view).next_back().map_or(0, |(view, _)| *view);
         let bound = match self.silence {
@@ -196,8 +197,8 @@ impl Safety {
         locked.max(bound).max(self.floor)
     }
 
-    /// Whether this node may sign FINALIZE in a view. It must not have signed a FINALIZE in that view already, nor a
-    /// NULLIFY that covers it.
+    /// Whether this node may sign FINALIZE in `view`. It may not if it has already signed a FINALIZE in that view, or a
+    /// NULLIFY that covers the view.
     pub(crate) fn may_finalize(&self, view: u64) -> bool {
         let is_given_up = self
             .nullified
@@ -206,7 +207,7 @@ impl Safety {
         view > self.floor && !self.is_silent(view) && !self.finalized.contains_key(&view) && !is_given_up
     }
 
-    /// Signs a PROPOSE in the current view, once per view, and records it with the body.
+    /// Signs a PROPOSE for the current view, and records it together with the block's body. Signs at most one per view.
     pub(crate) fn propose(
         &mut self,
         journal: &mut Journal,
@@ -256,7 +257,8 @@ impl Safety {
         self.may_finalize(candidate.view).then(|| self.sign_vote(journal, Statement::Finalize(candidate)))
     }
 
-    /// Signs a NULLIFY from `from_view` to `view`, once per `view`. The range must end at or before the current view.
+    /// Signs a NULLIFY that covers `from_view..=view`, at most once for each `view`. The range must end at or before
+    /// the current view.
     pub(crate) fn nullify(
         &mut self,
         journal: &mut Journal,
@@ -284,21 +286,21 @@ impl Safety {
         Heartbeat { signature, ..unsigned }
     }
 
-    /// Signs a guard request. Its incarnation was durable before the core started.
+    /// Signs a guard request. The incarnation in the request was made durable before the core started.
     pub(crate) fn guard_request(&self, unsigned: GuardRequest) -> GuardRequest {
         let signature = self.signer.sign(&question_bytes(&self.committee, &unsigned));
         GuardRequest { signature, ..unsigned }
     }
 
-    /// Signs a guard answer. The answer is not binding: every signature that it reflects is either durable or has not
-    /// been sent yet.
+    /// Signs a guard answer. The answer is not binding, so it needs no record: each vote or proposal that it accounts
+    /// for is either durable or has not been sent yet.
     pub(crate) fn guard_answer(&self, unsigned: GuardAnswer) -> GuardAnswer {
         let signature = self.signer.sign(&answer_bytes(&self.committee, &unsigned));
         GuardAnswer { signature, ..unsigned }
     }
 
-    /// Raises the floor to a view whose finalization is held. Drops the votes and proposals up to that view in the same
-    /// transaction (SPEC 3.5 V6).
+    /// Raises the floor to `view`. This node must have the view's finalization. The same transaction drops the votes
+    /// and proposals up to that view (SPEC 3.5 V6).
     pub(crate) fn raise_floor(&mut self, journal: &mut Journal, view: u64) {
         if view <= self.floor {
             return;

@@ -1,5 +1,5 @@
-//! The interface of the vote store, and the only way to start a node from that store. The node implements the interface
-//! on LMDB; the simulator implements it in memory.
+//! The vote store's interface, and [`begin`], the only way to start a node from its vote store. The node implements the
+//! interface on LMDB; the simulator implements it in memory.
 
 use crate::guard::{Host, Incarnation, Standing, Start};
 use crate::record::{Change, Record};
@@ -8,13 +8,14 @@ use crate::record::{Change, Record};
 pub trait VoteStore {
     type Error;
 
-    /// Reads all live records (see [`crate::record::ARCHIVE_TAG`]) and the keys of damaged ones.
+    /// Reads all live records, and the keys of any damaged records. A record is live if its tag is below
+    /// [`crate::record::ARCHIVE_TAG`].
     ///
     /// # Errors
     /// When the store cannot be read at all. A damaged record is not an error.
     fn load(&self) -> Result<LoadedRecords, Self::Error>;
 
-    /// Writes changes in one transaction. They are durable when this returns; until then none of them is.
+    /// Writes changes in one atomic transaction. They are durable when this method returns.
     ///
     /// # Errors
     /// When the write or the sync fails. The process must then never send anything that depends on these changes.
@@ -29,20 +30,20 @@ pub struct LoadedRecords {
     pub damaged: Vec<Vec<u8>>,
 }
 
-/// The operator's statement about the vote store.
+/// What the operator claims about the vote store.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Operator {
     #[default]
     Silent,
     /// Votes may be missing: the store was restored or is damaged.
     Restored,
-    /// The store has all votes, whatever the evidence says. If that is wrong, this node may equivocate.
+    /// The store has all votes, whatever the startup check finds. If this claim is wrong, the node may equivocate.
     Trusts,
 }
 
-/// Starts a new incarnation, loads the vote store and decides how far it can be trusted. When this returns, the new
-/// incarnation is durable in the store. The caller must then write it to `vote-generation`, and only after that
-/// restore a core.
+/// Starts a new incarnation, loads the vote store and decides how far the store can be trusted. When this returns, the
+/// new incarnation is durable in the store. The caller must then write the incarnation to `vote-generation` before it
+/// restores a core.
 pub fn begin<S: VoteStore>(
     store: &mut S,
     host: &Host,
@@ -61,20 +62,21 @@ pub fn begin<S: VoteStore>(
         Operator::Restored => start.standing = Standing::Old,
         Operator::Trusts => start.standing = Standing::Trusted,
     }
-    // After an `Unproven` start, keep the store's counter one ahead of `vote-generation`. The next start is then
-    // `Unproven` too, unless the rollback guard records a result first.
+    // After an `Unproven` start, keep the store's counter one ahead of the counter in `vote-generation`. The next start
+    // is then `Unproven` too, unless the rollback guard finishes its check and records the result first.
     let ahead = u64::from(start.standing == Standing::Unproven);
     let counter = start.current.counter.saturating_add(ahead);
     let mut changes = Vec::new();
     if operator != Operator::Silent {
-        // The operator has acknowledged the damage. Delete these records, or later starts would report it again.
+        // The operator has acknowledged the damage. Delete the damaged records, so that later starts do not report them
+        // again.
         changes.extend(loaded.damaged.iter().cloned().map(Change::Discard));
     }
-    // Must come after the removals: the damaged record may be the incarnation itself.
+    // This write must come after the removals, because the incarnation record may be one of the damaged ones.
     changes.push(Change::Put(Record::Incarnation(Incarnation { counter, ..start.current })));
     match start.standing {
-        // Later writes may replace the damaged records and hide the damage. This record keeps the rollback
-        // guard active across restarts.
+        // Later writes may overwrite the damaged records and hide the damage. The `Guard` record ensures that the
+        // rollback guard stays active after a restart.
         Standing::Observer | Standing::Old => {
             changes.push(Change::Put(Record::Guard { epoch: host.epoch, bound: None }));
         }

@@ -1,4 +1,4 @@
-//! The timers of a view (SPEC 3.7). Only liveness depends on them.
+//! The timers of a view (SPEC 3.7). They affect liveness, but never safety.
 
 use crate::params::Timing;
 
@@ -28,8 +28,8 @@ impl Timers {
         self.timing.delta_ms.saturating_mul(factor).min(self.timing.delta_max_ms)
     }
 
-    /// Starts a view. The delay estimate grows with the number of views since the last final one. The first two do not
-    /// count, because finality normally lags by up to two views.
+    /// Starts a view. The delay estimate grows with the number of views since the last final view. The first two of
+    /// these views do not count, because finality normally lags by up to two views.
     pub(crate) fn on_enter(&mut self, now_ms: u64, view: u64, final_view: u64) {
         self.doublings = self.doublings.max(view.saturating_sub(final_view).saturating_sub(2)).min(63);
         (self.entered_ms, self.armed_ms, self.repeat_ms) = (now_ms, None, None);
@@ -64,7 +64,7 @@ impl Timers {
         self.after_arming(8)
     }
 
-    /// The deadline for the tip to become final. After that, a child block is needed to finalize it.
+    /// The deadline for the tip to become final. If the tip misses it, a child block is needed to finalize the tip.
     pub(crate) fn tip_deadline(&self) -> u64 {
         self.entered_ms.saturating_add(2 * self.delta_ms())
     }

@@ -1,4 +1,4 @@
-//! The votes and certificates of each view above the floor.
+//! The votes and certificates of each view at or above the floor.
 
 use std::collections::BTreeMap;
 
@@ -43,8 +43,8 @@ impl ViewState {
     }
 }
 
-/// The known views at or above the floor. Votes are kept for at most [`VOTE_WINDOW`] views ahead. Certificates have no
-/// such limit, because only a quorum can create them.
+/// The known views at or above the floor. Votes are kept only up to [`VOTE_WINDOW`] views ahead of the current view.
+/// Certificates have no such limit, because only a quorum can create them.
 #[derive(Debug, Default)]
 pub(crate) struct Views {
     slots: BTreeMap<u64, ViewState>,
@@ -75,7 +75,7 @@ impl Views {
         }
     }
 
-    /// Evidence against the signer, if an earlier vote conflicts with this one.
+    /// Returns evidence against the signer if `vote` conflicts with one of the signer's earlier votes.
     pub(crate) fn contradiction(&self, vote: &Vote) -> Option<Evidence> {
         let earlier = |slot: &ViewState, kind| slot.ballot(kind).get(vote.signer);
         let view = vote.statement.view();
@@ -91,7 +91,8 @@ impl Views {
         same.into_iter().chain(others).find_map(|held| Evidence::votes(held, *vote))
     }
 
-    /// Keeps and records a notarization, or a nullification that covers more views than the one already held.
+    /// Stores a notarization or nullification and records it in the journal. A nullification replaces an existing one
+    /// only if it covers more views.
     pub(crate) fn add_certificate(
         &mut self,
         certificate: Certificate,
@@ -125,8 +126,8 @@ impl Views {
         self.slots.values().filter_map(|slot| slot.nullification.as_ref())
     }
 
-    /// The block's first notarization in the candidate's view or later. Only a boundary can be notarized in a later
-    /// view.
+    /// Returns the block's earliest notarization, searching from `candidate.view` upward. Only a boundary can be
+    /// notarized in a later view than its own.
     pub(crate) fn notarization_of(&self, candidate: Candidate) -> Option<&Certificate> {
         let mut slots = self.slots.range(candidate.view..);
         let (_, slot) =
@@ -134,7 +135,7 @@ impl Views {
         slot.notarization.as_ref()
     }
 
-    /// The newest notarized block above a view.
+    /// The newest block that is notarized in a view later than `above`.
     pub(crate) fn newest_notarized(&self, above: u64) -> Option<Candidate> {
         self.slots.range(above.saturating_add(1)..).rev().find_map(|(_, slot)| slot.notarized())
     }
@@ -145,8 +146,8 @@ impl Views {
         slot.notarize.votes_for(Certified::Notarization(candidate)).map(|vote| vote.signer).collect()
     }
 
-    /// Drops the views below the floor. The floor's own view keeps only its votes, which are needed to distinguish a
-    /// repeated vote from a late one.
+    /// Drops the views below the floor. For the floor view itself, drops the certificates but keeps the votes, which
+    /// are needed to tell a duplicate vote from a late one.
     pub(crate) fn drop_to_floor(&mut self, floor: u64, epoch: u64, journal: &mut Journal) {
         let kept = self.slots.split_off(&floor);
         let mut dropped = std::mem::replace(&mut self.slots, kept);

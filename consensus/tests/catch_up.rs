@@ -22,7 +22,7 @@ fn a_node_that_was_away_for_200_blocks_catches_up() {
         world.start(3);
         world.run_to_height(202, 2_000_000);
         let runs = world.sent.iter().filter(|(_, message)| matches!(message, Message::Run(_))).count();
-        assert!(runs > 0, "old blocks can only arrive in runs");
+        assert!(runs > 0, "peers must send the missed blocks in runs");
         world.assert_safe();
     }
 }
@@ -31,7 +31,7 @@ fn node() -> Subject {
     Subject::new(&[4], |committee, place| (1..=3).all(|view| committee.leader(view) != place))
 }
 
-/// The blocks that the node passes to the shell together with their bodies.
+/// The id and body of each block that the node asks the shell to check with `CheckStored`.
 fn handed_out(effects: &[Effect]) -> Vec<(BlockId, Bytes)> {
     let stored = |effect: &Effect| match effect {
         Effect::CheckStored { header, body } => Some((header.id(), body.clone())),
@@ -71,7 +71,7 @@ fn execute_all(node: &mut Subject) -> Vec<u64> {
     }
 }
 
-/// Returns a node and five blocks. The node knows the finalization of the last one.
+/// Returns a lagging node and a chain of five blocks. The node has received only the last block's finalization.
 fn behind() -> (Subject, Vec<BlockHeader>) {
     let mut node = node();
     let chain = node.chain(&node.tip, 1, 5);
@@ -115,7 +115,7 @@ fn an_invalid_body_is_dropped_and_the_next_peer_asked_at_once() {
     assert_eq!(execute_all(&mut node), [1], "the valid block is kept");
     let questions = node.take_questions();
     let [(Recipients::One(next), Wanted::Blocks { from_height: 2 })] = questions[..] else {
-        unreachable!("expected one immediate request from height 2: {questions:?}")
+        unreachable!("expected one immediate request for a run starting at height 2: {questions:?}")
     };
     assert_ne!(next, faulty);
     node.hear_from(next, node.run(&chain[1..]));
@@ -177,7 +177,11 @@ fn nothing_is_committed_without_a_finalization() {
     }
     assert_eq!(committed(&node.take_effects()), []);
     node.hear(node.certificate(Certified::Finalization(candidate(&chain[1]))));
-    assert_eq!(committed(&node.take_effects()), [1, 2], "block 3 is only notarized");
+    assert_eq!(
+        committed(&node.take_effects()),
+        [1, 2],
+        "block 3 must not be committed, because it is only notarized"
+    );
 }
 
 #[test]
@@ -222,7 +226,8 @@ fn a_finalization_below_the_head_halts_the_node() {
 fn a_run_brings_the_body_of_a_block_whose_entries_are_missing() {
     let (mut node, chain) = behind();
     node.hear(node.propose(&chain[0]));
-    // The proposal's parent is executed, but the finalization is for a later view, and the blocks between are unknown.
+    // The node has executed the proposal's parent. But the finalization is for a later block, and the node does not
+    // know the blocks in between.
     let (peer, _) = node.asked_for_run();
     node.hear_from(peer, node.run(&chain));
     assert_eq!(execute_all(&mut node), [1, 2, 3, 4, 5]);
@@ -257,8 +262,8 @@ fn the_memory_of_a_lagging_node_does_not_grow_with_its_lag() {
     assert_eq!(node.core.status().undecided, 0);
 }
 
-/// After being killed and restarted, a node must commit the blocks that its own files prove final. It must not wait for
-/// a connection to a peer that has the later blocks.
+/// After a crash and restart, a node must commit every block that is final according to its own files. It must not wait
+/// for a connection to a peer that has the later blocks.
 #[test]
 fn a_restarted_node_commits_its_own_blocks_without_waiting_for_higher_ones() {
     let mut node = node();
@@ -280,7 +285,7 @@ fn an_invalid_run_does_not_replace_a_recorded_body() {
     }
     node.restart(Standing::Trusted);
     node.hear(node.certificate(Certified::Finalization(candidate(&chain[3]))));
-    // The first block is being executed. The second one waits for it, with its recorded body.
+    // The first block is being executed. The second block is waiting for the first, and its body is in the vote store.
     assert_eq!(handed_out(&node.effects).len(), 1);
     let checks = node.effects.clone();
     let (faulty, _) = node.asked_for_run();

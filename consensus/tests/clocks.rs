@@ -1,5 +1,5 @@
-//! A block's time must not be ahead of the voters' clocks, nor so far behind that expired batches become valid again
-//! (SPEC 3.5, V2).
+//! A block's time must not be ahead of the voters' clocks. It also must not be so far behind that expired batches
+//! become valid again (SPEC 3.5, V2).
 
 mod common;
 
@@ -12,7 +12,7 @@ const HOUR_MS: u64 = 3_600_000;
 /// After the network has been idle for this long, a block dated right after its parent is too old.
 const IDLE_MS: u64 = 20_000;
 
-/// A node in a seven-node network that does not lead any of the first four views.
+/// A node that leads none of the first four views in a seven-node network.
 fn voter() -> Subject {
     let fits = |committee: &consensus::Committee, place| (1..=4).all(|view| committee.leader(view) != place);
     Subject::starting(&[7], fits, Standing::Trusted, Store::new())
@@ -45,7 +45,7 @@ fn a_notarized_block_is_accepted_whatever_its_time() {
 #[test]
 fn outdated_blocks_of_enough_leaders_show_that_the_nodes_own_clock_is_ahead() {
     let mut node = after_an_idle_hour();
-    // Two of seven nodes may be faulty, so it takes three leaders to be sure that one is honest.
+    // Up to two of the seven nodes may be faulty, so among three different leaders at least one is honest.
     let mut view = 1;
     let mut refused = std::collections::BTreeSet::new();
     while refused.len() < 3 {

@@ -1,4 +1,4 @@
-//! Limits on the work that one validator can cause on the consensus thread of another.
+//! Tests the limits on how much work one validator can create for another validator's consensus thread.
 
 mod common;
 
@@ -39,7 +39,7 @@ fn answers(entry_count: u32, refs: usize) -> usize {
 #[test]
 fn fewer_requests_are_answered_for_larger_proposals() {
     assert_eq!(answers(3, 40), 16);
-    assert_eq!(answers(100_000, 1 << 20), 3, "each request costs five times as much");
+    assert_eq!(answers(100_000, 1 << 20), 3, "a request for 1 MiB of refs must count as five requests");
     assert_eq!(answers(100_000, BLOCK_BYTES), 1, "the largest proposal can still be fetched");
 }
 

@@ -1,5 +1,5 @@
-//! Missing entries and proposals: which peers the node asks, and how it handles an invalid response (SPEC 3.5). A
-//! proposal's refs are the data that a peer needs to assemble the block's entries.
+//! Tests how a node fetches missing entries and proposals: which peers it asks, and how it handles an invalid response
+//! (SPEC 3.5). A proposal's *refs* are references to the block's entries. A peer uses them to assemble the block.
 
 mod common;
 
@@ -14,8 +14,8 @@ use ledger_types::{BlockHeader, ValidatorId};
 
 const MISSING: [u32; 2] = [0, 2];
 
-/// Returns a node and a block of view 1 for which the node is missing entries. The node is one of seven, and leads none
-/// of views 1 to 3.
+/// Returns a node and a block proposed in view 1. The node is missing some of the block's entries. It is one of seven
+/// nodes and leads none of views 1 to 3.
 fn waiting() -> (Subject, BlockHeader) {
     let mut node = Subject::new(&[7], |committee, place| (1..=3).all(|view| committee.leader(view) != place));
     let header = node.child_of_genesis(1);
@@ -38,7 +38,7 @@ fn checks(node: &mut Subject, header: &BlockHeader) -> Vec<Bytes> {
     node.take_effects().into_iter().filter_map(entries).collect()
 }
 
-/// The peers that are asked for the entries of a block.
+/// Returns the peers that the node has asked for the block's missing entries.
 fn asked(node: &mut Subject, header: &BlockHeader) -> Vec<ValidatorId> {
     let wanted = Wanted::Entries { block: header.id(), indices: MISSING.into() };
     let whom = |(to, asked)| match to {
@@ -139,7 +139,7 @@ fn entries_beyond_the_block_are_never_requested() {
     node.take_effects();
     let block = header.id();
     let votes = node.feed(Input::ProposalMissing { block, missing: vec![header.entry_count] });
-    assert_eq!(votes, [(VoteKind::Nullify, 1)], "the refs do not match the block");
+    assert_eq!(votes, [(VoteKind::Nullify, 1)], "refs that do not match the block must nullify the view");
     assert_eq!(asked(&mut node, &header), []);
 }
 
@@ -178,7 +178,7 @@ fn after_invalid_refs_every_signer_is_asked_in_turn() {
     );
     node.hear_from(*peer, node.propose(&header));
     let votes = node.assemble(&header);
-    assert_eq!(votes, [], "the node has already given up on view 1");
+    assert_eq!(votes, [], "the node must not vote, because it has already given up on view 1");
     assert_eq!(node.core.status().view, 2, "the block is valid, so the node enters the next view");
 }
 
@@ -209,7 +209,8 @@ fn if_no_peer_has_the_entries_the_proposal_is_requested_again() {
     let (mut node, header) = waiting();
     let block = header.id();
     node.hear(node.certificate(Certified::Notarization(candidate(&header))));
-    // The peers send the block's entries, but the refs point to different entries, which are therefore still missing.
+    // The peers send the block's real entries. But the proposal's refs point to other entries, and those remain
+    // missing.
     let mut asked_for_proposal = BTreeSet::new();
     for _ in 0..100 {
         for (to, wanted) in node.take_questions() {

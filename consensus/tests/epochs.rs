@@ -1,4 +1,4 @@
-//! A core at the end of one epoch and the beginning of the next (SPEC 3.16).
+//! Tests how the core moves from one epoch to the next (SPEC 3.16).
 
 mod common;
 
@@ -15,7 +15,7 @@ use ledger_types::certificate::{Candidate, Certificate, Certified, Statement};
 use ledger_types::topology::QuorumRule;
 use ledger_types::{BlockHeader, BlockId, Epoch, NetworkId, Rollback, Topology, ValidatorId, VoteKey};
 
-/// Twice the initial delay estimate.
+/// How long a node waits for the tip to become final: twice the initial estimate of the message delay.
 const TIP_MS: u64 = 100;
 
 /// Returns a node and a boundary block. The node is one of four validators and leads view 4. The boundary is proposed
@@ -26,7 +26,7 @@ fn before_boundary() -> (Subject, BlockHeader) {
     (node, boundary)
 }
 
-/// The node is in view 2, and the boundary is notarized but not final.
+/// Returns a node in view 2, and a boundary block that is notarized but not final.
 fn at_open_boundary() -> (Subject, BlockHeader) {
     let (mut node, boundary) = before_boundary();
     assert_eq!(node.hear_block(&boundary), [(Notarize, 1)]);
@@ -92,8 +92,8 @@ fn e2_a_node_whose_floor_is_in_a_later_epoch_only_follows() {
 fn e3_a_repeated_vote_comes_with_the_notarization_that_peers_may_have_missed() {
     let (mut node, boundary) = before_boundary();
     node.hear_block(&boundary);
-    // Let view 1 time out, so that the node sends no FINALIZE. A FINALIZE would give it another reason to resend the
-    // notarization.
+    // Let view 1 time out, so that the node sends no FINALIZE. Otherwise it would resend the notarization because of
+    // the FINALIZE, not just because of the repeated vote.
     assert_eq!(node.wait(1_000).first(), Some(&(Nullify, 1)));
     node.hear(notarization(&node, &boundary, 1));
     node.hear(nullification(&node, 2));
@@ -172,7 +172,7 @@ fn e5_a_guard_carries_over_unless_its_bound_is_at_most_the_boundarys_view() {
         cross(&mut node, &boundary, Standing::Current);
         assert_eq!((node.core.status().duty, node.stored(&guard.key())), (duty, None));
         node.restart(Standing::Current);
-        assert_eq!(node.core.status().duty, duty, "after a crash, with bound {bound:?}");
+        assert_eq!(node.core.status().duty, duty, "a crash must not change the duty (bound {bound:?})");
     }
 }
 
@@ -218,8 +218,8 @@ fn e6_frames_are_routed_by_the_epochs_of_sender_and_subject() {
     let request = node.request(node.own, Wanted::Blocks { from_height: 1 });
     let send_run = Route::SendRun { from_height: 1 };
     let send_boundary = Route::SendBoundary { epoch: 0 };
-    // Each case lists the sender's epoch, a message, and two expected routes. The first route applies if both nodes are
-    // validators in epoch 1, the second otherwise.
+    // Each case lists the sender's epoch, a message, and two expected routes. The first route applies if both sender
+    // and receiver are validators in epoch 1. The second applies otherwise.
     let cases = [
         (0, &heartbeat, [send_boundary; 2]),
         (1, &heartbeat, [Route::Core, Route::Drop]),

@@ -15,12 +15,12 @@ fn node() -> Subject {
     Subject::new(&[4], |committee, place| committee.leader(1) != place)
 }
 
-/// The faulty validator. It is the last of the other validators, so that certificates do not need its vote.
+/// The faulty validator. It is the last of `others()`, so a quorum does not need its vote.
 fn faulty(node: &Subject) -> ValidatorId {
     node.others()[2]
 }
 
-/// Two blocks of view 1.
+/// Two different blocks for view 1.
 fn blocks(node: &Subject) -> [BlockHeader; 2] {
     let first = node.child_of_genesis(1);
     let second = BlockHeader { entries_root: sha256(&[b"other"]), ..first.clone() };
@@ -44,7 +44,8 @@ fn found(node: &Subject) -> Vec<Evidence> {
     node.core.evidence().copied().collect()
 }
 
-/// Asserts that there is exactly one piece of evidence, and that it is valid, is stored, and survives a restart.
+/// Asserts that the node has exactly one piece of evidence. The evidence must be valid, be stored, and survive a
+/// restart.
 fn assert_proven(node: &mut Subject, offender: ValidatorId) {
     let found = found(node);
     assert_eq!(found.len(), 1, "expected one piece of evidence: {found:?}");
@@ -122,7 +123,7 @@ fn the_first_evidence_against_each_validator_is_kept() {
     }
     let offenders: Vec<ValidatorId> = found(&node).iter().map(Evidence::offender).collect();
     assert_eq!(offenders, signers);
-    assert!(found(&node).iter().all(|evidence| evidence.view() == 1), "the first evidence is kept");
+    assert!(found(&node).iter().all(|evidence| evidence.view() == 1), "the first evidence must be kept");
     let kept = records(&node.store).into_iter().filter(|it| matches!(it, Record::Evidence { .. })).count();
     assert_eq!(kept, signers.len());
 }

@@ -1,8 +1,8 @@
-//! Tests when a single node's rollback guard allows it to vote (SPEC 3.10).
+//! Tests the conditions under which a node's rollback guard allows it to vote (SPEC 3.10).
 //!
-//! A node that lost vote history is *guarded*: it signs nothing and sends guard requests. Each peer answers with its
-//! *mark*, the highest view in which it may have signed or has seen a finalization. From the marks the node derives its
-//! *bound*, the highest view in which it must not sign.
+//! A node that has lost vote history is *guarded*: it sends guard requests and does not vote or propose. Each peer
+//! answers with its *mark*: the highest view in which the peer may have signed something or has seen a finalization.
+//! From the marks the node derives its *bound*. It must not sign anything in views up to and including the bound.
 
 mod common;
 
@@ -13,7 +13,7 @@ use consensus::{Duty, Effect, Input, Message, Record, RecordKey, Wanted};
 use ledger_types::ValidatorId;
 use ledger_types::certificate::{Certified, Statement, VoteKind};
 
-/// One of four nodes. It does not lead views 1 to 3.
+/// Returns a node of a four-node network. The node leads none of views 1 to 3.
 fn node(standing: Standing) -> Subject {
     let fits = |committee: &consensus::Committee, place| (1..=3).all(|view| committee.leader(view) != place);
     Subject::starting(&[4], fits, standing, Store::new())
@@ -101,7 +101,11 @@ fn an_old_node_needs_a_quorum_of_voting_peers_without_itself() {
     let third = node.others()[2];
     let asking = Answer { standing: AnswerStanding::Asking, ..answer.clone() };
     node.hear(node.guard_answer(third, asking));
-    assert_eq!(node.core.status().duty, Duty::Forgot, "a peer that is `Asking` may have lost votes too");
+    assert_eq!(
+        node.core.status().duty,
+        Duty::Forgot,
+        "an `Asking` peer must not count: it may have lost votes too"
+    );
     node.hear(node.guard_answer(third, answer));
     assert_eq!((node.core.status().duty, bound(&node)), (Duty::SilentUpTo(11), Some(Some(11))));
 }
@@ -113,7 +117,7 @@ fn a_guarded_node_asks_until_it_has_a_bound() {
     node.wait(1_000);
     let asked = |message: &Message| matches!(message, Message::GuardRequest(_));
     let count = |node: &mut Subject| node.take_messages().iter().filter(|(_, it)| asked(it)).count();
-    assert_eq!(count(&mut node), 10, "one request every 2 delta");
+    assert_eq!(count(&mut node), 10, "expected one request every 100 ms (2 * delta)");
     let answer = reached(&node, 10);
     hear_answers(&mut node, &answer, 3);
     node.take_effects();
@@ -131,10 +135,13 @@ fn nothing_is_signed_up_to_one_view_above_the_highest_mark() {
         let header = node.child_of_genesis(view);
         let notarization = node.certificate(Certified::Notarization(candidate(&header)));
         node.feed(Input::Pending { since_ms: Some(0) });
-        assert_eq!(node.wait(10_000), [], "no NULLIFY is signed either");
+        assert_eq!(node.wait(10_000), [], "the node must not sign a NULLIFY either");
         if view == 10 {
             let votes = node.hear(notarization);
-            assert!(votes.iter().all(|(_, view)| *view > 10), "no FINALIZE either: {votes:?}");
+            assert!(
+                votes.iter().all(|(_, view)| *view > 10),
+                "the node must not sign a FINALIZE either: {votes:?}"
+            );
         }
     }
     let mut node = recovered();
@@ -155,7 +162,7 @@ fn a_leader_proposes_nothing_up_to_its_bound() {
     node.skip_to(11);
     assert!(!builds(&mut node));
     node.skip_to(15);
-    assert!(builds(&mut node), "the node leads view 15 too, which is above its bound");
+    assert!(builds(&mut node), "the node must propose in view 15, which is above its bound");
 }
 
 #[test]
@@ -421,7 +428,7 @@ fn an_unproven_node_votes_at_once_above_the_views_that_peers_reached() {
     let answer = reached(&node, 5);
     hear_answers(&mut node, &answer, 2);
     node.skip_to(6);
-    assert!(!votes_for_a_block(&mut node), "the bound is view 6, one above the peers' view");
+    assert!(!votes_for_a_block(&mut node), "the node must not vote in view 6, which is its bound");
     node.skip_to(7);
     assert!(votes_for_a_block(&mut node));
 }
@@ -480,7 +487,11 @@ fn a_lone_node_has_nobody_to_ask() {
         assert_eq!((node.core.status().duty, node.question), (Duty::Votes, None));
     }
     let node = Subject::starting(&[1], |_, _| true, Standing::Old, Store::new());
-    assert_eq!(node.core.status().duty, Duty::Forgot, "a lone node has no peers to get a bound from");
+    assert_eq!(
+        node.core.status().duty,
+        Duty::Forgot,
+        "a lone node must stay guarded: no peer can give it a bound"
+    );
 }
 
 #[test]
@@ -498,8 +509,8 @@ fn records_older_than_the_block_file_mean_lost_vote_history() {
     for standing in [Standing::Current, Standing::Unproven] {
         let mut node = node(Standing::Trusted);
         assert!(votes_for_a_block(&mut node));
-        // The floor is always written before the block. A head above the recorded floor therefore shows that the vote
-        // store is older than the block store.
+        // A node always records the floor before it writes the block. So if the head's view is above the recorded
+        // floor, the vote store is older than the block store.
         node.tip = node.child_of_genesis(5);
         node.restart(standing);
         assert_eq!(node.core.status().duty, Duty::Forgot);

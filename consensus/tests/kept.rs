@@ -1,5 +1,5 @@
-//! Rules that can only be tested on a single core: what must be kept, and what must not be resent. The `mutants` crate
-//! breaks each rule and checks that these tests catch the fault.
+//! Rules that can be tested only on a `Core` in isolation: what it must keep, and what it must not resend. The
+//! `mutants` crate breaks each rule and checks that these tests catch the fault.
 #![allow(unreachable_pub, reason = "called by the crate `mutants`")]
 
 mod common;
@@ -46,7 +46,11 @@ fn recovered() -> Subject {
 #[test]
 pub fn stored_votes_up_to_the_bound_are_not_resent() {
     let mut node = recovered();
-    assert_eq!(node.restart(Standing::Current), [], "another incarnation may have voted differently");
+    assert_eq!(
+        node.restart(Standing::Current),
+        [],
+        "old votes must not be resent: they may conflict with lost ones"
+    );
 }
 
 #[test]
@@ -65,6 +69,9 @@ pub fn a_repeated_vote_waits_until_the_views_between_are_covered() {
     node.hear_block(&boundary);
     node.hear(node.certificate(Certified::Notarization(candidate(&boundary))));
     node.hear(node.certificate(Certified::Nullification { view: 3 }));
-    assert!(!node.wait(400).contains(&(VoteKind::Notarize, 4)), "another block may be final in view 2");
+    assert!(
+        !node.wait(400).contains(&(VoteKind::Notarize, 4)),
+        "must not vote yet: view 2 may have a final block"
+    );
     assert_eq!(node.hear(node.certificate(Certified::Nullification { view: 2 })), [(VoteKind::Notarize, 4)]);
 }

@@ -1,5 +1,5 @@
-//! A single-node network. It runs the same core as a larger network, and the core handles its own messages. The tests
-//! crash the node at every point between syncs.
+//! Tests a single-node network. The node runs the same consensus core as in a larger network and handles its own
+//! messages. The tests crash it just before and just after each sync.
 
 mod common;
 
@@ -9,7 +9,7 @@ use ledger_types::certificate::{Statement, VoteKind};
 
 const SHAPE: &[usize] = &[1];
 
-/// The kind of each record that the changes insert, in order.
+/// Returns the kinds of the records that `changes` inserts, in order.
 fn kinds(changes: &[Change]) -> Vec<&'static str> {
     let kind = |change: &Change| match change {
         Change::Put(Record::Proposed { .. }) => Some("proposed"),
@@ -90,8 +90,9 @@ fn records_of_decided_blocks_are_dropped_once_the_block_file_has_them() {
     );
 }
 
-/// Runs to height 12 and kills the node at sync number `crash`: after the write but before its acknowledgement if
-/// `is_written` is set, otherwise before the write. Returns whether that sync was reached.
+/// Runs to height 12, and kills and restarts the node at sync number `crash`. If `is_written` is set, the node dies
+/// after the write but before its acknowledgement. Otherwise it dies before the write. Returns whether the sync was
+/// reached.
 fn crash_at(crash: u64, is_written: bool) -> bool {
     let mut world = World::new(SHAPE, crash + 1);
     for batch in 0..24 {

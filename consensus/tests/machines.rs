@@ -1,5 +1,5 @@
-//! Nodes restored from backups onto new machines (SPEC 3.10). A backup lacks `vote-generation`, the file that would
-//! show whether the vote store is out of date.
+//! Tests nodes that are restored from backups onto new machines (SPEC 3.10). A backup lacks `vote-generation`, the file
+//! that would show whether the vote store is out of date.
 
 mod common;
 
@@ -54,7 +54,7 @@ fn two_restored_nodes_cannot_replace_decided_blocks() {
         world.kill(3);
         submit(&mut world, 100, 2);
         world.run_to_height(5, 400_000);
-        // The power fails. Two disks are lost, and node 2 takes longer to start.
+        // The power fails. Nodes 0 and 1 lose their disks, and node 2 is slow to restart.
         (0..3).for_each(|node| world.kill(node));
         for (node, (store, chain)) in backups.into_iter().enumerate() {
             world.replace_machine(node, store, chain);
@@ -65,7 +65,7 @@ fn two_restored_nodes_cannot_replace_decided_blocks() {
         assert_eq!(
             world.heights()[..2],
             [3, 3],
-            "seed {seed}: blocks reported to clients must not be replaced"
+            "seed {seed}: the restored nodes must not commit blocks that replace final ones"
         );
         assert_eq!(duties(&world)[..2], [Some(Duty::Forgot); 2]);
         for node in [0, 1, 3] {
@@ -154,7 +154,8 @@ fn a_node_restored_once_restarts_like_any_other() {
         world.run_for(1_000);
     }
     assert_eq!(duties(&world), [Some(Duty::Votes); 4]);
-    // The network must make progress with one of its four nodes down, even if another restarts with its files intact.
+    // With one of its four nodes down, the network must keep making progress when a second node restarts with its files
+    // intact.
     world.kill(3);
     world.submit(300);
     world.run_for(30_000);
@@ -209,7 +210,7 @@ fn nodes_that_ran_alone_can_move_with_all_their_files() {
         world.start(node);
         world.run_for(5_000);
         world.kill(node);
-        // `vote-generation` moves to the new machine too.
+        // Unlike a restore from a backup, this move keeps `vote-generation`.
         world.nodes[node].machine += 1;
     }
     world.start_all();

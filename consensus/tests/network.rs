@@ -111,5 +111,9 @@ fn an_idle_network_sends_heartbeats_and_writes_nothing() {
     world.run_for(10_000);
     let heartbeats = world.sent.split_off(sent);
     assert!(heartbeats.iter().all(|(_, message)| matches!(message, Message::Heartbeat(_))));
-    assert_eq!((heartbeats.len(), world.nodes[0].syncs), (40, syncs), "one heartbeat per node per second");
+    assert_eq!(
+        (heartbeats.len(), world.nodes[0].syncs),
+        (40, syncs),
+        "expected 1 heartbeat/s per node and no syncs"
+    );
 }

@@ -1,4 +1,4 @@
-//! A node that lacks the block to which its network rolled back (SPEC 3.15).
+//! Tests a node that does not yet have the origin, the block to which its network was rolled back (SPEC 3.15).
 
 mod common;
 
@@ -43,8 +43,8 @@ fn agreed(chain: &[BlockHeader]) -> BlockRange {
     }
 }
 
-/// Executes all blocks that the node passes to the shell. Returns the height of each committed block, and whether its
-/// commit has a certificate.
+/// Executes all blocks that the node passes to the shell. For each committed block, returns its height and whether it
+/// was committed with a certificate.
 fn execute(node: &mut Subject) -> Vec<(u64, bool)> {
     let mut committed = Vec::new();
     loop {
@@ -73,7 +73,7 @@ fn a_node_below_the_origin_signs_nothing_and_requests_blocks_from_all_peers() {
     let Relaunch { mut node, chain, proven } = relaunch();
     assert_eq!(node.core.status().duty, Duty::Follows);
     node.feed(Input::Pending { since_ms: Some(0) });
-    assert_eq!(node.wait(10_000), [], "the node does not even sign a NULLIFY");
+    assert_eq!(node.wait(10_000), [], "the node must not sign any vote, not even a NULLIFY");
     node.take_effects();
     let mut peers: Vec<ValidatorId> = (0..6).map(|_| node.asked_for_run().0).collect();
     peers.sort_unstable();
@@ -87,8 +87,8 @@ fn a_node_below_the_origin_signs_nothing_and_requests_blocks_from_all_peers() {
     let archived = node.stored(&RecordKey::FinalizedAt { height: 2 });
     assert!(matches!(archived, Some(Record::FinalizedAt { .. })), "{archived:?}");
 
-    // If the node restarts halfway, it resumes catching up. It detects no lost votes, because its floor matches its
-    // blocks.
+    // If the node restarts while catching up, it continues where it stopped. It does not conclude that it has lost
+    // votes, because its floor is consistent with its stored blocks.
     node.tip = chain[1].clone();
     node.restart(Standing::Trusted);
     assert_eq!(node.core.status().duty, Duty::Follows);
@@ -120,8 +120,8 @@ fn messages_from_before_a_rollback_are_invalid_after_it() {
         verdict(Message::Certificate(certificate.clone())).is_err(),
         "an old finalization is valid only in a run"
     );
-    assert!(run(agreed(&chain[..2])).is_err(), "the last block is not the origin");
-    assert!(run(agreed(&chain[..4])).is_err(), "the rollback removed the fourth block");
+    assert!(run(agreed(&chain[..2])).is_err(), "an uncertified run must end at the origin");
+    assert!(run(agreed(&chain[..4])).is_err(), "a run must not include a rolled-back block");
     // A fork of the old network must not replace the origin.
     let fork = node.child(&chain[1], 5);
     let on_fork =

@@ -1,5 +1,4 @@
-//! A message that `CoreStatus::has_passed` reports as obsolete has no effect on the core, whatever state the core is
-//! in.
+//! Tests that a message has no effect on the core, in any state, if `CoreStatus::has_passed` reports it as obsolete.
 
 mod common;
 
@@ -10,8 +9,8 @@ use consensus::Message;
 use ledger_types::BlockHeader;
 use ledger_types::certificate::{Certified, Statement};
 
-/// A node that has decided the first `decided` blocks of a chain. The chain uses the even views, and the node leads
-/// only odd ones.
+/// A node that has decided the first `decided` blocks of a chain. The chain's blocks are in even-numbered views, and
+/// the node leads only odd-numbered views.
 fn node(decided: usize) -> (Subject, Vec<BlockHeader>) {
     let mut node = Subject::new(&[4], |committee, place| committee.leader(1) == place);
     let mut chain: Vec<BlockHeader> = Vec::new();

@@ -1,4 +1,5 @@
-//! Heartbeats, help for lagging peers, giving up on a view immediately, and request limits (SPEC 3.5 and 3.8).
+//! Tests heartbeats, catch-up help for lagging peers, abandoning a view without waiting for its timeout, and request
+//! rate limits (SPEC 3.5 and 3.8).
 
 mod common;
 
@@ -37,12 +38,12 @@ fn wait_with(node: &mut Subject, seconds: u64, heard: &[ValidatorId]) -> Vec<(Vo
 #[test]
 fn a_node_sends_a_heartbeat_every_second() {
     let mut node = node(&[4]);
-    assert_eq!(heartbeats(&node.take_messages()), 1, "one heartbeat at the start");
+    assert_eq!(heartbeats(&node.take_messages()), 1, "the node must send one heartbeat at startup");
     node.wait(5_000);
     assert_eq!(heartbeats(&node.take_messages()), 5);
     let mut lone = Subject::new(&[1], |_, _| true);
     lone.wait(5_000);
-    assert_eq!(heartbeats(&lone.take_messages()), 0, "there are no peers");
+    assert_eq!(heartbeats(&lone.take_messages()), 0, "a node without peers must send no heartbeats");
 }
 
 #[test]
@@ -110,7 +111,7 @@ fn a_peer_that_lags_behind_a_quiet_network_gets_help() {
     let (mut node, finalization) = ahead();
     let peer = node.others()[0];
     node.hear(node.heartbeat(peer, 1, 0, 0));
-    assert_eq!(help(&mut node, peer), [], "the peer may catch up by itself");
+    assert_eq!(help(&mut node, peer), [], "the peer must first be given time to catch up by itself");
     node.wait(1_001);
     node.take_effects();
     node.hear(node.heartbeat(peer, 1, 0, 0));
@@ -118,11 +119,11 @@ fn a_peer_that_lags_behind_a_quiet_network_gets_help() {
     assert!(helped.contains(&finalization) && helped.contains(&Certified::Nullification { view: 4 }));
     node.wait(10);
     node.hear(node.heartbeat(peer, 1, 0, 0));
-    assert_eq!(help(&mut node, peer), [], "a peer gets help only once per delta");
+    assert_eq!(help(&mut node, peer), [], "a peer must be helped at most once per delta interval");
     node.wait(2_000);
     node.take_effects();
     node.hear(node.heartbeat(peer, 5, 1, 1));
-    assert_eq!(help(&mut node, peer), [], "the peer does not lag");
+    assert_eq!(help(&mut node, peer), [], "a peer that is up to date must get no help");
     node.wait(2_000);
     node.take_effects();
     node.hear(node.heartbeat(peer, 5, 0, 0));
@@ -146,7 +147,7 @@ fn a_peer_whose_clock_was_set_back_gets_help() {
         help(node, peer)
     };
     hear_late(&mut node, 5, 0);
-    // The peer restarts with a clock that is an hour behind, and has lost its view.
+    // The peer restarts in view 1, with a clock that is an hour behind.
     node.wait(10_000);
     let helped: Vec<Certified> = (0..5)
         .flat_map(|_| {
@@ -164,7 +165,7 @@ fn a_peer_far_behind_gets_help_at_once() {
     let peer = node.others()[0];
     node.take_effects();
     node.hear(node.heartbeat(peer, 12, 1, 1));
-    assert_eq!(help(&mut node, peer), [], "eight views behind is not far enough");
+    assert_eq!(help(&mut node, peer), [], "a lag of eight views must not trigger immediate help");
     node.wait(10);
     node.hear(node.heartbeat(peer, 11, 1, 1));
     assert!(help(&mut node, peer).contains(&finalization));
@@ -248,7 +249,7 @@ fn a_returning_quorum_resets_the_delay_estimate() {
     assert_eq!((node.core.status().is_quorum_heard, node.core.status().delta_ms), (true, 50));
 }
 
-/// Sends `questions` requests for blocks from `asker`. Returns how many are answered.
+/// Sends the node `questions` block requests from `asker`. Returns how many of them it answers.
 fn answered(node: &mut Subject, asker: ValidatorId, questions: usize) -> usize {
     node.take_effects();
     for _ in 0..questions {

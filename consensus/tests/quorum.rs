@@ -1,4 +1,4 @@
-//! Checks quorums by brute force for every cluster shape with at most 16 nodes.
+//! Checks quorums by brute force, for every way of dividing up to 16 nodes into clusters.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -39,9 +39,11 @@ fn thresholds(shape: &[usize]) -> Thresholds {
     Thresholds { nodes, clusters: quorum.cluster_quorum(), flat: quorum.flat_quorum() }
 }
 
-/// The minimum cost of the overlap between any two quorums, where `cost(overlap, size)` is summed over the clusters.
-/// Only the number of nodes that a quorum takes from each cluster matters: if two quorums take `x` and `y` of a
-/// cluster's `n` nodes, their smallest overlap is `max(x + y - n, 0)`. Running totals are capped at their thresholds,
+/// Returns the minimum cost of the overlap between any two quorums. The cost is the sum of `cost(overlap, size)` over
+/// all clusters.
+///
+/// Only the number of nodes that a quorum takes from each cluster matters. If two quorums take `x` and `y` of a
+/// cluster's `n` nodes, they share at least `max(x + y - n, 0)` of them. Running totals are capped at their thresholds,
 /// which keeps the number of states small.
 fn least_overlap(shape: &[usize], least: &Thresholds, cost: impl Fn(usize, usize) -> usize) -> usize {
     let mut states = BTreeMap::from([((0, 0, 0, 0), 0)]);
@@ -65,14 +67,14 @@ fn least_overlap(shape: &[usize], least: &Thresholds, cost: impl Fn(usize, usize
     states[&(least.flat, least.flat, least.clusters, least.clusters)]
 }
 
-/// Whether any two quorums share an honest node under fault model M1: `f(N)` nodes are faulty, in any clusters.
+/// Whether every two quorums share an honest node under fault model M1, in which any `f(N)` nodes may be faulty.
 fn holds_under_m1(shape: &[usize], least: &Thresholds) -> bool {
     least_overlap(shape, least, |overlap, _| overlap) > faulty(shape.iter().sum())
 }
 
-/// Whether any two quorums share an honest node under fault model M2: `f(C)` clusters are entirely faulty, and every
-/// other cluster has `f(n_c)` faulty nodes. This holds if and only if more than `f(C)` clusters each contain more than
-/// `f(n_c)` shared nodes.
+/// Whether every two quorums share an honest node under fault model M2. In M2, `f(C)` clusters are entirely faulty, and
+/// every other cluster has `f(n_c)` faulty nodes. An honest shared node is guaranteed if and only if, in more than
+/// `f(C)` clusters, the quorums share more than `f(n_c)` nodes.
 fn holds_under_m2(shape: &[usize], least: &Thresholds) -> bool {
     least_overlap(shape, least, |overlap, size| usize::from(overlap > faulty(size))) > faulty(shape.len())
 }
@@ -127,7 +129,7 @@ fn is_met_matches_its_definition_for_all_counts() {
     }
 }
 
-/// The validators of a shape, in order.
+/// The ids of all validators, in order, for the cluster sizes in `shape`.
 fn members(shape: &[usize]) -> Vec<ValidatorId> {
     (0u16..)
         .zip(shape)
@@ -200,7 +202,7 @@ fn subset(members: &[ValidatorId], bits: usize) -> Vec<ValidatorId> {
     (0..members.len()).filter(|bit| bits >> bit & 1 == 1).map(|bit| members[bit]).collect()
 }
 
-/// A topology with validators only in the places `taken`, or `None` if that topology is invalid.
+/// A topology in which only the places in `taken` have a validator, or `None` if that topology is invalid.
 fn occupied(shape: &[usize], taken: &[ValidatorId]) -> Option<Topology> {
     let cluster = |(index, size): (usize, &usize)| Cluster {
         name: format!("c{index}"),

@@ -1,4 +1,5 @@
-//! Restarts of whole networks whose nodes check their vote stores: which nodes vote again, and how soon (SPEC 3.10).
+//! Restarts nodes and whole networks with the vote store checks enabled. Tests which nodes vote again, and how soon
+//! (SPEC 3.10).
 
 mod common;
 
@@ -7,7 +8,7 @@ use consensus::guard::Incarnation;
 use consensus::store::Operator;
 use consensus::{Duty, Message};
 
-/// A network with some blocks and complete vote history.
+/// A network that has reached `height`. Every node has its complete vote history.
 fn grown(shape: &[usize], seed: u64, height: u64) -> World {
     let mut world = World::asleep(shape, seed);
     world.is_guarded = true;
@@ -19,7 +20,7 @@ fn grown(shape: &[usize], seed: u64, height: u64) -> World {
     world
 }
 
-/// Submits enough batches for this many blocks.
+/// Submits enough batches to fill `blocks` blocks.
 fn submit(world: &mut World, first: u64, blocks: u64) {
     (first..first + 2 * blocks).for_each(|batch| world.submit(batch));
 }
@@ -76,7 +77,7 @@ fn a_node_with_an_old_store_votes_again_after_a_full_restart() {
             if node == old {
                 (world.nodes[node].store, world.nodes[node].chain) = (store.clone(), chain.clone());
             }
-            // `vote-generation` is not part of a backup.
+            // `vote-generation` is not part of a backup, so on the restored node it is newer than the vote store.
             world.nodes[node].file = world.nodes[node].file.map(|file| match node == old {
                 true => Incarnation { counter: file.counter + 1, ..file },
                 false => file,
@@ -134,7 +135,7 @@ fn one_restored_node_of_seven_votes_again_permanently() {
     }
 }
 
-/// The files of a node that a backup contains.
+/// The node's files that go into a backup: its vote store and its chain.
 fn files(world: &World, node: usize) -> (Store, Vec<Committed>) {
     (world.nodes[node].store.clone(), world.nodes[node].chain.clone())
 }

@@ -1,5 +1,5 @@
-//! The rules of SPEC 3.5 that depend on more than the node's own votes. Each test feeds inputs to a single node and
-//! checks the resulting effects.
+//! Tests the rules of SPEC 3.5 that depend on more than the node's own votes. Each test feeds inputs to a single node
+//! and checks the resulting effects.
 
 mod common;
 
@@ -24,7 +24,7 @@ fn v2_every_view_between_parent_and_child_must_be_nullified() {
     let mut node = voter(&[4], 4, false);
     assert_eq!(node.hear(node.certificate_from(Certified::Nullification { view: 3 }, 3)), []);
     let header = node.child_of_genesis(4);
-    assert_eq!(node.hear_block(&header), [], "views 1 and 2 may have a final block");
+    assert_eq!(node.hear_block(&header), [], "the node must not vote until views 1 and 2 are nullified");
     assert_eq!(node.hear(node.certificate_from(Certified::Nullification { view: 1 }, 1)), []);
     assert_eq!(
         node.hear(node.certificate_from(Certified::Nullification { view: 2 }, 2)),
@@ -87,7 +87,11 @@ fn v2_time_must_grow_and_may_not_run_far_ahead() {
     let mut node = voter(&[4], 1, false);
     let early = BlockHeader { time_ms: node.now.wall_ms + 700, ..node.child_of_genesis(1) };
     assert_eq!(node.hear_block(&early), []);
-    assert_eq!(node.core.next_deadline(), Some(200), "the block is 700 ms ahead and the limit is 500 ms");
+    assert_eq!(
+        node.core.next_deadline(),
+        Some(200),
+        "a block 700 ms ahead must wait until it is 500 ms ahead"
+    );
     node.now = Now { monotonic_ms: 200, wall_ms: node.now.wall_ms + 200 };
     assert_eq!(node.feed(Input::Tick), [(VoteKind::Notarize, 1)]);
 }
@@ -150,7 +154,7 @@ fn a_faulty_node_that_shortens_every_range_does_not_stop_the_leaders() {
             let vote = node.vote(*signer, Statement::Nullify { from_view, view });
             node.hear(vote);
         }
-        // The third honest NULLIFY comes from this node.
+        // Let this node time out, so that it casts the third honest NULLIFY.
         node.feed(Input::Pending { since_ms: Some(0) });
         node.wait(10_000);
     }
@@ -159,7 +163,7 @@ fn a_faulty_node_that_shortens_every_range_does_not_stop_the_leaders() {
         Effect::BuildProposal { view: 12, parent, time_ms, .. } => Some((parent, time_ms)),
         _ => None,
     });
-    let (parent, time_ms) = asked.expect("the node leads view 12");
+    let (parent, time_ms) = asked.expect("the node should build a proposal for view 12");
     assert_eq!(parent, node.tip.id());
     let header = BlockHeader { time_ms, ..node.child_of_genesis(12) };
     let refs = Bytes::from_static(b"refs");
@@ -169,10 +173,10 @@ fn a_faulty_node_that_shortens_every_range_does_not_stop_the_leaders() {
         Message::Propose(propose) => Some(propose.nullifications.len()),
         _ => None,
     });
-    assert_eq!(proposed, Some(1), "one nullification covers all views");
+    assert_eq!(proposed, Some(1), "the proposal must carry one nullification for all skipped views");
 }
 
-/// Views 1 and 2 each have both a notarization and a nullification. This can happen simply because votes arrive late.
+/// In this scenario, views 1 and 2 are each both notarized and nullified. Late votes are enough to cause this.
 #[test]
 fn a_leader_keeps_voting_if_the_parent_is_abandoned_before_its_block_is_built() {
     let mut node = Subject::new(&[4], |committee, place| committee.leader(3) == place);
@@ -189,7 +193,7 @@ fn a_leader_keeps_voting_if_the_parent_is_abandoned_before_its_block_is_built() 
         |effect: &Effect| matches!(effect, Effect::BuildProposal { parent, .. } if *parent == first.id());
     assert!(node.take_effects().iter().any(builds_on_first));
 
-    // While the executor is busy, the others nullify view 3 and finalize a child of the second block.
+    // While the executor is busy, the other nodes nullify view 3 and finalize a child of `second`.
     node.hear(node.certificate(Certified::Nullification { view: 3 }));
     let third = node.child(&second, 4);
     let parent = node.certificate(Certified::Notarization(candidate(&second)));

@@ -1,5 +1,5 @@
-//! A process that is restored from a machine snapshot resumes without running the startup checks. It detects its lost
-//! vote history when peers show it its own signatures (SPEC 3.10).
+//! A process restored from a machine snapshot resumes without running the startup checks. It detects that it has lost
+//! vote history when peers send it messages that it signed but does not remember (SPEC 3.10).
 
 mod common;
 
@@ -31,7 +31,7 @@ fn answer(node: &mut Subject, answer: &Answer) {
     }
 }
 
-/// A guard request with this node's key from an incarnation that the node does not know.
+/// A guard request signed with this node's key, but by an incarnation that the node does not know.
 fn foreign_request(node: &Subject, counter: u64) -> GuardRequest {
     node.guard_request(node.own, None, Incarnation { counter, nonce: [77; 16] })
 }
@@ -99,7 +99,7 @@ fn a_certificate_with_the_nodes_vote_can_reveal_lost_vote_history() {
         let mut node = leader();
         let certificate = node.certificate(certified(&node)[kind]);
         node.hear(certificate);
-        assert!(!has_lost_votes(&node), "only other validators signed the certificate");
+        assert!(!has_lost_votes(&node), "a certificate without this node's vote must not activate the guard");
     }
 }
 
@@ -182,15 +182,15 @@ fn a_foreign_run_shown_again_after_recovery_changes_nothing() {
     assert!(!has_lost_votes(&node), "the guard must be lifted once enough peers have answered");
     for question in [first, second] {
         node.hear(node.guard_answer_to(&question, peer, shown.clone()));
-        assert!(!has_lost_votes(&node), "a late answer changes nothing");
+        assert!(!has_lost_votes(&node), "a late answer must not reactivate the guard");
     }
     for from in [peer, node.own] {
         node.hear_from(from, Message::GuardRequest(request));
-        assert!(!has_lost_votes(&node), "a replayed request changes nothing");
+        assert!(!has_lost_votes(&node), "a replayed request must not reactivate the guard");
     }
     let later = Answer { seen_request: Some(foreign_request(&node, 10)), ..Answer::NEW };
     node.hear(node.guard_answer_to(&second, peer, later));
-    assert!(has_lost_votes(&node), "a later incarnation activates the guard again");
+    assert!(has_lost_votes(&node), "a later incarnation must reactivate the guard");
 }
 
 #[test]

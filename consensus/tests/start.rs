@@ -1,5 +1,5 @@
-//! Tests how a node judges its vote history at startup, before it asks any peer. The inputs are the vote store, the
-//! file `vote-generation` and the operator's statement (SPEC 3.10).
+//! Tests how a node decides at startup, before asking any peer, whether its vote history is complete. The inputs are
+//! the vote store, the `vote-generation` file and what the operator has declared about the store (SPEC 3.10).
 
 mod common;
 
@@ -34,7 +34,7 @@ fn store_and_file_determine_the_standing() {
         (Some(incarnation(3, 1)), Some(incarnation(4, 1)), Standing::Old, 5),
         (Some(incarnation(4, 1)), Some(incarnation(3, 1)), Standing::Unproven, 5),
         (Some(incarnation(u64::MAX, 1)), Some(incarnation(u64::MAX, 1)), Standing::Current, u64::MAX),
-        // A copied store is current only if its incarnation matches the file.
+        // A copied store is current only if its incarnation matches the one in `vote-generation`.
         (Some(copied), Some(copied), Standing::Current, 4),
         (Some(copied), Some(incarnation(2, 1)), Standing::Old, 4),
         (Some(copied), None, Standing::Old, 4),
@@ -55,7 +55,7 @@ fn a_single_node_trusts_any_store_that_is_not_behind_the_file() {
     assert_eq!(
         standing(Some(copied), Some(incarnation(4, 1))),
         Standing::Old,
-        "a store behind the file is old, because clients have seen newer blocks"
+        "a store older than `vote-generation` must be `Old`: clients have seen newer blocks"
     );
 }
 
@@ -68,7 +68,7 @@ fn an_incarnation_has_exactly_one_encoding_of_24_bytes() {
     assert!(Incarnation::from_bytes([&bytes[..], &[0]].concat().into()).is_err());
 }
 
-/// A vote store that reports damaged records and can fail to write.
+/// A mock vote store that can report damaged records and fail writes.
 struct Worn {
     store: Store,
     damaged: Vec<Vec<u8>>,
@@ -94,7 +94,7 @@ impl VoteStore for Worn {
     }
 }
 
-/// A vote store after one earlier start, with an optional guard record.
+/// A vote store as left by one earlier start. It optionally contains a guard record.
 fn worn(is_damaged: bool, guard: Option<Record>) -> Worn {
     let mut store = Store::new();
     let changes: Vec<Change> = [Some(Record::Incarnation(incarnation(3, 1))), guard]
@@ -143,7 +143,7 @@ fn a_store_behind_the_file_is_recorded_as_old() {
         let (start, _) = begin(&mut store, &on(Some(incarnation(5, 1))), operator).unwrap();
         assert_eq!((start.standing, start.current.counter), (Standing::Old, 6));
         assert_eq!(guard_of(&store.store), Some(None));
-        // After a crash here, store and file agree at the next start, yet the guard record remains.
+        // Simulate a crash and restart. The store now matches `vote-generation`, but the guard record must remain.
         let (start, loaded) = begin(&mut store, &on(Some(start.current)), Operator::Silent).unwrap();
         assert_eq!(start.standing, Standing::Current);
         assert!(loaded.records.contains(&Record::Guard { epoch: 0, bound: None }));
@@ -187,7 +187,7 @@ fn an_unproven_start_leaves_the_next_one_unproven() {
     for _ in 0..3 {
         let (start, _) = begin(&mut store, &on(file), Operator::Silent).unwrap();
         assert_eq!(start.standing, Standing::Unproven);
-        // The shell writes the file, but the process ends before any peer has answered.
+        // The shell writes `vote-generation`, but the process exits before any peer has answered.
         file = Some(start.current);
     }
 }

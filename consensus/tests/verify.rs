@@ -1,4 +1,4 @@
-//! Messages that fail verification never reach a core.
+//! Tests message verification. A message that fails it never reaches the core.
 
 mod common;
 
@@ -104,7 +104,8 @@ fn a_certificate_needs_a_full_quorum_and_valid_signatures() {
     assert!(checked > 0);
 }
 
-/// Correctly signed messages from one validator, covering each kind of request, heartbeat and guard message.
+/// Returns correctly signed messages from one validator: each kind of request, a heartbeat, and guard requests and
+/// answers.
 fn signed(node: &Subject) -> Vec<Message> {
     let signer = node.others()[0];
     let incarnation = Incarnation { counter: 3, nonce: [4; 16] };
@@ -238,7 +239,7 @@ fn an_answer_may_only_show_statements_signed_by_the_asker() {
         let message = node.guard_answer_to(&question, signer, answer);
         assert!(verdict(&message, &node.committee).is_err());
     }
-    // The vote is signed by the requesting node but names another validator as its signer.
+    // This vote has the requesting node's signature, but its `signer` field names another validator.
     let renamed = consensus::Vote { signer: third, ..node.vote(node.own, said) };
     let message = node.guard_answer_to(&question, signer, Answer { seen_vote: Some(renamed), ..Answer::NEW });
     assert_eq!(verdict(&message, &node.committee), Err(VerifyError::MisplacedAnswer));
@@ -273,7 +274,8 @@ fn a_run_must_be_a_chain_that_ends_in_a_final_block() {
     let refused = Err(VerifyError::Certificate(CertificateError::NoQuorum));
     assert_eq!(said(BlockRange { certificate: Some(few), ..*good.clone() }), refused);
 
-    // Three invalid headers: from another epoch, from a proposer that is not the leader, and with its parent's view.
+    // Three invalid headers follow. The first is from another epoch, the second was not proposed by the leader, and the
+    // third has the same view as its parent.
     let foreign = BlockHeader { epoch: 1, ..chain[0].clone() };
     assert_eq!(said(with(&[&[foreign], &chain[1..]].concat())), Err(VerifyError::ForeignHeader));
     let proposer = node.committee.leader(2);

@@ -18,7 +18,7 @@ pub const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self
 #[folder = "web"]
 struct WebFolder;
 
-/// A hash of all files. It is part of their URLs, so browsers may cache them forever.
+/// A hash of all the dashboard's files. It is part of each file's URL, so browsers can cache the files forever.
 static VERSION: LazyLock<String> = LazyLock::new(|| {
     let mut hasher = DefaultHasher::new();
     for path in WebFolder::iter() {
@@ -44,7 +44,7 @@ pub fn index() -> Option<WebFile> {
     Some(WebFile { media_type: "text/html; charset=utf-8", content: page.into_bytes().into() })
 }
 
-/// Looks up a file by its URL relative to the page, which has the form `VERSION/PATH`.
+/// Looks up a file by its page-relative URL, `VERSION/PATH`.
 pub fn file(address: &str) -> Option<WebFile> {
     let path = address.strip_prefix(VERSION.as_str())?.strip_prefix('/')?;
     let media_type = match path.rsplit_once('.')?.1 {

@@ -1,5 +1,5 @@
-// Checks the hash and signature code against Node.js's crypto module. Also tests forged proofs that take more than a
-// single-byte change to produce.
+// Checks the hash and signature code against Node.js's crypto module. Also tests forged proofs that cannot be produced
+// by changing a single byte of a valid one.
 
 import assert from 'node:assert/strict';
 import crypto from 'node:crypto';

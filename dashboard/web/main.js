@@ -26,7 +26,7 @@ import { frame as words, labels } from './words/en.js';
 import { duration, fill } from './words/format.js';
 
 /**
- * The menu entries, each with its pages. An entry links to its first page.
+ * The menu entries. Each covers one or more pages, and links to the first.
  * @type {[string, Record<string, Page>][]}
  */
 const SECTIONS = [

@@ -1,6 +1,6 @@
 # A network of 2 x 4 nodes on one machine, written by
 #   dgt testnet create --compose --clusters 2 --nodes 4 --name testnet
-# `docker-compose up -d` creates the keys at the first start, and returns when all nodes take part.
+# `docker-compose up -d` creates the keys at the first start, and returns when all nodes are ready.
 
 x-container: &container
   image: ${DGT_IMAGE:-dgt:0.1.0}

@@ -17,7 +17,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} has stopped taking part in the network"
-          description: "`dgt status` shows the reason under `fault`. The section Messages in docs/operating.md says what to do."
+          description: "`dgt status` shows the reason under `fault`. For the remedy, see docs/operating.md, Messages."
 
       - alert: DgtNoQuorum
         expr: dgt_quorum_heard == 0
@@ -40,7 +40,7 @@ groups:
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} accepts no batches"
+          summary: "{{ $labels.instance }} is not accepting batches"
           description: "GET /readyz returns the reason."
 
       - alert: DgtDiskFull
@@ -56,7 +56,7 @@ groups:
         for: 5m
         labels: {severity: page}
         annotations:
-          summary: "The network of {{ $labels.instance }} stops if one more validator fails"
+          summary: "{{ $labels.instance }}: the network will halt if one more validator fails"
           description: "Restart the missing validators: `dgt peer list` names them."
 
       - alert: DgtLiar
@@ -64,7 +64,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} has proof that a validator signed two conflicting statements"
-          description: "`dgt status` lists it under offenders. Usually two nodes share a vote key; see docs/recovery.md, Faulty validators."
+          description: "See `offenders` in `dgt status`. The usual cause is a shared vote key; see docs/recovery.md, Faulty validators."
 
       - alert: DgtLags
         expr: dgt_lag_blocks > 100
@@ -79,7 +79,7 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} does not vote"
+          summary: "{{ $labels.instance }} is not voting"
           description: "`dgt status` shows the reason under `duty`; see docs/recovery.md, Restored nodes."
 
       - alert: DgtLinkDown
@@ -135,7 +135,7 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.file }} of {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its map"
+          summary: "{{ $labels.file }} on {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its map"
           description: "Restart the node with a larger --map-gib (setting store.map_gib); nothing is lost."
 
       - alert: DgtClockOff

@@ -1,5 +1,5 @@
-# `promtool test rules alerts_test.yml` checks that alerts fire when they should, and not before. The test `monitoring`
-# runs it if promtool is installed.
+# `promtool test rules alerts_test.yml` checks that alerts fire when they should, and not before. The `monitoring` test
+# runs this command if promtool is installed.
 rule_files:
   - alerts.yml
 
@@ -83,8 +83,8 @@ tests:
   - name: How many more validators may fail
     interval: 10s
     input_series:
-      # Four networks. `last` needs 3 of its 4 validators and hears 3. `fine` needs 6 of 8 and hears 7. `lone` has a
-      # single validator, and `three` needs all of its 3.
+      # Four networks. `last` needs 3 of its 4 validators for a quorum, and 3 are heard. `fine` needs 6 of 8, and 7 are
+      # heard. `lone` has a single validator, and `three` needs all 3 of its validators.
       - series: dgt_validators{instance="last"}
         values: "4x60"
       - series: dgt_quorum{instance="last"}
@@ -115,13 +115,13 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, instance: last}
             exp_annotations:
-              summary: "The network of last stops if one more validator fails"
+              summary: "last: the network will halt if one more validator fails"
               description: "Restart the missing validators: `dgt peer list` names them."
 
   - name: Disks, maps and clocks
     interval: 1m
     input_series:
-      # 40 GB free, shrinking by 1 GB an hour: full in less than two days.
+      # The disk of `a` has 40 GB free and loses 1 GB an hour, so it will be full in less than two days.
       - series: dgt_disk_free_bytes{instance="a"}
         values: "42949672960-17895697x300"
       # The disk of `new` fills at the same rate, but has only one hour of samples.
@@ -151,7 +151,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket, instance: a, file: block-01.lmdb}
             exp_annotations:
-              summary: "block-01.lmdb of a uses 95% of its map"
+              summary: "block-01.lmdb on a uses 95% of its map"
               description: "Restart the node with a larger --map-gib (setting store.map_gib); nothing is lost."
       - eval_time: 10m
         alertname: DgtClockOff

@@ -10,6 +10,6 @@ trap 'rm -rf "$folder"' EXIT
 curl -sSf "$url/transactions/$transaction/proof" -o "$folder/transaction.json"
 dgt verify-proof "$folder/transaction.json" --network "$network"
 
-# Verify its receipt, which shows what it changed.
+# Verify the transaction's receipt, which lists the state changes.
 curl -sSf "$url/receipts/$transaction/proof" -o "$folder/receipt.json"
 dgt verify-proof "$folder/receipt.json" --network "$network"

@@ -51,6 +51,7 @@ link = json.load(urllib.request.urlopen(request))["link"]
 status = json.load(urllib.request.urlopen(link + "&wait=30"))["data"][0]
 assert status["status"] == "COMMITTED", status
 
-# Behind a load balancer, another node may serve this read. `after` makes that node wait until it commits the batch.
+# Behind a load balancer, another node may serve this read. `after` makes that node wait until it has committed the
+# batch.
 state = json.load(urllib.request.urlopen(url + "/state/" + address + "?after=" + batch.header_signature))
 print(name, "is", cbor.loads(base64.b64decode(state["data"]))[name])

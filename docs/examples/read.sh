@@ -3,7 +3,7 @@
 set -eu
 url=$1
 
-# A page with the two newest blocks, and a link to the next page.
+# Fetch the two newest blocks. The response includes a link to the next page.
 curl -sSf "$url/blocks?limit=2"
 
 # All state of the settings family (namespace 000000), as addresses and base64 values.

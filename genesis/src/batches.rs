@@ -2,8 +2,11 @@
 //!
 //! The batch is signed by keys derived from the network's id. Anybody can derive these keys, so they must have no
 //! authority left when the batch ends. The settings family makes no exception for genesis, so the batch follows the
-//! ordinary rules. It authorizes enough derived keys to meet the network's approval threshold, sets every setting,
-//! raises the threshold, and finally votes to replace the derived keys with the real ones.
+//! ordinary rules:
+//! 1. It authorizes enough derived keys to meet the network's approval threshold.
+//! 2. It writes the initial settings.
+//! 3. It raises the threshold.
+//! 4. It votes to replace the derived keys with the real ones.
 
 use ledger_types::hash::sha512_256;
 use ledger_types::setting::{APPROVAL_THRESHOLD, AUTHORIZED_KEYS, TOPOLOGY};
@@ -14,7 +17,7 @@ use txfamilies::{MemoryContext, UnsignedTransaction, batch_of, registry};
 
 use crate::network_file::{NetworkFile, NetworkFileError};
 
-/// The consensus algorithm's name and version in the settings.
+/// The consensus algorithm's name and version, as recorded in the ledger's settings.
 pub const ALGORITHM: (&str, &str) = ("fbft", "1.0");
 
 /// Everything that block 0 is made of.
@@ -33,7 +36,8 @@ pub struct Genesis {
     pub batches: Vec<Verified<Batch>>,
 }
 
-/// A transaction of the genesis batch, with the setting that it changes and the index of the derived key that signs it.
+/// A transaction of the genesis batch. `setting` is the setting that it changes, and `signer` is the index of the
+/// derived key that signs it.
 struct GenesisTransaction {
     setting: String,
     signer: usize,

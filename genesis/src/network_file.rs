@@ -8,7 +8,7 @@ use thiserror::Error;
 use crate::canonical;
 use crate::settings::NetworkSettings;
 
-/// The latest time that block 0 may have, 2100-01-01. A larger number is probably in microseconds.
+/// The latest allowed timestamp for block 0: 2100-01-01. A larger value was probably given in microseconds by mistake.
 const LATEST_MS: u64 = 4_102_444_800_000;
 
 /// A valid network file: everything that the members of a network must agree on before its first block.
@@ -165,7 +165,7 @@ impl NetworkFile {
         canonical::encode(self)
     }
 
-    /// The network's original id. Rollbacks do not change it, because block 0 contains it.
+    /// The network's original id. It is stored in block 0, so rollbacks do not change it.
     pub fn network_id(&self) -> NetworkId {
         canonical::network_id(&self.canonical())
     }

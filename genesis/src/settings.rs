@@ -1,4 +1,4 @@
-//! The initial settings of a network: the table in the network file, and its translation to settings on the ledger.
+//! A network's initial settings: the `[settings]` table of the network file, and how it maps to settings on the ledger.
 
 use std::collections::BTreeMap;
 
@@ -12,17 +12,17 @@ use crate::network_file::NetworkFileError;
 /// The protocol version with which new networks start. Members vote to upgrade, one version at a time.
 const FIRST_PROTOCOL: Protocol = Protocol::V2;
 
-/// The table `[settings]` of a network file.
+/// The `[settings]` table of a network file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct NetworkSettings {
-    /// The keys that may propose settings and vote on them once the network runs.
+    /// The keys that may propose settings and vote on them once the network is running.
     #[serde(with = "hex_keys")]
     pub authorized_keys: Vec<PublicKey>,
     /// How many authorized keys must approve a change to a setting.
     #[serde(default = "one")]
     pub approval_threshold: u32,
-    /// The maximum total size of a block's entries, in bytes. A batch that exceeds it is never included.
+    /// The maximum total size of a block's entries, in bytes. A batch larger than this is never included in a block.
     #[serde(default = "block_max_bytes")]
     pub block_max_bytes: u64,
     /// The initial estimate of the network delay. The default suits a single site.
@@ -38,11 +38,11 @@ pub struct NetworkSettings {
     /// How many versions of the state stay readable. By default, all versions do.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub keep_versions: Option<u64>,
-    /// The maximum number of batches in a block. By default only `block_max_bytes` limits them.
+    /// The maximum number of batches in a block. By default, blocks are limited only by `block_max_bytes`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub max_batches_per_block: Option<u64>,
-    /// The version of the execution rules, starting at block 1. If present, it must be 2. Older network files omit it
-    /// and begin with protocol 1.
+    /// The version of the execution rules for block 1 and later blocks. If present, it must be 2. Older network files
+    /// omit it, and their networks start with protocol 1.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub protocol: Option<u64>,
     /// Additional settings, keyed by their names on the ledger.
@@ -132,7 +132,8 @@ impl NetworkSettings {
             }
         }
         let refused = |message| NetworkFileError::Setting { message };
-        // Block 0 always runs under protocol 1, because it has no parent state that could select another.
+        // Block 0 always runs under protocol 1, because there is no earlier state in which another version could be
+        // set.
         let check = |key: &str, value: &str| check_value(key, value, Protocol::V1).map_err(refused);
         check(setting::AUTHORIZED_KEYS, &self.authorized_keys_value())?;
         for (key, value) in self.on_ledger() {

@@ -15,7 +15,7 @@ use txfamilies::{MemoryContext, registry};
 const EXAMPLE_1X1: &str = include_str!("../networks/example-1x1.toml");
 const EXAMPLE_2X4: &str = include_str!("../networks/example-2x4.toml");
 
-/// Derives a private key of the example networks, as described in the comments of their files.
+/// Derives one of the example networks' private keys, as described at the top of the example files.
 fn example_key(purpose: &str) -> PrivateKey {
     let secret = sha256(&[b"dgt example key: ", purpose.as_bytes()]);
     PrivateKey::from_bytes(Curve::Ed25519, secret.0).expect("any 32 bytes are an ed25519 key")
@@ -240,7 +240,7 @@ fn new_networks_begin_with_protocol_2_and_older_files_with_protocol_1() {
     let new = network(&[1], 1, 1);
     assert!(
         new.to_toml().contains("\nprotocol = 2\n"),
-        "the key must be set, so older dgt versions refuse it"
+        "the file must set `protocol`, so that older dgt versions refuse the file"
     );
     assert_eq!(begins_with(&new), Protocol::V2);
     assert_eq!(begins_with(&NetworkFile::parse(EXAMPLE_1X1).unwrap()), Protocol::V1);
@@ -260,7 +260,7 @@ fn the_keys_that_sign_block_0_lose_their_authorization() {
     let batches = file.batches().unwrap();
     let signers: BTreeSet<String> =
         batches.iter().flat_map(|batch| &batch.transactions).map(|t| t.signer.to_string()).collect();
-    assert_eq!(signers.len(), 2, "the number of signers equals the threshold");
+    assert_eq!(signers.len(), 2, "the number of signers must equal the threshold");
     assert!(signers.iter().all(|signer| !real.contains(signer)));
 }
 

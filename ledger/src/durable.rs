@@ -6,7 +6,7 @@ use std::io::{self, ErrorKind, Write};
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 
-/// A new file, written as `TARGET.tmp`. Dropping it removes it unless it was published.
+/// A new file, written as `TARGET.tmp`. It is removed on drop unless it was published.
 pub struct TempFile {
     file: File,
     path: PathBuf,
@@ -46,12 +46,12 @@ impl Write for TempFile {
 
 impl Drop for TempFile {
     fn drop(&mut self) {
-        // Nothing is left to remove after publishing.
+        // If the file was published, there is nothing left to remove.
         let _ = fs::remove_file(&self.path);
     }
 }
 
-/// A folder of unfinished files. Dropping it removes it unless it was published.
+/// A folder of unfinished files. It is removed on drop unless it was published.
 pub struct TempFolder(PathBuf);
 
 impl TempFolder {
@@ -76,7 +76,7 @@ impl TempFolder {
 
 impl Drop for TempFolder {
     fn drop(&mut self) {
-        // Nothing is left to remove after publishing.
+        // If the folder was published, there is nothing left to remove.
         let _ = fs::remove_dir_all(&self.0);
     }
 }

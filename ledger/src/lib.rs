@@ -1,8 +1,8 @@
 //! The ledger: pool, execution, authenticated state, and the four LMDB stores.
 //!
-//! A batch takes one path: [`Pool`] -> [`execute`] -> [`Ledger::commit`] -> [`Reader`]. The ledger knows nothing of
-//! consensus or of its callers. It has no clock and no sockets. It starts threads only to execute independent
-//! batches, and to verify files.
+//! Every batch takes the same path: [`Pool`] -> [`execute`] -> [`Ledger::commit`] -> [`Reader`]. The ledger knows
+//! nothing of consensus or of its callers. It has no clock and no sockets. It starts threads only to execute
+//! independent batches and to verify files.
 #![deny(unsafe_code)]
 
 pub mod backup;

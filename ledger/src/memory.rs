@@ -1,12 +1,13 @@
-//! The memory available to this process. It is shared with the system's page cache, and a node whose files do not fit
-//! into the page cache is as slow as its disk.
+//! The memory available to this process. The process shares this memory with the system's page cache. If a node's files
+//! do not fit into the page cache, the disk limits its speed.
 
 use std::path::Path;
 
 /// The memory that a node needs apart from the page cache: for the top levels of the state tree, the newest ids, and
 /// the batches in the pool.
 const PROCESS_BYTES: u64 = 768 << 20;
-/// The block store is this many times as large as its index. The index pages change with every block.
+/// The ratio of the block store's size to its index's size. The index should stay cached, because every block modifies
+/// its pages.
 const BLOCKS_PER_INDEX: u64 = 3;
 
 /// The machine's memory, or the smallest limit of the process's control groups if that is lower. `None` if the system
@@ -25,7 +26,8 @@ fn limit_in(root: &Path) -> Option<u64> {
     groups.lines().filter_map(|line| limit_of_group(root, line)).chain(machine_bytes(root)).min()
 }
 
-/// The smallest limit of a control group and its ancestors, from a line `ID:CONTROLLERS:PATH`.
+/// The smallest memory limit among a control group and its ancestors. `line` is an `ID:CONTROLLERS:PATH` line from
+/// `/proc/self/cgroup`.
 fn limit_of_group(root: &Path, line: &str) -> Option<u64> {
     let (_, rest) = line.split_once(':')?;
     let (controllers, path) = rest.split_once(':')?;
@@ -34,8 +36,8 @@ fn limit_of_group(root: &Path, line: &str) -> Option<u64> {
         "memory" => ("sys/fs/cgroup/memory", "memory.limit_in_bytes"),
         _ => return None,
     };
-    // Inside a Docker container, the path may be the host's, while the only visible group is the container's own,
-    // mounted as the root.
+    // Try every ancestor, including the root. Inside a Docker container, `path` may be a host path that does not exist;
+    // the container sees only its own group, which is mounted as the root.
     let groups = Path::new(path.trim_start_matches('/')).ancestors();
     let limits = groups.filter_map(|group| {
         let text = std::fs::read_to_string(root.join(mount).join(group).join(file)).ok()?;

@@ -33,8 +33,8 @@ pub enum BatchSource {
 }
 
 impl BatchSource {
-    /// The pool size, in batches and in bytes, up to which batches from this source are admitted. The last quarter of
-    /// the pool is reserved for this node's clients, so that no peer can lock them out.
+    /// Batches from this source are admitted until the pool reaches this size, given as (batches, bytes). The last
+    /// quarter of the pool is reserved for this node's clients, so that no peer can lock them out.
     pub fn limits(self) -> (usize, usize) {
         match self {
             Self::Client => (limits::POOL_BATCHES, limits::POOL_BYTES),
@@ -68,7 +68,7 @@ impl ReadyBatches {
         self.of_clients.values().take(1).chain(self.of_peers.values().take(1))
     }
 
-    /// Alternates between the sources while both have batches.
+    /// Iterates over all ready batches, alternating between clients and peers until one source runs out.
     fn in_turn(&self) -> impl Iterator<Item = &BatchId> {
         let mut clients = self.of_clients.values();
         let mut peers = self.of_peers.values();
@@ -83,7 +83,7 @@ impl ReadyBatches {
     }
 }
 
-/// The batches that no committed block contains or rejects yet.
+/// The batches that are not yet included or rejected in a committed block.
 #[derive(Default)]
 pub struct Pool {
     inner: Mutex<Inner>,
@@ -161,8 +161,8 @@ impl Pool {
         let mut admitted = Vec::with_capacity(new.len());
         for (batch, missing) in new {
             let missing = match missing.as_deref().map(str::parse::<TransactionId>) {
-                // The dependency no longer counts as missing if it was committed in the meantime. The same holds if it
-                // is in the pool, because it can then precede this batch in the next block.
+                // The dependency is no longer missing if it was committed in the meantime. Nor is it missing if it is
+                // in the pool, because the next block can then include it ahead of this batch.
                 Some(Ok(id))
                     if inner.transactions.contains(&id) || reader.transaction_place(&id)?.is_some() =>
                 {
@@ -228,8 +228,8 @@ impl Pool {
         (inner.batches.len(), inner.bytes)
     }
 
-    /// Rechecks batches that were left out of a block because of a missing dependency, and parks those whose
-    /// dependency is still missing.
+    /// Rechecks batches that were left out of a block because of a missing dependency. If the dependency is still
+    /// missing, the batch goes back to waiting.
     pub fn defer(&self, ids: &[BatchId], reader: &Reader) -> Result<(), StoreError> {
         let mut inner = self.inner.lock();
         for id in ids {
@@ -345,8 +345,8 @@ impl Inner {
         }
     }
 
-    /// Requeues the batches that wait for a transaction in `dependency`. Their other dependencies are checked when the
-    /// next block is built.
+    /// Requeues the batches that are waiting for any transaction of the batch `dependency`. Their other dependencies
+    /// are checked when the next block is built.
     fn wake(&mut self, dependency: &Batch) {
         for transaction in &dependency.transactions {
             let Some(arrivals) = self.waiting_for.get(&transaction.id.to_string()) else { continue };
@@ -533,7 +533,7 @@ mod tests {
         let stale = pool.candidates(10);
         let first = build_of(&ledger, &stale);
         assert_eq!(first.block().rejections().count(), 1);
-        // A child of this block does not reject the same submission again, whether or not this block is committed.
+        // A child block must not reject the same submission again, whether or not `first` is committed.
         assert_eq!(build_on(&ledger, &first, &stale).block().entries.len(), 0);
         ledger.commit(std::slice::from_ref(&first)).unwrap();
         assert_eq!(build_of(&ledger, &stale).block().entries.len(), 0);

@@ -1,5 +1,5 @@
-//! Read access to committed data. Everything above the head is invisible. State is always read at a given height, so
-//! the result of a read at that height never changes.
+//! Read access to committed data. Everything above the head is invisible. Every state read specifies a height, so later
+//! commits do not change its result.
 
 mod epochs;
 mod history;
@@ -72,7 +72,7 @@ impl Reader {
         self.try_head().is_some_and(|head| height <= head.height)
     }
 
-    /// Returns `None` above the head.
+    /// The id of the block at `height`, or `None` if `height` is above the head.
     pub fn block_id(&self, height: u64) -> Result<Option<BlockId>, ReadError> {
         self.look_at_block(height, |id, _| Ok(id))
     }
@@ -86,18 +86,18 @@ impl Reader {
         Ok(Some(height).filter(|height| self.is_committed(*height)))
     }
 
-    /// Returns `None` above the head.
+    /// The header of the block at `height`, or `None` if `height` is above the head.
     pub fn header(&self, height: u64) -> Result<Option<BlockHeader>, ReadError> {
         self.look_at_block(height, |_, body| header_of(body).map_err(|reason| self.damaged(height, reason)))
     }
 
-    /// Returns `None` above the head.
+    /// The block at `height`, or `None` if `height` is above the head.
     pub fn block(&self, height: u64) -> Result<Option<Block>, ReadError> {
         let Some((_, body)) = self.block_record(height)? else { return Ok(None) };
         Block::decode(body).map(Some).map_err(|error| self.damaged(height, error))
     }
 
-    /// The block's id and its encoding, as stored; `None` above the head.
+    /// The block's id and its encoding, as stored. Returns `None` if `height` is above the head.
     pub fn block_record(&self, height: u64) -> Result<Option<(BlockId, Bytes)>, ReadError> {
         if !self.is_committed(height) {
             return Ok(None);
@@ -105,7 +105,7 @@ impl Reader {
         self.stored_block(height)
     }
 
-    /// Reads a part of a block without copying the rest; `None` above the head.
+    /// Reads part of a block without copying the rest. Returns `None` if `height` is above the head.
     fn look_at_block<T>(
         &self,
         height: u64,
@@ -191,7 +191,7 @@ impl Reader {
         }
     }
 
-    /// Calls `visit` with each encoded receipt of a block, in order. A block above the head has none.
+    /// Calls `visit` with each encoded receipt of a block, in order. Does nothing if `height` is above the head.
     pub fn for_each_receipt<E: From<ReadError>>(
         &self,
         height: u64,
@@ -207,7 +207,7 @@ impl Reader {
         self.0.receipts.at(place.height()).read()?.get_copy(&schema::receipt(place))
     }
 
-    /// The newest rejection of a batch. A rejected batch may be submitted again, and rejected again.
+    /// The newest rejection of a batch. There can be several, because a rejected batch may be submitted again.
     pub fn rejection(&self, id: &BatchId) -> Result<Option<Rejection>, ReadError> {
         let Some((height, value)) = self.newest_rejection(id)? else { return Ok(None) };
         let mut reader = codec::Decoder::new(value);
@@ -221,7 +221,8 @@ impl Reader {
         Ok(self.newest_rejection(id)?.map(|(height, _)| height))
     }
 
-    /// The height and encoding of a batch's newest rejection; `None` if there is none or it is above the head.
+    /// The height and encoding of a batch's newest rejection. Returns `None` if there is no rejection, or if the newest
+    /// one is above the head.
     fn newest_rejection(&self, id: &BatchId) -> Result<Option<(u64, Bytes)>, ReadError> {
         let Some((file, value)) = self.0.receipts.find(&schema::rejection(id))? else { return Ok(None) };
         let Some((height, _)) = value.split_first_chunk::<8>() else {

@@ -46,7 +46,7 @@ pub fn of_entries(entries: &[Entry]) -> Hash {
     list.root()
 }
 
-/// The entries of a block's body. Each is encoded and hashed only once.
+/// The entries of a block's body. Each entry is encoded and hashed only once.
 #[derive(Clone, Default)]
 pub(crate) struct EntryList {
     encoded: Encoder,

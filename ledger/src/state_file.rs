@@ -28,12 +28,12 @@ pub struct StateView<'a> {
 }
 
 impl<'a> StateView<'a> {
-    /// A view without a cache: every node is read from the store and checked.
+    /// A view without a cache: every tree node is read from the store and checked.
     pub fn new(view: &'a Snapshot<'a>) -> Self {
         Self { view, top: None }
     }
 
-    /// A view that reads the newest nodes near the root from the cache.
+    /// A view that takes the newest tree's top levels from the cache `top`.
     pub fn with_top(view: &'a Snapshot<'a>, top: &'a Top) -> Self {
         Self { view, top: Some(top) }
     }

@@ -1,4 +1,5 @@
-//! A small ledger for this crate's tests. Its only family, `put`, sets or deletes the address in the payload.
+//! A small ledger for this crate's tests. Its only family, `put`, sets or deletes the value at the address given in the
+//! payload.
 
 use std::path::Path;
 use std::sync::Arc;

@@ -1,5 +1,5 @@
-//! The parts of backup and restore that involve consensus: the votes of a running node, and the runs of incremental
-//! sets. `ledger::backup` does the rest.
+//! The parts of backup and restore that involve consensus: copying a running node's vote store, and handling the runs
+//! in incremental sets. `ledger::backup` does the rest.
 
 use std::num::NonZeroUsize;
 use std::path::Path;
@@ -30,7 +30,8 @@ pub(crate) fn create_live(
 ) -> Result<CreatedSet> {
     let key = RecordKey::Incarnation.encode();
     // A node trusts a vote store whose incarnation matches `keys/vote-generation`. This node keeps voting after the
-    // backup, so the copy becomes stale. Give the copy a different incarnation, or a restored node could vote twice.
+    // backup, so the backup's vote store becomes stale. Give it a different incarnation; otherwise a node restored from
+    // it could vote twice.
     let value = match ledger.consensus().get(&key)?.map(|value| Record::decode(&key, value)).transpose()? {
         Some(Record::Incarnation(current)) => {
             Change::Put(Record::Incarnation(Incarnation { nonce: [0; 16], ..current })).value()
@@ -55,8 +56,8 @@ pub(crate) fn create_incremental(
     while height < target {
         progress(blocks("writing", height - first, target - first))?;
         let Some((file, last)) = export_runs(ledger, lineage, set.folder(), height, target)? else {
-            // The newest blocks may be final only through a descendant that is not committed yet. The next set will
-            // include them.
+            // The newest blocks may have been finalized by a descendant that is not committed yet. Leave them for the
+            // next backup set.
             let is_pending = finalization(ledger.consensus(), height + 1)?.is_some();
             ensure!(is_pending, "the node has no certificate for block {}; create a full set", height + 1);
             break;
@@ -116,7 +117,7 @@ fn blocks(action: &'static str, done: u64, total: u64) -> SetProgress<'static> {
     SetProgress { action, file: "runs", unit: "blocks", done, total }
 }
 
-/// Deletes older sets beyond the `keep` limit, and returns a report on the new backup.
+/// Deletes all but the newest `keep` sets, and returns a report on the new backup.
 pub(crate) fn finish(
     CreatedSet { set, linked_bytes }: CreatedSet,
     keep: Option<NonZeroUsize>,

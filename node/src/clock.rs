@@ -1,4 +1,4 @@
-//! The only module that reads clocks.
+//! Monotonic and wall-clock time in milliseconds, and formatting of times in UTC.
 
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
 
@@ -10,7 +10,7 @@ pub(crate) struct Clock {
 }
 
 impl Clock {
-    /// Starts the monotonic time at zero.
+    /// Creates a clock whose monotonic time starts at zero.
     pub(crate) fn start() -> Self {
         Self { start: Instant::now() }
     }

@@ -3,7 +3,7 @@
 use ledger_types::topology::Cluster;
 use ledger_types::{Quorum, Topology, ValidatorId};
 
-/// A cluster of at least this size tolerates one node that is down.
+/// The smallest cluster size that tolerates the failure of one node.
 const SIZE_WITH_SPARE: usize = 4;
 
 /// The clusters that have validators, with their indices.
@@ -46,7 +46,7 @@ pub(crate) fn has_spare(topology: &Topology) -> bool {
     occupied(topology).any(|(index, _)| spare_in(topology, index) > 0)
 }
 
-/// A warning if a single node failure would halt the network. `None` for a network of one.
+/// A warning if a single node failure would halt the network. `None` for a single-node network.
 pub(crate) fn advice(topology: &Topology) -> Option<String> {
     let validators = topology.validators().count();
     let group = if validators < SIZE_WITH_SPARE { "network" } else { "cluster" };
@@ -59,8 +59,10 @@ pub(crate) fn advice(topology: &Topology) -> Option<String> {
     })
 }
 
-/// If the available validators do not form a quorum, names the clusters that lack votes, for example `b: 1 of 2 heard,
-/// 2 must vote`. If no individual cluster lacks votes, reports the totals for the whole committee.
+/// If the available validators do not form a quorum, names the clusters that lack votes. If no individual cluster lacks
+/// votes, reports the totals for the whole committee.
+///
+/// Example: `b: 1 of 2 heard, 2 must vote`.
 pub(crate) fn lacking(topology: &Topology, is_there: impl Fn(ValidatorId) -> bool) -> Option<String> {
     let quorum = Quorum::of(topology);
     let there: Vec<ValidatorId> =

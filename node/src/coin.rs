@@ -1,5 +1,5 @@
-//! Renders the records of the dec family for the REST interface. Amounts are decimal text, because many JSON parsers
-//! would round them.
+//! Renders the records of the dec family for the REST interface. Amounts are rendered as decimal strings, because many
+//! JSON parsers round large numbers.
 
 use api::{AccountChange, CoinError, CoinSource, StateAtHeight};
 use ledger::reader::{ReadError, StateQuery};
@@ -11,8 +11,8 @@ use txfamilies::dec::{
     RecordKind, RecordName,
 };
 
-/// The maximum number of holds, and likewise of tokens, that are listed with an account. A limit is needed because
-/// anyone can send an account any number of tokens.
+/// An account's response lists at most this many holds and this many tokens. A limit is needed because anyone can send
+/// any number of tokens to an account.
 const LISTED: usize = 1_000;
 
 pub(crate) struct DecRecords;
@@ -126,8 +126,8 @@ fn record<T: RecordKind>(state: StateAtHeight<'_>, name: &RecordName) -> Result<
     state.reader.proven_state(&name.address(), state.height)?.map(|value| decode(&value)).transpose()
 }
 
-/// Reads an account's records in `group`, up to one more than `LISTED`, so that the caller can tell whether the list is
-/// truncated.
+/// Reads an account's records in `group`. Returns up to `LISTED + 1` of them, so that the caller can tell whether the
+/// list is truncated.
 fn records_of<T: RecordKind>(
     state: StateAtHeight<'_>,
     group: RecordGroup,

@@ -2,8 +2,8 @@
 
 use tokio::sync::watch;
 
-/// The first fault that stopped this node from participating. Reads continue, and writes are refused with the
-/// fault's message.
+/// The first fault that stopped this node from adding blocks. After a fault, reads continue, and writes are refused
+/// with the fault's message.
 pub(crate) struct Fault(watch::Sender<Option<Reason>>);
 
 #[derive(Clone, Debug)]
@@ -29,7 +29,7 @@ impl Fault {
     }
 
     fn record(&self, reason: Reason) {
-        tracing::error!(reason = reason.text, "this node stops adding blocks after a fault");
+        tracing::error!(reason = reason.text, "this node has stopped adding blocks because of a fault");
         self.0.send_if_modified(|first| {
             let is_first = first.is_none();
             first.get_or_insert(reason);

@@ -17,7 +17,8 @@ const INTERVAL: Duration = Duration::from_secs(1);
 /// The pause after a failure to store a filter. It is long because each attempt reads the whole file.
 const RETRY: Duration = Duration::from_secs(600);
 
-/// A low-priority thread. If it finds corruption, the node stops rather than risk serving wrong data.
+/// The low-priority thread that scans the files. If it finds corruption, the node stops rather than risk serving wrong
+/// data.
 pub(crate) struct FileCheck {
     stopped: Arc<AtomicBool>,
     /// Dropping this sender wakes the thread if it is sleeping.
@@ -79,7 +80,7 @@ fn scan(
         // Check one file per iteration: checking all of them may take hours, and storing filters is more urgent.
         if let Some(file) = unchecked.next() {
             let found = file.check_pages(go_on)?;
-            tracing::info!(file = file.name(), pages = found.all, "checked");
+            tracing::info!(file = file.name(), pages = found.all, "checked the file's pages");
         }
     }
 }

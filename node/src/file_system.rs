@@ -1,4 +1,4 @@
-//! Detects file systems that are unsuitable for a data folder: LMDB's locks and memory map need a local one
+//! Detects file systems that are unsuitable for a data folder. LMDB's locks and memory map require a local file system
 //! (lmdb.h, "Restrictions").
 
 use std::path::Path;

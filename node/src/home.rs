@@ -16,7 +16,7 @@ pub(crate) struct Home {
 }
 
 impl Home {
-    /// Makes the path absolute.
+    /// Creates a `Home` for `root`, which is converted to an absolute path.
     pub(crate) fn new(root: &Path) -> Result<Self> {
         let root = std::path::absolute(root).with_context(|| format!("{}", root.display()))?;
         Ok(Self { root })
@@ -31,7 +31,7 @@ impl Home {
         for folder in ["keys", "data", "etc", "logs", "backup"] {
             let path = self.root.join(folder);
             match std::fs::create_dir_all(&path) {
-                // Only `keys` and `data`, which a running node writes to, are required.
+                // Ignore failures except for `keys` and `data`: a running node needs to write only to those two.
                 Err(_) if !self.written().contains(&path) => {}
                 made => made.with_context(|| format!("creating {}", path.display()))?,
             }
@@ -47,7 +47,7 @@ impl Home {
     /// Checks that this user may write, or create, every path that a running node writes to.
     ///
     /// # Errors
-    /// Names the first path that fails the check.
+    /// Fails at the first inaccessible path, and names it in the error.
     pub(crate) fn check_access(&self) -> Result<(), Refusal> {
         let data = self.data();
         let files = FileKind::ALL.map(|kind| FileName::newest_in(&data, kind).path_in(&data));
@@ -66,14 +66,15 @@ impl Home {
         check_access(path, is_folder).map_err(|error| {
             let what = format!("{}: {error}", path.display());
             let fix = self.fix_for_access(&error.into());
-            let fix = fix
-                .unwrap_or_else(|| "move it away, so that the node can create this path itself".to_owned());
+            let fix = fix.unwrap_or_else(|| {
+                "move or delete it, so that the node can create this path itself".to_owned()
+            });
             Refusal::new(Subject::Folder, what, fix)
         })
     }
 
-    /// The user and group that own the node's folder. If root owns it and `keys` and `data` share an owner, as when
-    /// they are mount points, that owner is returned instead.
+    /// The user and group that own the node's folder. Exception: if root owns the folder, and `keys` and `data` have
+    /// the same owner, returns their owner. This is typical when the two are mount points.
     pub(crate) fn owner(&self) -> Option<(u32, u32)> {
         let of = |path: &Path| std::fs::metadata(path).ok().map(|found| (found.uid(), found.gid()));
         let [home, keys, data] = [of(&self.root), of(&self.keys()), of(&self.data())];
@@ -117,8 +118,8 @@ impl Home {
         self.root.join("keys")
     }
 
-    /// The file that identifies the last start of this node. It is never part of a backup, so a restored vote store
-    /// does not match it and can be detected.
+    /// The file that identifies this node's most recent start. It is never backed up, so a mismatch between it and the
+    /// vote store reveals that the vote store was restored.
     pub(crate) fn vote_generation_file(&self) -> PathBuf {
         self.keys().join("vote-generation")
     }

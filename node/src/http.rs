@@ -31,8 +31,8 @@ pub(crate) fn tls() -> TlsConfigBuilder {
         .unversioned_rustls_crypto_provider(Arc::new(rustls::crypto::ring::default_provider()))
 }
 
-/// Removes the user and password from a URL, for use in messages. This works on the text without parsing it, because a
-/// malformed URL may contain a password, too.
+/// Removes the username and password from a URL, for use in messages. The URL is not parsed, because even a malformed
+/// one may contain a password.
 pub(crate) fn without_password(url: &str) -> String {
     let (scheme, rest) = url.split_at(url.find("://").map_or(0, |at| at + "://".len()));
     // If the text before the first slash is a plain `HOST` or `HOST:PORT`, any @ belongs to the path.
@@ -45,8 +45,8 @@ pub(crate) fn without_password(url: &str) -> String {
     }
 }
 
-/// Whether a URL refers to this machine. Such a URL must bypass the proxy, which would connect to the proxy's own
-/// machine instead.
+/// Whether a URL refers to this machine. Such a URL must bypass the proxy, because on the proxy, `localhost` means a
+/// different machine.
 pub(crate) fn is_own_machine(url: &str) -> bool {
     let url: Option<Uri> = url.parse().ok();
     let Some(host) = url.as_ref().and_then(Uri::host) else { return false };

@@ -1,7 +1,7 @@
 //! A node's identity: its keys, network and validator id. Shared by `dgt start` and `dgt doctor`.
 //!
-//! Nothing is written until everything is checked. A network of one is created only if nothing indicates that
-//! the folder belongs to a node of another network.
+//! Nothing is written until all checks have passed. A new single-node network is created only if there is no sign that
+//! the folder already belongs to another network.
 
 use std::path::Path;
 
@@ -27,15 +27,15 @@ pub(crate) struct Identity {
     pub(crate) genesis: Genesis,
     /// `None` for a replica.
     pub(crate) seat: Option<Seat>,
-    /// The node's keys, if this start creates a network of one.
+    /// The node's keys, if it is about to create a single-node network.
     new_node: Option<NewNode>,
-    /// The network file to write, if this start needs to write one.
+    /// The network file to write to the node's folder, if one must be written.
     new_file: Option<NetworkFile>,
     /// Whether the folder contains an unused ledger that belongs to another network.
     is_ledger_stale: bool,
 }
 
-/// The part of the identity that a replica lacks.
+/// The part of the identity that only a node with keys has. A replica has none.
 pub(crate) struct Seat {
     /// The node's place according to the network file. `None` if the committee may have changed since genesis.
     pub(crate) own: Option<ValidatorId>,
@@ -51,8 +51,8 @@ impl Seat {
     ) -> Result<Self, Refusal> {
         let vote_key = read_needed(home, "vote")?;
         let net_key = read_needed(home, "net")?;
-        // After a restore, a key that the network file does not list may belong to a later committee. That cannot be
-        // checked here: only the ledger records later committees, and it may be empty.
+        // After a restore, the vote key may be missing from the network file because it belongs to a later committee.
+        // That cannot be checked here: only the ledger records later committees, and the ledger may be empty.
         let has_restored_later_key =
             operator == Operator::Restored && genesis.topology.find(&VoteKey(ed25519(&vote_key)?)).is_none();
         if has_restored_later_key || may_have_later_committee(home, settings) {
@@ -72,9 +72,9 @@ impl Seat {
 pub(crate) enum Beginning {
     /// Nothing: the folder already belongs to a node.
     Nothing,
-    /// A network of one.
+    /// A single-node network.
     Network,
-    /// A network of one and the node's keys.
+    /// A single-node network and the node's keys.
     NetworkAndKeys,
 }
 
@@ -82,17 +82,17 @@ pub(crate) enum Beginning {
 struct Told {
     file: NetworkFile,
     genesis: Genesis,
-    /// Whether the file is not in the node's folder yet.
+    /// Whether the file still has to be written to the node's folder.
     is_new: bool,
     is_ledger_stale: bool,
 }
 
 impl Identity {
-    /// Reads a node's folder without changing it. `given` is the network file for a first start. Without it,
-    /// a new node forms a network of one.
+    /// Reads a node's folder without changing it. `given` is the network file supplied for a first start. If there is
+    /// none, a new node forms a single-node network.
     ///
     /// # Errors
-    /// Names what is missing or does not match.
+    /// Fails if something is missing or inconsistent. The error describes the problem.
     pub(crate) fn read(
         home: &Home,
         settings: &Settings,
@@ -113,7 +113,8 @@ impl Identity {
         Ok(Self { genesis, seat, new_node: None, new_file, is_ledger_stale })
     }
 
-    /// The identity for a new network of one. Refuses if anything indicates that the folder belongs to another network.
+    /// The identity for a new single-node network. Fails if there is any sign that the folder belongs to another
+    /// network.
     fn alone(home: &Home, settings: &Settings) -> Result<Self, Refusal> {
         let file = home.network_file();
         let file = file.display();
@@ -165,7 +166,7 @@ impl Identity {
     /// Writes the keys and the network file that the folder lacks.
     ///
     /// # Errors
-    /// If a write fails, or if one of the files has been created in the meantime.
+    /// Fails if a write fails, or if one of the missing key files has been created since the folder was read.
     pub(crate) fn settle(&self, home: &Home) -> Result<()> {
         if let Some(keys) = &self.new_node {
             keys.write(home)?;
@@ -180,7 +181,7 @@ impl Identity {
     }
 }
 
-/// The network file in the folder, or the given one. `None` if there is neither.
+/// Chooses between the network file in the node's folder and the `given` one. Returns `None` if neither exists.
 fn told(home: &Home, given: Option<&Path>) -> Result<Option<Told>, Refusal> {
     let path = home.network_file();
     let read = |path: &Path| {
@@ -231,8 +232,8 @@ fn told(home: &Home, given: Option<&Path>) -> Result<Option<Told>, Refusal> {
     Ok(Some(Told { file, genesis, is_new: true, is_ledger_stale }))
 }
 
-/// Whether the ledger belongs to another network and may be discarded. Refuses if the ledger belongs to another network
-/// but contains blocks or votes.
+/// Whether the ledger is an unused one from another network, which may be discarded. Fails if the ledger is from
+/// another network but contains blocks or votes.
 fn is_stale(home: &Home, network: &Lineage) -> Result<bool, Refusal> {
     let data = home.data();
     let found = match unused::stored(&data) {
@@ -252,7 +253,7 @@ fn is_stale(home: &Home, network: &Lineage) -> Result<bool, Refusal> {
     let file = home.network_file();
     let file = if file.exists() { format!("{} and ", file.display()) } else { String::new() };
     let fix = format!(
-        "start without --network to stay in that network; to leave it for good, remove {file}{}/*.lmdb",
+        "start without --network to stay in the ledger's network; to leave it for good, remove {file}{}/*.lmdb",
         data.display()
     );
     Err(Refusal::new(Subject::Network, what, fix))
@@ -263,7 +264,7 @@ fn ids(network: &Lineage) -> impl Iterator<Item = NetworkId> + '_ {
     std::iter::once(network.first()).chain(network.rollbacks().iter().map(|(_, id)| *id))
 }
 
-/// Finds this node's validator by its keys.
+/// Looks up this node's validator id by its vote key.
 fn place(
     topology: &Topology,
     home: &Home,

@@ -1,4 +1,4 @@
-//! Key files: `NAME.priv` (mode 0600) and `NAME.pub`, each one line of lower-case hex.
+//! Key files: `NAME.priv` (mode 0600) and `NAME.pub`. Each contains one line of lower-case hex.
 
 use std::io::{ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
@@ -59,18 +59,19 @@ impl KeyFiles {
         write_line(&self.public, &key.public_key().to_string(), 0o644)
     }
 
-    /// Returns `None` if neither file exists.
+    /// Reads the private key. Returns `None` if neither file exists.
     ///
     /// # Errors
-    /// If only the public key's file exists, or if [`read_private`] fails.
+    /// Fails if only the `.pub` file exists, or if [`read_private`] fails.
     pub(crate) fn read(&self, curve: Curve) -> Result<Option<PrivateKey>> {
         self.is_there()?.then(|| read_private(&self.private, curve)).transpose()
     }
 
-    /// Reads a key whose scheme is fixed. Unlike [`Self::read`], it does not warn if the public key's file is missing.
+    /// Reads a key whose signature scheme is known in advance. Unlike [`Self::read`], it does not warn if the `.pub`
+    /// file is missing.
     ///
     /// # Errors
-    /// As [`Self::read`].
+    /// Fails in the same cases as [`Self::read`].
     pub(crate) fn read_of(&self, only: Curve) -> Result<Option<PrivateKey>> {
         self.is_there()?.then(|| Ok(read_pair(&self.private, only)?.0)).transpose()
     }
@@ -96,7 +97,7 @@ impl KeyFiles {
     }
 }
 
-/// Whether a path exists. A dangling symbolic link counts, since its target may not be mounted yet.
+/// Whether a path exists. A dangling symbolic link counts as existing, since its target may not be mounted yet.
 fn is_there(path: &Path) -> Result<bool> {
     match std::fs::symlink_metadata(path) {
         Ok(_) => Ok(true),
@@ -109,7 +110,7 @@ fn is_there(path: &Path) -> Result<bool> {
 /// warning is printed to standard error, because the same secret yields a different public key in the other scheme.
 ///
 /// # Errors
-/// If the file holds no private key, or one that does not match the public key beside it.
+/// Fails if the file does not contain a private key, or if the key does not match the `.pub` file next to it.
 pub(crate) fn read_private(path: &Path, curve: Curve) -> Result<PrivateKey> {
     let (key, is_assumed) = read_pair(path, curve)?;
     if is_assumed {

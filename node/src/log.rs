@@ -1,7 +1,7 @@
 //! The log: lines on standard error, as text or JSON. The level can change while the node runs.
 //!
-//! Nothing here waits for the reader of standard error or standard output: a terminal may be paused, and a
-//! log collector may hang.
+//! Nothing here blocks on standard error or standard output, because a terminal may be paused and a log collector may
+//! hang.
 
 mod audit;
 mod lines;
@@ -28,7 +28,7 @@ use lines::LogQueue;
 
 /// The longest accepted filter, in bytes.
 const LEVEL_BYTES: usize = 1024;
-/// How long to wait for the startup banner to be read.
+/// How long to wait for the startup banner to be written, in case standard output is blocked.
 const GREETING: Duration = Duration::from_secs(1);
 
 /// The queue of log lines, set when logging starts.
@@ -68,7 +68,7 @@ impl LogLevel {
     }
 }
 
-/// Starts logging, which a process can do only once.
+/// Starts logging. A process can do this only once.
 pub(crate) fn start(settings: &LogSettings) -> Result<LogLevel> {
     let filter = parse_filter(&settings.level).map_err(anyhow::Error::msg)?;
     let (filter, handle) = reload::Layer::new(filter);
@@ -91,7 +91,7 @@ fn log_panic(panic: &PanicHookInfo<'_>) {
     let at = panic.location().map(ToString::to_string);
     let message = thread::message(panic.payload());
     tracing::error!(thread = thread.name(), at, "panic: {message}");
-    // Captured only if RUST_BACKTRACE is set.
+    // A backtrace is captured only if RUST_BACKTRACE is set.
     let backtrace = Backtrace::capture();
     if backtrace.status() == BacktraceStatus::Captured {
         tracing::error!("{backtrace}");
@@ -112,7 +112,7 @@ pub(crate) fn flush() {
     AUDIT_LINES.get().into_iter().chain(LINES.get()).for_each(LogQueue::flush);
 }
 
-/// Prints the startup banner to standard output, and waits briefly for it to be read.
+/// Prints the startup banner to standard output. Waits only briefly for the write to finish.
 pub(crate) fn greet(greeting: Vec<u8>) -> io::Result<()> {
     let mut stdout = unlocked(io::stdout())?;
     let (tell, written) = channel();
@@ -124,7 +124,8 @@ pub(crate) fn greet(greeting: Vec<u8>) -> io::Result<()> {
     Ok(())
 }
 
-/// A handle to stdout or stderr that bypasses its lock, which a blocked writer may hold forever.
+/// Duplicates the file descriptor of stdout or stderr. This bypasses the standard library's lock, which a blocked
+/// writer may hold forever.
 fn unlocked(output: impl AsFd) -> io::Result<File> {
     Ok(output.as_fd().try_clone_to_owned()?.into())
 }

@@ -1,4 +1,4 @@
-//! The file with a node's name and public keys. The network file is assembled from these files.
+//! A member file contains a node's name and public keys. The network file is assembled from these files.
 
 use std::path::{Path, PathBuf};
 
@@ -16,7 +16,7 @@ pub(crate) struct Member {
     pub(crate) name: String,
     pub(crate) vote_key: VoteKey,
     pub(crate) net_key: NetKey,
-    /// The key that votes on the network's settings, as hex.
+    /// The public key that this member uses to vote on the network's settings, in hex.
     admin_key: String,
 }
 
@@ -39,7 +39,7 @@ impl Member {
         let name = path.display();
         if text.trim().parse::<PublicKey>().is_ok() {
             bail!(
-                "{name} holds one key; the file with all public keys of a node is the NAME.pub that \
+                "{name} contains only one key; expected all of a node's public keys, in the NAME.pub that \
                  `dgt init` writes"
             );
         }
@@ -73,7 +73,7 @@ mod tests {
             std::fs::write(&path, text).unwrap();
             format!("{:#}", Member::read(&path).unwrap_err())
         };
-        assert!(refusal(format!("{}\n", key(3).public_key())).contains("holds one key"));
+        assert!(refusal(format!("{}\n", key(3).public_key())).contains("contains only one key"));
         let cut = member.to_toml().unwrap().replace("admin_key = \"", "admin_key = \"0");
         assert!(refusal(cut).contains("admin_key"));
         assert!(refusal("name = 1".to_owned()).contains("a1.pub"));

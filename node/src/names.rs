@@ -2,7 +2,7 @@
 
 use ledger_types::{Topology, ValidatorId};
 
-/// Finds a validator by id or name. An id takes precedence over another validator's name.
+/// Finds a validator by id or name. If the text is one validator's id and another's name, the id wins.
 pub(crate) fn find(topology: &Topology, name: &str) -> Option<ValidatorId> {
     let mut validators = topology.validators();
     let at = validators.find(|(id, _)| id.to_string() == name);

@@ -19,7 +19,7 @@ const PUT_BACK: &str =
 pub(crate) struct NewNode {
     pub(crate) vote: PrivateKey,
     pub(crate) net: PrivateKey,
-    /// The key that votes on the network's settings.
+    /// The key that signs votes on the network's settings.
     pub(crate) admin: PrivateKey,
     /// The names of the keys that the folder lacks.
     missing: Vec<&'static str>,
@@ -29,7 +29,7 @@ impl NewNode {
     /// Reads the existing keys, and creates the others in memory.
     ///
     /// # Errors
-    /// If a key is invalid, or if one is missing although this node has run before.
+    /// Fails if a key is invalid, or if the node has run before and its vote key or net key is missing.
     pub(crate) fn read_or_make(home: &Home) -> Result<Self, Refusal> {
         let mut missing = Vec::new();
         let has_lived = unused::has_ledger(&home.data()) || home.vote_generation_file().exists();
@@ -68,7 +68,7 @@ impl NewNode {
     /// Writes the keys that the folder lacks.
     ///
     /// # Errors
-    /// If a write fails, or if one of the files has been created in the meantime.
+    /// Fails if a write fails, or if one of the missing files has been created since the keys were read.
     pub(crate) fn write(&self, home: &Home) -> Result<()> {
         for (name, key) in [("vote", &self.vote), ("net", &self.net), ("admin", &self.admin)] {
             if self.is_missing(name) {
@@ -87,7 +87,7 @@ pub(crate) fn read(home: &Home, name: &str) -> Result<Option<PrivateKey>, Refusa
     Ok(key)
 }
 
-/// Reads the vote or net key of a node that is in a network.
+/// Reads the vote or net key, and fails if it is missing. A node that belongs to a network needs both.
 pub(crate) fn read_needed(home: &Home, name: &str) -> Result<PrivateKey, Refusal> {
     let fix = || {
         format!(
@@ -103,7 +103,7 @@ fn lacking(home: &Home, name: &str, fix: impl Into<String>) -> Refusal {
     Refusal::new(Subject::Keys, format!("{} is missing", path.display()), fix)
 }
 
-/// The refusal for an invalid or unreadable key file.
+/// Builds the [`Refusal`] for an invalid or unreadable key file.
 pub(crate) fn unreadable(home: &Home, error: &anyhow::Error) -> Refusal {
     let fix = home.fix_for_access(error);
     let fix = fix.unwrap_or_else(|| {

@@ -11,7 +11,7 @@ use crate::config::Settings;
 use crate::home::Home;
 use crate::names;
 
-/// The address on which to listen for other nodes. Only a node without peers may have none.
+/// The address on which to listen for other nodes. It is optional only for a node without peers.
 pub(crate) fn listen_address(settings: &Settings, topology: &Topology) -> Result<Option<SocketAddr>> {
     let count = topology.validators().count();
     let transport = settings.transport;
@@ -39,7 +39,7 @@ pub(crate) fn may_have_later_committee(home: &Home, settings: &Settings) -> bool
 /// Checks that this node can link to all other validators in the network file.
 ///
 /// # Errors
-/// If something is missing or wrong in the settings or keys. The error says what.
+/// Fails if a setting or key is missing or wrong. The error describes the problem.
 pub(crate) fn check_first_committee(
     settings: &Settings,
     topology: &Topology,
@@ -64,7 +64,8 @@ pub(crate) fn check_first_committee(
     let lacking = topology.validators().filter(|(id, _)| *id != own && !addresses.contains_key(id));
     let lacking: Vec<String> = lacking.map(|(id, _)| names::both(topology, id)).collect();
     if !lacking.is_empty() {
-        // An unknown name may belong to a node that is about to join, but here it is more likely misspelled.
+        // An unknown name is normally allowed, since its node may be about to join. But when an address is missing, the
+        // name is more likely a typo.
         refuse_strangers(&strangers)?;
         bail!("network.peers has no address for {}", lacking.join(", "));
     }
@@ -101,8 +102,8 @@ pub(crate) fn refuse_strangers(strangers: &[&str]) -> Result<()> {
     Ok(())
 }
 
-/// The address at which others reach this node: its advertised address if one is set, otherwise its network address. A
-/// single-node network without either uses the API address.
+/// The address at which others reach this node: its advertised address if one is set, otherwise its network address. If
+/// neither is set, as is possible in a single-node network, this is the API address.
 pub(crate) fn endpoint(settings: &Settings, api: SocketAddr) -> String {
     let own = settings.network.unwrap_or(api).to_string();
     settings.transport.endpoint(settings.advertise.as_ref().unwrap_or(&own))

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 /// The lag, in final blocks, at which progress reporting starts.
 const LAG: u64 = 32;
-/// How often the log reports the progress.
+/// How often progress is logged.
 const EVERY: Duration = Duration::from_secs(2);
 
 #[derive(Clone, Copy, Debug, PartialEq)]

@@ -8,8 +8,8 @@ use ledger_types::topology::NetKey;
 use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-/// The quotas of all peers for one kind of frame. The map is bounded, because only keys that the members have admitted
-/// can open a link.
+/// The quotas of all peers for one kind of frame. The map's size is bounded, because only nodes that the members have
+/// admitted can open a link.
 pub(crate) struct PeerQuotas {
     by_peer: Mutex<BTreeMap<NetKey, Arc<InboxQuota>>>,
     frames: usize,

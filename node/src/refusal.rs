@@ -1,5 +1,5 @@
-//! The reasons for which a node refuses to start. `dgt start` reports them, and `dgt doctor` runs the same checks to
-//! find them in advance.
+//! Reasons why a node refuses to start. `dgt start` reports them, and `dgt doctor` runs the same checks to find them in
+//! advance.
 
 use thiserror::Error;
 

@@ -24,8 +24,8 @@ pub(crate) struct RoleContext {
 
 /// Dropping a role stops its threads, and syncs all committed blocks to disk.
 pub(crate) trait RunningRole {
-    /// The height that the ledger must reach before the node serves requests: that of the last block that was final
-    /// before the restart.
+    /// The height of the last block that was final before the restart. The ledger must reach this height before the
+    /// node serves requests.
     fn recovered_height(&self) -> u64 {
         0
     }

@@ -79,7 +79,7 @@ impl StopSignals {
 }
 
 impl Servers {
-    /// Serves until a signal or a fatal fault, then lets requests in progress finish.
+    /// Serves until a stop signal arrives or a fatal fault occurs, then lets requests in progress finish.
     pub(crate) async fn run(
         self,
         limits: &ApiLimits,

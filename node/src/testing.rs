@@ -94,7 +94,7 @@ pub(crate) fn rejected_batch(number: u32) -> Verified<Batch> {
     of_payload(Verb::Dec, 1_000_000 + number, String::new())
 }
 
-/// A copy of a batch with the same ids, but with a transaction header that nobody signed.
+/// A copy of a batch with the same ids, but with a transaction header that was altered after signing.
 pub(crate) fn forged(batch: &Batch) -> Batch {
     let mut forged = batch.to_proto();
     let mut header =
@@ -141,7 +141,8 @@ fn finalization(committee: &Committee, header: &BlockHeader) -> Certificate {
     Certificate::new(0, Certified::Finalization(candidate), [vote]).unwrap()
 }
 
-/// Stores finalizations for these ascending heights. Each one also covers the blocks below it.
+/// Stores a finalization for each of `heights`, which must be in ascending order. Each finalization also covers the
+/// blocks below its height.
 pub(crate) fn finalize(ledger: &Ledger, committee: &Committee, heights: &[u64]) {
     let records = (1..).map_while(|height| {
         let by = heights.iter().find(|by| **by >= height)?;

@@ -65,8 +65,8 @@ pub(crate) fn votes(data: &Path) -> Result<(ConsensusFile, NetworkId)> {
     }
 }
 
-/// Removes the files of an unused ledger. The vote store goes last: if a crash left the other files without it, the
-/// next start would refuse them.
+/// Removes the files of an unused ledger. The vote store is removed last, in case of a crash: a node refuses to start
+/// if it finds the other files without the vote store.
 pub(crate) fn discard(data: &Path) -> Result<()> {
     let _lock = FileLock::take(&data.join("node.lock"))?;
     for kind in FileKind::ALL {

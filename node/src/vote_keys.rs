@@ -62,8 +62,8 @@ impl VoteKeys {
         seats.min_by_key(|(_, key)| &key.name)
     }
 
-    /// Renames `vote.next` to `vote` if the committee of this epoch lists it, and retires the old key. Repeating the
-    /// call after a crash completes the work.
+    /// If this epoch's committee lists `vote.next`, retires the old key and renames `vote.next` to `vote`. If a crash
+    /// interrupts this, the next call completes it.
     pub(crate) fn finish_rotation(&self, epoch: u64, topology: &Topology) -> Result<()> {
         let Some(next) = self.named(NEXT).filter(|next| topology.find(&next.public).is_some()) else {
             return Ok(());
@@ -78,8 +78,8 @@ impl VoteKeys {
             }
             self.files(&name).write(&old.private, true)?;
         }
-        // Remove the old public key first: a private key can be read without a .pub file, but not with a mismatched
-        // one.
+        // Remove the old .pub file first. A private key still loads if its .pub file is missing, but not if that file
+        // contains a different key.
         self.remove(&[self.files(CURRENT).public])?;
         self.files(CURRENT).write(&next.private, true)?;
         self.remove(&[self.files(NEXT).public, self.files(NEXT).private])
@@ -101,7 +101,7 @@ impl VoteKeys {
     }
 
     /// Returns the key of an unfinished rotation, or creates a new key and stores it durably. An existing key is never
-    /// replaced, because a declaration that names it may still be committed.
+    /// replaced, because a pending declaration may already name it.
     pub(crate) fn read_or_make_next(&self) -> Result<StoredVoteKey> {
         let private = match self.next() {
             Some(next) => next.private.clone(),

@@ -24,7 +24,8 @@ impl VoteStore for LedgerVotes {
     }
 }
 
-/// The vote store of a process that has already checked it for damage. Loading skips the finalization archive.
+/// Like [`LedgerVotes`], but loading does not check the finalization archive for damage. Use it only after this process
+/// has run that check once.
 pub(crate) struct LiveVotes(pub(crate) Arc<Ledger>);
 
 impl VoteStore for LiveVotes {

@@ -69,7 +69,7 @@ pub(crate) struct Node {
     admin: std::net::TcpListener,
     beginning: Beginning,
     operator: Operator,
-    // Held while the node runs, so that only one process can use the vote key, even with a different data folder.
+    // Held while the node runs, so that no other process can use the vote key, even one with a different data folder.
     key_lock: FileLock,
 }
 
@@ -255,15 +255,15 @@ struct RunningNode {
 }
 
 impl RunningNode {
-    /// Recovers, then serves until a signal or a fatal fault.
+    /// Waits for recovery to finish, then serves requests until a stop signal arrives or a fatal fault occurs.
     fn serve(
         &mut self,
         service: Service,
         log_level: LogLevel,
         started: impl FnOnce(&Started<'_>),
     ) -> Result<()> {
-        // Recovery runs with the links already up, because a block whose stored record is damaged must be fetched from
-        // a peer.
+        // The links to peers are already up during recovery, because a block whose stored record is damaged must be
+        // fetched from a peer.
         self.runtime.block_on(self.recovered(service.state.head.clone()))?;
         let check_bytes = service.settings.check_bytes();
         self.check = Some(FileCheck::start(self.ledger.clone(), check_bytes, self.fault.clone())?);
@@ -331,7 +331,8 @@ impl RunningNode {
             end_soon();
         }
         role.disconnect();
-        // Requests that still read the ledger must end before it is closed.
+        // Dropping the runtime ends all requests. They may still be reading the ledger, so they must end before the
+        // ledger is closed.
         drop(runtime);
         if let Some(check) = check {
             check.stop();
@@ -339,7 +340,7 @@ impl RunningNode {
         let fault = fault.get();
         drop(role);
         drop(ledger);
-        // Release the lock last, because another process can vote with this key as soon as it is free.
+        // Release the lock last, because another process can vote with this key as soon as the lock is free.
         drop(key_lock);
         fault.map_or(Ok(()), |fault| Err(anyhow::anyhow!(fault)))
     }
@@ -367,7 +368,7 @@ fn raise_limit_of_open_files() {
     let _ = setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum });
 }
 
-/// The options for a ledger without size limits, with the transaction families of this program.
+/// Returns the options for opening a ledger with no size limits and with this program's transaction families.
 pub(crate) fn ledger_options(directory: &Path, genesis: &Genesis) -> OpenOptions {
     OpenOptions {
         directory: directory.to_owned(),

@@ -71,8 +71,8 @@ fn fill(path: &Path, records: u32) {
     file.sync().unwrap();
 }
 
-/// Runs the LMDB tool's command and dgt's alternately, and prints the times. The files in `made` are removed before
-/// each round.
+/// Runs the LMDB command and the dgt command alternately, and prints the times. The output files listed in `made` are
+/// removed before each round.
 fn compare(what: &str, commands: &[String; 2], made: &[&str]) {
     let mut best = [[f64::INFINITY; 2]; 2];
     for _ in 0..ROUNDS {

@@ -1,9 +1,9 @@
-//! The cost of a block in the ledger: `cargo bench -p tests --bench execution [-- KEYS]`.
+//! Measures what a block costs the ledger: `cargo bench -p tests --bench execution [-- KEYS]`.
 //!
 //! A single ledger without a network builds blocks as a leader would, checks them as a voter would, and commits them.
-//! It has KEYS intkey accounts (200,000 by default). Each block has 2,000 updates of random accounts, in batches of
-//! 100. Signatures are created, but not verified. CPU time covers all threads of the process. Wall time is the latency
-//! added to a view.
+//! The ledger has KEYS intkey accounts (200,000 by default). Each block has 2,000 updates of random accounts, in
+//! batches of 100. Signatures are created, but not verified. CPU time covers all threads of the process. Wall time
+//! shows how much latency each step adds to a consensus view.
 #![allow(clippy::print_stdout, clippy::unwrap_used, reason = "a benchmark prints and fails by panicking")]
 
 use std::sync::Arc;

@@ -19,9 +19,9 @@ use tests::random::Random;
 /// A file with ids of transactions sampled from the whole chain. It is written last, so its presence also shows that
 /// the chain is complete.
 const SAMPLE: &str = "sample.txt";
-/// The disk space of a generated transaction.
+/// The disk space used by one generated transaction.
 const TRANSACTION_BYTES: u64 = 850;
-/// How much of `TRANSACTION_BYTES` is in a receipts file.
+/// The part of `TRANSACTION_BYTES` that is stored in a receipts file.
 const RECEIPT_BYTES: u64 = 160;
 /// Generation leaves this much of the disk free. The measurements add about a GiB to each chain.
 const SPARE_BYTES: u64 = 4 << 30;
@@ -33,13 +33,14 @@ const STARTS: usize = 5;
 struct Arguments {
     /// Folder in which the chains are kept; missing chains are generated
     folder: PathBuf,
-    /// Chains as TRANSACTIONSxPAIRS, such as 5000000x21; each is compared with the first
+    /// Chains to measure, as TRANSACTIONSxPAIRS (pairs of block and receipts files), such as 5000000x21; each is
+    /// compared with the first
     #[arg(required = true)]
     chains: Vec<Chain>,
     /// Generate the chains without measuring
     #[arg(long)]
     generate: bool,
-    /// A folder on another file system for closed receipts files, if the disk is too small
+    /// Folder on another file system in which to store closed receipts files, for when the main disk is too small
     #[arg(long, value_name = "FOLDER")]
     spill: Option<PathBuf>,
     /// Maximum time to wait for a node to finish checking its files, in seconds
@@ -75,14 +76,14 @@ fn main() -> Result<()> {
         return Ok(());
     }
     let mut runs = vec![Vec::new(); homes.len()];
-    // The chains take turns, so that changes in the machine's speed affect all alike.
+    // Measure the chains round-robin, so that changes in the machine's speed affect them all equally.
     for _ in 0..STARTS {
         runs.iter_mut().zip(&homes).for_each(|(runs, home)| runs.push(measure_start(home)));
     }
     let nodes: Vec<_> =
         homes.iter().map(|home| settled(home, Duration::from_secs(arguments.settle))).collect();
-    // Measure all reads before any commits, because one node's commits would keep the disk busy during the next node's
-    // turn.
+    // Measure all reads before any commits. Otherwise one node's commits would still keep the disk busy while the next
+    // node's reads are measured.
     for measure in [measure_reads, |_: &Home, client: &Client| measure_commits(client)] {
         for _ in 0..number_from_env("DGT_BENCH_RUNS", 3) {
             for ((runs, home), node) in runs.iter_mut().zip(&homes).zip(&nodes) {

@@ -1,7 +1,8 @@
 //! Compares dec payments with bgt transfers: `cargo bench -p tests --bench payments`.
 //!
-//! A network of four nodes commits the two loads alternately. Both use the same random pairs of accounts. Each payer
-//! signs with its own ed25519 key, before the clock starts. A round ends when all nodes have committed it.
+//! A network of four nodes commits the two workloads alternately. Both use the same random pairs of accounts. Each
+//! payer signs with its own ed25519 key before the clock starts. A round ends when all nodes have committed its
+//! transactions.
 #![allow(clippy::print_stdout, clippy::unwrap_used, reason = "a benchmark prints and fails by panicking")]
 
 use std::time::Instant;
@@ -47,7 +48,7 @@ fn main() {
     }
     let [bgt, dec] =
         [bgt::NAMESPACE, &RecordGroup::Accounts.prefix().to_string()].map(|it| mean_bytes(&net, it));
-    println!("bytes of an account's value in state: bgt {bgt}, dec {dec}");
+    println!("mean size of an account's state value in bytes: bgt {bgt}, dec {dec}");
     net.stop_all();
 }
 

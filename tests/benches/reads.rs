@@ -1,5 +1,5 @@
-//! Reads of single values: `cargo bench -p tests --bench reads [-- CONNECTIONS..]`. `docs/benchmark.md` explains the
-//! method and the figures.
+//! Benchmarks reads of single state values: `cargo bench -p tests --bench reads [-- CONNECTIONS..]`.
+//! `docs/benchmark.md` explains the method and the figures.
 #![allow(clippy::print_stdout, clippy::panic, reason = "a benchmark prints and fails by panicking")]
 
 use std::path::PathBuf;
@@ -17,7 +17,7 @@ use txfamilies::intkey::NAMESPACE;
 
 /// The default number of accounts. `DGT_BENCH_ACCOUNTS` overrides it.
 const ACCOUNTS: u32 = 200_000;
-/// Large enough for a whole response.
+/// The size of the receive buffer, which must fit a whole response.
 const ANSWER_BYTES: usize = 16 * 1_024;
 
 #[derive(Debug, Parser)]
@@ -84,8 +84,8 @@ impl Target {
     /// Reads random values sequentially on one connection until `stop` is set. Returns the latency of each read.
     async fn read(&self, seed: u64, stop: &AtomicBool) -> Vec<Duration> {
         let mut random = Random::new(seed);
-        let mut stream = TcpStream::connect(&self.host).await.expect("a connection");
-        stream.set_nodelay(true).expect("an open connection");
+        let mut stream = TcpStream::connect(&self.host).await.expect("opening a connection");
+        stream.set_nodelay(true).expect("setting TCP_NODELAY");
         let mut times = Vec::new();
         let mut answer = vec![0; ANSWER_BYTES];
         while !stop.load(Ordering::Relaxed) {
@@ -95,7 +95,7 @@ impl Target {
             stream.write_all(request.as_bytes()).await.expect("sending the request");
             let bytes = receive(&mut stream, &mut answer).await;
             times.push(start.elapsed());
-            // The link in the response contains the address.
+            // A correct response contains the requested address, in its `link` field.
             let text = String::from_utf8_lossy(bytes);
             assert!(text.starts_with("HTTP/1.1 200 ") && text.contains(address), "{text}");
         }
@@ -129,7 +129,7 @@ fn length(received: &[u8]) -> Option<usize> {
 fn measure(pid: i32, target: &Arc<Target>, connections: usize, seconds: Duration) -> Figures {
     let own = std::process::id().cast_signed();
     let stop = Arc::new(AtomicBool::new(false));
-    let runtime = tokio::runtime::Runtime::new().expect("a runtime");
+    let runtime = tokio::runtime::Runtime::new().expect("creating the Tokio runtime");
     let look = || (CpuTimes::of(pid), CpuTimes::of(own));
     let ((node, generator), start) = (look(), Instant::now());
     let readers: Vec<_> = (0..connections)

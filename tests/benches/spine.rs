@@ -41,7 +41,7 @@ fn main() {
     println!("calibration, this run");
     calibrate();
     if wanted("load") {
-        println!("one node, closed window of {POSTERS} requests, durable");
+        println!("one node, closed loop with {POSTERS} requests in flight, durable writes");
         for curve in [Curve::Ed25519, Curve::Secp256k1] {
             for batch_size in [1, 100] {
                 load(curve, batch_size);
@@ -136,7 +136,7 @@ fn alone() {
         .collect();
     times.sort();
     let at = |share: usize| times[times.len() * share / 100].as_secs_f64() * 1e3;
-    println!("  a lone transaction, POST to COMMITTED: p50 {:.1} ms, p99 {:.1} ms", at(50), at(99));
+    println!("  one transaction at a time, POST to COMMITTED: p50 {:.1} ms, p99 {:.1} ms", at(50), at(99));
     node.stop();
 }
 
@@ -188,7 +188,7 @@ const SPANS: usize = 7;
 struct StateFile {
     file: File,
     top: Top,
-    /// The next version.
+    /// The number of the next state version.
     version: u64,
     /// The number of versions to keep. `None` for all.
     keep: Option<NonZeroU64>,
@@ -198,7 +198,7 @@ impl StateFile {
     fn new(folder: &Path, keep: Option<NonZeroU64>) -> Self {
         let file = open(&folder.join("state.lmdb"), Durability::UntilSync);
         let mut writer = file.write().unwrap();
-        // The meta record of a state file. Without it, checksums would not be verified.
+        // Write the state file's meta record. Without this record, checksums would not be verified.
         writer.put(&[0], b"dgt\0\x02\0\0\0\x02").unwrap();
         writer.commit().unwrap();
         Self { file, top: Top::default(), version: 0, keep }
@@ -227,8 +227,8 @@ impl StateFile {
         self.version += 1;
     }
 
-    /// Updates random keys. Returns the CPU time and wall time per put in microseconds, and the growth of the file per
-    /// put in bytes.
+    /// Updates random keys. Returns three figures, each per put: CPU time and wall time in microseconds, and file
+    /// growth in bytes.
     fn measure(&mut self, blocks: usize, keys: usize) -> (f64, f64, f64) {
         let bytes = |file: &File| std::fs::metadata(file.path()).unwrap().len() as f64;
         let cpu = CpuTimes::of(std::process::id().cast_signed()).total();
@@ -257,7 +257,7 @@ impl StateFile {
     }
 }
 
-/// Fills a state file, and measures it whenever the number of keys reaches one of `sizes`.
+/// Fills a state file, and runs the measurements each time the number of keys reaches one of `sizes`.
 fn state(sizes: &[usize]) {
     let folder = tempfile::tempdir().unwrap();
     let mut state = StateFile::new(folder.path(), None);

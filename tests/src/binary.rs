@@ -1,5 +1,5 @@
-//! The `dgt` binary. It is built once per test process, with the features and profile of the tests. `DGT_BINARY`
-//! selects another one, for example to test a release.
+//! The `dgt` binary. It is built once per test process, with the same features and profile as the tests. Set
+//! `DGT_BINARY` to use a different binary, for example to test a release.
 
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};

@@ -1,4 +1,4 @@
-//! A blocking client of the REST interface.
+//! A blocking client for the REST interface.
 
 use std::time::Duration;
 

@@ -1,5 +1,5 @@
 //! A network in Docker containers, created with `dgt testnet create --compose`. Everything is removed after the test.
-//! If a test process was killed, the next one cleans up after it.
+//! If a test process is killed, the next test process removes its leftovers.
 
 mod docker;
 mod image;
@@ -32,7 +32,8 @@ const CROWD_PATIENCE: Duration = Duration::from_secs(10);
 /// The node's folder in the image.
 pub const HOME: &str = "/dgt";
 
-/// Returns why containers cannot run here, or `None` if they can. Also cleans up after killed test processes.
+/// Returns the reason why Docker containers cannot run on this machine, or `None` if they can. Also cleans up after
+/// killed test processes.
 pub fn obstacle() -> Option<String> {
     let told = match Command::new("docker").arg("info").output() {
         Err(error) => return Some(format!("docker: {error}")),
@@ -124,7 +125,7 @@ impl Project {
         });
     }
 
-    /// Copies a path out of a container, running or not, to a path on this machine.
+    /// Copies a file or folder from a service's container to the host. The container does not need to be running.
     pub fn copy_out(&self, service: &str, path: &str, to: &Path) {
         docker(&["cp", &format!("{}:{path}", self.container(service)), &to.display().to_string()]);
     }
@@ -136,7 +137,7 @@ impl Drop for Project {
     }
 }
 
-/// A whole network in the containers of one project. Its nodes are numbered from 0, cluster by cluster.
+/// A whole network that runs as one Compose project. Its nodes are numbered from 0, cluster by cluster.
 pub struct Containers {
     project: Project,
     nodes: Vec<(String, Client)>,
@@ -152,8 +153,8 @@ impl Containers {
         Self::of(Project::new(&folder, &format!("{FOLDER}/docker-compose.yml")), turn)
     }
 
-    /// Creates a second network from the same Compose file, without starting it. It has its own keys and a different
-    /// local address.
+    /// Creates a second network from the same Compose file, but does not start it. The new network has its own keys and
+    /// a different local address.
     pub fn another(&self) -> Self {
         let folder = node::folder();
         let mut project = Project::new(&folder, "docker-compose.yml");
@@ -196,8 +197,8 @@ impl Containers {
         &self.nodes[index].1
     }
 
-    /// A [`Crowd`] of clients for all nodes. Their timeout is short, because Docker's proxy keeps a connection open
-    /// even when the node behind it is disconnected.
+    /// Creates a [`Crowd`] of clients for all nodes. The clients use a short timeout, because Docker's proxy keeps a
+    /// connection open even when the node behind it is disconnected.
     pub fn crowd(&self) -> Crowd {
         let impatient = |(name, client): &(String, Client)| (name.clone(), client.within(CROWD_PATIENCE));
         Crowd::at(self.nodes.iter().map(impatient).collect())
@@ -233,7 +234,8 @@ impl Containers {
         }
     }
 
-    /// Submits a batch to a node, which must accept it, and waits until `nodes` have committed it.
+    /// Submits a batch to the node at `index` and asserts that it is accepted. Then waits until all of `nodes` have
+    /// committed the batch.
     pub fn commit(&self, index: usize, batch: &proto::Batch, nodes: impl IntoIterator<Item = usize>) {
         self.client(index).submit(std::slice::from_ref(batch));
         let id = [batch.header_signature.clone()];
@@ -258,8 +260,8 @@ impl Containers {
         })
     }
 
-    /// Stops all nodes cleanly and copies their folders out of the volumes, so that they can be inspected as a stopped
-    /// [`Testnet`].
+    /// Stops all nodes cleanly, copies their folders out of the volumes, and returns the copies as a stopped
+    /// [`Testnet`] for inspection.
     pub fn bring_out(self) -> Testnet {
         self.project.compose(&["stop"]);
         for index in self.all() {
@@ -288,7 +290,8 @@ pub fn write_project(folder: &Arc<TempDir>, clusters: u16, nodes: u16) {
     Home::within(folder, FOLDER).dgt([&create[..], &["--port-base", base]].concat()).ok();
 }
 
-/// Reads the nodes from a Compose file, with clients for their published ports at `address`.
+/// Parses the text of a Compose file. Returns each node's name and a client for the port that the node publishes on
+/// `address`.
 pub fn nodes(text: &str, address: &str) -> Vec<(String, Client)> {
     let mut found = Vec::new();
     let mut service = "";

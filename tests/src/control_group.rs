@@ -11,7 +11,7 @@ pub struct Limits {
     pub processors: Option<u32>,
 }
 
-/// A new control group, removed on drop. Its processes must have ended by then.
+/// A new control group that is removed on drop. Its processes must exit before it is dropped.
 #[derive(Debug)]
 pub struct ControlGroup {
     /// The group's folder in each cgroup hierarchy.

@@ -1,5 +1,6 @@
 //! Clients that keep a network under load during fault injection. They submit batch lists continuously and record the
-//! outcomes. Each list is retried on random reachable nodes until all its batches are committed or rejected.
+//! outcomes. Each list is resubmitted to a randomly chosen reachable node until all its batches are committed or
+//! rejected.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -28,7 +29,7 @@ const IDS_PER_QUESTION: usize = 500;
 /// The clients and the outcomes they received.
 #[derive(Debug)]
 pub struct Crowd {
-    /// The nodes' names and clients.
+    /// The name and REST client of each node.
     nodes: Vec<(String, Client)>,
     /// Nodes that clients cannot reach.
     away: Mutex<BTreeSet<usize>>,
@@ -128,8 +129,8 @@ impl Crowd {
     }
 }
 
-/// Submits batches to one node and returns their outcomes. Returns `None` unless all are committed or rejected in time.
-/// The node may be down or disconnected, or it may have lost the batches.
+/// Submits batches to one node and returns their outcomes. Returns `None` if any batch is not committed or rejected in
+/// time, for example because the node is down, is disconnected, or has lost the batches.
 fn decide(node: &Client, batches: &[proto::Batch], ids: &[String]) -> Option<Vec<Outcome>> {
     let answer = node.try_submit(batches).ok()?;
     assert!([202, 429, 503].contains(&answer.status), "{answer:?}");

@@ -1,4 +1,4 @@
-//! A running `dgt feed`.
+//! Starts and controls a `dgt feed` process.
 
 use std::process::{Child, Command};
 
@@ -8,7 +8,7 @@ use tempfile::NamedTempFile;
 use crate::node::Home;
 use crate::testnet::wait;
 
-/// The command that mirrors the network of the node in `home`.
+/// Builds a `dgt feed` command that mirrors the ledger into `database`. The node folder `home` identifies the network.
 pub fn feed_command(home: &Home, sources: &str, database: &str) -> Command {
     let mut command = home.command();
     command.args(["feed", database, "--from", sources, "--home"]).arg(home.path());

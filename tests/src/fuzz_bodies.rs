@@ -6,8 +6,8 @@
 //! - encoding a decoded value and decoding it again gives a different value, or
 //! - the decoder of one of our own formats accepts a non-canonical encoding (each value must have exactly one).
 //!
-//! Formats that clients sign (protobuf, CBOR, text) allow several encodings of a value. They are never re-encoded for
-//! verification, so the bodies compare only the decoded values.
+//! Formats that clients sign (protobuf, CBOR, text) allow several encodings of a value. Signatures are always verified
+//! against the original bytes, so for these formats the bodies compare only the decoded values.
 
 mod consensus;
 mod container;
@@ -41,7 +41,7 @@ pub use topology::{topology_change, topology_payload};
 /// A fuzz body and its seeds: valid inputs that the drivers mutate.
 #[derive(Clone, Copy)]
 pub struct Body {
-    /// The name of the function and of the cargo-fuzz target.
+    /// The name of the body's function, which is also the name of its cargo-fuzz target.
     pub name: &'static str,
     /// Decodes any bytes and returns whether they were accepted.
     pub run: fn(&[u8]) -> bool,

@@ -47,7 +47,7 @@ pub fn remove(file: &Path) {
     let _ = std::fs::remove_file(lock_of(file));
 }
 
-/// The digest of all records, computed with standard tools as an operator would.
+/// Hashes all records in a file, using standard tools as an operator would.
 pub fn digest(file: &Path) -> String {
     let pipe = r#"mdb_dump -n "$0" | sed '1,/HEADER=END/d' | sha256sum"#;
     let printed = run(Command::new("sh").args(["-c", pipe]).arg(file)).ok();

@@ -1,4 +1,4 @@
-//! Creates signed batches of intkey transactions, with keys of both curves.
+//! Creates signed batches of intkey transactions. Both signature curves are supported.
 
 use std::ops::Range;
 

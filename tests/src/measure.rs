@@ -1,5 +1,5 @@
-//! Measurements for the benchmarks: resource usage of other processes, the current speed of this machine, and medians.
-//! `docs/benchmark.md` explains the figures.
+//! Measurement helpers for the benchmarks. They read the resource usage of other processes, measure the current speed
+//! of this machine, and compute medians. `docs/benchmark.md` explains the figures.
 
 mod calibration;
 mod cpu;

@@ -1,6 +1,6 @@
-//! The memory of a process as counted by the kernel.
+//! A process's memory usage, as reported by the kernel.
 
-/// The memory of a running process in bytes.
+/// A running process's memory usage, in bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Memory {
     /// The highest resident memory since the start (`VmHWM`), including resident pages of mapped files. The kernel

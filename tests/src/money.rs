@@ -14,7 +14,7 @@ use crate::testnet::{Testnet, wait};
 
 /// Transactions per batch.
 const BATCH: usize = 100;
-/// How many batches a client submits before it waits for their outcomes. The number is lower in debug builds, whose
+/// How many batches a client submits before it waits for their outcomes. The number is lower in debug builds, where
 /// nodes are too slow for large blocks.
 const WINDOW: usize = if cfg!(debug_assertions) { 2 } else { 10 };
 
@@ -64,7 +64,7 @@ impl Payer {
         Self::of(key(Curve::Ed25519, &format!("payer {number}")))
     }
 
-    /// The only voter of a test network.
+    /// The admin of a test network, who is its only authorized voter.
     pub fn voter_of(net: &Testnet) -> Self {
         let hex =
             std::fs::read_to_string(net.path().join("keys/admin.priv")).expect("reading the admin's key");
@@ -75,7 +75,7 @@ impl Payer {
         )
     }
 
-    /// Builds the transaction for a command, with the current time.
+    /// Builds the transaction for a command, timestamped with the current time.
     pub fn gives(&self, command: Command) -> (&Self, UnsignedTransaction) {
         (self, Payload::new(command, now_ms()).transaction(self.account))
     }
@@ -93,7 +93,7 @@ pub fn batches<'a>(
     signed.collect::<Vec<_>>().chunks(BATCH).map(|some| batch_of(&batcher, some.to_vec())).collect()
 }
 
-/// Splits the batches among the nodes, submits the shares in parallel, and waits until every node has committed all
+/// Splits the batches among the nodes, submits to all nodes in parallel, and waits until every node has committed all
 /// batches.
 pub fn commit_everywhere(net: &Testnet, batches: &[proto::Batch]) {
     let ids =

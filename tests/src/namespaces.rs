@@ -1,9 +1,9 @@
-//! Runs each node of a network in its own network namespace, connected to a common switch. Interfaces are taken down
-//! and packets dropped inside the namespaces, without the nodes being notified.
+//! Runs each node of a network in its own network namespace, connected to a common switch. Tests can take interfaces
+//! down and drop packets inside the namespaces. The nodes are not notified.
 //!
 //! The switch is a bridge in a separate namespace. It is also connected to the test process's namespace, so that
 //! clients can reach every node. This requires root, `ip` and `nft`. Everything is removed after the test. If a test
-//! process is killed, the next test process removes its leftovers.
+//! process is killed, the next one cleans up after it.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -39,7 +39,8 @@ pub struct Namespaces {
     nodes: usize,
 }
 
-/// Returns why namespaces cannot be created here, or `None` if they can. Also cleans up after killed test processes.
+/// Returns the reason why namespaces cannot be created on this machine, or `None` if they can be. Also cleans up after
+/// killed test processes.
 pub fn obstacle() -> Option<String> {
     if !rustix::process::geteuid().is_root() {
         return Some("network namespaces need root".to_owned());
@@ -122,7 +123,7 @@ impl Namespaces {
         self.host(u8::try_from(node + 1).expect("invariant: a test network has few nodes"))
     }
 
-    /// An address from the range reserved for tests of network devices (RFC 2544).
+    /// An address in the range that RFC 2544 reserves for benchmarking network devices.
     fn host(&self, host: u8) -> Ipv4Addr {
         Ipv4Addr::new(
             198,

@@ -1,4 +1,5 @@
-//! A `dgt` process with its own folder. Tests wait for events of the process, such as a line of output or its exit.
+//! A `dgt` process with its own folder. Tests synchronize with the process by waiting for a line of output or for its
+//! exit.
 
 use std::ffi::{OsStr, OsString};
 use std::io::{BufRead as _, BufReader, Read};
@@ -17,7 +18,7 @@ use crate::client::Client;
 
 /// How long a process may produce no output before a test fails.
 const PATIENCE: Duration = Duration::from_secs(120);
-/// The last line of the startup banner, printed when the node serves requests.
+/// The last line of the startup banner, printed once the node is ready to serve requests.
 const SERVING: &str = "Ctrl-C stops the node.";
 
 /// A node's folder, removed after the test.
@@ -91,12 +92,13 @@ impl Home {
         Start::new(self).serve()
     }
 
-    /// Starts a node that must refuse to run, and returns its standard error.
+    /// Starts a node that is expected to refuse to run, and returns its standard error.
     pub fn refusal(&self) -> String {
         Start::new(self).refusal()
     }
 
-    /// The digests of a stopped node's four stores, from `dgt digest`, in the order of [`crate::lmdb::FILES`].
+    /// Runs `dgt digest` on a stopped node. Returns the digests of the four stores, in the order of
+    /// [`crate::lmdb::FILES`].
     pub fn digests(&self) -> [String; 4] {
         let printed = self.dgt([OsStr::new("digest"), self.data().as_os_str()]).ok();
         let digests = printed.lines().filter_map(|line| line.split(' ').next()).map(str::to_owned);
@@ -121,7 +123,7 @@ impl Start {
         Self::command(home, wrapper, &["--api", "127.0.0.1:0"])
     }
 
-    /// Runs `dgt start` with the addresses in the node's settings. `wrapper` may be empty.
+    /// Runs `dgt start` without overriding the addresses in the node's settings. `wrapper` may be empty.
     pub fn as_settled(home: &Home, wrapper: &[OsString]) -> Self {
         Self::command(home, wrapper, &[])
     }
@@ -159,7 +161,7 @@ impl Start {
         self.spawn().serving().unwrap_or_else(|ended| panic!("the node did not start: {ended:?}"))
     }
 
-    /// Starts a node that must refuse to run, and returns its standard error.
+    /// Starts a node that is expected to refuse to run, and returns its standard error.
     pub fn refusal(self) -> String {
         match self.spawn().serving() {
             Ok(node) => panic!("the node should have refused to start: {:?}", node.greeting()),
@@ -173,7 +175,7 @@ pub struct Process {
     child: Child,
     stdout: Receiver<String>,
     stderr: Receiver<String>,
-    /// Lines of standard error that were read while waiting.
+    /// The lines of standard error already consumed by [`Self::await_warning`].
     seen: String,
     home: PathBuf,
 }
@@ -199,7 +201,7 @@ impl Process {
         let url = greeting.iter().find_map(|line| line.trim().strip_prefix("API"));
         let url = url.unwrap_or_else(|| panic!("no API address in {greeting:?}")).trim().to_owned();
         let pid =
-            std::fs::read_to_string(self.home.join("data/node.lock")).expect("a running node's lock file");
+            std::fs::read_to_string(self.home.join("data/node.lock")).expect("reading the node's lock file");
         let pid = pid.trim().parse().ok().and_then(Pid::from_raw).expect("a process id in node.lock");
         Ok(Node { client: Client::new(&url), process: self, greeting, pid })
     }
@@ -234,7 +236,7 @@ impl Process {
                 }
             }
         }
-        let status = self.child.wait().expect("the exit status");
+        let status = self.child.wait().expect("waiting for the process");
         Ran { code: status.code(), stdout, stderr }
     }
 }

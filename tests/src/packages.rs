@@ -28,7 +28,7 @@ fn is_there(command: &str) -> bool {
 /// Installs Debian packages, as root or with passwordless sudo.
 ///
 /// # Panics
-/// If that fails. The message names the packages.
+/// If the installation fails. The message names the packages.
 pub fn install(packages: &[&str]) {
     let names = packages.join(" ");
     let update = apt_get(&["update", "--quiet"]);

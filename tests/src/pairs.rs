@@ -1,4 +1,4 @@
-//! Configures nodes to start a new pair of block and receipts files after every MiB.
+//! Configures nodes to start a new pair (a block file and a receipts file) after every MiB.
 
 use std::io::Write as _;
 
@@ -51,7 +51,7 @@ pub fn filling(name: &str) -> proto::Batch {
     sign_batch(&key(Curve::Ed25519, "filler"), &(0..15).map(padded).collect::<Vec<_>>())
 }
 
-/// The number of a node's block files.
+/// How many block files a node has.
 pub fn count(home: &Home) -> u16 {
     FileName::newest_in(&home.data(), FileKind::Block).number
 }

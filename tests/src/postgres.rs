@@ -1,4 +1,5 @@
-//! A private PostgreSQL server for one test. It runs Debian's programs with its own folder, socket and loopback port.
+//! A private PostgreSQL server for one test. It uses Debian's PostgreSQL binaries, and has its own folder, socket and
+//! loopback port.
 
 mod certificates;
 mod postmaster;
@@ -16,7 +17,7 @@ use crate::{packages, workspace};
 pub use certificates::{Certificate, openssl};
 use postmaster::{Postmaster, server_command};
 
-/// The superuser, who needs no password. Also the name of the database that always exists.
+/// The name of the superuser, who needs no password. The default database has the same name.
 pub const SUPERUSER: &str = "postgres";
 /// The folder of Debian's PostgreSQL programs.
 pub const PROGRAMS: &str = "/usr/lib/postgresql/15/bin";
@@ -30,7 +31,7 @@ pub struct Postgres {
 }
 
 impl Postgres {
-    /// Starts a server that never syncs. Its commits still survive [`Self::kill`].
+    /// Starts a server with fsync disabled. Its commits still survive [`Self::kill`].
     pub fn start() -> Self {
         Self::start_with("fsync = off")
     }
@@ -40,7 +41,7 @@ impl Postgres {
         Self::start_with("fsync = on")
     }
 
-    /// Starts a server with additional lines of postgresql.conf.
+    /// Starts a server with `settings` appended to postgresql.conf.
     pub fn start_with(settings: &str) -> Self {
         let folder = TempDir::with_prefix("dgt-pg-").expect("a temporary folder");
         let mut initdb = server_command(&program("initdb"));
@@ -94,12 +95,12 @@ impl Postgres {
         command
     }
 
-    /// Runs a script that must succeed. Returns a line per row, with `|` between values and no final line break.
+    /// Runs a script that must succeed. Returns one line per row, with `|` between values and no trailing newline.
     pub fn psql(&self, database: &str, script: &str) -> String {
         self.try_psql(database, script).ok().trim_end_matches('\n').to_owned()
     }
 
-    /// Runs a script. It stops at the first error, with exit code 3.
+    /// Runs a script. On the first error, psql stops with exit code 3.
     pub fn try_psql(&self, database: &str, script: &str) -> Ran {
         let mut input = tempfile::tempfile().expect("creating a temporary file");
         input.write_all(script.as_bytes()).and_then(|()| input.rewind()).expect("writing the script");
@@ -131,7 +132,7 @@ impl Postgres {
 
     /// Kills all processes of the server with `kill -9`.
     pub fn kill(&mut self) {
-        self.postmaster.take().expect("a running server").kill();
+        self.postmaster.take().expect("the server should be running").kill();
     }
 
     /// Stops the server if it is running, starts it on the same port, and waits until it accepts connections.

@@ -1,4 +1,4 @@
-//! The unmodified Python SDK of Sawtooth in its own environment.
+//! Sawtooth's unmodified Python SDK, installed in its own virtual environment.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -11,7 +11,8 @@ const REQUIREMENTS: [&str; 3] = ["sawtooth-sdk==1.2.5", "protobuf==3.20.3", "cbo
 /// The Debian packages that pip needs if PyPI has no wheel for this machine.
 const BUILD_PACKAGES: [&str; 4] = ["build-essential", "libffi-dev", "libsecp256k1-dev", "pkg-config"];
 
-/// Returns the Python interpreter of an environment with the SDK. The environment is created once and then kept.
+/// Returns the Python interpreter of a virtual environment that has the SDK. The environment is created once and then
+/// reused.
 ///
 /// # Panics
 /// If there is no Python 3.11, or if the SDK cannot be installed.

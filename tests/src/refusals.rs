@@ -1,5 +1,6 @@
-//! One transaction for each rejection, by the ledger or by a family, that a client can trigger under protocol version 1
-//! (`dgt.protocol`). Also includes the setup transactions that must be committed first.
+//! Transactions that trigger every rejection a client can cause under protocol version 1 (`dgt.protocol`), one
+//! transaction each. Covers rejections by the ledger and by the families, and includes the setup transactions that must
+//! be committed first.
 
 use ledger_types::proto::client as proto;
 use ledger_types::proto::families::settings_payload::Action;
@@ -16,7 +17,7 @@ use txfamilies::{UnsignedTransaction, batch_of, bgt, intkey, sign_batch, xo};
 
 use crate::load::{dec, inc, key, set};
 
-/// A setting value that permits the four families that these steps use, each in its own namespace.
+/// A value for the `TRANSACTION_FAMILIES` setting. It permits the four families used here, each in its own namespace.
 const ALL_FAMILIES: &str = r#"[{"family":"sawtooth_settings","version":"1.0","namespaces":["000000"]},
 {"family":"intkey","version":"1.0"},{"family":"bgt","version":"1.0"},{"family":"xo","version":"1.0"}]"#;
 
@@ -27,8 +28,8 @@ pub struct Step {
     pub is_refused: bool,
 }
 
-/// Batches to be decided in sequence. Afterwards the effective settings are the same as before, except for the
-/// permitted families.
+/// Returns batches to submit one at a time, in order. They leave the effective settings unchanged, except for the list
+/// of permitted families.
 pub fn steps(admin: &PrivateKey) -> Vec<Step> {
     let mut script = Script { steps: Vec::new(), admin: admin.clone(), nonce: 0 };
     script.execution();
@@ -124,7 +125,7 @@ impl Script {
         self.set(TRANSACTION_FAMILIES, ALL_FAMILIES);
     }
 
-    /// Payloads that intkey and bgt reject for the same reasons.
+    /// Adds the invalid payloads that intkey and bgt both reject for the same reasons.
     fn named_values(&mut self, family: &str, address: &Address) {
         let alice = key(Curve::Ed25519, "alice");
         let set = text("set");
@@ -239,7 +240,7 @@ impl Script {
         ] {
             self.cannot_set(key, value);
         }
-        // Not a rejection: protocol version 1 stores an unknown version number, which has no effect.
+        // This step is not rejected: protocol version 1 stores an unknown version number and otherwise ignores it.
         self.set("dgt.protocol", "7");
     }
 

@@ -62,8 +62,8 @@ fn build(program: &Path) {
     std::fs::remove_file(&archive).expect("removing the archive");
 }
 
-/// A wrapper for [`run_under`](crate::testnet::Testnet::run_under) that runs the released `dgt` instead of the current
-/// build, with the same arguments.
+/// Returns a wrapper command for [`run_under`](crate::testnet::Testnet::run_under). The wrapper replaces the current
+/// build with the released `dgt`, and keeps the arguments.
 pub fn instead() -> Vec<OsString> {
     let script = "shift; exec \"$0\" \"$@\"";
     ["sh", "-c", script].map(OsString::from).into_iter().chain([dgt().into()]).collect()

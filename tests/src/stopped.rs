@@ -7,8 +7,8 @@ use crate::client::HeadBlock;
 use crate::load::{dec, inc, key, set};
 use crate::node::{Home, Node};
 
-/// Returns a cleanly stopped node and its head. The node has a few blocks, which contain batches signed with both
-/// curves and some rejected batches.
+/// Returns a cleanly stopped node and its head. The node has a few blocks. They contain Ed25519 and secp256k1 batches,
+/// some of which were rejected.
 pub fn node() -> (Home, HeadBlock) {
     let home = Home::new();
     let node = home.start();
@@ -18,7 +18,7 @@ pub fn node() -> (Home, HeadBlock) {
     (home, head)
 }
 
-/// Submits valid and invalid batches to a node. All intkey entry names in them begin with `prefix`.
+/// Submits valid and invalid intkey batches to a node. Every entry name begins with `prefix`.
 pub fn fill(node: &Node, prefix: &str) {
     for number in 0..3 {
         let sets: Vec<_> = (0..20).map(|index| set(&format!("{prefix}{number}-{index}"), 1)).collect();

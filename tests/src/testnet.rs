@@ -110,7 +110,7 @@ impl Testnet {
         self.seats.len()
     }
 
-    /// Whether the network has no nodes, which never happens.
+    /// Always false, because a network has at least one node.
     pub fn is_empty(&self) -> bool {
         self.seats.is_empty()
     }
@@ -276,8 +276,8 @@ impl Testnet {
         self.wait_committed(std::slice::from_ref(&batch.header_signature));
     }
 
-    /// Commits batches until all running nodes vote. A restarted node does not vote in views in which it may have voted
-    /// before.
+    /// Commits batches until all running nodes vote. A restarted node needs the view to advance, because it abstains
+    /// from any view in which it may already have voted.
     pub fn commit_until_all_vote(&self, name: &str) {
         let deadline = Instant::now() + PATIENCE;
         let alice = key(Curve::Ed25519, "alice");
@@ -317,8 +317,8 @@ impl Testnet {
         wait(what, look)
     }
 
-    /// Asserts with the LMDB tools that all stopped nodes have the same blocks, state and receipts. Returns their
-    /// digests.
+    /// Uses the LMDB tools to assert that all nodes have the same blocks, state and receipts. The nodes must be
+    /// stopped. Returns the digests of the three stores.
     pub fn check_same_files(&self) -> [String; 3] {
         lmdb::require_tools();
         let digests =
@@ -336,7 +336,7 @@ impl Testnet {
         first
     }
 
-    /// Asserts with `dgt verify` that a stopped node's chain is valid. This executes every block again.
+    /// Runs `dgt verify` to assert that a stopped node's chain is valid. This re-executes every block.
     pub fn check_chain(&self, index: usize) {
         let home = self.home(index);
         home.dgt([OsStr::new("verify"), home.data().as_os_str()]).ok();
@@ -389,7 +389,7 @@ impl Testnet {
         records.sound.into_iter().map(decode).collect()
     }
 
-    /// The network ids in a node's network file, including those before rollbacks.
+    /// The network ids in a node's network file: the current id and any ids used before a rollback.
     pub fn lineage(&self, index: usize) -> Lineage {
         let text = std::fs::read_to_string(self.home(index).path().join("etc/network.toml"));
         NetworkFile::parse(&text.expect("reading network.toml")).expect("parsing network.toml").lineage()

@@ -1,4 +1,4 @@
-//! Analyses an strace recording of a node, to check that all data was durable before it had visible effects.
+//! Analyses an strace recording of a node, to check that the node makes data durable before it acts on that data.
 //!
 //! LMDB makes a commit durable in two steps. It writes the pages and syncs them with `fdatasync`, then it writes the
 //! meta page that makes them valid. The meta page goes through a descriptor opened with `O_DSYNC`, whose writes return
@@ -30,9 +30,11 @@ pub fn strace(output: &Path) -> Vec<OsString> {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Call {
     pub name: String,
-    /// The file or socket of the first descriptor, as printed by `-y`. Empty if there is none.
+    /// The file or socket that the call's first descriptor refers to, as printed by `strace -y`. Empty if there is
+    /// none.
     pub target: String,
-    /// Whether writes through that descriptor return only when the data is on the disk.
+    /// Whether that descriptor was opened with `O_DSYNC` or `O_SYNC`, so that writes return only when the data is on
+    /// disk.
     pub is_dsync: bool,
     /// The arguments as printed.
     pub arguments: String,
@@ -126,11 +128,11 @@ fn descriptor(text: &str) -> Option<(String, String)> {
     number.bytes().all(|byte| byte.is_ascii_digit()).then(|| (number.to_owned(), target.to_owned()))
 }
 
-/// Checks the order of writes for a batch that was alone in its block. The block's votes and finalization must be
-/// durable in the vote store before the block store is written, and before any client receives a COMMITTED response.
+/// Checks the order of writes for a batch that was the only one in its block. The block's votes and finalization must
+/// be durable in the vote store before the block store is written, and before any client receives a COMMITTED response.
 ///
 /// # Errors
-/// If an effect came too early or a call is missing. The message names the effect or call.
+/// If a write or response came too early, or an expected call is missing. The message says which one.
 pub fn check_batch(calls: &[Call], batch_id: &str) -> Result<(), String> {
     let raw: String =
         batch_id.as_bytes().chunks(2).map(|hex| format!("\\x{}", String::from_utf8_lossy(hex))).collect();

@@ -27,7 +27,7 @@ pub fn cache_dir() -> PathBuf {
     folder
 }
 
-/// Waits for a lock shared by all test processes. Dropping the file releases it.
+/// Acquires a lock that is shared by all test processes, blocking if necessary. Drop the returned file to release it.
 pub fn lock(name: &str) -> File {
     let path = cache_dir().join(format!("{name}.lock"));
     let file = File::create(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));

@@ -100,7 +100,7 @@ fn a_restore_replaces_files_only_on_request_and_only_all_of_them() {
     let output = backup(&home, &[&"restore", &set, &"--home", &home.path()]).failed(1);
     assert!(output.contains(BLOCK) && output.contains("--replace"), "{output}");
     assert_eq!(home.digests(), newer);
-    // Restore with the data folder as the target, without re-executing the blocks.
+    // Pass the data folder directly instead of using `--home`, and skip re-executing the blocks.
     backup(&home, &[&"restore", &set, &home.data(), &"--replace", &"--no-verify"]).ok();
     assert_eq!(home.digests(), old);
     assert_eq!(names(&home.data()), sorted_files());
@@ -170,7 +170,10 @@ fn damaged_incomplete_mixed_and_foreign_sets_are_refused() {
     let (other, _) = stopped::node();
     let before = other.digests();
     let output = backup(&other, &[&"restore", &set, &"--home", &other.path(), &"--replace"]).failed(1);
-    assert!(output.contains("the set belongs to network") && output.contains("this node to"), "{output}");
+    assert!(
+        output.contains("the set belongs to network") && output.contains("this node belongs to"),
+        "{output}"
+    );
     assert_eq!(other.digests(), before);
 }
 

@@ -37,7 +37,7 @@ impl Balancer {
                 let node = node.clone();
                 tokio::spawn(async move {
                     let mut node = TcpStream::connect(node).await.unwrap();
-                    // A reset by either side closes both connections.
+                    // Ignore the error: if either side resets its connection, both connections are simply closed.
                     let _ = copy_bidirectional(&mut client, &mut node).await;
                 });
             }

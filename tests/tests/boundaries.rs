@@ -1,4 +1,4 @@
-//! Real nodes that are killed, offline or wiped while their committee changes.
+//! Kills, stops and wipes real nodes while their committee changes.
 //!
 //! `DGT_BOUNDARY_KILLS` sets the minimum number of kills (default 10). `DGT_SEED` reproduces a run's random choices.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
@@ -61,8 +61,8 @@ struct Killer {
 }
 
 impl Killer {
-    /// Ends the epoch with `batch`. Kills and restarts one or two of the first `nodes` nodes, either before the
-    /// boundary or as soon as some node crosses it.
+    /// Ends the epoch with `batch`. Kills and restarts one or two nodes, either before the boundary or as soon as some
+    /// node crosses it. Only nodes with an index below `nodes` are killed.
     fn cross(&mut self, batch: &proto::Batch, nodes: usize) {
         let Self { network, random, kills } = self;
         network.wait_ready();
@@ -150,7 +150,7 @@ fn nodes_that_missed_several_epochs_catch_up_over_their_links_and_vote() {
     let log = network.stop(3);
     assert!(
         log.contains("vote history lost"),
-        "the lost vote history must be remembered until the node has a seat: {log}"
+        "the node must report its lost vote history once it has a seat: {log}"
     );
     check_stopped(network);
 }

@@ -63,7 +63,7 @@ fn keygen_writes_a_key_pair_and_replaces_it_only_with_force() {
 
         let refusal = home.dgt(["keygen", kind, "--key-dir", folder]).failed(1);
         assert!(refusal.contains("--force"), "{refusal}");
-        assert_eq!(line(&public), key, "the key was overwritten");
+        assert_eq!(line(&public), key, "the key was overwritten without --force");
         home.dgt(["keygen", kind, "--key-dir", folder, "--force"]).ok();
         assert_ne!(line(&public), key);
         assert_eq!(mode(&private), 0o600);
@@ -99,7 +99,7 @@ fn the_first_start_creates_a_node_and_prints_its_folder_and_address() {
         greeting.contains("--home"),
         "the greeting must mention --home, since a node in the wrong folder looks empty: {greeting}"
     );
-    // The suggested command works as printed.
+    // The command that the greeting suggests must work exactly as printed.
     let attempt = node.greeting().iter().find(|line| line.contains("bgt set alice 100")).unwrap();
     let arguments: Vec<&str> = attempt.split_whitespace().skip(1).collect();
     assert!(home.dgt(&arguments).ok().starts_with("COMMITTED "));
@@ -111,7 +111,7 @@ fn the_first_start_creates_a_node_and_prints_its_folder_and_address() {
     assert_eq!(network(&again), first);
     let greeting = again.greeting().join("\n");
     assert!(greeting.contains("height   1") && !greeting.contains("new keys"), "{greeting}");
-    assert!(!greeting.contains("bgt set"), "must not suggest creating an existing wallet: {greeting}");
+    assert!(!greeting.contains("bgt set"), "the example must not be suggested again: {greeting}");
     again.stop();
 }
 
@@ -196,7 +196,7 @@ fn mistaken_keys_are_reported() {
     for kind in ["ed25519", "secp256k1"] {
         home.dgt(["keygen", kind, "--key-type", kind, "--key-dir", keys.to_str().unwrap()]).ok();
     }
-    // Nothing listens on this port, so every message comes from the command itself.
+    // The URL points to a closed port, so every message comes from the command itself and not from a node.
     let set =
         |key: &str| home.dgt(["bgt", "set", "a", "1", "--url", "http://127.0.0.1:1", "--key", key]).failed(1);
     assert!(set(&path("ed25519.pub")).contains("ed25519.priv"));
@@ -245,5 +245,5 @@ fn digest_and_verify_need_a_stopped_node() {
     home.dgt(["verify", "--quick", data]).ok();
     home.dgt(["verify", data]).ok();
     home.dgt(["verify", "--home", home.path().to_str().unwrap()]).ok();
-    assert_eq!(home.dgt(["digest", data]).ok(), digests, "the commands changed the files");
+    assert_eq!(home.dgt(["digest", data]).ok(), digests, "`digest` or `verify` modified the files");
 }

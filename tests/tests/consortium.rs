@@ -1,5 +1,5 @@
-//! Networks of real nodes. A batch submitted to any node commits once on all nodes. Nodes recover from kills, pauses,
-//! outdated files and lost files, and no validator votes twice.
+//! Tests networks of real nodes. A batch submitted to any node is committed exactly once on every node. Nodes recover
+//! from kills, pauses, outdated files and lost files, and no validator casts conflicting votes.
 //!
 //! `DGT_NETWORK_KILLS` sets the number of failures injected under load (default 20). `DGT_SYNC_BLOCKS` sets the number
 //! of blocks that a wiped node must fetch (default 300). `DGT_SEED` reproduces a run's random choices.
@@ -294,7 +294,10 @@ fn the_checks_of_stopped_networks_detect_violations() {
         Record::FinalizedAt { height, certificate: Certificate::new(0, certified, []).unwrap() }
     };
     let one = [finalized(899, 9)];
-    assert!(!fails_with(&network, &one, || network.check_votes()), "a single final block was flagged");
+    assert!(
+        !fails_with(&network, &one, || network.check_votes()),
+        "one final block was reported as a conflict"
+    );
     let two = [finalized(899, 9), finalized(900, 8)];
     assert!(fails_with(&network, &two, || network.check_votes()), "conflicting blocks were not detected");
     network.check_votes();

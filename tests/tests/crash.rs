@@ -1,4 +1,4 @@
-//! Kills a node under load. Outcomes that clients have seen survive, and the files stay consistent.
+//! Kills a node under load. Checks that no outcome reported to a client is lost, and that the files stay consistent.
 //!
 //! `DGT_KILLS` sets the number of kills (default 10). `DGT_SEED` reproduces a run's random choices.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
@@ -44,7 +44,7 @@ fn submit_until_gone(
         });
         match answered {
             Ok(outcomes) => {
-                assert!(!outcomes.contains(&Outcome::Unknown), "an accepted batch is unknown: {outcomes:?}");
+                assert!(!outcomes.contains(&Outcome::Unknown), "an accepted batch is UNKNOWN: {outcomes:?}");
                 ids.into_iter().zip(outcomes).for_each(|decision| decided.send(decision).unwrap());
             }
             Err(error) => {
@@ -69,7 +69,7 @@ fn kill_under_load(
     let node = home.start();
     check_answered(node.client(), answered);
     if layout == Layout::PairPerMib {
-        // Fill the current pair, so that the load's first block starts a new one.
+        // Fill the current pair of files, so that the next block starts a new pair.
         let filling = pairs::filling(&format!("full{}", answered.len()));
         answered.insert(filling.header_signature.clone(), node.client().decide(&filling));
     }

@@ -1,4 +1,4 @@
-//! How an operator handles a stopped node's files, using only the Linux distribution's LMDB tools.
+//! Tests how operators handle a node's files: copying, locking, and using the Linux distribution's stock LMDB tools.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 use std::ffi::OsStr;
@@ -18,7 +18,7 @@ use txfamilies::sign_batch;
 /// The key of the meta record, in hex as it appears in a dump.
 const META: &str = "00";
 
-/// Creates a stopped node that has committed and rejected batches. Returns its folder and its head.
+/// Starts a node, submits both valid and invalid batches, and stops the node. Returns its folder and its head.
 fn stopped_node() -> (Home, HeadBlock) {
     lmdb::require_tools();
     let home = Home::new();
@@ -50,7 +50,7 @@ fn stock_tools_dump_and_load_every_file() {
         assert_eq!(lmdb::digest(&file), *digest, "`dgt digest` of {name}");
         let dumped = lmdb::dump(&file);
         lmdb::load(&dumped, &file);
-        assert!(lmdb::dump(&file) == dumped, "{name} dumps differently after loading");
+        assert!(lmdb::dump(&file) == dumped, "the dump of {name} changed after a reload");
     }
     assert_eq!(home.digests(), digests);
     let printed = home.dgt([OsStr::new("digest"), home.data().as_os_str()]).ok();
@@ -99,7 +99,7 @@ fn a_clean_stop_leaves_no_lock_files() {
     home.start().kill();
     assert!(!lock_files(&home).is_empty(), "a killed node must leave its lock files");
     home.start().stop();
-    assert_eq!(lock_files(&home), Vec::<String>::new(), "the next clean stop must remove them");
+    assert_eq!(lock_files(&home), Vec::<String>::new(), "a clean stop must remove stale lock files");
 }
 
 #[test]
@@ -181,7 +181,7 @@ fn an_older_block_file_is_refused_until_a_rebuild() {
     let words = ["ahead of the block file", "--rebuild"];
     check_refused(&home, BLOCK, |file| copy(&older.join(BLOCK), file), &words);
     for name in [MERKLE, RECEIPTS] {
-        // Only this file is ahead of the block store and the vote store.
+        // Revert all files except `name`, so that only this file is ahead of the block store.
         copy_files(&older, &home.data());
         copy(&newer.join(name), &home.file(name));
         let refusal = home.refusal();
@@ -258,7 +258,7 @@ fn commands_that_read_files_work_on_a_read_only_mount() {
     let set = home.scratch("set");
     dgt(&[word("backup"), word("create"), set.as_os_str(), word("--home"), folder.as_os_str()]).ok();
 
-    // A node running on the same files is detected even through a different mount.
+    // The commands detect a running node even if it uses the same files through a different mount.
     let node = home.start();
     for command in ["digest", "verify"] {
         let refusal = dgt(&[word(command), data.as_os_str()]).failed(1);

@@ -1,7 +1,8 @@
-//! Damages the files of a stopped node. Every change must either be reported with the file's name or hit unused space.
+//! Damages the files of a stopped node. Unless the damage is in unused space, it must be reported with the file's name.
 //! Damaged data must never be served.
 //!
-//! `DGT_FLIPS` sets the number of changed bytes per file (default 40). `DGT_SEED` reproduces a run's random choices.
+//! `DGT_FLIPS` sets the number of single-byte changes to try per file (default 40). `DGT_SEED` reproduces a run's
+//! random choices.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 #![allow(clippy::print_stderr, reason = "a long run reports its results")]
 
@@ -30,7 +31,7 @@ fn flips() -> usize {
     std::env::var("DGT_FLIPS").map_or(40, |text| text.parse().expect("DGT_FLIPS must be a number"))
 }
 
-/// A stopped node, and copies of its files to damage.
+/// A stopped node, and the copies of its files that the tests damage.
 struct Site {
     home: Home,
     genesis: GenesisBlock,
@@ -56,7 +57,8 @@ impl Site {
             node.client().commit(&sign_batch(&key(Curve::Secp256k1, "bob"), &transactions));
             node.client().decide(&sign_batch(&key(Curve::Ed25519, "alice"), &[dec("never", number)]));
         }
-        // An id is indexed up to 63 blocks after its own block. Add 64 blocks so that all the ids above are indexed.
+        // Ids can take up to 63 further blocks to enter the index. Commit 64 more blocks, so that all ids committed
+        // above are indexed.
         for number in 0..64 {
             if layout == Layout::PairPerMib && number == 32 {
                 node.client().commit(&pairs::filling("full"));
@@ -113,8 +115,8 @@ impl Site {
     }
 
     /// Overwrites a file with `bytes`. Checks that either the damage is reported with the file's name, or the file's
-    /// records are unchanged. Also checks that any data a node could read equals the original. Returns whether the
-    /// damage was reported.
+    /// records are unchanged. Also checks that all data that can still be read is intact. Returns whether the damage
+    /// was reported.
     fn check(&self, file: usize, bytes: &[u8], what: &str) -> bool {
         let name = &self.names[file];
         std::fs::write(self.directory.join(name), bytes).unwrap();
@@ -123,7 +125,7 @@ impl Site {
             Err(error) => assert!(error.to_string().contains(name), "{what}: {error}"),
             Ok(_) => {
                 let found = digest(&self.directory.join(name)).unwrap().sha256.to_string();
-                assert_eq!(found, self.digests[file], "{what}: changed records were accepted");
+                assert_eq!(found, self.digests[file], "{what}: verification missed changed records");
             }
         }
         match self.open().map(|ledger| read_all(&ledger)) {
@@ -156,7 +158,7 @@ impl From<StoreError> for Unread {
     }
 }
 
-/// Reads everything that a node serves, and its votes.
+/// Reads all data that a node serves, plus the records in its vote store.
 fn read_all(ledger: &Ledger) -> Result<Vec<Vec<u8>>, Unread> {
     let reader = ledger.reader();
     let mut found = Vec::new();
@@ -238,7 +240,7 @@ fn check_changed_bytes(site: &Site, flips: usize) {
         );
         all_named += named;
     }
-    // Many changes go unreported, because a small file consists mostly of free pages and unused space.
+    // Expect only some changes to be reported, because a small file consists mostly of free pages and unused space.
     assert!(all_named > 0);
 }
 
@@ -294,8 +296,8 @@ fn older_state_and_receipt_stores_are_accepted_and_catch_up() {
     assert!(matches!(site.open(), Err(LedgerError::Ahead { .. })));
 }
 
-/// Returns the file's contents with one byte changed. Tries random changes until the page check reports an error that
-/// contains `words` or, if `words` is `None`, until the check passes.
+/// Returns the file's contents with one byte changed. Tries random changes until `pages::check` reports an error that
+/// contains `words`. If `words` is `None`, tries until the check passes.
 fn find(site: &Site, file: usize, random: &mut Random, words: Option<&str>) -> Vec<u8> {
     loop {
         let mut changed = site.files[file].clone();

@@ -1,4 +1,4 @@
-//! Runs the examples of docs/ the way a reader would.
+//! Runs the examples in docs/ the way a reader would.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 use std::path::Path;
@@ -56,7 +56,7 @@ fn the_curl_example_reads_a_chain_and_an_error() {
     packages::require("curl", "curl");
     let printed = example(&mut Command::new("sh"), "read.sh").ok();
     for part in ["\"batches\"", "\"address\": \"000000", "\"endpoint\"", "\"error\""] {
-        assert!(printed.contains(part), "{part} is missing in {printed}");
+        assert!(printed.contains(part), "{part} is missing from {printed}");
     }
 }
 

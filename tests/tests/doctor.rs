@@ -1,5 +1,5 @@
-//! Tests `dgt doctor`. Each test creates a misconfiguration and expects `dgt doctor` to report it with a fix. If the
-//! fix is a command, the test runs it and expects no further findings.
+//! Tests `dgt doctor`. Each test creates a misconfiguration and expects `dgt doctor` to report it and suggest a fix. If
+//! the fix is a command, the test runs it and expects no further findings.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 use std::ffi::OsString;
@@ -19,7 +19,7 @@ use tests::testnet::Testnet;
 /// Arguments that let the system choose free ports, because other tests run nodes on the default ports.
 const ANY_PORTS: [&str; 4] = ["--api", "127.0.0.1:0", "--admin", "127.0.0.1:0"];
 
-/// The exit code and the findings.
+/// The exit code and findings of one `dgt doctor` run.
 struct Found {
     code: i32,
     findings: Vec<Finding>,
@@ -54,7 +54,8 @@ impl Found {
         found
     }
 
-    /// Expects exactly one finding, not counting those of the `limits` check, which depend on the test machine.
+    /// Expects exactly one finding. Findings of the `limits` check are ignored, because they depend on the test
+    /// machine.
     fn only(&self, check: &str, severity: &str, what: &[&str]) -> &Finding {
         let findings: Vec<_> = self.findings.iter().filter(|finding| finding.check != "limits").collect();
         assert_eq!(findings.len(), 1, "{findings:?}");
@@ -85,7 +86,7 @@ fn doctor(home: &Home, arguments: &[&str]) -> Found {
     Found::read(&run(&mut command))
 }
 
-/// Runs `dgt doctor` on a stopped node whose ports do not matter.
+/// Runs `dgt doctor` on a stopped node, with [`ANY_PORTS`] to avoid findings about ports that are in use.
 fn examine(home: &Home) -> Found {
     doctor(home, &ANY_PORTS)
 }
@@ -112,7 +113,8 @@ fn a_healthy_node_has_no_findings_before_its_first_start_running_or_stopped() {
     let node = home.start();
     let api = node.client().url().strip_prefix("http://").unwrap().to_owned();
     doctor(&home, &["--api", &api]).assert_no_findings();
-    // Give `dgt doctor` a port that the node is not listening on. It finds the process but gets no response.
+    // Give `dgt doctor` a port that the node is not listening on. The doctor finds the node's process but gets no
+    // response.
     let unused = TcpListener::bind("127.0.0.1:0").unwrap();
     let port = unused.local_addr().unwrap().to_string();
     drop(unused);
@@ -161,7 +163,8 @@ fn problems_with_keys_and_owners_are_found() {
     if rustix::process::geteuid().is_root() {
         chown(home.file(MERKLE), Some(12_345), None).unwrap();
         fix(examine(&home).only("folder", "error", &[MERKLE, "another user"]));
-        // Simulate `data` and `keys` as mount points owned by the node's user, inside a folder owned by root.
+        // Simulate a setup in which `data` and `keys` are mount points owned by the node's user, while root owns their
+        // parent folder.
         let entries = [&home.data(), &keys].map(|folder| std::fs::read_dir(folder).unwrap());
         let mut mounted: Vec<PathBuf> =
             entries.into_iter().flatten().map(|entry| entry.unwrap().path()).collect();
@@ -272,7 +275,7 @@ fn low_disk_space_is_found() {
     examine(&empty).assert_no_findings();
 }
 
-/// The command prefix that runs a program with a shifted clock.
+/// Returns a command prefix that runs a program with its clock shifted by `offset`.
 fn at_another_time(offset: &str) -> Vec<OsString> {
     packages::require("faketime", "faketime");
     ["env", "FAKETIME_DONT_FAKE_MONOTONIC=1", "faketime", "-f", offset].map(OsString::from).to_vec()
@@ -283,9 +286,10 @@ fn a_clock_before_the_genesis_time_is_found() {
     let home = Home::new();
     Start::under(&home, &at_another_time("+1d")).serve().stop();
     let found = examine(&home);
-    let finding = found.one("clock", "error", &["this machine's clock says", "but the network is from"]);
+    let finding =
+        found.one("clock", "error", &["this machine's clock says", "but the network was created at"]);
     assert!(finding.fix.contains("NTP"), "{finding:?}");
-    found.one("files", "error", &["but block 0 is from"]);
+    found.one("files", "error", &["but block 0 was created at"]);
 }
 
 #[test]
@@ -330,8 +334,8 @@ fn problems_with_peers_and_their_clocks_are_found() {
     lone.stop();
     foreign_key(&network);
     running(&mut network);
-    // Stop node 3 separately, because `stop_all` signals each node twice. Under `faketime` the node is not a child of
-    // this process, so its PID may be gone by the second signal.
+    // Stop node 3 separately, because `stop_all` signals each node twice. Node 3 runs under `faketime` and is not a
+    // child of this process, so its PID may no longer exist when the second signal is sent.
     network.stop(3);
     network.stop_all();
     at(&network, &[]).one("peers", "error", &["no block can become final", "c1: 1 of 4 heard, 3 must vote"]);
@@ -363,7 +367,7 @@ fn running(network: &mut Testnet) {
         })
     };
     let off = |found: &Found| found.code == 0 && found.findings.iter().any(|it| it.what.contains("c1-4 is "));
-    wait(network, "the clock of c1-4 is reported and all links are up", off).only(
+    wait(network, "c1-4's clock offset is reported and all links are up", off).only(
         "node",
         "warning",
         &["differ from this one"],
@@ -408,7 +412,7 @@ fn every_reason_for_a_refused_start_is_found() {
             let text = std::fs::read_to_string(&path).unwrap();
             std::fs::write(path, &text[..text.len() / 2]).unwrap();
         }),
-        ("a link to a missing file", |home| {
+        ("a dangling symlink", |home| {
             let path = home.path().join("etc/network.toml");
             std::fs::remove_file(&path).unwrap();
             std::os::unix::fs::symlink("/not/mounted", path).unwrap();
@@ -446,7 +450,7 @@ fn every_reason_for_a_refused_start_is_found() {
         );
         assert!(
             errors.iter().any(|error| refusal.contains(&error.what)),
-            "{name}: {refusal:?} is not in {errors:?}"
+            "{name}: the startup error {refusal:?} matches none of the findings {errors:?}"
         );
     }
     let few_files = format!(
@@ -534,7 +538,7 @@ fn an_unsupported_protocol_is_found() {
     let key = home.path().join("keys/admin.priv");
     let to_node = ["--url", node.client().url()];
     let proposal = ["proposal", "create", "dgt.protocol=3", "--force", "--key", key.to_str().unwrap()];
-    // The node stops before the next block, perhaps before it has answered.
+    // Ignore the results: the node exits before the next block, possibly before it has responded to these commands.
     home.dgt([&proposal[..], &to_node].concat());
     home.dgt([&["bgt", "set", "alice", "1", "--wait", "1"][..], &to_node].concat());
     assert!(node.await_end().failed(1).contains("dgt.protocol is 3"));

@@ -37,9 +37,9 @@ fn dumps_equal_those_of_the_stock_tools_and_load_in_both() {
         let unpacked =
             run(Command::new("gunzip").arg("-c").stdin(std::fs::File::open(&packed).unwrap())).ok();
         assert!(unpacked == stock, "{name} with --compress");
-        // Load our dump with the stock tool, then our plain and compressed dumps with `dgt load`.
+        // Load the output of `dgt dump` with `mdb_load`. Then load the plain and compressed dumps with `dgt load`.
         lmdb::load(&ours, &file);
-        assert!(lmdb::dump(&file) == stock, "{name} differs after mdb_load of our dump");
+        assert!(lmdb::dump(&file) == stock, "{name} differs after `mdb_load`");
         for dumped in [&plain, &packed] {
             dgt(&home, &[&"load", &"-f", dumped, &"--replace", &file]).ok();
             assert!(lmdb::dump(&file) == stock, "{name} differs after `dgt load`");
@@ -67,7 +67,7 @@ fn dgt_load_reads_standard_input_and_creates_the_file() {
 /// A folder into which the test loads dumps by calling the library directly.
 struct Place {
     folder: tempfile::TempDir,
-    /// A dump of the existing file that a load replaces, or `None` if the folder starts empty.
+    /// A dump of the file that the folder contains before each load, or `None` if the folder starts empty.
     before: Option<String>,
 }
 
@@ -76,7 +76,7 @@ impl Place {
     /// asserts that no other file is left in the folder.
     fn load(&self, text: &[u8]) -> Result<u64, DumpError> {
         let file = self.folder.path().join("file.lmdb");
-        // A failed load leaves the existing file intact, so save time by creating that file only when it is missing.
+        // Create the file that is to be replaced, unless it is still there after a failed load. This saves time.
         if let Some(before) = self.before.as_ref().filter(|_| !file.exists()) {
             load(DumpReader::new("before", before.as_bytes()).unwrap(), &file, Replace::No, &mut |_| {})
                 .unwrap();
@@ -104,13 +104,14 @@ fn dumped(file: &Path) -> Option<String> {
     Some(String::from_utf8(text).unwrap())
 }
 
-/// Returns a real dump of a few hundred lines, and two folders to load it into: one empty, one with a file to replace.
+/// Returns a real dump of a few hundred lines, and two folders to load it into. The first folder is empty; in the
+/// second, the load replaces an existing file.
 fn small_dump() -> (String, [Place; 2]) {
     let (home, _) = stopped::node();
     let all = dumped(&home.file(MERKLE)).unwrap();
     let (head, records) = all.split_once("HEADER=END\n").unwrap();
     let head = head.replace("mapsize=68719476736", "mapsize=1048576");
-    // Fewer records keep the tests fast.
+    // Keep only the first 120 records, so that the tests run fast.
     let records: Vec<&str> = records.lines().filter(|line| line.starts_with(' ')).take(240).collect();
     let text = format!("{head}HEADER=END\n{}\nDATA=END\n", records.join("\n"));
     let before = format!("{head}HEADER=END\n 00\n 01\nDATA=END\n");
@@ -197,7 +198,7 @@ fn a_changed_dump_is_refused_with_its_line_number_or_loaded_exactly() {
             let error = place.load(changed.as_bytes()).expect_err(name).to_string();
             assert!(
                 error.contains(words) && error.contains("line "),
-                "{name}: {words:?} is missing in {error}"
+                "{name}: {words:?} is missing from {error}"
             );
         }
         assert_eq!(place.load(upper.as_bytes()).unwrap(), 120, "upper case");

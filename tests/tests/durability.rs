@@ -1,5 +1,5 @@
-//! Checks that a node syncs its data before acting on it. The test reads a trace of its system calls, since `kill -9`
-//! keeps the page cache and so cannot reveal a missing sync.
+//! Checks that a node syncs its data before acting on it. The test inspects a trace of the node's system calls. Killing
+//! the node would not reveal a missing sync, because the page cache survives `kill -9`.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 use ledger_types::signature::Curve;
@@ -32,7 +32,7 @@ fn votes_are_synced_before_they_take_effect() {
     for batch in &batches {
         assert_eq!(trace::check_batch(&calls, &batch.header_signature), Ok(()));
     }
-    // The check must fail on the same trace with the syncs removed. This proves that it detects a missing sync.
+    // Remove the syncs from the trace and expect the check to fail. This proves that the check detects a missing sync.
     let unsynced: Vec<&str> = recorded.lines().filter(|line| !line.contains("fdatasync")).collect();
     let unsynced = trace::parse(&unsynced.join("\n"));
     let found = trace::check_batch(&unsynced, &batches[0].header_signature).unwrap_err();

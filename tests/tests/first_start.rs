@@ -93,13 +93,14 @@ fn a_mistaken_single_node_network_can_be_replaced_only_while_it_is_empty() {
     assert_eq!(network_of(&right), id_of(home, &file));
     right.stop();
     as_settled(home).serve().stop();
-    // Passing the same network file again must keep the stores, which belong to this network.
+    // The stores already belong to this network, so passing its network file again must not recreate them.
     std::fs::remove_file(home.path().join("etc/network.toml")).unwrap();
     let before = std::fs::metadata(home.file(FILES[0])).unwrap().ino();
     as_settled(home).arg("--network").arg(&file).serve().stop();
     assert_eq!(std::fs::metadata(home.file(FILES[0])).unwrap().ino(), before);
 
-    // Once the network created by mistake has a block, the error names the files that would be lost.
+    // Once the accidental single-node network has committed a block, the node refuses to switch networks. The error
+    // names the files that would be lost.
     let lone = Home::new();
     let file = network.path().join("network.toml");
     for name in ["vote", "net", "admin"] {

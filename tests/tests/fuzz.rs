@@ -70,7 +70,8 @@ fn fuzz(body: &Body, executions: u64, random: &mut Random) -> Result<Fuzzed, Str
 fn no_body_panics() {
     let mut random = Random::from_env();
     let executions = executions();
-    // Each body gets its own random sequence, independent of the order in which they run.
+    // Each fuzz body gets its own random generator, so that its inputs do not depend on the order in which the bodies
+    // run.
     let queue: Vec<_> = BODIES.iter().map(|body| (body, random.fork())).collect();
     let queue = Mutex::new(queue);
     let results = Mutex::new(Vec::new());

@@ -20,7 +20,7 @@ use tests::node::Home;
 use tests::random::Random;
 use txfamilies::sign_batch;
 
-/// The response timeout. No request here waits for a pending batch.
+/// The response timeout. Responses should be immediate, because no request in this test waits for a pending batch.
 const PATIENCE: Duration = Duration::from_secs(30);
 
 #[derive(Clone)]
@@ -109,7 +109,7 @@ impl Request {
     }
 }
 
-/// Valid requests about committed data.
+/// Builds valid requests that refer to committed data.
 fn sound_requests(client: &Client, batch: &proto::Batch) -> Vec<Request> {
     let head = client.head().id;
     let id = &batch.header_signature;

@@ -1,4 +1,4 @@
-//! `dgt genesis`: a network file gives the same block 0 everywhere.
+//! Tests `dgt genesis`. The same network file must produce the same block 0 on every machine.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 use std::ffi::OsStr;
@@ -36,7 +36,7 @@ fn a_node_starts_with_the_block_0_that_genesis_show_prints() {
     assert_eq!(block["data"][0]["header"]["previous_block_id"], "0000000000000000");
     node.stop();
 
-    // Comments and order do not change the network id; a different timestamp does.
+    // Adding a comment to the file does not change the network id, but changing the timestamp does.
     let text = std::fs::read_to_string(&file).unwrap();
     std::fs::write(&file, format!("# the same network\n{text}")).unwrap();
     let node = Start::new(&home).arg("--network").arg(&file).serve();
@@ -93,7 +93,10 @@ fn members_create_a_network_from_their_public_key_files() {
     for file in &members {
         let handed_out = std::fs::read_to_string(file).unwrap();
         let keys = handed_out.lines().filter_map(|line| line.split_once("_key = ")).map(|(_, key)| key);
-        assert_eq!(keys.inspect(|key| assert!(text.contains(key), "{key} is missing in {text}")).count(), 3);
+        assert_eq!(
+            keys.inspect(|key| assert!(text.contains(key), "{key} is missing from {text}")).count(),
+            3
+        );
     }
 
     // With two clusters of two nodes, no node failure is tolerated. The command warns about that.

@@ -1,5 +1,5 @@
-//! Real nodes under attack by outsiders and by one faulty validator of four: batches still commit, memory stays
-//! bounded, no honest node crashes, and all honest nodes have the same chain.
+//! Attacks real nodes, both from outside the network and from one faulty validator out of four. Checks that batches
+//! still commit, memory stays bounded, no honest node crashes, and all honest nodes have the same chain.
 //!
 //! Each attack lasts a few seconds; set `DGT_ATTACK_SECONDS` for longer attacks. Latencies depend on the machine, so
 //! they are printed, and only very long delays fail a test.
@@ -21,9 +21,9 @@ const MIB: u64 = 1 << 20;
 /// How much extra memory an honest node may use under attack by outsiders. The limit is low because pending handshakes
 /// are few and small.
 const STRANGERS_BYTES: u64 = 64 * MIB;
-/// How much more memory an honest node may use because of a faulty validator: its outbound queues (16 + 32 + 32 MiB,
-/// and as much again in transit), the inbound queue (32 MiB), three partly read frames, and that validator's batches
-/// in the pool (64 MiB).
+/// How much extra memory an honest node may use because of a faulty validator. This covers the honest node's outbound
+/// queues (16 + 32 + 32 MiB, plus the same amount in transit), its inbound queue (32 MiB), three partly read frames,
+/// and the faulty validator's batches in the pool (64 MiB).
 const LIAR_BYTES: u64 = 320 * MIB;
 /// How many extra files and sockets an honest node may have open under attack.
 const FILES: u64 = 128;
@@ -31,8 +31,8 @@ const FILES: u64 = 128;
 const SLOWER: u128 = 10;
 const SLOW_MS: u128 = 2_000;
 
-/// A network under attack. Failures are collected and reported at the end, so that all attacks run even if one
-/// succeeds.
+/// A network under attack. Failures are collected and reported at the end, so that the remaining attacks still run
+/// after one exceeds the limits.
 struct Trial {
     siege: Siege,
     failures: Vec<String>,
@@ -50,7 +50,7 @@ impl Trial {
         let bytes = grown.anonymous / MIB;
         let files = grown.files;
         let report =
-            format!("{attack:?}: {acts} acts; {latency}; at most {bytes} MiB and {files} more files");
+            format!("{attack:?}: {acts} actions; {latency}; peak growth: {bytes} MiB, {files} open files");
         eprintln!("{report}");
         let is_held =
             *acts > 0 && grown.anonymous <= most_bytes && grown.files <= FILES && latency.p99() <= most_ms;

@@ -48,7 +48,8 @@ const MAY_IMPORT: [(&str, &[&str]); 14] = [
     ("mutated-consensus", &["ledger-types"]),
 ];
 
-/// The crate exempt from the workspace lints. It is mostly generated from the consensus crate, which is linted already.
+/// This crate is exempt from the workspace lints. It is mostly generated from the consensus crate, which is already
+/// linted.
 const IS_GENERATED: &str = "tests/mutants/core";
 
 /// Libraries, and the only crates that may use them.
@@ -81,8 +82,8 @@ const PRODUCTION: [&str; 11] = [
     "node/mirror/src",
 ];
 
-/// The folder whose type names need not be unique. Subcommands use the same names for their argument and output types,
-/// and rarely use each other's types.
+/// Type names in this folder need not be unique. Different subcommands reuse the same names for their argument and
+/// output types, and rarely import each other's types.
 const MAY_REPEAT_NAMES: &str = "node/src/cli";
 
 /// Names that several types may share, each with a justification.

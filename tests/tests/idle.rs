@@ -15,8 +15,8 @@ use txfamilies::sign_batch;
 const WINDOW: Duration = Duration::from_secs(3);
 /// How long syncing and clean-up may take after the last block.
 const SETTLING: Duration = Duration::from_secs(10);
-/// The time limit for committing a lone batch: far longer than a single node needs for a block, and far shorter than
-/// any timer.
+/// The time limit for committing a lone batch. It is far longer than a single node needs to commit a block, and far
+/// shorter than any of the node's timeouts.
 const AT_ONCE: Duration = Duration::from_secs(2);
 
 fn files(home: &Home) -> Vec<(SystemTime, u64)> {
@@ -61,7 +61,8 @@ fn each_batch_gets_one_final_outcome() {
     let node = home.start();
     let alice = key(Curve::Ed25519, "alice");
     let bob = key(Curve::Secp256k1, "bob");
-    // The first batch would become valid once the second has executed, but it is rejected before that happens.
+    // The first batch increments an entry that only the second batch creates. It is rejected, and it stays rejected
+    // even after the entry exists.
     let batches = [sign_batch(&alice, &[inc("a", 1)]), sign_batch(&bob, &[set("a", 1)])];
     node.client().submit(&batches);
     let ids = batches.map(|batch| batch.header_signature);

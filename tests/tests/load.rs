@@ -27,7 +27,7 @@ fn number(report: &Value, path: &str) -> f64 {
     value.as_f64().unwrap_or_else(|| panic!("{path} is not a number in {report}"))
 }
 
-/// Checks the report of a run without refusals, and returns the number of committed transactions.
+/// Checks the report of a run in which no batch should be rejected. Returns the number of committed transactions.
 fn check(report: &Value) -> u64 {
     let number = |path| number(report, path);
     assert_eq!(number("/whole_run/rejected"), 0.0, "{report}");
@@ -98,14 +98,15 @@ fn the_reports_of_both_modes_match_a_reexecution() {
     assert_eq!(number(&open, "/whole_run/posted"), 50.0 + 160.0, "{open}");
     assert!(closed["measured"]["ended_by"] == "time" || closed["whole_run"]["posted"] == 16_150, "{closed}");
 
-    // Reusing a seed fails in one of two ways. If the batches that create the accounts differ from the earlier ones,
-    // they are rejected. If they are identical, they are reported as committed but are not in this run's blocks.
+    // Reusing a seed fails in one of two ways. If the account-creation batches differ from those of the earlier run,
+    // the node rejects them. If they are identical, the node reports them as committed, but they do not appear in this
+    // run's blocks.
     let words = "--seconds 1 --warm-up 0 --transactions 1 --seed 1";
     let rejected = load(&url, &format!("{words} --accounts 149")).failed(1);
     assert!(rejected.contains("each seed works only once per chain"), "{rejected}");
     let repeated = load(&url, &format!("{words} --accounts 150")).failed(1);
     assert!(
-        repeated.contains("150 transactions were answered COMMITTED, but the chain has 0 since"),
+        repeated.contains("150 transactions as COMMITTED, but the chain has 0 from this run"),
         "{repeated}"
     );
 

@@ -48,8 +48,7 @@ fn the_binary_prints_the_same_as_the_stock_tools() {
             // With `-r` the stock tool exits with 1 even on success, so its exit code is ignored.
             let stock = ran(tool, &words).stdout;
             std::fs::remove_file(lock_of(&file)).unwrap();
-            // With `-p`, Debian 12's `mdb_dump` does not escape backslashes. Later versions escape them, and so does
-            // dgt.
+            // With `-p`, Debian 12's `mdb_dump` does not escape backslashes, but dgt and later LMDB versions do.
             let comparable =
                 |text: String| if *options == ["-np"] { text.replace(r"\\", r"\") } else { text };
             let ours = comparable(ran(under_name(&home, tool), &words).ok());
@@ -58,7 +57,7 @@ fn the_binary_prints_the_same_as_the_stock_tools() {
             assert!(comparable(ours) == stock, "dgt mdb {tool} {options:?} {name}");
         }
         let environment = |text: String| {
-            // The two implementations differ in whether they count their own reader slot.
+            // Skip the reader count: only one of the two implementations counts its own reader slot.
             text.lines().filter(|line| !line.contains("readers used")).map(str::to_owned).collect::<Vec<_>>()
         };
         let stock = ran("mdb_stat", &[&"-ne", &file]).ok();
@@ -130,8 +129,8 @@ fn mdb_load_merges_like_the_stock_tool_but_atomically() {
             lmdb::remove(&file);
         }
     }
-    // Load from standard input into a new file. Then check that damaged dumps are refused; the stock tool would exit
-    // with 0 although data is missing.
+    // Load from standard input into a new file. Then check that dgt refuses damaged dumps, for which the stock tool
+    // would exit with 0 despite the missing data.
     let whole = lmdb::dump(&home.file(MERKLE));
     let file = home.scratch("merged");
     std::fs::write(&text, &whole).unwrap();
@@ -167,7 +166,7 @@ fn unsupported_options_and_files_of_a_running_node_are_refused() {
         let words: Vec<Word<'_>> =
             words.iter().map(|word| word as Word<'_>).chain([&file as Word<'_>]).collect();
         let error = ran(under_name(&home, tool), &words).failed(1);
-        assert!(error.contains(expected), "{expected} is missing in {error}");
+        assert!(error.contains(expected), "{expected} is missing from {error}");
     }
     assert!(ran(under_name(&home, "mdb_dump"), &[&"-V"]).ok().starts_with("LMDB 0.9"));
     let node = home.start();

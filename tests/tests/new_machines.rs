@@ -1,5 +1,5 @@
-//! Simulates replacing machines: nodes are restored from outdated backups into empty folders. They lose
-//! `keys/vote-generation`, because backups do not include it.
+//! Simulates replacing machines: nodes are restored from outdated backups into empty folders. Each restored node loses
+//! `keys/vote-generation`, because backups do not include that file.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 use std::ffi::OsStr;

@@ -1,5 +1,5 @@
-//! Tests ledgers with several pairs of files, and the recipes in docs/large-ledgers.md. The test files for kills, power
-//! losses, damage, full disks and interrupted rollbacks cover such ledgers too.
+//! Tests ledgers with several pairs of files, and the recipes in docs/large-ledgers.md. Multi-pair ledgers are also
+//! covered by the tests for kills, power losses, damage, full disks and interrupted rollbacks.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 use ledger::Reader;

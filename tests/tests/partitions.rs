@@ -4,7 +4,7 @@
 //! - all nodes make progress within seconds after a partition heals;
 //! - no outcome that a client has seen is lost.
 //!
-//! `DGT_NETWORK_CUTS` sets the number of partitions (default 5). `DGT_SEED` reproduces their random choices.
+//! `DGT_NETWORK_CUTS` sets the number of partitions (default 5). Set `DGT_SEED` to reproduce the random choices.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 #![allow(clippy::print_stderr, reason = "a long run reports its results")]
 
@@ -32,7 +32,7 @@ const NODES: u16 = 4;
 const CUT_MS: std::ops::Range<u64> = 2_000..12_000;
 /// The longest time between two partitions.
 const LONGEST_PEACE_MS: u64 = 2_000;
-/// The time limit for a new batch to commit on every node after healing.
+/// How long a new batch may take to commit on every node after a partition heals.
 const PROGRESS: Duration = Duration::from_secs(10);
 /// How often to poll whether the new batch has committed.
 const LOOK_EVERY: Duration = Duration::from_millis(20);
@@ -56,7 +56,7 @@ const KINDS: [Kind; 4] = [Kind::Clusters, Kind::Node, Kind::Direction, Kind::Hal
 #[derive(Clone, Debug)]
 struct Cut {
     kind: Kind,
-    /// Packets from the first to the second node of each pair are dropped.
+    /// (sender, receiver) pairs whose packets are dropped.
     blocked: Vec<(usize, usize)>,
     /// If set, the partition takes this node's network interface down, and `blocked` is not used.
     unplugged: Option<usize>,
@@ -84,7 +84,7 @@ impl Cut {
             Kind::Clusters => split(&(0..all()).collect::<Vec<_>>(), usize::from(NODES)),
             Kind::Node => split(&nodes, 1),
             Kind::Halves => {
-                // A split along the cluster boundary is covered by a separate case.
+                // Reshuffle if the halves are exactly the two clusters, since `Kind::Clusters` covers that split.
                 while nodes[..all() / 2].iter().all(|node| cluster(*node) == cluster(nodes[0])) {
                     nodes = shuffled(random);
                 }
@@ -176,7 +176,7 @@ struct Scene<'a> {
 impl Scene<'_> {
     /// Partitions and heals the network. Returns how long a new batch then took to commit on all nodes.
     fn partition_and_heal(&self, number: usize, cut: &Cut, random: &mut Random) -> Result<Duration, String> {
-        // Sleeps for a random time: there is no event to wait for.
+        // Pause for a random time between partitions. This is a plain sleep because there is no event to wait for.
         std::thread::sleep(Duration::from_millis(random.below(0..LONGEST_PEACE_MS)));
         cut.unplugged.into_iter().for_each(|node| self.crowd.avoid(node, true));
         cut.begin(self.namespaces);
@@ -224,7 +224,7 @@ impl Scene<'_> {
         }
     }
 
-    /// Submits a batch to any node that accepts it, and waits until all have committed it.
+    /// Submits a batch to random nodes until one accepts it, then waits until every node has committed it.
     fn progress(
         &self,
         healed: Instant,
@@ -256,7 +256,7 @@ impl Scene<'_> {
     fn explain(&self, is_accepted: bool, waiting: &[usize]) -> String {
         let status = |node: &usize| self.network.status(*node).to_string();
         let statuses: Vec<String> = waiting.iter().map(status).collect();
-        let taken = if is_accepted { "was accepted" } else { "was refused by all nodes tried" };
+        let taken = if is_accepted { "was accepted" } else { "was not accepted by any node" };
         format!(
             "no progress within {PROGRESS:?}: the batch {taken} and is missing on\n{}",
             statuses.join("\n")
@@ -280,7 +280,7 @@ fn cuts() -> usize {
         .map_or(5, |text| text.parse().expect("DGT_NETWORK_CUTS must be a number"))
 }
 
-/// Runs all partitions and returns the times from healing to progress.
+/// Runs all partitions. For each one, returns how long a new batch took to commit after the partition healed.
 fn run_partitions(scene: &Scene<'_>, random: &mut Random) -> Result<Vec<Duration>, String> {
     let mut times = Vec::new();
     for number in 0..cuts() {
@@ -298,7 +298,7 @@ fn run_partitions(scene: &Scene<'_>, random: &mut Random) -> Result<Vec<Duration
 fn a_partitioned_network_commits_nothing_without_a_quorum_and_recovers() {
     if let Some(obstacle) = namespaces::obstacle() {
         // Written to stderr directly, since the test runner hides what a passing test prints.
-        writeln!(std::io::stderr(), "\nSKIPPED, the network is not partitioned: {obstacle}\n").unwrap();
+        writeln!(std::io::stderr(), "\nSKIPPED: cannot partition the network: {obstacle}\n").unwrap();
         return;
     }
     let mut random = Random::from_env();

@@ -35,7 +35,7 @@ const CLIENTS: usize = 3;
 /// The number of disk images that are also checked by starting the real binary on them.
 const STARTS: usize = 4;
 
-/// How many power losses to simulate: `choices` random losses at one out of `every` syncs.
+/// How many power losses to simulate: every `every`-th sync is tested with `choices` random losses.
 struct Extent {
     every: usize,
     choices: usize,
@@ -54,8 +54,8 @@ impl Extent {
     }
 }
 
-/// The height at which the recording ends. The `PairPerMib` recording, in which the node starts a new pair of files, is
-/// kept short because a power loss is simulated at every one of its syncs.
+/// The height at which the recording ends. With `PairPerMib`, the node starts a new pair of files and the test
+/// simulates a power loss at every sync, so that recording is kept short.
 fn blocks(layout: Layout) -> u64 {
     if layout == Layout::OnePair { 100 } else { 4 }
 }
@@ -143,7 +143,7 @@ fn home_with(found: &Found, from: &Home) -> Home {
     home
 }
 
-/// Keeps the files from which a node could not recover.
+/// Saves the files for debugging after a node has failed to recover from them.
 fn keep(found: &Found) -> PathBuf {
     let kept = workspace::cache_dir().join("power-loss-failed");
     std::fs::create_dir_all(kept.join("data")).unwrap();
@@ -152,8 +152,8 @@ fn keep(found: &Found) -> PathBuf {
     kept
 }
 
-/// Checks that the binary starts, still reports every committed batch and commits a new one, and that `dgt verify`
-/// accepts its files.
+/// Checks that the binary starts, still reports every committed batch, and commits a new one. Then checks the node's
+/// files with `dgt verify`.
 fn check_start(home: &Home, reported: &BTreeSet<String>) {
     let node = home.start();
     let ids: Vec<String> = reported.iter().cloned().collect();

@@ -34,7 +34,7 @@ fn key_file(home: &Home, name: &str) -> String {
     home.scratch("keys").join(format!("{name}.priv")).to_str().unwrap().to_owned()
 }
 
-/// Starts a node of a new network in which these keys may change settings.
+/// Starts a node in a new network whose settings can be changed by `keys`.
 fn governed(home: &Home, keys: &[&str], threshold: &str) -> Node {
     let folder = home.path();
     let file = home.scratch("network.toml");

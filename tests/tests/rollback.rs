@@ -1,7 +1,8 @@
 //! Tests `dgt rollback` on whole networks of real nodes. Also tests moving and copying a network, and the advice that
 //! nodes give when too many of them were restored from backups.
 //!
-//! `DGT_ROLLBACK_KILLS` sets how many times the command is killed (default 6). `DGT_SEED` reproduces the timing.
+//! `DGT_ROLLBACK_KILLS` sets how many times the kill tests interrupt `dgt rollback` (default 6). Set `DGT_SEED` to
+//! reproduce the timing of the kills.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 #![allow(clippy::print_stderr, reason = "a long run reports its results")]
 
@@ -46,8 +47,8 @@ fn roll_back(home: &Home, height: u64, block: &str) -> Ran {
     home.dgt(arguments(home, height, block))
 }
 
-/// Finds the line in a command's output that starts with `label` and at least two spaces, and returns the value that
-/// follows.
+/// Returns the value that follows `label` in a command's output. The label must start a line and be followed by at
+/// least two spaces.
 fn shown(text: &str, label: &str) -> String {
     let mut found = text.lines().filter_map(|line| line.strip_prefix(label)?.strip_prefix("  "));
     found.next().unwrap_or_else(|| panic!("no {label} in {text}")).trim().to_owned()
@@ -102,7 +103,8 @@ fn rolled_back_nodes_continue_and_exclude_those_that_were_not() {
     assert!(tried.contains("would roll back") && shown(&tried, "undone").starts_with("2 blocks"), "{tried}");
     assert_eq!((network.home(0).digests(), network.lineage(0).rollbacks().len()), (before, 0));
 
-    // Three nodes, enough for a quorum, roll back. The fourth does not, so its peers refuse its connections.
+    // Roll back three nodes, which is enough for a quorum. The fourth is not rolled back, so its peers refuse its
+    // connections.
     let second = roll_all_back(&network, 0..3, (high, &high_block));
     assert_eq!(second, shown(&tried, "network"));
     assert_ne!(first, *second);
@@ -132,7 +134,8 @@ fn rolled_back_nodes_continue_and_exclude_those_that_were_not() {
     assert!(outside.status == 503 && outside.text.contains("1 of 4"), "{outside:?}");
     assert_eq!(network.client(3).head(), head, "the excluded node must keep its chain");
 
-    // The fourth node rolls back, too. Then another node loses all its data and syncs the chain across the rollback.
+    // Roll back the fourth node too. Then wipe another node, which must sync the blocks from both before and after the
+    // rollback.
     network.stop(3);
     assert_eq!(roll_all_back(&network, [3], (high, &high_block)), second);
     network.start_node(3);
@@ -160,8 +163,8 @@ fn rolled_back_nodes_continue_and_exclude_those_that_were_not() {
 
 #[test]
 fn an_emptied_node_fetches_the_blocks_up_to_the_rollback_and_votes() {
-    // No block is final yet under the new network id. Node 2 stays down at first, so the first new block needs the
-    // wiped node's vote.
+    // When the wiped node starts, no block has been finalized under the new network id. Node 2 stays down at first, so
+    // the first new block needs the wiped node's vote.
     let mut network = Testnet::start(1, 4);
     for number in 0..3 {
         network.commit(number, &batch(&format!("early {number}")));
@@ -227,7 +230,7 @@ fn check_killed_rollbacks(layout: Layout) {
         let mut command = home.command();
         command.args(arguments(&home, 3, &block)).stdout(Stdio::null()).stderr(Stdio::null());
         let mut process = command.spawn().unwrap();
-        // Sleeps for a random time: there is no event to wait for.
+        // Sleep to pick a random moment for the kill. There is no event to wait for.
         let micros = u64::try_from(length.as_micros()).unwrap();
         std::thread::sleep(Duration::from_micros(random.below(0..micros)));
         process.kill().unwrap();

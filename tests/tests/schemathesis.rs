@@ -39,7 +39,7 @@ fn schemathesis() -> PathBuf {
         }
         let mut pip = Command::new(environment.join("bin/python"));
         run(pip.args(["-m", "pip", "install", "--quiet", &format!("schemathesis=={VERSION}")])).ok();
-        std::fs::write(&stamp, VERSION).expect("writing the stamp");
+        std::fs::write(&stamp, VERSION).expect("failed to write the stamp file");
     }
     environment.join("bin/schemathesis")
 }

@@ -1,7 +1,6 @@
 //! Uses Sawtooth's unmodified Python SDK as a client: requests and responses must have Sawtooth's format.
 //!
-//! `DGT_SDK_NODES` sets how many nodes of a 2x4 network are tested, counting back from the last one (default 2). Each
-//! is tested in a new network.
+//! `DGT_SDK_NODES=N` tests the last `N` nodes of a 2x4 network (default 2). A new network is started for each node.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 use std::process::Command;

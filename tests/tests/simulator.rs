@@ -1,11 +1,11 @@
-//! Runs thousands of simulated networks of real consensus cores, checks each with an oracle, and proves that the oracle
-//! detects violations.
+//! Runs thousands of simulated networks whose nodes use the real consensus core. An oracle checks each run for protocol
+//! violations. These tests also prove that the oracle detects violations.
 
 use std::time::Instant;
 
 use tests::sim::{Family, Model, Scenario, Step, Summary, Verbosity, play, run};
 
-/// Prints directly to stdout. The test runner hides the output of passing tests, but the counts should always be shown.
+/// Like `println!`, but bypasses the test runner's output capture, so the counts are shown even if the test passes.
 macro_rules! say {
     ($($text:tt)*) => {
         _ = std::io::Write::write_fmt(&mut std::io::stdout(), format_args!("{}\n", format_args!($($text)*)))
@@ -24,7 +24,7 @@ const REGRESSIONS: [(u64, Option<Model>); 0] = [];
 /// Seeds that once revealed a bug in scenarios with committee changes.
 const REGRESSIONS_WITH_CHANGES: [u64; 6] = [3409, 4148, 8287, 35_040, 42_523, 141_113];
 
-/// Events that must each occur in at least one seed without committee changes.
+/// Events that the runs without committee changes must cover: each event must occur in at least one run.
 const WITH_ONE_COMMITTEE: &[&str] = &[
     "drill: damage",
     "drill: restore",
@@ -91,7 +91,7 @@ const WITH_CHANGES: &[&str] = &[
     "start: newcomer trusted",
 ];
 
-/// Runs the configured number of seeds and checks that none has a violation.
+/// Runs the configured number of seeds and checks that no run violates the protocol.
 fn play_all(family: &Family) -> Summary {
     let seeds = match std::env::var("DGT_SIM_SEEDS") {
         Ok(text) => text.parse().expect("DGT_SIM_SEEDS must be a number"),
@@ -102,7 +102,7 @@ fn play_all(family: &Family) -> Summary {
     say!("{summary}");
     summary.shrink(family).for_each(|shrunk| say!("{shrunk}"));
     say!("{seeds} seeds in {:.0} s", began.elapsed().as_secs_f64());
-    assert_eq!(summary.violations.len(), 0, "see above; `sim replay` shows the events");
+    assert_eq!(summary.violations.len(), 0, "violations found (see above); `sim replay` shows the events");
     assert!(summary.get("not run") * 100 <= seeds, "over 1% of the seeds produced too few blocks");
     summary
 }
@@ -119,7 +119,8 @@ fn no_seed_with_changes_of_the_committee_violates_the_protocol() {
     assert_reach(&summary, &[WITH_CHANGES, &Step::ALL.map(Step::counter)].concat());
 }
 
-/// Checks coverage: both fault models are common, and every event in `wanted` occurred. Skipped below 1,000 seeds.
+/// Checks coverage: each of the two fault models is used by at least a fifth of the seeds, and every event in `wanted`
+/// occurred. Does nothing if fewer than 1,000 seeds ran.
 fn assert_reach(summary: &Summary, wanted: &[&str]) {
     let seeds = summary.get("seeds");
     if seeds < 1_000 {
@@ -129,7 +130,7 @@ fn assert_reach(summary: &Summary, wanted: &[&str]) {
         assert!(summary.get(model) * 5 >= seeds, "fewer than a fifth of all seeds use {model}");
     }
     let never: Vec<&str> = wanted.iter().copied().filter(|name| summary.get(name) == 0).collect();
-    assert!(never.is_empty(), "never happened: {never:?}");
+    assert!(never.is_empty(), "these events never occurred: {never:?}");
 }
 
 #[test]

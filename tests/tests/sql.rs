@@ -145,10 +145,11 @@ fn answers_survive_kills_deletion_damage_and_rollback() {
     let node = start(&home, &[]);
     assert_eq!(select(&home, &node, SUM).ok(), "total\n240\n");
     remove();
-    assert_eq!(select(&home, &node, SUM).ok(), "total\n240\n", "after deleting the live SQL file");
+    assert_eq!(select(&home, &node, SUM).ok(), "total\n240\n", "must survive deletion of the SQL file");
     node.stop();
 
-    // Damage the last page. It holds the rows, so the damage goes unnoticed until a query reads them.
+    // Corrupt the last page of the SQL file. That page contains the rows, so the damage goes unnoticed until a query
+    // reads them.
     let mut bytes = std::fs::read(home.file(query::FILE_NAME)).unwrap();
     bytes.last_chunk_mut::<4096>().unwrap().fill(0xff);
     std::fs::write(home.file(query::FILE_NAME), bytes).unwrap();
@@ -167,7 +168,7 @@ fn queries_are_refused_or_aborted_at_the_limits() {
     };
     let node = start(&home, &["query.timeout_ms=300"]);
     fails(&node, ENDLESS, "more than 300 ms");
-    // A single SQL function call that takes minutes. SQLite does not check the deadline during such a call.
+    // This query spends minutes in a single function call, during which SQLite does not check the deadline.
     fails(&node, "SELECT instr(hex(zeroblob(4e6)), hex(zeroblob(2e6)) || 'x')", "more than 300 ms");
     node.stop();
 
@@ -191,7 +192,7 @@ fn queries_are_refused_or_aborted_at_the_limits() {
 fn a_worker_ends_with_its_client_or_its_node_and_its_crash_does_no_harm() {
     let home = Home::new();
     let node = filled(&home);
-    let wait_for_end = |worker| wait_for("the worker's end", || stat(worker).is_none().then_some(()));
+    let wait_for_end = |worker| wait_for("the worker to exit", || stat(worker).is_none().then_some(()));
     let client = post_endless(&node);
     let worker = busy_worker(&node);
     drop(client);

@@ -28,7 +28,7 @@ fn files(folder: &Path) -> BTreeSet<PathBuf> {
     found
 }
 
-/// The value after a label in the output of `dgt genesis show`.
+/// Returns the value that follows `label` in the output of `dgt genesis show`.
 fn shown(text: &str, label: &str) -> String {
     let line = text.lines().find_map(|line| line.strip_prefix(label));
     line.unwrap_or_else(|| panic!("no {label} in {text}")).trim().to_owned()
@@ -63,7 +63,7 @@ fn create_writes_the_files_of_every_node_and_one_network_file() {
     assert_eq!(shown(&network, "validators"), "8");
     for (cluster, node) in places(2, 4) {
         let folder = net.join(format!("dgt_clust/c{cluster}/dgt{node}"));
-        assert_eq!(show(&folder.join("etc/network.toml")), network, "every node must have the same network");
+        assert_eq!(show(&folder.join("etc/network.toml")), network, "the nodes' network files must match");
         check_settings(&home, &folder, cluster, node);
     }
     let text = std::fs::read_to_string(net.join("network.toml")).unwrap();

@@ -9,7 +9,7 @@ use tests::node::{Home, Start};
 use tests::packages;
 use tests::testnet::{Testnet, free_ports, wait};
 
-/// A self-signed certificate for 127.0.0.1 and its key.
+/// Creates a self-signed certificate for 127.0.0.1. Returns the paths of the certificate and its key.
 fn certificate(home: &Home, name: &str) -> (PathBuf, PathBuf) {
     packages::require("openssl", "openssl");
     let chain = home.scratch(&format!("{name}.pem"));
@@ -64,7 +64,8 @@ fn healthcheck_works_over_tls() {
     let home = network.home(0);
     let url = network.client(0).url();
     assert!(url.starts_with("https://"), "{url}");
-    // `healthcheck` must work even if `DGT_API_URL` is set. Docker containers set that variable for the other commands.
+    // `healthcheck` must work even if `DGT_API_URL` is set, as it is in the Docker containers, where other commands
+    // need it.
     let mut check = home.command();
     check.arg("healthcheck").arg("--home").arg(home.path()).env("DGT_API_URL", url);
     assert_eq!(run(&mut check).ok(), "ready\n");
@@ -125,5 +126,5 @@ fn operators_reach_the_admin_port_over_tls() {
     log.args(["log", "warn", "--url", &url]).env("DGT_TOKEN", token);
     assert!(run(&mut log).failed(1).contains("invalid peer certificate"));
     assert_eq!(run(log.env("SSL_CERT_FILE", &chain)).ok(), "warn\n");
-    assert_eq!(local("healthcheck"), "ready\n", "healthcheck must need no token or certificate");
+    assert_eq!(local("healthcheck"), "ready\n", "healthcheck must not need a token or certificate");
 }

@@ -1,12 +1,12 @@
-//! Twins tests: one of four validators runs as two processes. The scenarios cover every way to partition the network in
-//! each of the first four views.
+//! Twins tests: one of four validators runs as two processes with the same identity. The scenarios cover every way to
+//! partition the network in each of the first four views.
 //!
 //! By default, only a sample of the 262,144 scenarios is run. `DGT_TWINS=all` runs all of them, and `DGT_TWINS=N` runs
 //! the first `N`.
 
 use tests::twins;
 
-/// Prints directly to stdout. The test runner hides the output of passing tests, but the counts should always be shown.
+/// Like `println!`, but bypasses the test runner's output capture, so the counts are shown even if the test passes.
 macro_rules! say {
     ($($text:tt)*) => {
         _ = std::io::Write::write_fmt(&mut std::io::stdout(), format_args!("{}\n", format_args!($($text)*)))

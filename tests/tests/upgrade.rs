@@ -58,8 +58,8 @@ fn admin_key(path: &Path) -> PrivateKey {
     PrivateKey::from_bytes(Curve::Ed25519, secret.try_into().unwrap()).unwrap()
 }
 
-/// Upgrades the nodes to the current version, one at a time. Halfway through, when two nodes run each version, submits
-/// batches that trigger every kind of rejection.
+/// Upgrades the nodes to the current version, one at a time. After two of the four are upgraded, it submits batches
+/// that trigger every kind of rejection.
 fn upgrade(network: &mut Testnet, writing: &Writing<'_>, admin: &PrivateKey) {
     for index in 0..network.len() {
         *writing.away.lock().unwrap() = Some(index);
@@ -95,7 +95,7 @@ fn a_released_network_is_upgraded_under_load_and_adopts_the_next_protocol() {
         let alice = key(Curve::Ed25519, "alice");
         let number = |name: &str| {
             let transaction = set(name, 1);
-            // A CBOR map of indefinite length, as some clients' libraries write it.
+            // Re-encode the payload as an indefinite-length CBOR map, as some client libraries do.
             let payload = [&[0xbf], &transaction.payload[1..], &[0xff]].concat();
             sign_batch(&alice, &[UnsignedTransaction { payload: payload.into(), ..transaction }])
         };
@@ -144,8 +144,8 @@ fn a_released_network_file_gives_the_same_block_0() {
     }
 }
 
-/// The tarball was created with the released version. It contains a node's ledger and network file, and the output of
-/// `dgt digest data`.
+/// The tarball was created with the released version. It contains a node's ledger, its network file, and the expected
+/// output of `dgt digest data`.
 #[test]
 fn a_folder_of_format_4_is_read_in_full() {
     let home = Home::within(&tests::node::folder(), ".");

@@ -1,6 +1,6 @@
-//! A strict decoder for the CBOR maps in payloads and state. It accepts one map with text keys and rejects duplicate
-//! keys, floats, tags, deep nesting and trailing bytes. Decoded values borrow from the input or copy parts of it, so
-//! the size of the input bounds the memory.
+//! A strict decoder for the CBOR maps in payloads and state. It accepts one map with text keys. It rejects duplicate
+//! keys, tags, deep nesting, trailing bytes and floats (except that [`read_tree`] accepts doubles). Decoded values
+//! borrow from the input or copy parts of it, so memory use is bounded by the input's size.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -22,8 +22,8 @@ pub(crate) enum Item<'a> {
     Text(Cow<'a, str>),
     Bytes(Cow<'a, [u8]>),
     Map(Map<'a>),
-    /// A placeholder for a valid value that was discarded. Every decoding function except [`read_tree`] discards nested
-    /// maps and values of the variants below.
+    /// A placeholder for a value that was validated and then discarded. Every decoding function except [`read_tree`]
+    /// returns it in place of a nested map or of any variant listed below.
     Other,
     Negative(Int),
     /// A double, kept as raw bits to rule out floating-point arithmetic.
@@ -195,7 +195,7 @@ mod tests {
         Ok(map.into_iter().map(|(key, item)| (key.into_owned(), format!("{item:?}"))).collect())
     }
 
-    /// Decodes under protocol 1, and checks that protocol 2 decodes a valid input to the same map.
+    /// Decodes `hex` under protocol 1. If that succeeds, checks that protocol 2 gives the same map.
     fn read(hex: &str) -> Result<Vec<(String, String)>, InvalidCbor> {
         let read = read_as(Protocol::V1, hex);
         if read.is_ok() {
@@ -229,13 +229,13 @@ mod tests {
     #[test]
     fn invalid_maps_are_rejected() {
         for (hex, why) in [
-            ("", "nothing"),
+            ("", "empty input"),
             ("80", "not a map"),
             ("a0a0", "trailing bytes"),
-            ("a1", "cut short"),
-            ("bbffffffffffffffff", "a count larger than the input"),
-            ("a161619bffffffffffffffff", "an array larger than the input"),
-            ("a161617bffffffffffffffff", "a string longer than the input"),
+            ("a1", "a truncated map"),
+            ("bbffffffffffffffff", "a map that claims more entries than the input has"),
+            ("a161619bffffffffffffffff", "an array that claims more items than the input has"),
+            ("a161617bffffffffffffffff", "a string that claims more bytes than the input has"),
             ("a2616101616102", "a duplicate key"),
             ("a16161a2616201616202", "a duplicate key in a nested map"),
             ("a10102", "a key that is not text"),
@@ -245,9 +245,9 @@ mod tests {
             ("a1616181f93c00", "a float in an array"),
             ("a16161c101", "a tag"),
             ("a16161f7", "undefined"),
-            ("a16161e0", "a simple value"),
-            ("a16161ff", "a break"),
-            ("a161611c", "a reserved length"),
+            ("a16161e0", "an unassigned CBOR simple value"),
+            ("a16161ff", "a stray break code"),
+            ("a161611c", "a reserved length encoding"),
             ("a161ff01", "a key that is not UTF-8"),
         ] {
             for protocol in [Protocol::V1, Protocol::V2] {
@@ -264,7 +264,7 @@ mod tests {
             ("bf 61 61 61 62 ff", "a map", text("b")),
             ("bf ff", "a map without entries", vec![]),
             ("a1 7f 60 61 61 ff 61 62", "a key", text("b")),
-            ("a1 61 61 7f 61 62 62 63 64 ff", "a text", text("bcd")),
+            ("a1 61 61 7f 61 62 62 63 64 ff", "a string", text("bcd")),
             ("a1 61 61 7f ff", "a string without chunks", text("")),
             ("a1 61 61 5f 41 01 41 02 ff", "bytes", vec![("a".into(), "Bytes([1, 2])".into())]),
             ("a1 61 61 9f 01 9f ff bf 61 61 01 ff ff", "nested arrays and maps", other()),
@@ -278,7 +278,7 @@ mod tests {
             ("bf 61 61 01", "an unterminated map"),
             ("bf 61 61 ff", "a key without a value"),
             ("bf 61 61 01 61 61 02 ff", "a duplicate key"),
-            ("bf 61 61 01 7f 61 61 ff 02 ff", "a key repeated as a chunked string"),
+            ("bf 61 61 01 7f 61 61 ff 02 ff", "a duplicate key, encoded as a chunked string"),
             ("bf 61 61 01 ff 00", "trailing bytes"),
             ("a1 61 61 7f 7f 61 62 ff ff", "nested chunked strings"),
             ("a1 61 61 7f 41 62 ff", "a byte string chunk in a text string"),

@@ -1,4 +1,5 @@
-//! Builds and encodes nested CBOR values. Keys are written in ascending order, so equal values give equal bytes.
+//! Builds and encodes nested CBOR values. Map keys are written in ascending order, so equal values have the same
+//! encoding.
 
 use std::convert::Infallible;
 
@@ -7,7 +8,7 @@ use minicbor::encode::Error;
 
 use crate::cbor::Item;
 
-/// A map from `key => value` pairs. Values that are `None` are left out.
+/// Builds a map from `key => value` pairs, omitting pairs whose value is `None`.
 macro_rules! map {
     ($($key:expr => $value:expr),+ $(,)?) => {{
         use $crate::cbor::Item;
@@ -17,7 +18,7 @@ macro_rules! map {
 }
 pub(crate) use map;
 
-/// Merges two maps. If both have a key, the second map's value wins.
+/// Merges two maps. If a key appears in both, the second map's value wins.
 pub(crate) fn merged<'a>(mut first: Item<'a>, second: Item<'a>) -> Item<'a> {
     if let (Item::Map(entries), Item::Map(more)) = (&mut first, second) {
         entries.extend(more);

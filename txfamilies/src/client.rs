@@ -1,5 +1,5 @@
-//! Builds and signs transactions and batches, byte for byte as existing clients do. Signing is deterministic: the
-//! caller chooses the nonce.
+//! Builds and signs transactions and batches, producing the same bytes as existing clients. Signing is deterministic,
+//! because the caller chooses the nonce.
 
 use bytes::Bytes;
 use data_encoding::HEXLOWER;
@@ -19,7 +19,7 @@ pub struct UnsignedTransaction {
     pub outputs: Vec<String>,
     /// Ids of transactions that must be committed first.
     pub dependencies: Vec<String>,
-    /// Makes otherwise equal transactions distinct.
+    /// Distinguishes transactions that are otherwise identical.
     pub nonce: String,
     pub payload: Bytes,
 }

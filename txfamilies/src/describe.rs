@@ -158,8 +158,8 @@ fn of_xcert(payload: &xcert::Payload) -> String {
     format!("{verb} the certificate of {}", word(&payload.owner))
 }
 
-/// Returns a single plain word unchanged, and quotes and escapes any other name. The result depends on Unicode tables,
-/// so it must not be part of a rejection.
+/// Returns `name` unchanged if it is a single plain word, and otherwise quotes and escapes it. The result depends on
+/// Unicode tables, so it must not be part of a rejection.
 fn word(name: &str) -> String {
     let is_plain = |character: char| character.is_alphanumeric() || "-_.".contains(character);
     match !name.is_empty() && name.chars().all(is_plain) {

@@ -29,8 +29,8 @@ impl MemoryContext {
         Self { block_time_ms, ..Self::default() }
     }
 
-    /// Begins the next block, keeping the block time. The settings and the protocol stored in the current state take
-    /// effect.
+    /// Begins the next block without advancing the block time. The settings and the protocol version in the current
+    /// state take effect.
     pub fn begin_block(&mut self) -> Result<(), UnknownProtocol> {
         let protocol = self.state.get(&setting::address(setting::PROTOCOL));
         self.protocol = Protocol::read(protocol.map(|value| &value[..]))?;

@@ -64,7 +64,8 @@ pub(crate) fn absent(verb: &str, name: &str) -> ApplyError {
     ApplyError::invalid(format!("Verb is \"{verb}\" but name \"{name}\" not in state"))
 }
 
-/// The error for invalid data in state. Clients never see this error, because only the family writes to its addresses.
+/// The error for invalid data in state. It never occurs in practice, because a family's addresses are written only by
+/// that family.
 pub(crate) fn unreadable_state() -> ApplyError {
     ApplyError::invalid("Failed to load state data")
 }

@@ -1,4 +1,4 @@
-//! Decides who may use the operators' routes.
+//! Access control for the admin routes.
 
 use std::net::{IpAddr, SocketAddr};
 
@@ -43,7 +43,8 @@ fn bearer_token(request: &Request) -> Option<String> {
     scheme.eq_ignore_ascii_case("Bearer").then(|| token.trim().to_owned())
 }
 
-/// Checks a token. If the check itself fails, the cause is only logged, because the client is not authenticated yet.
+/// Checks a token. If the check itself fails, the cause is logged but not returned, because the client is not
+/// authenticated yet.
 fn authenticate(services: &AdminServices, token: Option<&str>) -> Result<Authentication, AdminError> {
     services.operators.authenticate(token).map_err(|error| {
         tracing::error!(%error, "cannot read the list of operators");
@@ -89,8 +90,8 @@ fn is_from_loopback(request: &Request) -> bool {
     client.is_some_and(|client| client.ip().to_canonical().is_loopback())
 }
 
-/// Whether `Host` is an IP address or `localhost`. Any other name could belong to a website that points its name at
-/// this machine in order to read the responses (DNS rebinding).
+/// Whether `Host` is an IP address or `localhost`. Any other name could be used for DNS rebinding: a website makes its
+/// own domain resolve to this machine, so that its pages can read the responses.
 fn has_literal_host(request: &Request) -> bool {
     let authority = request.headers().get(HOST).and_then(|host| Authority::try_from(host.as_bytes()).ok());
     authority.as_ref().map(Authority::host).is_some_and(|host| {

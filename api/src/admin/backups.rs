@@ -20,7 +20,7 @@ pub(super) async fn progress(State(admin): State<AdminContext>) -> Response {
     Envelope::data(admin.services.backups.progress()).ok()
 }
 
-/// `POST /backups`. Responds when the set is complete, so that the status tells whether the backup succeeded.
+/// `POST /backups`. Responds only when the backup has finished, so that the HTTP status shows whether it succeeded.
 pub(super) async fn create(State(admin): State<AdminContext>, request: Request) -> ApiResult {
     let note = AuditNote::of(request.extensions());
     let request: BackupRequest = admin.read_json(request).await?;

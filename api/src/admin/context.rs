@@ -18,7 +18,7 @@ pub(super) struct AdminContext {
 }
 
 impl AdminContext {
-    /// Calls a service on a thread that may block.
+    /// Calls a service on a blocking thread.
     pub(super) async fn call<T: Send + 'static>(
         self,
         work: impl FnOnce(AdminServices) -> Result<T, AdminError> + Send + 'static,

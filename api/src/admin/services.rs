@@ -88,7 +88,7 @@ pub struct BackupRequest {
     pub name: SafeName,
     #[serde(default)]
     pub compress: bool,
-    /// Makes the backup incremental: it writes only the blocks that are newer than the set with this name.
+    /// Makes the backup incremental: only blocks added since the named backup set are written.
     pub since: Option<SafeName>,
     /// After the backup, keep only this many sets.
     pub keep: Option<NonZeroUsize>,

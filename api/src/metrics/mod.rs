@@ -1,5 +1,5 @@
-//! The node's metrics for Prometheus. Requests and the stages of transactions are counted when they happen. All other
-//! values are read from the node at scrape time.
+//! The node's Prometheus metrics. Requests and transaction stages are recorded as they happen. All other values are
+//! read from the node at scrape time.
 
 mod common;
 mod pipeline;
@@ -43,7 +43,7 @@ struct RouteLabels {
 }
 
 impl Default for Metrics {
-    /// Metrics without any validators.
+    /// Creates metrics with an empty set of validators.
     fn default() -> Self {
         Self::new(std::iter::empty())
     }
@@ -55,9 +55,9 @@ impl Metrics {
         let mut registry = Registry::with_prefix(PREFIX);
         let requests = Family::default();
         let by_route = Family::new_with_constructor(durations as fn() -> Histogram);
-        let about = "Requests answered, by route and HTTP status";
+        let about = "HTTP requests served, by route and status code";
         registry.register("http_requests", about, Family::clone(&requests));
-        let about = "Time from a request's header to the header of its response, by route";
+        let about = "Time from receiving a request's headers until the response headers are ready, by route";
         registry.register_with_unit("http_request_duration", about, Unit::Seconds, by_route.clone());
         let pipeline = Pipeline::register(&mut registry, validators);
         Self { registry, requests, durations: by_route, pipeline }

@@ -19,7 +19,8 @@ use super::views::ViewLog;
 pub enum Stage {
     /// A submitted list waits for a thread and has its signatures verified.
     Verify,
-    /// A batch waits in the pool until this node executes a block that contains it. Measured once per such block.
+    /// A batch waits in the pool until this node executes a block that contains it. Measured once for each block that
+    /// contains the batch.
     Pool,
     /// This node builds and executes its own block.
     Build,
@@ -29,7 +30,7 @@ pub enum Stage {
     Notarize,
     /// From the notarization until this node has stored a finalization durably.
     Finalize,
-    /// From the durable finalization until the block is written and readable.
+    /// From storing the finalization until the block is written and readable.
     Commit,
 }
 
@@ -48,7 +49,7 @@ pub enum ViewEnd {
     Nullified,
 }
 
-/// The labels of [`ViewEnd`], in the same order.
+/// The label for each [`ViewEnd`] variant, in declaration order.
 const VIEW_ENDS: [&str; 2] = ["notarized", "nullified"];
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
@@ -96,7 +97,7 @@ pub struct Pipeline {
 }
 
 impl Pipeline {
-    /// Registers the metrics. Missed votes are counted for these validators.
+    /// Registers the metrics. Missed votes are counted for each of `validators`.
     pub(super) fn register(
         registry: &mut Registry,
         validators: impl Iterator<Item = ValidatorId>,
@@ -151,7 +152,7 @@ impl Pipeline {
         Arc::new(pipeline)
     }
 
-    /// Adds validators to those whose missed votes are counted.
+    /// Starts counting missed votes for these validators too.
     pub fn add_validators(&self, validators: impl Iterator<Item = ValidatorId>) {
         for id in validators {
             drop(self.missed_votes.get_or_create(&ValidatorLabels { validator: id.to_string() }));

@@ -24,7 +24,7 @@ struct NodeState {
     disk_free_bytes: Option<u64>,
 }
 
-/// The name of a metric without its prefix, its help text, and how to read its value.
+/// A metric's name (without the prefix), its help text, and a function that reads its value.
 type Read<T> = (&'static str, &'static str, fn(&NodeState) -> T);
 
 const GAUGES: &[Read<u64>] = &[
@@ -32,15 +32,17 @@ const GAUGES: &[Read<u64>] = &[
     ("final_height", "Height of the highest block known to be final", |it| {
         it.status.final_height.max(it.height)
     }),
-    ("lag_blocks", "Final blocks that are not readable here yet", |it| it.status.lag(it.height)),
-    ("query_height", "Height of the SQL file, or 0 without a usable file", |it| it.query_height.unwrap_or(0)),
-    ("view", "Current view of consensus", |it| it.status.view),
+    ("lag_blocks", "Final blocks not yet readable on this node", |it| it.status.lag(it.height)),
+    ("query_height", "Newest block height in the SQL file; 0 if unavailable", |it| {
+        it.query_height.unwrap_or(0)
+    }),
+    ("view", "Current consensus view", |it| it.status.view),
     ("ready", "Whether the node accepts batches", |it| it.is_ready.into()),
     ("fault", "Whether a fault keeps the node out of the network", |it| it.has_fault.into()),
     ("pool_batches", "Batches in the pool", |it| it.status.pool_batches as u64),
     ("links", "Links to the other validators, up or down", |it| it.status.links.len() as u64),
     ("links_up", "Links to the other validators that are up", |it| it.status.peers().count() as u64),
-    ("validators", "Validators of the network", |it| it.validators as u64),
+    ("validators", "Validators in the network", |it| it.validators as u64),
     ("quorum", "Votes needed for a decision", |it| it.status.quorum.into()),
     ("offenders", "Validators with a proven equivocation", |it| it.status.offenders.len() as u64),
 ];
@@ -164,7 +166,7 @@ fn register_links(registry: &mut Registry, links: &[Link]) {
         }
     }
     registry.register("link_up", "Whether the link to a validator is up", up);
-    let about = "Height of a validator's newest final block, as last reported by it";
+    let about = "Final height that a validator last reported";
     registry.register("peer_final_height", about, final_heights);
     let about = "How far a validator's clock is ahead of this node's, including the network delay";
     registry.register_with_unit("peer_clock_offset", about, Unit::Seconds, clock_offsets);

@@ -18,7 +18,7 @@ pub struct ViewRecord {
     /// The height and id of the view's block.
     pub block: Option<(u64, BlockId)>,
     pub proposed: Option<Instant>,
-    /// When this node had NOTARIZE votes from a quorum of the leader's cluster.
+    /// When this node had received NOTARIZE votes from a quorum of the leader's cluster.
     pub certified: Option<Instant>,
     pub notarized: Option<Instant>,
     pub finalized: Option<Instant>,
@@ -49,7 +49,7 @@ impl ViewRecord {
         }
     }
 
-    /// Records the first arrival of a vote.
+    /// Records when a vote arrived. Duplicates are ignored.
     pub fn vote(&mut self, signer: ValidatorId, kind: VoteKind, at: Instant) {
         let Some([notarize, finalize, nullify]) = self.votes.get_mut(&signer) else { return };
         let arrival = match kind {
@@ -66,12 +66,12 @@ impl ViewRecord {
         cluster.filter(|(_, [notarize, ..])| notarize.is_some()).count()
     }
 
-    /// When the proposal arrived or, if there is none, when the first vote arrived.
+    /// When the proposal arrived or, if none did, when the first vote arrived.
     pub(crate) fn began(&self) -> Option<Instant> {
         self.proposed.or_else(|| self.votes.values().flatten().flatten().min().copied())
     }
 
-    /// The time from the proposal to the finality of its block.
+    /// The time from the proposal until its block was final.
     pub(crate) fn finality(&self) -> Option<Duration> {
         Some(self.finalized?.duration_since(self.proposed?))
     }
@@ -97,8 +97,8 @@ impl ViewLog {
         }
     }
 
-    /// Up to `limit` results of `select`, newest view first. The lock is released after each result, because the
-    /// consensus thread needs it.
+    /// Applies `select` to the records, newest view first, and returns up to `limit` results. The lock is released
+    /// after each result so that the consensus thread is not blocked.
     pub(crate) fn newest<T>(&self, limit: usize, select: impl Fn(&ViewRecord) -> Option<T>) -> Vec<T> {
         let mut before = (u64::MAX, u64::MAX);
         let next = || {

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use crate::error::ErrorKind::{self, *};
 
-/// One method of one path.
+/// An HTTP method on a path.
 pub(super) struct Operation {
     pub(super) method: &'static str,
     pub(super) path: &'static str,
@@ -43,7 +43,8 @@ pub(super) enum Parameter {
     Head,
     Start,
     Limit,
-    /// A `limit` parameter with a route-specific default and maximum. The string is the description and states both.
+    /// A `limit` parameter with a route-specific default and maximum. The string is its description, which must state
+    /// both values.
     OwnLimit(&'static str),
     IdPrefix,
     Signer,
@@ -84,14 +85,14 @@ impl Parameter {
             }
             PathName => {
                 let schema = text("^[A-Za-z][A-Za-z0-9_.-]{0,62}$");
-                ("path", "name", true, schema, "The container's name, in any letter case.")
+                ("path", "name", true, schema, "The container's name (case-insensitive).")
             }
             Text(name, description) => ("query", *name, false, json!({"type": "string"}), *description),
             WaitForBlock => {
                 let schema = json!({"type": "integer", "minimum": 0});
                 ("query", "wait", false, schema, "How many seconds to wait for the block. The default is 0.")
             }
-            Head => ("query", "head", false, id, "Respond as of this block. The default is the newest one."),
+            Head => ("query", "head", false, id, "Read as of this block. Defaults to the newest block."),
             Start => (
                 "query",
                 "start",
@@ -140,7 +141,7 @@ impl Parameter {
                     "wait",
                     false,
                     schema,
-                    "How many seconds to wait until no batch is PENDING. The node caps the wait, \
+                    "How many seconds to wait for PENDING batches to be decided. The node caps the wait, \
                      and waits at most 3 s for UNKNOWN batches.",
                 )
             }
@@ -184,7 +185,7 @@ impl Parameter {
                 ("query", "from_epoch", false, text("^[0-9]+$"), description)
             }
             After => {
-                ("query", "after", false, id, "Wait up to 10 s until this batch is committed on the node.")
+                ("query", "after", false, id, "Wait up to 10 s for this batch to be committed on the node.")
             }
             LastEventId => {
                 let schema = text("^[0-9]+$");
@@ -235,7 +236,7 @@ const LIST: &[ErrorKind] =
     &[CountInvalid, HeadNotFound, PagingInvalid, SortInvalid, InvalidResourceId, TooManyIds, BatchNotFound];
 const BODY: [ErrorKind; 3] = [BodyTooLarge, BodyIncomplete, Busy];
 
-/// All operations, in the order of their paths. Formatted by hand, so that it reads as a table.
+/// All operations, sorted by path. Excluded from rustfmt to keep the table compact.
 #[rustfmt::skip]
 pub(super) const OPERATIONS: &[Operation] = &[
     get("/batch_statuses", "getBatchStatuses", "The statuses of batches", &[IdsRequired, Wait],
@@ -273,15 +274,15 @@ pub(super) const OPERATIONS: &[Operation] = &[
     get("/blocks/{id}/rejections", "getRejections", "The batches that a block rejected", &[PathId],
         json("Rejections", "All rejections of the block, in order. ledger/FORMAT.md lists the reason codes."),
         &[InvalidResourceId, BlockNotFound]),
-    get("/containers", "getContainers", "The containers, in the order of their addresses", &[Head, Start, Limit, After],
+    get("/containers", "getContainers", "The containers, sorted by address", &[Head, Start, Limit, After],
         json("ContainerList", "A page of definitions. It may be short or empty and still have `paging.next`."),
         &[CountInvalid, HeadNotFound, PagingInvalid, InvalidResourceId, BatchNotFound, StateNotKept]),
     get("/containers/{name}", "getContainer", "The definition of a container", &[PathName, Head, After],
-        json("ContainerAnswer", "The definition. `id` is the transaction that created the container."),
+        json("ContainerAnswer", "The definition. `id` identifies the transaction that created the container."),
         &[InvalidResourceId, HeadNotFound, BatchNotFound, StateNotKept, ContainerNotFound, ContainerNameInvalid]),
     get("/containers/{name}/rows", "getRows", "The rows of a container, in key order",
         &[PathName,
-            Text("key", "Return only the row with this key, given as text, or as a JSON array for a composite key. \
+            Text("key", "Return only the row with this key. Give a composite key as a JSON array, any other as text. \
                          Required for a proof."),
             Text("from", "The lowest value of the key's first column, inclusive."),
             Text("to", "The highest value of the key's first column, inclusive."),
@@ -298,19 +299,19 @@ pub(super) const OPERATIONS: &[Operation] = &[
         &[InvalidResourceId, HeadNotFound, BlockNotFound]),
     get("/dec", "getCoin", "The coin with its supply and pools", &[Head, After], json("CoinAnswer", "The coin."),
         &[InvalidResourceId, HeadNotFound, BatchNotFound, StateNotKept, CoinNotFound]),
-    get("/dec/accounts", "getAccounts", "The coin's accounts, in the order of their addresses",
+    get("/dec/accounts", "getAccounts", "The coin's accounts, sorted by address",
         &[Head, Start, Limit, Reverse("default"), After], json("AccountList", "A page of accounts."),
         &[CountInvalid, HeadNotFound, PagingInvalid, SortInvalid, InvalidResourceId, BatchNotFound, StateNotKept]),
     get("/dec/accounts/{account}", "getAccount", "An account with its owners, holds and tokens",
         &[PathAccount, Head, After],
         json("AccountAnswer", "The account. `truncated` means that only 1,000 of its holds or tokens are shown."),
         &[InvalidResourceId, HeadNotFound, BatchNotFound, StateNotKept, AccountInvalid, AccountNotFound]),
-    get("/dec/accounts/{account}/history", "getAccountHistory", "The changes of an account's balance, newest first",
+    get("/dec/accounts/{account}/history", "getAccountHistory", "An account's balance changes, newest first",
         &[PathAccount, Head, Start, Limit, After],
         json("BalanceChangeList", "A page of changes. `with` is the other account, or the name of a pool."),
         &[CountInvalid, HeadNotFound, PagingInvalid, SortInvalid, InvalidResourceId, BatchNotFound, StateNotKept,
             AccountInvalid, AccountNotFound]),
-    get("/docs", "getDocs", "This description as a web page", &[],
+    get("/docs", "getDocs", "The API reference as a web page", &[],
         text("text/html", "A self-contained web page."), &[]),
     get("/events", "getEvents", "Block commits and state deltas as they happen", &[Prefixes, LastEventId],
         text("text/event-stream",
@@ -324,13 +325,13 @@ pub(super) const OPERATIONS: &[Operation] = &[
         text("text/vnd.graphviz", "Graphviz text."),
         &[CountInvalid, HeadNotFound, PagingInvalid, SortInvalid, InvalidResourceId]),
     get("/healthz", "getHealth", "Whether the process responds", &[], json("Health", "The process responds."), &[]),
-    get("/legacy/gates", "getLegacyGates", "The delegates and this node, for the dec command of DGT", &[],
-        json("LegacyGates", "The nodes by name. Sawtooth's routes are also served under /legacy."), &[]),
+    get("/legacy/gates", "getLegacyGates", "The delegates and this node, for DGT's `dec` client", &[],
+        json("LegacyGates", "The nodes, keyed by name. Sawtooth's routes are also served under /legacy."), &[]),
     get("/live", "getLive", "The status, the newest blocks and the newest view as they change", &[],
         SuccessResponse {
             status: 200, media: "text/event-stream", schema: "LiveEvent",
-            description: "The events `status` (at most once a second, at least every 5 s), `blocks` (the newest 10, at \
-                          most four times a second) and `view` (at most once a second). A slow reader skips events.",
+            description: "Three kinds of events: `status` (every 1 to 5 s), `blocks` (the newest 10 blocks, at \
+                          most four times a second) and `view` (at most once a second). A slow client misses events.",
         },
         &[TooManyStreams]),
     get("/metrics", "getMetrics", "Metrics for Prometheus", &[],
@@ -361,8 +362,8 @@ pub(super) const OPERATIONS: &[Operation] = &[
     get("/runs/{height}", "getRun", "Final blocks with their receipts and proof, for replicas", &[PathHeight, WaitForBlock],
         text("application/octet-stream", "A run of 1 to 64 blocks, encoded as in ledger/FORMAT.md."),
         &[HeightInvalid, Busy, RunTooLarge]),
-    get("/state", "getState", "State values by address prefix, in the order of addresses",
-        &[Head, Prefix, Text("from", "The address at which the list begins. Unlike `start`, it need not have a value."),
+    get("/state", "getState", "State values under an address prefix, sorted by address",
+        &[Head, Prefix, Text("from", "The address at which the list begins. Unlike `start`, it need not be in use."),
             Start, Limit, Reverse("default"), After],
         json("StateList", "A page of values."),
         &[CountInvalid, PagingInvalid, SortInvalid, InvalidResourceId, InvalidStateAddress, BlockNotFound, StateNotKept,
@@ -374,7 +375,7 @@ pub(super) const OPERATIONS: &[Operation] = &[
     get("/state/{address}/history", "getHistory", "The values that an address has had, newest first",
         &[PathAddress, Head, Start, OwnLimit("The maximum number of revisions on a page. The default is 20, the maximum 100."), After],
         json("RevisionList", "One revision for each block that wrote to the address, going back as far as the height \
-                              `oldest_state`. A deletion has the value null."),
+                              `oldest_state`. For a deletion, `value` is null."),
         &[CountInvalid, HeadNotFound, PagingInvalid, SortInvalid, InvalidResourceId, InvalidStateAddress, BatchNotFound]),
     get("/status", "getStatus", "The status of the node", &[], json("Status", "The status."), &[]),
     Operation {
@@ -398,9 +399,9 @@ pub(super) const OPERATIONS: &[Operation] = &[
     get("/tx_families", "getFamilies", "The transaction families that the node executes", &[],
         json("Families", "The families."), &[]),
     get("/views", "getViews", "The timeline of the newest views, as this node observed it",
-        &[OwnLimit("The maximum number of views. The default is 32; the node keeps 256, in memory.")],
-        json("Views", "The views, newest first. Times count from the arrival of the proposal or, without one, of the \
-                       first vote. `votes` has each validator's NOTARIZE, FINALIZE and NULLIFY times; null if absent."),
+        &[OwnLimit("The maximum number of views. The default is 32. The node keeps the newest 256 in memory.")],
+        json("Views", "The views, newest first. Times are relative to the arrival of the proposal (or else the first \
+                       vote). `votes` has each validator's NOTARIZE, FINALIZE and NULLIFY times (null if absent)."),
         &[CountInvalid]),
     get("/votes", "getVotes", "The votes that made a block final", &[Height], json("Votes", "The votes."),
         &[HeightInvalid, CertificateNotFound]),

@@ -1,6 +1,6 @@
 //! The schemas of the responses. Every property is present unless its schema omits it from `required`.
 
-#![allow(clippy::needless_pass_by_value, reason = "inline schemas read as a table")]
+#![allow(clippy::needless_pass_by_value, reason = "passing schemas by value keeps the tables readable")]
 
 use serde_json::{Map, Value, json};
 
@@ -117,7 +117,7 @@ fn containers() -> Vec<(&'static str, Value)> {
     vec![
         ("Cell", json!({
             "type": ["boolean", "number", "string", "null"],
-            "description": "A TIMESTAMP is text in ISO 8601, a BLOB is hex, and an integer beyond 2^53 is decimal text.",
+            "description": "A TIMESTAMP is ISO 8601 text, a BLOB is hex, and an integer beyond 2^53 is decimal text.",
         })),
         ("Column", object(json!({"indexed": flag, "name": text(), "not_null": flag, "type": one_of(&types)}))),
         ("Container", object(json!({
@@ -358,7 +358,7 @@ fn object(properties: Value) -> Value {
     with_optional(properties, &[])
 }
 
-/// An object with only these properties, some of which may be omitted.
+/// An object with only these properties. Those named in `optional` may be omitted.
 fn with_optional(properties: Value, optional: &[&str]) -> Value {
     let names = properties.as_object().into_iter().flat_map(Map::keys);
     let required: Vec<_> = names.filter(|name| !optional.contains(&name.as_str())).collect();

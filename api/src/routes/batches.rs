@@ -59,7 +59,7 @@ fn decode_permitted(shared: &ApiContext, list: Bytes, note: &AuditNote) -> ApiRe
             continue;
         }
         return Err(match shared.api.status.not_ready() {
-            // A node that is not ready may have outdated policies, so the client should try again.
+            // A node that is not ready may have outdated policies, so return an error that tells the client to retry.
             Some(reason) => ApiError::batches_refused(&reason),
             None => ApiError::invalid_batches(&format!("{}{}", place(at, batches.len()), denial.message)),
         });
@@ -92,14 +92,14 @@ fn decode_one(part: Bytes, at: usize, count: usize) -> ApiResult<Batch> {
     let mut batch = Batch::from_proto(message).map_err(invalid)?;
     if let Some((index, dependency)) = malformed_dependency(&batch) {
         let reason = format!(
-            "{}transaction {index}: the dependency \"{dependency}\" is not a transaction id, which has 128 \
+            "{}transaction {index}: the dependency \"{dependency}\" is not a transaction id: expected 128 \
              lower-case hex characters",
             place(at, count)
         );
         return Err(ApiError::invalid_batches(&reason));
     }
-    // Copy the batch out of the request body. It may wait in the pool for a long time, and must not keep the rest of
-    // the list, or large unknown fields, in memory.
+    // Copy the batch out of the request body. The batch may wait in the pool for a long time, and would otherwise keep
+    // the whole body in memory, including other batches and large unknown fields.
     if count > 1 || received > 4 * batch.encoded_len() {
         batch.detach();
     }

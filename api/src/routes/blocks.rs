@@ -54,7 +54,7 @@ fn respond(
 /// The blocks with these ids, in the order requested. Unknown ids are skipped. As in Sawtooth, the result is not paged.
 ///
 /// # Errors
-/// `AnswerTooLarge` if the blocks together exceed the size of a page.
+/// `AnswerTooLarge` if the total size of the blocks exceeds the page size limit.
 fn blocks_of_ids(
     shared: &ApiContext,
     ids: &[BlockId],

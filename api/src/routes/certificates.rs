@@ -31,7 +31,7 @@ pub(crate) async fn of_block(State(shared): State<Arc<ApiContext>>, call: Call) 
         .await
 }
 
-/// `GET /votes?height=`: the votes that make a block final, in topology order. The height defaults to the head's.
+/// `GET /votes?height=`: the votes that make a block final, in topology order. Defaults to the newest block.
 pub(crate) async fn by_height(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
     shared
         .heavy(move |shared| {

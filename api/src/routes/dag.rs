@@ -1,4 +1,4 @@
-//! `/dag`, `/dag/{id}` and `/graph`: the chain as a graph of blocks. All blocks are final, so it has a single branch.
+//! `/dag`, `/dag/{id}` and `/graph`: the chain as a graph of blocks. All blocks are final, so the graph has no forks.
 
 use std::fmt::Write as _;
 use std::sync::Arc;
@@ -18,7 +18,7 @@ use crate::heights::page_of_heights;
 use crate::paging::{Listed, Page};
 use crate::shared::{ApiContext, Pin};
 
-/// The number of characters of the block id shown in a vertex label.
+/// How many characters of the block id a vertex label shows.
 const LABEL_CHARS: usize = 8;
 
 /// `GET /dag`.

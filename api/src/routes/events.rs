@@ -25,13 +25,14 @@ use crate::error::{ApiError, ApiResult};
 use crate::shared::ApiContext;
 
 const LAST_EVENT_ID: HeaderName = HeaderName::from_static("last-event-id");
-/// How many blocks this node may lag behind the node that previously served a reconnecting client.
+/// How far `Last-Event-ID` may be above this node's head. A client may reconnect to a node that lags behind the one it
+/// used before.
 const BLOCKS_BEHIND: u64 = 1_000;
 /// An SSE comment that keeps proxies from closing a quiet stream.
 const KEEP_ALIVE: &str = ":\n\n";
 
-/// `GET /events?address=prefix,prefix`. The stream starts at the newest block or, if `Last-Event-ID` is set, at the
-/// block after that height.
+/// `GET /events?address=prefix,prefix`. The stream starts at the newest block. If `Last-Event-ID` gives a height, it
+/// starts at the block after that height instead.
 pub(crate) async fn stream(
     State(shared): State<Arc<ApiContext>>,
     closing: Option<Extension<Closing>>,
@@ -72,7 +73,7 @@ fn first_height(headers: &HeaderMap, head: u64) -> ApiResult<u64> {
     last.map(|last| last + 1).ok_or_else(|| ApiError::invalid_height(text))
 }
 
-/// One subscriber. It has the events of one block in memory, and reads the next block only after they are sent.
+/// One subscriber's stream. It buffers the events of a single block, and reads the next block only after they are sent.
 struct Feed {
     shared: Arc<ApiContext>,
     next: u64,

@@ -21,8 +21,7 @@ pub(crate) async fn by_prefix(State(shared): State<Arc<ApiContext>>, call: Call)
     shared
         .heavy(move |shared| {
             let reader = &shared.api.reader;
-            // A batch has the same status as in `/batch_statuses`: committed takes precedence over pending, and pending
-            // over rejected.
+            // Use the same precedence as `/batch_statuses`: committed, then pending, then rejected.
             let mut pending = shared.api.intake.pending_with(&prefix);
             let mut decided = reader.search(&prefix, MATCHES)?;
             pending.retain(|id| decided.iter().all(|(item, _)| *item != ItemId::Batch(*id)));

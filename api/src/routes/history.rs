@@ -1,5 +1,5 @@
-//! `/network`: the network file, the later epochs and rollbacks, and the validators' addresses. A light client or a new
-//! node bootstraps from this route. Everything except the addresses can be verified against the network id.
+//! `/network`: the network file, the epochs and rollbacks since genesis, and the validators' addresses. A light client
+//! or a new node bootstraps from this route. Everything except the addresses can be verified against the network id.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -43,8 +43,8 @@ pub(crate) async fn network(State(shared): State<Arc<ApiContext>>, call: Call) -
         .await
 }
 
-/// Maps each validator's name to its `HOST:PORT`. The address comes from the ledger, falling back to the one that this
-/// node uses. Validators without a known address are omitted.
+/// Maps each validator's name to its `HOST:PORT`. Prefers the address recorded on the ledger, and falls back to the
+/// address that this node uses for that validator. Validators without a known address are omitted.
 fn addresses<'a>(shared: &ApiContext, committee: &'a Topology) -> ApiResult<BTreeMap<&'a str, String>> {
     let api = &shared.api;
     let stored = api.reader.state(&setting::address(setting::TOPOLOGY), api.reader.head().height)?;

@@ -24,7 +24,7 @@ struct LegacyGateShape<'a> {
     this: bool,
 }
 
-/// `GET /legacy/gates`: the delegates and this node, by name.
+/// `GET /legacy/gates`: the delegates and this node, keyed by name.
 pub(crate) async fn gates(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
     let seat = shared.api.status.status().seat;
     let epoch = shared.api.description.epochs.current();
@@ -39,7 +39,8 @@ pub(crate) async fn gates(State(shared): State<Arc<ApiContext>>, call: Call) -> 
             gates.insert(name, LegacyGateShape { addr, gate: Some(gate), this });
         }
     }
-    // A replica has no account, but the client fails unless the responding node is listed, so add a placeholder.
+    // A replica has no account and is not listed above. The client fails unless the responding node is listed, so add a
+    // placeholder.
     if !gates.values().any(|gate| gate.this) {
         gates.insert("replica".to_owned(), LegacyGateShape { addr: String::new(), gate: None, this: true });
     }

@@ -1,4 +1,4 @@
-//! `/live`: the status, the newest blocks and the newest view as server-sent events.
+//! `/live`: streams the status, the newest blocks and the newest view as server-sent events.
 //!
 //! A single task encodes the events for all listeners, and runs only while at least one is connected. Nothing is
 //! queued: a slow listener receives only the newest event of each kind.

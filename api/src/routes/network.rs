@@ -157,8 +157,8 @@ impl<'a> ValidatorShape<'a> {
     }
 }
 
-/// The number of clusters in a segment, which is a group of consecutive clusters. Each segment, and each cluster within
-/// it, is named by a letter.
+/// The number of clusters in a segment. A segment is a group of consecutive clusters. Segments are named by letters,
+/// and so are the clusters within a segment.
 const CLUSTERS_PER_SEGMENT: u16 = 26;
 
 fn segment(cluster: u16) -> char {

@@ -21,7 +21,7 @@ const REVALIDATE: &str = "no-cache";
 /// from disk, where they may change.
 const KEEP: &str = if cfg!(debug_assertions) { REVALIDATE } else { "public, max-age=31536000, immutable" };
 
-/// The path, media type and content of each file of the documentation page, which renders `/openapi.json`.
+/// The files of the documentation page, as (path, media type, content). The page renders `/openapi.json`.
 const DOCS: [(&str, &str, &[u8]); 3] = [
     ("/docs", "text/html; charset=utf-8", include_bytes!("docs/page.html")),
     ("/docs/page.css", "text/css; charset=utf-8", include_bytes!("docs/page.css")),
@@ -44,7 +44,8 @@ pub(crate) fn routes(with_dashboard: bool) -> Router<Arc<ApiContext>> {
         .route("/dashboard/{*file}", get(file))
 }
 
-/// Handles paths without a route. Browsers that open the node's root address are redirected to a page.
+/// Handles paths without a route. A browser that requests `/` is redirected to the dashboard, or to `/docs` if the
+/// dashboard is turned off.
 pub(crate) async fn elsewhere(
     State(shared): State<Arc<ApiContext>>,
     method: Method,

@@ -144,7 +144,7 @@ struct InclusionShape {
     leaf_count: usize,
     leaf_index: usize,
     path: Vec<Hash>,
-    /// The name of the block header field that contains the root of the Merkle path.
+    /// The name of the block header field that contains the Merkle root.
     root: &'static str,
     /// The transaction's index in its batch.
     transaction_index: u32,

@@ -58,7 +58,7 @@ struct RevisionShape {
 }
 
 impl RevisionShape {
-    /// The newest revision at or below a height.
+    /// The newest revision at or below `height`.
     fn at(reader: &Reader, address: &Address, height: u64) -> Result<Option<Self>, ReadError> {
         let Some(revision) = reader.revision(address, height)? else { return Ok(None) };
         let header = header_at(reader, revision.height)?;

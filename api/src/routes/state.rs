@@ -73,7 +73,7 @@ fn page_of_values(
             return Ok(Page::collect(values, request)?);
         }
     }
-    // As in Sawtooth, an invalid start is not an error if the list is empty.
+    // As in Sawtooth, an invalid `start` parameter is not an error if the list is empty.
     match Values::of(shared, all.clone()).next().transpose()? {
         None => Ok(Page::empty()),
         Some(_) => Err(ErrorKind::PagingInvalid.into()),
@@ -84,7 +84,7 @@ fn page_of_values(
 pub(crate) async fn fetch(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
     let pin = shared.pin(call.query.head()?, ErrorKind::BlockNotFound)?;
     let prefix = parse_prefix(call.last_segment())?;
-    // An incomplete address is accepted, but results in `StateNotFound`.
+    // An incomplete address is reported as `StateNotFound` rather than as an invalid address.
     let address = Address(prefix.as_bytes().try_into().map_err(|_| ErrorKind::StateNotFound)?);
     if call.query.asks_for("proof") {
         return proofs::of_state(shared, call, address, pin).await;
@@ -104,11 +104,10 @@ impl Listed for AddressedValue {
     }
 }
 
-/// Iterates over all values of a query, and reads them in chunks. Ends after an error.
+/// Iterates over all values that match a query, reading them in chunks. Ends after an error.
 struct Values<'a> {
     shared: &'a ApiContext,
-    /// The query for the next chunk. Its limit is one more than a chunk: the extra value tells where the next chunk
-    /// begins.
+    /// The query for the next chunk. It requests one extra value, whose address is the start of the following chunk.
     next: Option<StateQuery>,
     read: std::vec::IntoIter<AddressedValue>,
 }

@@ -89,7 +89,7 @@ enum BatchStatus {
 struct BatchStatusShape {
     id: BatchId,
     invalid_transactions: Vec<InvalidShape>,
-    /// Why a batch stays PENDING, if known.
+    /// Why the batch is still PENDING, if known.
     #[serde(skip_serializing_if = "Option::is_none")]
     reason: Option<String>,
     status: BatchStatus,

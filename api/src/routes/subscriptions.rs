@@ -1,7 +1,7 @@
 //! `/subscriptions`: state deltas over a WebSocket, in Sawtooth's format.
 //!
-//! There is no queue. Each subscriber has one message in memory, and the next block is read only after that message is
-//! sent. Subscribers that do not read a message in time are disconnected.
+//! There is no queue. At most one message per subscriber is held in memory, and the next block is read only after that
+//! message is sent. Subscribers that do not read a message in time are disconnected.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -126,7 +126,7 @@ async fn clients_revalidate_cached_items() {
         ("transactions", transaction.to_string()),
     ] {
         let answer = node.get(&format!("/{route}/{id}")).await;
-        // The response must be private: a shared cache would serve a link that was built for another client.
+        // The response must be private. Otherwise a shared cache could serve a `link` field built for another client.
         assert!(answer.head.contains("cache-control: private, no-cache\r\n"), "{}", answer.head);
         assert!(answer.head.contains("x-forwarded-host"), "{}", answer.head);
         let tag =
@@ -134,7 +134,8 @@ async fn clients_revalidate_cached_items() {
         let known = format!("if-none-match: \"other\", W/{tag}\r\n");
         let again = client::send(node.address, "GET", &format!("/{route}/{id}"), &known, b"").await;
         assert_eq!((again.status, again.body.as_str()), (304, ""), "{route}");
-        // An item removed by a rollback must return 404, even if the client has cached it.
+        // An item removed by a rollback must return 404, even if the client has cached it. An unknown id simulates this
+        // case.
         let undone = client::send(node.address, "GET", &format!("/{route}/{none}"), &known, b"").await;
         assert_eq!(undone.status, 404, "{route}");
     }

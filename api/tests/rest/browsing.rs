@@ -1,4 +1,4 @@
-//! The routes behind the dashboard: searches, histories, views, the live stream, and the page's files.
+//! The routes that the dashboard uses: searches, histories, views, the live stream and static files.
 
 use std::time::{Duration, Instant};
 
@@ -39,7 +39,7 @@ async fn ids_are_found_by_any_prefix_in_memory_and_in_the_file() {
         ("transaction", good.transactions[0].id.to_string()),
         ("rejected", bad.id.to_string()),
     ];
-    // After 128 more blocks, the ids are no longer in memory and must be found in the file.
+    // Ids stay in memory for at most 128 blocks, so the second iteration has to find them in the file.
     for blocks in [0, 130] {
         (0..blocks).for_each(|_| node.commit());
         for (kind, id) in &items {

@@ -1,4 +1,4 @@
-//! A minimal HTTP client with one connection for each request.
+//! A minimal HTTP client that opens a new connection for each request.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -32,7 +32,7 @@ pub(crate) struct Stream {
 }
 
 impl Stream {
-    /// Requests a stream and reads the header of the response.
+    /// Sends a GET request and reads only the response's status line and headers.
     pub(crate) async fn open(address: SocketAddr, path: &str, headers: &str) -> (Answer, Self) {
         let mut stream = BufReader::new(TcpStream::connect(address).await.unwrap());
         let request = format!("GET {path} HTTP/1.1\r\nhost: node:8108\r\n{headers}\r\n");

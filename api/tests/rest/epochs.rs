@@ -55,7 +55,11 @@ async fn each_epoch_has_its_boundary_and_the_finalization_of_it() {
         "header": BASE64_STANDARD.encode(node.ledger.reader().header(3).unwrap().unwrap().encode()),
     });
     assert_eq!(network["epochs"][1], expected);
-    assert_eq!(node.get("/network").await.status, 404, "a boundary needs its own finalization");
+    assert_eq!(
+        node.get("/network").await.status,
+        404,
+        "expected 404 when a boundary's finalization is missing"
+    );
 }
 
 #[tokio::test]

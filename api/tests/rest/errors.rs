@@ -1,4 +1,4 @@
-//! Invalid requests and the errors that they lead to.
+//! Invalid requests and their error responses.
 
 use std::time::Duration;
 
@@ -136,7 +136,7 @@ async fn an_invalid_dependency_is_refused_at_once() {
         assert!(message.contains(&reason), "{message}");
     }
     let status = node.get(&format!("/batch_statuses?id={}", good.id)).await.json();
-    assert_eq!(status["data"][0]["status"], "UNKNOWN", "the whole list is refused");
+    assert_eq!(status["data"][0]["status"], "UNKNOWN", "the valid batch should be refused too");
 }
 
 #[tokio::test]
@@ -166,7 +166,11 @@ async fn bodies_have_limits_on_size_and_time() {
         ..ApiLimits::default()
     };
     let node = Node::with_limits(limits).await;
-    assert_eq!(node.post("/batches", PROTOBUF, &body).await.status, 202, "a body at the size limit is valid");
+    assert_eq!(
+        node.post("/batches", PROTOBUF, &body).await.status,
+        202,
+        "a body at the size limit should be accepted"
+    );
     let head = "POST /batches HTTP/1.1\r\nhost: n\r\nconnection: close\r\ncontent-type: application/octet-stream\r\n";
     let declared = format!("{head}content-length: {}\r\n\r\n", body.len() + 1);
     assert_eq!(client::exchange(node.address, declared.as_bytes()).await.error(), (413, 100));
@@ -196,7 +200,11 @@ async fn request_bodies_share_a_memory_budget() {
     let early = tokio::time::timeout(Duration::from_millis(100), &mut second).await;
     assert!(early.is_err(), "the second body was read while the first one held the whole memory budget");
     drop(first);
-    assert_eq!(second.await.error(), (400, 35), "the memory is free again after the client disconnects");
+    assert_eq!(
+        second.await.error(),
+        (400, 35),
+        "the second body should be read once the first client disconnects"
+    );
 }
 
 #[tokio::test]

@@ -57,9 +57,9 @@ async fn a_client_that_reconnects_misses_no_block() {
     assert_eq!(block(&stream.next().await.unwrap()).2, "5");
     let (_, mut stream) = Stream::open(node.address, "/events", "last-event-id: 5\r\n").await;
     node.commit();
-    assert_eq!(block(&stream.next().await.unwrap()).2, "6", "the client already had the newest block");
-    // The last event id is above this node's head, as when the client was last connected to a node that is further
-    // ahead.
+    assert_eq!(block(&stream.next().await.unwrap()).2, "6", "the stream should resume at the next new block");
+    // The last event id is higher than this node's head. This happens when a client switches over from a node that is
+    // further ahead.
     let (answer, mut stream) = Stream::open(node.address, "/events", "last-event-id: 8\r\n").await;
     assert_eq!(answer.status, 200);
     (0..3).for_each(|_| node.commit());
@@ -120,7 +120,7 @@ async fn messages_to_subscribers_share_a_memory_budget() {
     let mut waiting = async {
         loop {
             let (_, mut stream) = Stream::open(node.address, "/events?address=ff", "").await;
-            // Retry until a new stream has to wait for memory, which happens only after the unread stream has stalled.
+            // Open streams until one has to wait for memory. None has to wait until the `stuck` stream has stalled.
             if tokio::time::timeout(Duration::from_millis(300), stream.next()).await.is_err() {
                 return stream;
             }
@@ -128,10 +128,10 @@ async fn messages_to_subscribers_share_a_memory_budget() {
     }
     .await;
     drop(stuck);
-    assert_eq!(block(&waiting.next().await.unwrap()).2, "24", "the stream is served once there is memory");
+    assert_eq!(block(&waiting.next().await.unwrap()).2, "24", "the stream should resume once memory is free");
     drop(waiting);
     let (_, mut stream) = Stream::open(node.address, "/events", "").await;
-    assert!(stream.next().await.unwrap().len() > 1_000_000, "a message above the limit is sent alone");
+    assert!(stream.next().await.unwrap().len() > 1_000_000, "a message over the budget should still be sent");
 }
 
 #[tokio::test]

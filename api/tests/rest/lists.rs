@@ -26,7 +26,7 @@ async fn chain() -> (Node, Vec<Vec<Batch>>) {
     (node, blocks)
 }
 
-/// Returns each route with the paging positions and the ids that it should list, newest block first.
+/// For each list route, returns its name, the expected paging positions and the expected ids, newest block first.
 fn model(node: &Node, blocks: &[Vec<Batch>], up_to: usize) -> [(&'static str, Vec<String>, Vec<String>); 3] {
     let reader = node.ledger.reader();
     let heights: Vec<u64> = (0..=up_to as u64).rev().collect();
@@ -123,7 +123,11 @@ async fn an_id_filter_keeps_the_requested_order_and_omits_unknown_ids() {
     assert_eq!(node.get(&format!("/batches?id={filter}&start={}", blocks[2][0].id)).await.error(), (400, 54));
 
     let of_blocks = node.get(&format!("/blocks?id={head_3},{head_1}&limit=1&reverse")).await.json();
-    assert_eq!(ids(&of_blocks), [head_3.to_string(), head_1.to_string()], "blocks by id are not paged");
+    assert_eq!(
+        ids(&of_blocks),
+        [head_3.to_string(), head_1.to_string()],
+        "an id filter should disable paging"
+    );
     let link = format!("http://node:8108/blocks?head={head_3}&start&limit=0&id={head_3},{head_1}&reverse");
     assert_eq!(
         (of_blocks["link"].as_str(), &of_blocks["paging"]),

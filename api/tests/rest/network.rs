@@ -101,7 +101,7 @@ async fn the_status_has_the_links_the_leader_and_the_lag() {
     }
     assert!(
         !metrics.contains("dgt_peer_clock_offset_seconds{validator=\"c2-1\"}"),
-        "a down link has no clock offset"
+        "no clock offset should be exported for a link that is down"
     );
     node.engine.status.lock().links[0].heartbeat = None;
     let metrics = node.get("/metrics").await.body;
@@ -146,14 +146,14 @@ async fn without_a_quorum_a_node_refuses_batches_but_serves_reads() {
     assert_eq!(node.get("/healthz").await.status, 200);
     let unready = node.get("/readyz").await;
     assert_eq!(unready.error(), (503, 108));
-    let message = format!("The node accepts no batches now: {arithmetic}");
+    let message = format!("The node is not accepting batches: {arithmetic}");
     assert_eq!(unready.json()["error"]["message"], message);
 
     let refused = node.submit(&[&batch(1, &["x".into()])]).await;
     let error = json!({"code": 15, "message": arithmetic, "title": "Validator Not Ready"});
     assert_eq!((refused.status, refused.json()), (503, json!({"error": error})));
 
-    assert_eq!(node.get("/blocks").await.status, 200, "reads still work");
+    assert_eq!(node.get("/blocks").await.status, 200, "reads should still work");
     assert_eq!(node.get("/status").await.json()["data"]["node"]["is_quorum_heard"], json!(false));
     let own = node.get("/topology").await.json()["data"]["children"]["c1"]["children"]["n1"].clone();
     assert_eq!(own["node_state"], "active", "the node should still be shown as active");
@@ -241,6 +241,6 @@ async fn a_node_with_a_fault_is_alive_but_not_ready() {
     let faulty = node.get("/readyz").await;
     assert_eq!(faulty.error(), (503, 108));
     let message = faulty.json()["error"]["message"].clone();
-    assert_eq!(message, "The node accepts no batches now: the map is full");
-    assert_eq!(node.get("/blocks").await.status, 200, "reads still work");
+    assert_eq!(message, "The node is not accepting batches: the map is full");
+    assert_eq!(node.get("/blocks").await.status, 200, "reads should still work");
 }

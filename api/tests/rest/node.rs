@@ -76,8 +76,8 @@ impl FamilyRegistry for Families {
     }
 }
 
-/// The number of receivers on the head channel when no request is waiting: one in the router's state, and one in the
-/// tests' copy of that state.
+/// The number of receivers on the `head` watch channel when no request is waiting: one in the router's state, and one
+/// in the tests' copy of that state.
 const IDLE_RECEIVERS: usize = 2;
 
 /// Keeps submitted batches until the test commits them.
@@ -127,7 +127,7 @@ impl BatchIntake for Held {
 /// A stub for the node's engine that reports the values set by the test.
 pub(crate) struct Engine {
     pub(crate) fault: Mutex<Option<String>>,
-    /// Why the node refuses batches although it has no fault.
+    /// If set, the reason why the node refuses batches even though it has no fault, such as a lost quorum.
     shortage: Mutex<Option<String>>,
     pub(crate) status: Mutex<NodeStatus>,
     pub(crate) certificates: Mutex<BTreeMap<u64, Certificate>>,
@@ -198,7 +198,7 @@ impl StatusSource for Engine {
     }
 }
 
-/// The API does not parse runs, so this stub can return arbitrary bytes.
+/// The API passes runs of blocks through without parsing them, so this stub can return arbitrary bytes.
 impl api::RunSource for Engine {
     fn run(&self, from_height: u64) -> api::PreparedRun<'_> {
         Box::pin(async move { Ok(Some(format!("from {from_height}").into())) })
@@ -290,8 +290,8 @@ impl Node {
         self.post("/batches", "application/octet-stream", &list(batches)).await
     }
 
-    /// Commits all submitted batches as one block. The order is that of a real node: the block becomes readable, then
-    /// the batches stop being pending, then the new head is published.
+    /// Commits all submitted batches as one block. The steps happen in the same order as on a real node: the block
+    /// becomes readable, then the batches stop being pending, then the new head is published.
     pub(crate) fn commit(&self) {
         let head = self.ledger.head();
         let epoch = self.api_state.description.epochs.current();

@@ -7,7 +7,7 @@ use crate::node::Node;
 use crate::schema::check;
 use crate::signing::{address, batch};
 
-/// `DGT_BLESS=1` updates the golden copy. Review the diff before you commit it.
+/// Run with `DGT_BLESS=1` to update the golden copy. Review the diff before you commit it.
 #[tokio::test]
 async fn the_description_matches_the_golden_copy() {
     let golden = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden/openapi.json");

@@ -51,7 +51,7 @@ async fn the_time_limit_between_requests_is_separate_from_the_one_for_headers() 
     ask(&mut stream).await;
     tokio::time::sleep(2 * head).await;
     ask(&mut stream).await;
-    // The header timeout starts with the first byte.
+    // The header timeout starts when the first byte of a request arrives.
     let begun = Instant::now();
     stream.write_all(b"GET /").await.unwrap();
     assert_eq!(stream.read(&mut [0; 100]).await.unwrap_or(0), 0);
@@ -68,7 +68,7 @@ async fn the_time_limit_between_requests_is_separate_from_the_one_for_headers() 
 async fn a_client_may_send_its_whole_body_before_it_reads_the_error() {
     let node = Node::with_limits(ApiLimits { body_bytes: 1_000, ..ApiLimits::default() }).await;
     for (content_type, expected) in [("application/octet-stream", (413, 100)), ("text/plain", (400, 42))] {
-        // The body is larger than the client's and the server's socket buffers together.
+        // The body is larger than the client's and server's socket buffers combined.
         assert_eq!(node.post("/batches", content_type, &vec![0; 32 << 20]).await.error(), expected);
     }
 }
@@ -103,7 +103,8 @@ async fn a_shutdown_drops_waiting_requests_after_the_grace_period() {
 #[tokio::test]
 async fn unread_responses_share_a_memory_budget() {
     let node = Node::with_limits(ApiLimits { answers_bytes: 16 << 20, ..ApiLimits::default() }).await;
-    // The response does not fit into the sockets' buffers, so the unread part stays in the node's memory.
+    // Commit enough data that the response will not fit in the socket buffers. The unread part then stays in the node's
+    // memory.
     for number in 0..8 {
         let payload = format!("aabbcc{} {}", "0".repeat(64), "x".repeat(900_000));
         node.commit_all(&[&batch(number, &[payload])]).await;
@@ -113,8 +114,12 @@ async fn unread_responses_share_a_memory_budget() {
     let mut idle = socket.connect(node.address).await.unwrap();
     idle.write_all(b"GET /batches HTTP/1.1\r\nhost: a\r\n\r\n").await.unwrap();
     idle.readable().await.unwrap();
-    assert_eq!(node.get("/batches").await.error(), (503, 105), "there is only memory for one such response");
-    assert_eq!(node.get("/status").await.status, 200, "small responses are still served");
+    assert_eq!(
+        node.get("/batches").await.error(),
+        (503, 105),
+        "a second large response should exceed the budget"
+    );
+    assert_eq!(node.get("/status").await.status, 200, "small responses should still be served");
     drop(idle);
     let mut answer = node.get("/batches").await;
     while answer.status == 503 {

@@ -1,4 +1,4 @@
-//! Builds signed batches for the transaction family of these tests.
+//! Builds signed batches for `put`, the transaction family that these tests use.
 
 use ledger_types::hash::sha512;
 use ledger_types::proto::client as proto;
@@ -16,7 +16,7 @@ pub(crate) fn batch(seed: u8, payloads: &[String]) -> Batch {
     batch_after(seed, payloads, &[])
 }
 
-/// Like [`batch`], with these dependencies for each transaction.
+/// Like [`batch`], but every transaction declares the given dependencies.
 pub(crate) fn batch_after(seed: u8, payloads: &[String], dependencies: &[String]) -> Batch {
     batch_in("aabbcc", seed, payloads, dependencies)
 }

@@ -1,4 +1,4 @@
-//! State deltas over a WebSocket.
+//! Tests WebSocket subscriptions to state deltas.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -190,7 +190,7 @@ async fn a_subscriber_that_never_reads_is_dropped() {
     subscriber.subscribe(&[]).await;
     assert_eq!(subscriber.hear().await["block_num"], "0");
     let refused = upgrade(&node, "").await;
-    assert_eq!(refused.error(), (503, 109), "the only slot is taken");
+    assert_eq!(refused.error(), (503, 109), "a second subscriber should be refused: the stream limit is 1");
     // Commit more data than the kernel can buffer for the connection.
     for n in 0..24 {
         let value = "x".repeat(1_000_000);

@@ -1,10 +1,11 @@
-//! The dashboard's TypeScript types for the responses are generated from the OpenAPI description.
+//! Generates the dashboard's TypeScript response types from the OpenAPI description, and checks that
+//! `dashboard/rest.d.ts` is up to date.
 
 use serde_json::Value;
 
 use crate::node::Node;
 
-/// `DGT_BLESS=1` updates the file.
+/// Run with `DGT_BLESS=1` to update `dashboard/rest.d.ts`.
 #[tokio::test]
 async fn the_types_of_the_dashboard_match_the_description() {
     let document = Node::start().await.get("/openapi.json").await.json();
@@ -22,7 +23,7 @@ async fn the_types_of_the_dashboard_match_the_description() {
     let agreed = std::fs::read_to_string(path).unwrap_or_default();
     assert!(
         found == agreed,
-        "the description has changed: run with DGT_BLESS=1 to update dashboard/rest.d.ts"
+        "the OpenAPI description has changed: run with DGT_BLESS=1 to update dashboard/rest.d.ts"
     );
 }
 

@@ -26,8 +26,8 @@ impl Core {
         self.blocks.header(&tip.block).is_some_and(|header| self.ends_epoch(header)).then_some(tip)
     }
 
-    /// Whether the epoch may still end in a view below `view`. It may as long as a pending batch or an undecided block
-    /// could produce a boundary in such a view.
+    /// Whether the epoch may still end in a view below `view`. This is possible as long as a pending batch or an
+    /// undecided block could produce a boundary below that view.
     pub(super) fn may_end_before(&self, view: u64) -> bool {
         let head_view = self.blocks.head().header.view;
         let is_busy = self.pending_since_ms.is_some()
@@ -51,8 +51,8 @@ impl Core {
         let again = Candidate { view: self.view, ..boundary };
         let vote = self.safety.notarize(&mut self.journal, self.view, again);
         if let Some(notarization) = self.views.notarization_of(boundary).filter(|_| vote.is_some()).cloned() {
-            // Send the notarization, because no proposal carries it. Peers that missed it would otherwise keep voting
-            // for an older boundary.
+            // Send the boundary's notarization along with the vote, because no proposal carries it. Otherwise, peers
+            // that missed the notarization would keep voting for an older boundary.
             self.send(Recipients::Others, Message::Certificate(notarization));
         }
         self.hold_vote(vote)
@@ -71,9 +71,9 @@ impl Core {
         }
     }
 
-    /// Whether `record` is a guard record and the lost votes may extend into a later epoch. That can be ruled out only
-    /// if the record's bound is at or below the view of its epoch's boundary. This node knows that boundary only if it
-    /// is the head.
+    /// Whether `record` is a guard record whose lost votes may extend into a later epoch. They may, unless the record's
+    /// bound is at or below the view of the boundary that ended the record's epoch. This node knows that view only if
+    /// the boundary is its head.
     fn reaches_past_boundary(&self, record: &Record) -> bool {
         let Record::Guard { epoch, bound } = record else { return false };
         let head = &self.blocks.head().header;

@@ -1,5 +1,6 @@
-//! Requests the final blocks that this node missed. They arrive in runs, each proven by a finalization (SPEC 3.11). The
-//! catch-up goal is the highest finalization that this node has verified, never a height that a peer merely claims.
+//! Requests the final blocks that this node missed. They arrive in runs, and each run is proven by a finalization (SPEC
+//! 3.11). The catch-up *goal* is the highest finalization that this node has verified. A height that a peer merely
+//! claims is never used as the goal.
 
 use std::collections::BTreeSet;
 use std::collections::btree_map::Entry;
@@ -17,14 +18,14 @@ use crate::record::Record;
 /// The minimum time to wait for a peer to send a run, in milliseconds.
 const RUN_MS: u64 = 400;
 
-/// The maximum number of proposals from decided views that may wait for their parents. If there are more, this node is
-/// lagging and fetches the blocks in runs instead.
+/// The maximum number of proposals from decided views that can be waiting for their parent blocks. If there are more,
+/// this node is lagging and fetches the blocks in runs instead.
 const WAITING_PROPOSALS: usize = 64;
 
 /// The pending requests for runs.
 #[derive(Debug)]
 pub(super) struct Asked {
-    /// The peers that have not answered yet. No other peer may send a run.
+    /// The peers that were asked and have not answered yet. A run from any other peer is ignored.
     peers: BTreeSet<ValidatorId>,
     /// Selects the next peer. Starts at a value derived from this node's id and grows with each request.
     count: usize,
@@ -44,9 +45,10 @@ impl Core {
         };
         let now_ms = self.now.monotonic_ms;
         let delta_ms = self.timers.delta_ms().max(1);
-        // Finalizations often arrive just before their block, so the first request waits a little.
+        // A finalization often arrives just before its block, so wait a little before the first request.
         let due_ms = now_ms.saturating_add(delta_ms);
-        // Derived from this node's id, so that nodes that lag at the same time ask different peers first.
+        // Derive the starting index from this node's id, so that several lagging nodes do not all ask the same peer
+        // first.
         let count = usize::from(self.own.cluster) + usize::from(self.own.node);
         let asked = self.asked.get_or_insert(Asked { peers: BTreeSet::new(), count, is_sent: false, due_ms });
         if asked.due_ms > now_ms || self.blocks.has_run() {
@@ -97,8 +99,8 @@ impl Core {
         (is_above && is_missing()).then(|| goal.clone())
     }
 
-    /// Drops proposals of decided views if this node lags, so that memory does not grow with the lag. The blocks
-    /// arrive again in runs.
+    /// If this node is lagging, drops the waiting proposals of decided views, so that memory use does not grow with the
+    /// lag. Those blocks will arrive again in runs.
     fn forget_overtaken(&mut self) {
         let overtaken: Vec<BlockId> = self.blocks.untouched_up_to(self.safety.floor()).collect();
         if overtaken.len() > WAITING_PROPOSALS || (self.is_run_asked() && !self.blocks.has_run()) {
@@ -140,8 +142,8 @@ impl Core {
         Ok(())
     }
 
-    /// Stores the finalization that came with a run. It either becomes the new highest finalization or is kept as proof
-    /// for lower blocks.
+    /// Stores the finalization that came with a run. It either becomes the new highest finalization, or is kept to
+    /// prove that lower blocks are final.
     pub(super) fn keep_finalization(&mut self, certificate: Certificate) {
         let Some(Candidate { view, height, .. }) = certificate.certified().candidate() else { return };
         if view > self.safety.floor() {

@@ -1,5 +1,5 @@
-//! Checks the blocks that peers propose. The shell assembles and executes them. Missing entries are requested from
-//! peers, and so are the proposals of blocks that are known only from a certificate.
+//! Checks the blocks that peers propose. The shell assembles and executes them. This module also asks peers for missing
+//! entries, and for the proposals of blocks that are known only from a certificate.
 
 use bytes::Bytes;
 use ledger_types::certificate::{Candidate, Certificate};
@@ -13,7 +13,8 @@ use crate::message::{Entries, Message, Wanted};
 use crate::record::Record;
 
 impl Core {
-    /// Checks every block whose parent is executed, if the block's view has begun or the block is certified.
+    /// Starts checking each block that is ready. A block is ready if its parent is executed, and either its view has
+    /// begun or the block is certified.
     pub(super) fn check_proposals(&mut self) -> bool {
         self.fetch_certified();
         let is_ready = |(id, block): &(&BlockId, &TrackedBlock)| {
@@ -52,13 +53,13 @@ impl Core {
 
     pub(super) fn on_assembled(&mut self, id: BlockId, body: Bytes) -> Result<(), Ignored> {
         let block = self.blocks.get_mut(&id).ok_or(Ignored::Stale)?;
-        // A block without a proposal arrived in a run. Its body will be written to the block store, so the vote store
-        // does not need it.
+        // If the block has no proposal, it arrived in a run. Its body will be written to the block store, so the vote
+        // store does not need it.
         let BlockSource::Proposed(propose) = &block.source else { return Err(Ignored::Unasked) };
         match &mut block.check {
             Check::Waiting(_) => return Err(Ignored::Unasked),
             Check::Assembling => block.check = Check::ExecutingAssembled,
-            // The body arrived in a run while the shell was assembling it.
+            // A run delivered the body while the shell was still assembling the block.
             Check::ExecutingKnown { is_stored }
             | Check::Valid { is_stored }
             | Check::Invalid { is_stored }
@@ -84,7 +85,7 @@ impl Core {
         if block.is_final {
             self.on_bad_run();
         } else if is_stored {
-            // The recorded body does not match the block, so the block is requested again.
+            // The body in the vote store does not match the header. Drop the block, so that it is requested again.
             self.blocks.forget(&id);
             self.abandon(id, true);
         } else if missing.is_empty() || missing.iter().any(|index| *index >= count) {
@@ -121,8 +122,9 @@ impl Core {
         false
     }
 
-    /// Forgets a proposal with invalid refs and requests it again from the signers of the certificate. Only their
-    /// responses are accepted afterwards, because the proposer can sign any number of invalid refs.
+    /// Discards a proposal that has invalid refs, and requests the proposal again from the signers of the block's
+    /// certificate. From then on only their responses are accepted, because the proposer can sign any number of
+    /// proposals with invalid refs.
     fn fetch_anew(&mut self, id: BlockId) {
         self.gathers.remove(&id);
         self.blocks.forget(&id);
@@ -148,7 +150,8 @@ impl Core {
         let Some(block) = self.blocks.get(id) else { return Vec::new() };
         let candidate = block.candidate();
         let mut sources = vec![block.header().proposer];
-        // The votes of a decided view have been dropped, but every signer of the finalization has the block.
+        // The individual votes of a decided view have been dropped, so use the finalization too: each of its signers
+        // has the block.
         let decided = self.finalizations.range(candidate.height..).next().map(|(_, held)| held);
         let certificates = self.views.notarization_of(candidate).into_iter().chain(decided);
         let certified = certificates.flat_map(Certificate::signers);

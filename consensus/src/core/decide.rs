@@ -52,9 +52,9 @@ impl Core {
         Ok(())
     }
 
-    /// Whether a finalization at or below the floor is needed to replace a damaged one: the stored finalization of the
-    /// floor's view. This node cannot just wait for a higher finalization, because none will ever come if the damaged
-    /// one was for a boundary.
+    /// Whether a finalization at or below the floor is needed because the stored finalization for the floor's view is
+    /// damaged. This node cannot just wait for a higher finalization: if the damaged one was for a boundary, no higher
+    /// one will ever come.
     fn replaces_lost_finalization(&self, candidate: Candidate) -> bool {
         let floor = self.safety.floor();
         let head = &self.blocks.head().header;
@@ -89,8 +89,8 @@ impl Core {
         }
     }
 
-    /// The path from the head to the highest finalized block that is reachable through known blocks. A higher
-    /// finalization with missing blocks must not delay this path, because a restarted node has to commit the blocks in
+    /// The path from the head to the highest finalized block that is reachable through known blocks. Higher
+    /// finalizations are skipped if blocks are missing below them, because a restarted node has to commit the blocks in
     /// its own files before it can fetch more.
     pub(super) fn decided_path(&self) -> Option<Path> {
         let head = self.blocks.head().header.height;
@@ -151,7 +151,8 @@ impl Core {
         self.effects.push(Effect::Abandon { block });
     }
 
-    /// Drops the bodies that are durable in the block store, and the finalizations that are no longer needed.
+    /// Called when the block store is durable up to `height`. Deletes the bodies of those blocks from the vote store,
+    /// along with the finalizations that are no longer needed.
     pub(super) fn on_durable(&mut self, height: u64) -> Result<(), Ignored> {
         let height = height.min(self.blocks.head().header.height);
         for block in self.blocks.take_decided(height) {

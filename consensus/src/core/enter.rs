@@ -45,8 +45,8 @@ impl Core {
         self.views.newest_notarized(self.safety.floor())
     }
 
-    /// The deadline by which the tip should become final. Once it has passed, the network moves on even if no batches
-    /// are pending.
+    /// The deadline by which the tip should become final. After the deadline, the nodes work to finalize the tip even
+    /// if no batches are pending.
     pub(super) fn tip_deadline(&self) -> Option<u64> {
         let due = self.timers.tip_deadline();
         (self.open_tip().is_some() && due > self.now.monotonic_ms).then_some(due)
@@ -67,8 +67,8 @@ impl Core {
         if is_proposed { self.timers.view_deadline() } else { self.timers.proposal_deadline() }
     }
 
-    /// This node's own vote, if it may be resent. The ballots contain this node's durable votes (SPEC 3.5 V5), but also
-    /// votes that are missing from its vote store and were sent back by a peer. The latter are never resent.
+    /// Returns this node's own vote, if it may be resent. The ballots contain this node's durable votes (SPEC 3.5 V5).
+    /// They may also contain lost votes that a peer sent back to this node. Those are never resent.
     fn own_durable_vote(&self, kind: VoteKind, view: u64) -> Option<Vote> {
         let vote = self.views.get(view)?.ballot(kind).get(self.own)?;
         (!self.safety.has_forgotten(&vote.statement) && !self.safety.is_silent(view)).then_some(vote)

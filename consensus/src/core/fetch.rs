@@ -1,4 +1,4 @@
-//! Schedules requests for missing proposals, when a block is known only from a certificate.
+//! Schedules requests for the proposals of blocks that this node knows only from a certificate.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -31,7 +31,7 @@ impl Fetches {
         now_ms: u64,
         delta_ms: u64,
     ) -> Option<(ValidatorId, Wanted)> {
-        // Votes often overtake the proposal, so the first request waits a little.
+        // Votes often arrive before the proposal, so wait a little before the first request.
         let first = Fetch { due_ms: now_ms.saturating_add(delta_ms), ..Fetch::default() };
         let fetch = self.0.entry(block).or_insert(first);
         if fetch.due_ms > now_ms {
@@ -46,7 +46,8 @@ impl Fetches {
         Some((peer, Wanted::Proposal { block }))
     }
 
-    /// Makes the next request for a block due at once, and from now on accepts only requested proposals for it.
+    /// Schedules an immediate request for the block's proposal. From now on, the proposal is accepted only in response
+    /// to a request.
     pub(super) fn retry_strictly(&mut self, block: BlockId, now_ms: u64) {
         let fetch = self.0.entry(block).or_default();
         fetch.is_strict = true;

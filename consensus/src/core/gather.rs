@@ -14,7 +14,7 @@ pub(super) struct Gathers(BTreeMap<BlockId, Gather>);
 struct Gather {
     /// The indices of the missing entries.
     missing: Vec<u32>,
-    /// The peers that have not answered yet. No other peer may send entries.
+    /// The peers that were asked and have not answered yet. Entries from any other peer are ignored.
     awaited: BTreeSet<ValidatorId>,
     attempts: usize,
     /// When to ask the next peer.
@@ -66,7 +66,7 @@ impl Gathers {
         Some((peer, Wanted::Entries { block, indices: gather.missing.clone() }))
     }
 
-    /// Whether this peer has an outstanding request for the block's entries. If so, marks the request as answered.
+    /// Whether this node is waiting for `from` to send the block's entries. If so, marks the request as answered.
     pub(super) fn accept(&mut self, block: &BlockId, from: ValidatorId) -> bool {
         self.0.get_mut(block).is_some_and(|gather| gather.awaited.remove(&from))
     }

@@ -1,5 +1,5 @@
-//! The rollback guard: a node that lost vote history does not vote in the views where it may have voted before (SPEC
-//! 3.10).
+//! The rollback guard. It prevents a node that has lost vote history from voting in views in which it may already have
+//! voted (SPEC 3.10).
 
 use std::collections::BTreeMap;
 
@@ -17,8 +17,8 @@ use crate::message::{AnswerStanding, GuardAnswer, GuardRequest, Message, Vote, q
 use crate::record::Record;
 use crate::safety::Silence;
 
-/// How long a node that cannot prove its vote store current waits for the other nodes to finish a view without it, in
-/// milliseconds. After that, the node votes in the view.
+/// How long a node abstains in a view when it cannot prove that its vote store is current, in milliseconds. If the
+/// other nodes have not finished the view by then, the node votes in it.
 const PATIENCE_MS: u64 = 2_000;
 /// How long a guard request stays valid, in milliseconds of wall-clock time. Requests must expire because a snapshot of
 /// the running machine may be restored, and answers from before the snapshot say nothing about what the node signed
@@ -29,7 +29,7 @@ const QUESTION_MS: u64 = 10_000;
 enum Phase {
     /// The node signs nothing until the operator intervenes.
     Observing,
-    /// The node has found no evidence of lost votes. It signs nothing until enough peers confirm that they have none
+    /// The node has found no sign of lost votes. It signs nothing until enough peers confirm that they have found none
     /// either.
     Asking,
     /// The node has lost vote history. It signs nothing until enough voting peers have reported their marks. A peer's
@@ -62,14 +62,15 @@ pub(super) struct Guard {
     phase: Phase,
     /// The durable bound. Votes in views up to this one may have been lost, so the node signs nothing in those views.
     bound: u64,
-    /// The provisional bound, set if the node could not prove at startup that its vote store is current. It is lifted
-    /// if the other nodes cannot finish a view without this one.
+    /// The provisional bound. It is set if the node could not prove at startup that its vote store is current, and
+    /// lifted if the other nodes cannot finish a view without this node.
     quiet: u64,
     /// The highest incarnation (process lifetime) of any other process that used this node's key, as reported by peers.
     foreign: Option<Incarnation>,
-    /// The value of `foreign` at the time the bound was set. The bound accounts for all incarnations up to this one.
+    /// The value of `foreign` when the bound was set. The bound already accounts for that incarnation and all earlier
+    /// ones.
     forgiven: Option<Incarnation>,
-    /// The highest view in which this node signed something that it has no record of and that a peer sent back.
+    /// The highest view in which a peer has shown this node one of its own lost votes or proposals.
     shown: u64,
     /// The current guard request and its hash.
     question: Option<(GuardRequest, Hash)>,
@@ -116,8 +117,8 @@ impl Guard {
         }
     }
 
-    /// Called when the vote store's records are older than the block store. Records are always written first, so this
-    /// means that vote history was lost. Returns whether the call activates the guard.
+    /// Called when the vote store is older than the block store. The vote store is always written first, so vote
+    /// history must have been lost. Returns whether this call activates the guard.
     pub(super) fn restore_older_records(&mut self) -> bool {
         let is_news = matches!(self.phase, Phase::Asking) || self.phase == Phase::Voting;
         let is_answered_for = self.start.standing == Standing::Trusted;
@@ -184,7 +185,8 @@ impl Core {
     /// Starts the guard. Must run before anything is signed.
     pub(super) fn start_guard(&mut self) {
         if self.guard.phase == Phase::Asking && self.committee.topology().validators().count() == 1 {
-            // There is no peer to ask, and none that could hold a certificate with a lost vote.
+            // A single validator has no peers to ask, and no peer can have a certificate that contains one of its lost
+            // votes.
             self.guard.phase = Phase::Voting;
         }
         self.obey_guard();
@@ -204,9 +206,10 @@ impl Core {
             Phase::Forgot => self.end_of_forgetting(),
             // The peers finished all views up to the provisional bound without this node, so the bound is not lifted.
             Phase::Patient { .. } if self.view > self.guard.quiet => {
-                // Stay in `Patient` while the epoch may still end below the bound. The node votes in either phase, but
-                // entering `Voting` records the bound. A recorded bound above the boundary's view would keep the node
-                // from voting in the next epoch, whose committee may need it for a quorum (SPEC 3.16 E5).
+                // Stay in `Patient` as long as the epoch may still end in a view below the bound. The node votes in
+                // either phase, but entering `Voting` makes the bound durable. A durable bound above the boundary's
+                // view would stop the node from voting in the next epoch, where its vote may be needed for a quorum
+                // (SPEC 3.16 E5).
                 (!self.may_end_before(self.guard.quiet)).then_some(Phase::Voting)
             }
             Phase::Patient { .. } if self.patience_ends_ms() <= Some(self.now.monotonic_ms) => {
@@ -240,8 +243,8 @@ impl Core {
             self.guard.bound = quiet;
             self.journal.put(Record::Guard { epoch: self.committee.epoch(), bound: Some(quiet) });
         }
-        // If another process used this node's key, record a higher counter than that process had, because peers report
-        // the highest incarnation that they have seen.
+        // If another process used this node's key, record a counter higher than that process's. Peers report only the
+        // highest incarnation that they have seen, and it must be this node's own.
         let above = foreign.filter(|life| life.counter >= start.current.counter);
         let counter = above.map_or(start.current.counter, |life| life.counter.saturating_add(1));
         if above.is_some() || start.standing == Standing::Unproven {
@@ -249,7 +252,7 @@ impl Core {
         }
     }
 
-    /// Ends the `Asking` phase once a quorum, including this node, has found no evidence of lost votes.
+    /// Ends the `Asking` phase once a quorum that includes this node has found no sign of lost votes.
     fn end_of_asking(&mut self) -> Option<Phase> {
         let answers = self.guard.answers.iter();
         let counted = answers.filter(|(_, heard)| heard.standing != AnswerStanding::Guarded);
@@ -266,9 +269,9 @@ impl Core {
         Some(Phase::Patient { since_ms: self.now.monotonic_ms })
     }
 
-    /// Ends the `Forgot` phase once a quorum of voting peers have reported their marks. No lost vote can be in a view
-    /// above the highest mark plus one. To sign in a view, this node needed a certificate for the previous view, and at
-    /// least one honest signer of that certificate is among these peers.
+    /// Ends the `Forgot` phase once a quorum of voting peers have reported their marks. Every lost vote is in a view no
+    /// higher than the highest mark plus one. This is because the node could sign in a view only with a certificate for
+    /// the previous view, and at least one honest signer of that certificate is among these peers.
     fn end_of_forgetting(&mut self) -> Option<Phase> {
         let answers = self.guard.answers.iter();
         let counted = answers.filter(|(_, heard)| heard.standing == AnswerStanding::Voting);
@@ -306,14 +309,14 @@ impl Core {
         self.held.retain(|held| !held.is(Held::is_signed));
     }
 
-    /// Checks that a vote that this node signed and a peer sent back is in the vote store.
+    /// Called when a peer sends this node one of its own votes. Checks that the vote is in the vote store.
     pub(super) fn check_own_vote(&mut self, vote: &Vote) {
         if self.safety.has_forgotten(&vote.statement) {
             self.on_forgotten_in(vote.statement.view());
         }
     }
 
-    /// Checks that a proposal that this node signed and a peer sent back is in the vote store.
+    /// Called when a peer sends this node one of its own proposals. Checks that the proposal is in the vote store.
     pub(super) fn check_own_proposal(&mut self, shown: Candidate) {
         if self.safety.has_forgotten_proposal(shown.view, shown.block) {
             self.on_forgotten_in(shown.view);
@@ -371,14 +374,14 @@ impl Core {
 
     pub(super) fn on_guard_request(&mut self, request: &GuardRequest) -> Result<(), Ignored> {
         if request.signer == self.own {
-            // Another process runs, or ran, with this node's key.
+            // Another process may be running, or may have run, with this node's key.
             if self.guard.is_foreign(request) {
                 self.on_forgotten();
             }
             return Err(Ignored::Duplicate);
         }
         let seen = self.guard.seen.entry(request.signer).or_default();
-        // Of several requests with the same counter, the first is kept.
+        // If several requests have the same counter, keep the first.
         if seen.request.is_none_or(|held| held.current.counter < request.current.counter) {
             seen.request = Some(*request);
         }
@@ -411,7 +414,7 @@ impl Core {
         if answer.asker != self.own || answer.signer == self.own {
             return Err(Ignored::Unasked);
         }
-        // This node's own signatures can prove lost history even if the answer is stale.
+        // Even a stale answer can prove lost vote history, because it may contain this node's own signatures.
         if answer.seen_request.is_some_and(|request| self.guard.is_foreign(&request)) {
             self.on_forgotten();
         }
@@ -425,8 +428,8 @@ impl Core {
         if let Some(proof) = answer.proof.clone() {
             let _ignored = self.on_certificate(proof);
         }
-        // A mark must be backed by a certificate. The floor is accepted instead, because no certificate exists at the
-        // first start after a rollback.
+        // A mark must be backed by a certificate or by this node's floor. The floor counts because no certificate
+        // exists at the first start after a rollback.
         let certified = answer.proof.as_ref().map_or(0, Certificate::view);
         let proven = certified.max(self.safety.floor()).saturating_add(2);
         if answer.mark > proven {
@@ -447,8 +450,8 @@ impl Core {
         known.max_by_key(|certificate| certificate.view())
     }
 
-    /// Whether nothing was certified since genesis or the last rollback. A new epoch has no certificate either, but
-    /// does not count as a new network.
+    /// Whether the network is new: no certificate has been formed since genesis or the last rollback. A network that
+    /// has just entered a new epoch has no certificates either, but does not count as new.
     fn is_network_new(&self) -> bool {
         let first_height = self.committee.origin().map_or(0, |origin| origin.height);
         self.newest_certificate().is_none() && self.blocks.head().header.height == first_height

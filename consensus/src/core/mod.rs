@@ -2,14 +2,15 @@
 //!
 //! | rule | when | result | module |
 //! |---|---|---|---|
-//! | decide | a finalization is held and its block is executed | `Commit` of the block and its ancestors | `decide` |
-//! | enter | a certificate of the current view or a later one is held | the next view | `enter` |
+//! | decide | a block has a finalization and is executed | `Commit` of the block and its ancestors | `decide` |
+//! | enter | a certificate ends the current view or a later one | the next view | `enter` |
 //! | check | a proposal has arrived and its parent is executed | `CheckProposal` | `check` |
 //! | notarize | the current view's proposal satisfies SPEC 3.5 V2 | NOTARIZE | `vote` |
 //! | notarize again | the tip is a boundary and did not become final in time | NOTARIZE | `boundary` |
 //! | finalize | a notarized block is executed | FINALIZE | `vote` |
 //! | propose | this node leads | `BuildProposal` | `propose` |
 //! | give up | a deadline has passed, or the proposal is invalid | NULLIFY | `vote` |
+//! | repeat | a view or the tip is stalled | `Send` of earlier votes and certificates | `enter` |
 //! | gather, catch up | entries or final blocks are missing | `Send` of a REQUEST | `check`, `catch_up` |
 //! | guard | this node may have lost vote history | voting stops, GUARD_REQUEST | `guard` |
 //! | live | once a second | HEARTBEAT | `peers` |

@@ -8,8 +8,8 @@ use super::state::Core;
 use crate::effect::Effect;
 
 impl Core {
-    /// Whether this node lacks the origin. All new votes are for blocks above the origin. Until it arrives, this node
-    /// therefore signs nothing and reports in its guard answers that it is not voting.
+    /// Whether this node does not have the origin block yet. All new votes are for blocks above the origin. So until
+    /// the origin arrives, this node signs nothing, and its guard answers say that it is not voting.
     pub(super) fn is_below_origin(&self) -> bool {
         let head = self.blocks.head().header.height;
         self.committee.origin().is_some_and(|origin| head < origin.height)
@@ -35,12 +35,12 @@ impl Core {
         if self.only_follows() { None } else { self.guard_deadline() }
     }
 
-    /// Keeps the finalization that proves a run.
+    /// Stores the finalization that proves a run's blocks to be final.
     pub(super) fn take_proof(&mut self, certificate: Certificate) {
         let Some(Candidate { height, .. }) = certificate.certified().candidate() else { return };
         if self.committee.origin().is_some_and(|origin| height <= origin.height) {
-            // The certificate was signed under an earlier network id. It proves the run's blocks, but its votes do not
-            // count under the current id.
+            // The certificate was signed under an earlier network id. It proves that the run's blocks are final, but
+            // its votes do not count under the current id.
             self.former.insert(height, certificate);
             return;
         }
@@ -48,8 +48,8 @@ impl Core {
         self.keep_finalization(certificate);
     }
 
-    /// Raises the floor to the view of a block at or below the origin, and enters the next view. No certificate is
-    /// needed, because the view after the origin's view is the first one under the new network id.
+    /// Raises the floor to the view of `header`, and enters the next view. The block must be at or below the origin. No
+    /// certificate is needed, because voting under the new network id starts only in the view after the origin's.
     pub(super) fn rise_to_origin(&mut self, header: &BlockHeader) {
         let view = header.view;
         let epoch = self.committee.epoch();

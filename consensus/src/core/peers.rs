@@ -11,16 +11,18 @@ use crate::effect::Recipients;
 use crate::ignored::Ignored;
 use crate::message::{Heartbeat, Message, Wanted};
 
-/// The time between two heartbeats of a node, in milliseconds.
+/// The interval between a node's heartbeats, in milliseconds.
 const HEARTBEAT_MS: u64 = 1_000;
 /// A peer that sends nothing for this many milliseconds counts as unreachable.
 const SILENCE_MS: u64 = 5_000;
-/// A peer counts as stuck after it has been asking for its vote bound for this many milliseconds. The vote bound is the
-/// view up to which the peer must not vote. This is long enough for several nodes to start together on a busy machine.
+/// A peer counts as stuck once it has been asking for its vote bound for this many milliseconds. (The vote bound is the
+/// view up to which the peer must not vote.) The delay is long enough for several nodes to start together on a busy
+/// machine.
 const DOUBT_MS: u64 = 15_000;
-/// A peer that has not asked for its vote bound for this many milliseconds is assumed to know it.
+/// If a peer stops asking for its vote bound for this many milliseconds, it is assumed to have learned the bound.
 const ASKED_MS: u64 = 3_000;
-/// A peer that lags by more than this many views is sent certificates even while the network is busy.
+/// A peer that lags by more than this many views is sent certificates to help it catch up, even while the network is
+/// busy.
 const FAR_BEHIND: u64 = 8;
 /// An idle network skips views on request, but only up to this many views above the floor. Skipped views use memory, so
 /// a single validator must not be able to create them without limit.
@@ -35,24 +37,24 @@ pub struct PeerStatus {
     pub view: u64,
     /// The height of its newest decided block, from its last heartbeat.
     pub final_height: u64,
-    /// How far its clock was ahead of this node's when its last heartbeat arrived, in milliseconds. Includes the
-    /// transit time.
+    /// How far the peer's clock was ahead of this node's clock when the peer's last heartbeat arrived, in milliseconds.
+    /// The value is not corrected for the heartbeat's transit time.
     pub clock_offset_ms: i64,
 }
 
 #[derive(Debug)]
 pub(super) struct Peers {
-    /// The time after which a peer that was never heard from counts as unreachable.
+    /// After this time, any peer that has never been heard from counts as unreachable.
     listened_ms: u64,
     heartbeat_at_ms: u64,
     /// At most one entry per validator.
     known: BTreeMap<ValidatorId, PeerStatus>,
-    /// For each peer that reports not voting, the times of its first and latest report. At most one entry per
-    /// validator.
+    /// The peers that have signalled that they are not voting, each with the times of its first and latest signal. At
+    /// most one entry per validator.
     asking: BTreeMap<ValidatorId, (u64, u64)>,
     /// Whether a quorum was reachable at the last check.
     was_quorum_heard: bool,
-    /// Whether a quorum was reachable, but no quorum was voting, at the last check.
+    /// Whether the last check found that a quorum was reachable but too few validators were voting.
     was_stuck: bool,
 }
 
@@ -87,8 +89,8 @@ impl Core {
         self.peers.listened_ms <= self.now.monotonic_ms
     }
 
-    /// Records that a peer is not voting: it has asked for its vote bound, or asked the other validators to skip the
-    /// view that it is in.
+    /// Records that a peer is not voting. A peer signals this by asking for its vote bound, or by asking the other
+    /// validators to skip its current view.
     pub(super) fn note_not_voting(&mut self, peer: ValidatorId) {
         let now_ms = self.now.monotonic_ms;
         let lasts_ms = self.asked_ms();
@@ -101,22 +103,22 @@ impl Core {
         }
     }
 
-    /// How long a peer counts as not voting after a request. Must exceed 2 delta, the interval at which the peer
-    /// repeats its request.
+    /// How long a peer counts as not voting after its latest request. This must exceed the interval at which the peer
+    /// repeats the request, which is twice the estimated message delay.
     fn asked_ms(&self) -> u64 {
         ASKED_MS.max(self.timing.delta_max_ms.saturating_mul(3))
     }
 
-    /// Whether a peer's request for a range of views means that it may not vote in its current view and wants to leave
-    /// it (SPEC 3.10, G5). A leader that lacks nullifications sends the same kind of request, but only for earlier
-    /// views.
+    /// Whether a peer's request for a range of views is a request to skip the peer's current view. A peer sends such a
+    /// request when it is not allowed to vote in that view (SPEC 3.10, G5). A leader that lacks nullifications also
+    /// requests a range, but only of earlier views.
     pub(super) fn is_silent_in(&self, peer: ValidatorId, (from_view, to_view): (u64, u64)) -> bool {
         let view = self.peers.known.get(&peer).map_or(0, |known| known.view);
         from_view == to_view && to_view >= view
     }
 
-    /// Whether this node would leave the current view at the request of a peer that may not vote in it. Only an idle
-    /// view qualifies: a view with pending work ends by itself, and the request must not cut off a slow leader.
+    /// Whether this node would skip the current view for a peer that is not allowed to vote in it. Only an idle view is
+    /// skipped. A view with pending work ends by itself, and the peer's request must not cut off a slow leader.
     pub(super) fn would_leave_idle_view(&self) -> bool {
         let is_idle = self.pending_since_ms.is_none() && !self.is_tip_overdue();
         let is_quiet = self.timers.entered_ms().saturating_add(HEARTBEAT_MS) <= self.now.monotonic_ms;
@@ -194,13 +196,13 @@ impl Core {
         let is_quorum_heard = self.is_quorum_heard();
         let was = std::mem::replace(&mut self.peers.was_quorum_heard, is_quorum_heard);
         if is_quorum_heard && !was {
-            // The delay estimate from the time when peers were unreachable no longer applies.
+            // The delay estimate grew while the peers were unreachable, so reset it.
             self.timers.on_quorum_back();
         }
         false
     }
 
-    /// Logs once when a quorum is reachable but too few of those validators are able to vote.
+    /// Logs an error, once, when a quorum is reachable but too few of its validators are able to vote.
     fn warn_of_doubtful(&mut self) {
         let is_stuck = self.is_quorum_heard() && !self.is_quorum_voting();
         let was_stuck = std::mem::replace(&mut self.peers.was_stuck, is_stuck);
@@ -215,8 +217,8 @@ impl Core {
         }
     }
 
-    /// Asks the peers to leave a view in which this node may not vote. An idle network would otherwise stay in that
-    /// view.
+    /// Asks the peers to skip the current view if this node is not allowed to vote in it. An idle network would
+    /// otherwise stay in that view.
     fn ask_to_leave(&mut self) {
         if matches!(self.duty(), Duty::SilentUpTo(_)) {
             let from_view = self.view;
@@ -251,11 +253,12 @@ impl Core {
         self.committee.quorum().is_met_by(self.heard())
     }
 
-    /// Whether to give up the current view at once. This is the case when a quorum is reachable, but either the leader
-    /// is unreachable and has not proposed, or too few nodes of its cluster are reachable to certify a block.
+    /// Whether to give up the current view at once. This requires a reachable quorum, and one of two conditions: the
+    /// leader is unreachable and has not proposed, or too few nodes in the leader's cluster are reachable to certify a
+    /// block.
     pub(super) fn is_view_hopeless(&self, is_proposed: bool) -> bool {
         let leader = self.committee.leader(self.view);
-        // Voting on a boundary again does not need a leader (SPEC 3.16 E3).
+        // Validators can repeat their vote for a boundary without a leader (SPEC 3.16 E3).
         if !self.has_listened() || !self.is_quorum_heard() || self.open_boundary().is_some() {
             return false;
         }

@@ -30,7 +30,7 @@ pub(super) enum Building {
 }
 
 impl Core {
-    /// Requests a block from the shell if this node leads and a block is needed.
+    /// Asks the shell to build a block if this node is the leader and a block is needed.
     pub(super) fn propose(&mut self) -> bool {
         let may_propose = self.committee.leader(self.view) == self.own
             && !self.safety.is_silent(self.view)
@@ -68,7 +68,7 @@ impl Core {
         true
     }
 
-    /// The newest notarized and executed block, or the head.
+    /// The newest block that is both notarized and executed, or the head if there is none.
     pub(super) fn best_parent(&self) -> Candidate {
         let is_usable = |block: &Candidate| self.blocks.is_executed(&block.block);
         let head = self.blocks.head();
@@ -101,9 +101,9 @@ impl Core {
         }
     }
 
-    /// Requests in advance the nullifications that this node would need as leader. Restored nodes lack the
-    /// nullifications of earlier views and may not vote in those views again. Without these requests, no leader could
-    /// ever propose once the last node that has the nullifications is restored too.
+    /// Requests the nullifications that this node would need as leader, before its turn comes. A restored node lacks
+    /// the nullifications of earlier views and must not vote in those views again. Without these requests, the
+    /// nullifications would be lost once every node had been restored, and no leader could ever propose again.
     pub(super) fn keep_cover(&mut self) {
         let parent = self.best_parent();
         if let Some(missing) = self.uncovered_view(parent.view) {
@@ -151,8 +151,8 @@ impl Core {
         }
         let bridge = cover(&self.views.nullifications(), parent.view, view).map_err(|_| Ignored::Stale)?;
         let mut nullifications: Vec<Certificate> = bridge.into_iter().cloned().collect();
-        // Nullifications that do not fit into the proposal are sent ahead of it. There can be many: in an idle network,
-        // every restored node adds one.
+        // Nullifications that do not fit in the proposal are sent before it. There can be many: in an idle network,
+        // each restore of a node adds one.
         let ahead = nullifications.split_off(nullifications.len().min(NULLIFICATIONS_PER_PROPOSAL));
         for certificate in ahead {
             self.send(Recipients::Others, Message::Certificate(certificate));
@@ -174,7 +174,7 @@ impl Core {
         Some(())
     }
 
-    /// The finalization or notarization of a block; `None` for the block that begins the epoch.
+    /// The block's finalization or notarization. `None` for the block from which the epoch starts.
     fn certificate_of(&self, candidate: Candidate) -> Option<Certificate> {
         let finalization = self.finalizations.get(&candidate.height);
         let finalization = finalization.filter(|held| held.certified().candidate() == Some(candidate));

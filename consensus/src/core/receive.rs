@@ -21,7 +21,7 @@ const ANSWER_CERTIFICATES: usize = 16;
 const QUESTIONS_PER_DELTA: u32 = 16;
 /// A request for entries or blocks counts as this many requests, because the answer may be megabytes long.
 const LARGE_ANSWER: u32 = 4;
-/// A request for a proposal counts as one extra request per this many bytes of refs.
+/// The cost of a request for a proposal rises by one each time the proposal's `refs` grow by this many bytes.
 const BYTES_PER_QUESTION: usize = 256 * 1024;
 
 impl Core {
@@ -48,7 +48,7 @@ impl Core {
             Message::GuardRequest(request) => Some(request.signer),
             _ => None,
         };
-        // The answer goes to the signer, so only the signer may deliver a request. Accepting relayed requests would
+        // Accept a request only directly from its signer. The answer goes to the signer, so relayed requests would
         // allow reflection attacks.
         if asker.is_some_and(|asker| asker != from) {
             return Err(Ignored::Unasked);
@@ -66,7 +66,7 @@ impl Core {
             Message::Heartbeat(heartbeat) => return self.on_heartbeat(from, &heartbeat),
             Message::GuardAnswer(answer) => return self.on_guard_answer(&answer),
             Message::GuardRequest(request) => {
-                // Only count a request that comes directly from its signer; another peer may be replaying it.
+                // Count the request only if it comes directly from its signer. Otherwise it may be a replay.
                 if request.signer == from {
                     self.note_not_voting(from);
                 }
@@ -92,7 +92,7 @@ impl Core {
             Wanted::Entries { .. } | Wanted::Blocks { .. } => LARGE_ANSWER,
             Wanted::Proposal { block } => {
                 let refs = self.blocks.proposal(block).map_or(0, |propose| propose.refs.len());
-                // Cap the cost at a peer's whole allowance, or nobody could fetch the largest proposals.
+                // Cap the cost at a peer's limit for one window. Otherwise nobody could fetch the largest proposals.
                 u32::try_from(1 + refs / BYTES_PER_QUESTION)
                     .map_or(QUESTIONS_PER_DELTA, |cost| cost.min(QUESTIONS_PER_DELTA))
             }
@@ -125,8 +125,8 @@ impl Core {
                 self.note_evidence(evidence);
                 return Err(Ignored::Duplicate);
             }
-            // The block was known without a proposal: either it came in a run, or this node built it and the proposal
-            // has just become durable.
+            // This node knew the block but did not have its proposal. Either the block came in a run, or this node
+            // built it and the proposal has just become durable.
             known.source = BlockSource::Proposed(Box::new(propose));
             return Ok(());
         }
@@ -167,7 +167,7 @@ impl Core {
         }
         self.note_evidence(self.views.contradiction(&vote));
         let outcome = self.views.add_vote(vote);
-        // A late vote is normal. A repeated vote, or a NULLIFY for a view that is over, means that the signer lags.
+        // A late vote is normal. But a duplicate vote, or a NULLIFY for a past view, means that the signer is lagging.
         if outcome.is_err() || (view < self.view && vote.statement.kind() == VoteKind::Nullify) {
             self.help(vote.signer, view);
         }
@@ -207,7 +207,7 @@ impl Core {
         self.views.add_certificate(certificate, &mut self.journal)
     }
 
-    /// Compares the votes in a certificate with the other known votes of its signers.
+    /// Checks each vote in a certificate for conflicts with its signer's other known votes.
     fn note_contradictions(&mut self, certificate: &Certificate) {
         for (signer, part) in certificate.votes() {
             let Some(statement) = certificate.certified().statement(part.from_view) else { continue };

@@ -1,5 +1,5 @@
-//! Releases messages and commits once their records are durable. This node's messages are then handled like
-//! those of peers.
+//! Releases held messages and commits once their records are durable. A released message is sent to the peers, and this
+//! node also handles it like a message from a peer.
 
 use ledger_types::certificate::Certificate;
 use ledger_types::{BlockHeader, BlockId};
@@ -12,8 +12,8 @@ use crate::message::{Message, VerifiedMessage};
 pub(super) enum Held {
     /// A message from this node.
     Message(Box<Message>),
-    /// A decided block. Held until its finalization is durable or, if it has none, until the raised floor is
-    /// durable.
+    /// A decided block. It is held until its finalization is durable. If it has no finalization, it is held until the
+    /// new floor is durable.
     Commit { block: BlockId, header: Box<BlockHeader>, certificate: Option<Box<Certificate>> },
 }
 
@@ -45,7 +45,7 @@ impl Core {
         match held {
             Held::Message(message) => {
                 self.send(Recipients::Others, (*message).clone());
-                // A message from this node may be stale by now. That is as harmless as a stale one from a peer.
+                // This node's own message may be stale by now. That is harmless, just as it is for a peer's message.
                 let _ignored = self.on_message(VerifiedMessage::own(*message).into_message());
             }
             Held::Commit { block, header, certificate } => {

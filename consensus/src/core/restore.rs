@@ -30,8 +30,8 @@ impl Core {
     /// view in which it already proposed. It emits `CheckStored` again for the blocks above the head, and `Commit` for
     /// those that are final.
     ///
-    /// `records` contains all live records (see [`crate::record::ARCHIVE_TAG`]) in any order, or none at the first
-    /// start. `head` is the committed head: genesis at the first start.
+    /// `records` contains all live records (see [`crate::record::ARCHIVE_TAG`]) in any order. `head` is the committed
+    /// head. At the first start, `records` is empty and `head` is the genesis block.
     pub fn restore(
         params: Params,
         signer: Box<dyn Signer>,
@@ -59,8 +59,8 @@ impl Core {
         }
         let epoch = core.committee.epoch();
         if (epoch, head_view) > recorded_floor {
-            // The transaction that drops votes must also write the floor, even when the floor comes from a newer
-            // block store or a new epoch.
+            // Any transaction that drops votes must also write the floor. Here the floor has risen because the block
+            // store is newer than the vote store, or because a new epoch has begun.
             core.journal.put(Record::Floor { epoch, view: core.safety.floor() });
         }
         if (head_epoch, head_view) > recorded_floor && core.guard.restore_older_records() {

@@ -1,8 +1,8 @@
 //! The core's state, and the dispatch of inputs.
 //!
-//! This module and the rule modules import each other. Each rule is a method of [`Core`]. State that only one rule
-//! changes has its own type, with private fields, in that rule's module. Without the import cycle, these fields would
-//! have to be visible to all rules.
+//! Each rule of the protocol is a method of [`Core`], defined in a rule module. If only one rule changes a piece of
+//! state, that state has its own type, with private fields, in the rule's module. As a result, this module and the rule
+//! modules import each other. Avoiding the cycle would make those fields visible to all rules.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -37,16 +37,17 @@ pub struct Core {
     pub(super) timing: Timing,
     pub(super) now: Now,
     pub(super) view: u64,
-    /// The certificate that opened the current view, if one is held.
+    /// The certificate with which this node entered the current view, if it has one.
     pub(super) entry: Option<Certificate>,
     pub(super) safety: Safety,
     pub(super) journal: Journal,
     pub(super) views: Views,
     pub(super) blocks: BlockTree,
-    /// Finalizations by height: the highest one, and those of blocks that may not be durable in the block
-    /// store yet.
+    /// Finalizations, keyed by height. The map contains the highest finalization, and those of blocks that may not be
+    /// durable in the block store yet.
     pub(super) finalizations: BTreeMap<u64, Certificate>,
-    /// Finalizations from before a rollback, by height. They are used only to prove the blocks of a run.
+    /// Finalizations from before a rollback, keyed by height. They are used only to prove that the blocks of a run are
+    /// final.
     pub(super) former: BTreeMap<u64, Certificate>,
     pub(super) timers: Timers,
     /// When the oldest pending batch arrived.
@@ -54,7 +55,7 @@ pub struct Core {
     pub(super) building: Building,
     /// Whether this node has refused to vote for the current view's proposal.
     pub(super) is_refused: bool,
-    /// Leaders whose last proposal was too old by this node's clock.
+    /// Leaders whose last proposal had a timestamp that was too old according to this node's clock.
     pub(super) outdated: BTreeSet<ValidatorId>,
     /// Requests for the proposals of certified blocks.
     pub(super) fetches: Fetches,
@@ -88,8 +89,8 @@ impl Core {
         self.finish_turn()
     }
 
-    /// When to send `Tick` if no other input comes first, on the monotonic clock; `None` if never. Always later than
-    /// the last `now`.
+    /// The monotonic time at which the shell must send `Tick`, unless another input comes first. `None` if no tick is
+    /// needed. The deadline is always later than the last `now`.
     pub fn next_deadline(&self) -> Option<u64> {
         if self.is_halted || self.is_epoch_over() {
             return None;

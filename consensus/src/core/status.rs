@@ -26,13 +26,14 @@ pub enum Duty {
     Votes,
     /// The node has just started and is asking its peers about its vote history.
     Asks,
-    /// The node lost vote history, or must assume that it did, and too few voting peers have reported the highest view
-    /// in which they voted. The node signs nothing. If this state persists, too many nodes lost vote history at once.
+    /// The node has lost vote history, or must assume that it has. It signs nothing until enough voting peers have
+    /// reported the highest view in which they voted. If this state persists, it means that too many nodes lost vote
+    /// history at once.
     Forgot,
     /// The node signs nothing in this view or below.
     SilentUpTo(u64),
-    /// The node lacks the origin (SPEC 3.15), or its vote store is in a later epoch than its blocks. It catches up and
-    /// signs nothing.
+    /// The node does not have the origin block yet (SPEC 3.15), or its vote store is in a later epoch than its block
+    /// store. It catches up and signs nothing.
     Follows,
     /// The node's vote store is damaged. The node follows the chain and signs nothing until the operator intervenes.
     Observes,
@@ -45,23 +46,23 @@ pub struct CoreStatus {
     /// The leader of the current view.
     pub leader: ValidatorId,
     pub role: Role,
-    /// The highest view whose finalization is held. The finalized block itself may still be missing.
+    /// The highest view for which this node has a finalization. The finalized block itself may still be missing.
     pub final_view: u64,
     /// The height of the newest decided block. Its `Commit` may still be waiting for a `Persisted`.
     pub decided_height: u64,
     /// The height of the highest known finalization. If it exceeds `decided_height`, this node lags.
     pub final_height: u64,
-    /// The number of known blocks above the decided head.
+    /// The number of known blocks above the newest decided block.
     pub undecided: usize,
     /// The current estimate of the message delay, in milliseconds.
     pub delta_ms: u64,
     pub duty: Duty,
     /// The number of reachable validators, including this one.
     pub heard: usize,
-    /// Whether the reachable validators are a quorum. Without one nothing can be decided.
+    /// Whether the reachable validators form a quorum. Without a quorum, nothing can be decided.
     pub is_quorum_heard: bool,
-    /// Whether the validators that are both reachable and voting form a quorum. If this stays false, too many nodes
-    /// lost vote history at once.
+    /// Whether the validators that are both reachable and voting form a quorum. If this stays false, it means that too
+    /// many nodes lost vote history at once.
     pub is_quorum_voting: bool,
     /// The number of validators proven faulty.
     pub offenders: usize,

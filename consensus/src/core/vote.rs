@@ -1,4 +1,4 @@
-//! Decides when to vote (SPEC 3.5, V2 to V4). `safety` enforces the other rules.
+//! Decides when to vote (SPEC 3.5, V2 to V4). The `safety` module enforces the other rules.
 
 use ledger_types::certificate::{Candidate, Certificate, VoteKind};
 use ledger_types::{BlockHeader, BlockId};
@@ -12,7 +12,7 @@ use crate::journal::Unsynced;
 use crate::message::{Message, Vote};
 use crate::views::ViewState;
 
-/// Extra time for a proposal to arrive, on top of the duration of a view, in milliseconds.
+/// How long a proposal may take to arrive, in milliseconds, in addition to the maximum duration of a view.
 const TRANSIT_MS: u64 = 10_000;
 
 /// The result of checking the current view's proposal against V2.
@@ -25,7 +25,7 @@ enum Verdict {
     WaitUntil(u64),
     /// The timestamp is too far in the past.
     Outdated,
-    /// The proposal can never get a vote.
+    /// This node must never vote for the proposal.
     Refuse,
 }
 
@@ -94,16 +94,16 @@ impl Core {
         if is_ready { Verdict::Accept } else { Verdict::Wait }
     }
 
-    /// Whether a block's timestamp is too old to be explained by network delay. Batches expire by block time, so
-    /// expired batches would become valid again in such a block.
+    /// Whether a block's timestamp is too old to be explained by network delay. Expiry is checked against the block's
+    /// time, so a backdated block would make expired batches valid again.
     fn is_outdated(&self, header: &BlockHeader) -> bool {
         let delay_ms = TRANSIT_MS.saturating_add(self.timers.longest_view_ms());
         let oldest_ms = self.now.wall_ms.saturating_sub(self.timing.drift_ms).saturating_sub(delay_ms);
         header.time_ms < oldest_ms
     }
 
-    /// Whether this node can conclude that its own clock is ahead. It can when so many leaders have proposed blocks
-    /// that look outdated that at least one of those leaders must be honest.
+    /// Whether this node can conclude that its own clock is ahead. This is the case once so many leaders have proposed
+    /// seemingly outdated blocks that at least one of them must be honest.
     fn is_own_clock_ahead(&self) -> bool {
         self.committee.quorum().has_honest(self.outdated.iter().copied())
     }
@@ -143,13 +143,13 @@ impl Core {
         })
     }
 
-    /// Arms the view's timers, and gives up the view if they have expired or the proposal cannot succeed.
+    /// Arms the view's timers. Gives up the view if a timer has expired or the proposal cannot succeed.
     pub(super) fn give_up(&mut self) -> bool {
         let is_proposed = self.views.get(self.view).is_some_and(|slot| slot.proposal.is_some());
         let is_needed = self.pending_since_ms.is_some() || is_proposed || self.is_tip_overdue();
         self.timers.arm(self.now.monotonic_ms, is_needed);
         let deadline = self.view_deadline();
-        // Do not wait for a future-dated proposal that becomes acceptable only after the view's deadline.
+        // Do not wait for a future-dated proposal if it will not become acceptable before the view's deadline.
         let is_late = deadline.is_some_and(|due| {
             due <= self.now.monotonic_ms || self.proposal_hold_deadline().is_some_and(|held| held > due)
         });
@@ -157,8 +157,8 @@ impl Core {
         (is_late || is_lost) && self.nullify(self.view)
     }
 
-    /// Votes NULLIFY for `view` and the preceding views, stopping just above the last view that has a block to build
-    /// on.
+    /// Votes NULLIFY for a range of views that ends at `view`. The range starts just after the last view that produced
+    /// a block to build on.
     pub(super) fn nullify(&mut self, view: u64) -> bool {
         let usable = self.views.iter().rev().find(|(notarized, slot)| {
             let is_usable = |block: Candidate| self.blocks.is_executed(&block.block);

@@ -17,11 +17,12 @@ use crate::guard::Incarnation;
 const MESSAGE_VERSION: u8 = 1;
 /// The first byte of a frame in any later epoch. It is followed by the epoch number.
 const EPOCH_VERSION: u8 = 2;
-/// The size of the longest message: a PROPOSE with nine certificates of 4096 signers each. A RUN contains more headers,
-/// but only one certificate.
+/// The size of the longest possible message: a PROPOSE with nine certificates of 4096 signers each. A RUN is shorter:
+/// it has more headers, but only one certificate.
 pub const MESSAGE_BYTES: usize = BLOCK_BYTES + 9 * 64 * (64 * 72 + 10) + 4096;
 
-/// The maximum size of a reference to one entry. The largest is a rejection, with two ids and a message.
+/// The maximum size of a reference to one entry. A reference to a rejection is the largest, because it contains two ids
+/// and a message.
 const ENTRY_REF_BYTES: usize = 2 * 64 + REJECTION_MESSAGE_BYTES + 16;
 
 const PROPOSE: u8 = 1;
@@ -60,7 +61,7 @@ impl Message {
         writer.finish()
     }
 
-    /// Decodes a message. Callers should refuse frames longer than [`MESSAGE_BYTES`] before they read them.
+    /// Decodes a message. Callers should refuse frames longer than [`MESSAGE_BYTES`] without reading them.
     ///
     /// # Errors
     /// When the bytes are not the exact encoding of a message.
@@ -136,7 +137,7 @@ impl Propose {
     }
 }
 
-/// The maximum length of the refs of a block with this many entries.
+/// The maximum length of `refs` for a block with `entry_count` entries.
 fn longest_refs(entry_count: u32) -> usize {
     let entries = usize::try_from(entry_count).unwrap_or(usize::MAX);
     entries.saturating_mul(ENTRY_REF_BYTES).min(BLOCK_BYTES)

@@ -13,7 +13,7 @@ pub struct Frame {
     pub message: Message,
 }
 
-/// What the shell must do with a frame. Being in another epoch is never the sender's fault.
+/// What the shell must do with a frame. A sender that is in another epoch is not violating the protocol.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Route {
     /// Verify the message and give it to the core.
@@ -22,8 +22,8 @@ pub enum Route {
     SendRun {
         from_height: u64,
     },
-    /// Answer, at a limited rate, with the finalization of the boundary that ended `epoch`. The sender then catches up,
-    /// as it would after missing any other finalization.
+    /// Answer with the finalization of the boundary that ended `epoch`, subject to a rate limit. The sender then
+    /// catches up, as it would after missing any other finalization.
     SendBoundary {
         epoch: u64,
     },
@@ -62,8 +62,9 @@ impl Frame {
         }
     }
 
-    /// Whether the message is a boundary's finalization that was signed under an earlier network id. The core does not
-    /// need it, because a core below the origin requests blocks from all peers anyway.
+    /// Whether the message is a boundary's finalization from before a rollback. Such a finalization was signed under an
+    /// earlier network id. The core does not need it: a core that has not reached the origin requests blocks from all
+    /// peers anyway.
     fn is_boundary_before_rollback(&self, committee: &Committee) -> bool {
         let Message::Certificate(certificate) = &self.message else { return false };
         let heights = certificate.certified().candidate().zip(committee.origin());

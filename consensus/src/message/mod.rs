@@ -1,7 +1,7 @@
 //! The messages between validators. SPEC 3.4 defines their encodings.
 //!
-//! [`Message::decode`] turns bytes into a [`Message`], and [`Message::verify`] turns that into a [`VerifiedMessage`].
-//! A core accepts nothing else, so the signer of a message is always authentic.
+//! [`Message::decode`] turns bytes into a [`Message`], and [`Message::verify`] turns that into a [`VerifiedMessage`]. A
+//! core accepts only verified messages, so it can always trust who signed them.
 
 mod codec;
 mod frame;
@@ -28,7 +28,8 @@ pub enum Message {
     /// Proves the outcome of a view. Any validator may send it.
     Certificate(Certificate),
     Request(Request),
-    /// Answers [`Wanted::Entries`]. Any validator may send it, because the header proves the entries.
+    /// Answers [`Wanted::Entries`]. Any validator may send it, because the entries can be checked against the block's
+    /// header.
     Entries(Entries),
     /// Answers [`Wanted::Blocks`]. Any validator may send it.
     Run(Box<BlockRange>),
@@ -44,12 +45,13 @@ pub enum Message {
 pub struct Propose {
     /// The block's header. Its proposer is the signer of this message.
     pub header: BlockHeader,
-    /// What peers need to assemble the entries. Opaque to the core, at most [`ledger_types::limits::BLOCK_BYTES`].
+    /// References to the block's entries, from which peers assemble the block. Opaque to the core, and at most
+    /// [`ledger_types::limits::BLOCK_BYTES`] long.
     pub refs: Bytes,
-    /// The notarization or finalization of the parent; `None` if the parent begins the epoch.
+    /// The parent's notarization or finalization. `None` if the parent is the block from which the epoch starts.
     pub parent: Option<Certificate>,
-    /// Nullifications for the views between the parent's view and the proposal's. Any that do not fit are sent ahead of
-    /// the PROPOSE.
+    /// Nullifications for the views between the parent's view and the proposal's. If there are too many to fit, the
+    /// rest are sent before the PROPOSE.
     pub nullifications: Vec<Certificate>,
     /// The leader's signature over the view, the block id and the hash of `refs`. The certificates have signatures of
     /// their own.
@@ -80,7 +82,7 @@ pub struct Request {
 /// What a request asks for.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Wanted {
-    /// The PROPOSE of a block that is known from a certificate.
+    /// The PROPOSE of a block that the requester knows only from a certificate.
     Proposal { block: BlockId },
     /// Certificates for these views. A peer that has none may sign a NULLIFY instead.
     Range {
@@ -106,13 +108,13 @@ pub struct Entries {
     pub entries: Bytes,
 }
 
-/// A chain of final blocks. The finalization of the last block proves them all. A chain that ends at the origin needs
-/// no finalization (SPEC 3.15).
+/// A run: a chain of final blocks. The last block's finalization proves that all of them are final. A chain that ends
+/// at the origin needs no finalization (SPEC 3.15).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BlockRange {
-    /// The headers in height order, 1 to [`RUN_HEADERS`].
+    /// The headers in height order. There are 1 to [`RUN_HEADERS`] of them.
     pub headers: Vec<BlockHeader>,
-    /// The encoded blocks for a prefix of `headers`, 1 to [`RUN_BODIES`]. Opaque to the core.
+    /// The encoded blocks for a prefix of `headers`. There are 1 to [`RUN_BODIES`] of them. Opaque to the core.
     pub bodies: Vec<Bytes>,
     /// The finalization of the last header's block; `None` if that block is the origin.
     pub certificate: Option<Certificate>,
@@ -129,7 +131,7 @@ pub const RUN_BODIES: usize = 64;
 pub struct Heartbeat {
     pub signer: ValidatorId,
     pub view: u64,
-    /// The highest view whose finalization the signer holds.
+    /// The highest view for which the signer has a finalization.
     pub final_view: u64,
     /// The height of the signer's newest decided block.
     pub final_height: u64,
@@ -138,8 +140,9 @@ pub struct Heartbeat {
     pub signature: Signature,
 }
 
-/// Sent by a node before it starts voting (SPEC 3.10). It asks each peer for two things: the sender's latest signed
-/// statements, which the sender's own store may lack, and the highest view in which the peer has signed.
+/// A node sends this request before it starts voting (SPEC 3.10). It asks each peer for two things. The first is the
+/// latest statements that the peer has seen from the node, because the node's own store may lack them. The second is
+/// the highest view in which the peer itself has signed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct GuardRequest {
     pub signer: ValidatorId,
@@ -147,8 +150,8 @@ pub struct GuardRequest {
     pub previous: Option<Incarnation>,
     /// The signer's current incarnation.
     pub current: Incarnation,
-    /// The signer's clock when it began sending this request, in milliseconds since 1970. Together with the
-    /// incarnation, it prevents answers to earlier requests from being accepted.
+    /// The signer's wall-clock time when it first sent this request, in milliseconds since 1970. The time and the
+    /// incarnation make the request unique, so that answers to earlier requests are not accepted.
     pub asked_ms: u64,
     pub signature: Signature,
 }
@@ -162,13 +165,13 @@ pub struct GuardAnswer {
     pub question: Hash,
     /// Whether the signer votes.
     pub standing: AnswerStanding,
-    /// The highest view that the signer has signed in, is forbidden to sign in, or holds a finalization for.
+    /// The highest view in which the signer has signed, is forbidden to sign, or has seen a finalization.
     pub mark: u64,
-    /// A certificate of view `mark - 2` or later, as evidence for `mark`. Not needed if `mark` is at most 2.
+    /// Evidence for `mark`: a certificate for view `mark - 2` or later. Not needed if `mark` is at most 2.
     pub proof: Option<Certificate>,
-    /// Of the asker's guard requests that the signer has seen, the one with the highest incarnation.
+    /// The asker's newest guard request (by incarnation) that the signer has seen.
     pub seen_request: Option<GuardRequest>,
-    /// Of the asker's votes that the signer has seen, the one with the highest view.
+    /// The asker's newest vote (by view) that the signer has seen.
     pub seen_vote: Option<Vote>,
     /// The signature over `signer`, `asker`, `question`, `standing` and `mark`. The other fields have signatures of
     /// their own.

@@ -28,7 +28,7 @@ pub enum VerifyError {
     ForeignHeader,
     #[error("{proposer} does not lead view {view}")]
     NotLeader { proposer: ValidatorId, view: u64 },
-    /// The parent certificate is for another block, or a nullification is for a later view.
+    /// The parent certificate is not for the block's parent, or a nullification is not for an earlier view.
     #[error("a certificate in the PROPOSE does not match its header")]
     MisplacedCertificate,
     /// The headers do not form a chain, or the certificate does not finalize the last one.
@@ -84,7 +84,7 @@ impl Message {
                 signed(request.signer, &request_bytes(committee, &request.wanted), &request.signature)?;
             }
             Self::Certificate(certificate) => certificates::check(certificate, committee, verifier)?,
-            // Unsigned: the entries are checked against their header.
+            // This message is unsigned. Its entries are checked later, against the block's header.
             Self::Entries(_) => {}
             Self::Run(run) => {
                 check_run(run, committee)?;
@@ -128,7 +128,8 @@ impl Message {
     }
 }
 
-/// The signed bytes of a PROPOSE. They cover `refs` too, so that no relay can make the block impossible to assemble.
+/// The bytes that the leader signs for a PROPOSE. They include the hash of `refs`, so that a relaying node cannot alter
+/// the refs and make the block impossible to assemble.
 pub(crate) fn propose_bytes(committee: &Committee, header: &BlockHeader, refs: &[u8]) -> Vec<u8> {
     signed_proposal_bytes(committee, header.view, header.id(), sha512_256(&[refs]))
 }
@@ -152,7 +153,7 @@ pub(crate) fn heartbeat_bytes(committee: &Committee, heartbeat: &Heartbeat) -> V
     writer.finish()
 }
 
-/// The signed bytes of a guard request. Their hash identifies the request in answers.
+/// The bytes that are signed for a guard request. An answer refers to the request by the hash of these bytes.
 pub(crate) fn question_bytes(committee: &Committee, request: &GuardRequest) -> Vec<u8> {
     let mut writer = committee.signed_bytes(GUARD_REQUEST_KIND);
     request.encode_fields(&mut writer);
@@ -200,7 +201,7 @@ fn check_run(run: &BlockRange, committee: &Committee) -> Result<(), VerifyError>
     is_final.then_some(()).ok_or(VerifyError::BrokenRun)
 }
 
-/// Checks a header from any time in the chain's history: it must name the network id that applied at its height.
+/// Checks a header, which may predate a rollback. It must have the network id that was in effect at its height.
 fn check_header(header: &BlockHeader, committee: &Committee) -> Result<(), VerifyError> {
     let is_ours = header.network_id == committee.lineage().of_height(header.height)
         && header.epoch == committee.epoch()
@@ -216,7 +217,7 @@ fn check_header(header: &BlockHeader, committee: &Committee) -> Result<(), Verif
     Ok(())
 }
 
-/// Checks that the certificates are for the parent and for earlier views.
+/// Checks that the parent certificate is for the block's parent, and that the nullifications are for earlier views.
 fn check_places(propose: &Propose) -> Result<(), VerifyError> {
     let header = &propose.header;
     let is_about_parent = |certificate: &Certificate| {

@@ -57,7 +57,7 @@ pub struct Node {
     pub clock_ahead_ms: u64,
     /// The block store.
     pub chain: Vec<Committed>,
-    /// Changes that are written but not synced.
+    /// Writes that the core has requested but that are not yet durable.
     pub unsynced: VecDeque<(PersistId, Vec<Change>)>,
     /// The shell's replies to the core's effects, queued in order.
     answers: VecDeque<Input>,
@@ -80,8 +80,8 @@ pub struct World {
     pub loses_one_in: u64,
     /// Whether nodes check their vote stores at startup. If not, every store is trusted.
     pub is_guarded: bool,
-    /// Whether the block store is synced at every commit. If not, it is synced only up to the lowest head of
-    /// all nodes.
+    /// Whether the block store is synced at every commit. If not, it is synced only up to the lowest head in the
+    /// network.
     pub is_durable_at_once: bool,
     random: u64,
     genesis: Committed,
@@ -137,7 +137,7 @@ impl World {
         self.start_as(node, Operator::Silent);
     }
 
-    /// Starts a node from its files, with the operator's statement about its vote store.
+    /// Starts a node from its files. `operator` is what the operator claims about the node's vote store.
     pub fn start_as(&mut self, node: usize, operator: Operator) {
         let operator = if self.is_guarded { operator } else { Operator::Trusts };
         let random = self.draw_number().to_be_bytes();

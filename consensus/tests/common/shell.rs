@@ -94,7 +94,7 @@ impl World {
         Input::ProposalBuilt { view, header, refs: body.clone().into(), body: body.into() }
     }
 
-    /// Sends all entries of a block, regardless of which were requested.
+    /// Sends all of a block's entries, even if only some were requested.
     pub(super) fn send_entries(&mut self, node: usize, to: ValidatorId, block: BlockId) {
         if let Some((_, batches)) = self.nodes[node].executed.get(&block) {
             let entries = batches.iter().flat_map(|batch| batch.to_be_bytes()).collect::<Vec<u8>>().into();
@@ -214,8 +214,8 @@ impl World {
         }
     }
 
-    /// Reports the block stores as synced only up to the lowest head of all nodes, so that no node needs a run to catch
-    /// up.
+    /// Tells each live node that its block store is synced, but only up to the lowest head in the network. The later
+    /// blocks stay in the vote stores, so no node needs a run to catch up.
     pub(super) fn age(&mut self) {
         let height = self.heights().into_iter().min().unwrap_or(0);
         if height.is_multiple_of(4) {

@@ -1,5 +1,5 @@
-//! Builds the other validators' messages. The signed bytes follow SPEC 3.4 and are encoded here independently of the
-//! code under test.
+//! Builds the other validators' messages. The bytes to sign are encoded here according to SPEC 3.4, independently of
+//! the code under test.
 
 use bytes::Bytes;
 use consensus::guard::Incarnation;
@@ -44,7 +44,7 @@ impl Subject {
         [head.concat(), fields.concat()].concat()
     }
 
-    /// A certificate signed by the given validators for the views starting at `from_view`.
+    /// Builds a certificate that covers the views starting at `from_view`. The validators in `by` sign it.
     pub fn certificate_by(&self, certified: Certified, from_view: u64, by: &[ValidatorId]) -> Certificate {
         let statement = certified.statement(from_view).expect("`from_view` is valid for this certificate");
         let part = |place: &ValidatorId| {

@@ -1,4 +1,4 @@
-//! A single core under test. The test holds the keys of all other validators and sends their messages.
+//! A test harness for one `Core`. The test holds the keys of all other validators and sends messages on their behalf.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -18,13 +18,13 @@ use ledger_types::{BlockHeader, ValidatorId};
 use super::members::{committee, genesis, signer};
 use super::{Store, records, write};
 
-/// The body of every block that a test creates. Only the header is checked.
+/// The body of every block that a test creates. Its content is arbitrary, because the core checks only headers.
 pub const BODY: &[u8] = b"body";
 
 /// The kind and view of each vote that was sent.
 pub type Votes = Vec<(VoteKind, u64)>;
 
-/// A core, its vote store, and its effects.
+/// The core under test, with its vote store and the effects that it has produced.
 pub struct Subject {
     pub committee: Arc<Committee>,
     pub members: Vec<ValidatorId>,
@@ -53,7 +53,7 @@ impl Subject {
         Self::starting(shape, fits, Standing::Trusted, Store::new())
     }
 
-    /// Like [`Subject::new`], but with the given standing and vote store.
+    /// Like [`Subject::new`], but with the given vote store and `standing` (how far the store can be trusted).
     pub fn starting(
         shape: &[usize],
         fits: impl Fn(&Committee, ValidatorId) -> bool,
@@ -106,7 +106,7 @@ impl Subject {
         self.take_in(effects)
     }
 
-    /// Performs the effects. Returns the votes that they send.
+    /// Performs the effects. Returns the votes that the node sends.
     fn take_in(&mut self, effects: Vec<Effect>) -> Votes {
         let mut votes = Vec::new();
         for effect in effects {
@@ -159,7 +159,8 @@ impl Subject {
         self.feed(Input::Message { from, message })
     }
 
-    /// Advances the time, with a tick at each deadline and at the end. Returns the votes that the node sends.
+    /// Advances the time by `ms`, delivering a tick at each deadline and a last one at the end. Returns the votes that
+    /// the node sends.
     pub fn wait(&mut self, ms: u64) -> Votes {
         let end_ms = self.now.monotonic_ms + ms;
         let mut votes = Vec::new();
@@ -188,7 +189,7 @@ impl Subject {
         self.take_effects().into_iter().filter_map(sent).collect()
     }
 
-    /// Takes the effects, and returns the requests among them with their recipients.
+    /// Takes the effects, and returns the requests among them, each with its recipients.
     pub fn take_questions(&mut self) -> Vec<(consensus::Recipients, consensus::Wanted)> {
         let asked = |(to, message)| match message {
             Message::Request(request) => Some((to, request.wanted)),
@@ -217,7 +218,7 @@ impl Subject {
         self.members.iter().copied().filter(|place| *place != self.own).collect()
     }
 
-    /// A record of the vote store.
+    /// Reads a record from the vote store.
     pub fn stored(&self, key: &RecordKey) -> Option<Record> {
         let key = key.encode();
         let value = self.store.get(&key)?;
@@ -261,7 +262,7 @@ impl Subject {
         votes
     }
 
-    /// A chain of blocks in consecutive views on top of another block.
+    /// Builds a chain of `count` blocks on top of `on`, one per view, starting at `first_view`.
     pub fn chain(&self, on: &BlockHeader, first_view: u64, count: u64) -> Vec<BlockHeader> {
         let mut chain: Vec<BlockHeader> = Vec::new();
         for view in first_view..first_view + count {

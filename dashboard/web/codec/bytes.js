@@ -15,7 +15,7 @@ export const toBase64 = bytes => btoa(Array.from(bytes, byte => String.fromCharC
 /** @type {(text: string) => Bytes} */
 export function fromBase64(text) {
   const binary = atob(text);
-  // Re-encode and compare, because atob accepts spaces and wrong padding, which the node refuses.
+  // atob accepts spaces and wrong padding, but the node does not. Re-encode and compare to be equally strict.
   if (btoa(binary) !== text) throw new SyntaxError('base64');
   return new Uint8Array(binary.length).map((_, at) => binary.charCodeAt(at));
 }

@@ -1,4 +1,4 @@
-// Shows bytes of an unknown format: as text (which includes JSON), else as CBOR, else as hex.
+// Displays bytes of unknown format. Tries text (including JSON) first, then CBOR, and falls back to hex.
 
 import { toHex, toText } from './bytes.js';
 import { decodeCbor } from './cbor.js';

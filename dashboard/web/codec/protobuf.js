@@ -1,4 +1,4 @@
-// Decodes a protobuf message, whose fields are then read by number. As in protobuf, the last value of a field wins.
+// Decodes a protobuf message so that its fields can be read by number. If a field occurs twice, the last value wins.
 
 import { Reader, toText } from './bytes.js';
 

@@ -5,7 +5,7 @@ import { sha256, sha512 } from '../proof/sha2.js';
 import { fill } from '../words/format.js';
 
 /**
- * Fills a template. Strings other than a plain word are quoted, so that they cannot pass for template text.
+ * Fills a template. Any string that is not a single word is quoted, so that it cannot be mistaken for template text.
  * @type {(template: string, ...values: any[]) => string}
  */
 export const sentence = (template, ...values) =>

@@ -1,4 +1,4 @@
-// The container family. Rows are shown as stored, because only the container's definition has the column types.
+// The container family. Rows are shown in their stored form, because the column types are only in the definition.
 
 import { decodeCbor } from '../codec/cbor.js';
 import { notation } from '../codec/guess.js';

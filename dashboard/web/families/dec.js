@@ -12,8 +12,8 @@ const namespace = 'c2939e';
 const SCOPE = 'did:notary:30563010:000000000';
 const COIN = '_DEC_EMISSION_KEY_';
 /**
- * The tags of the records that are decoded from protobuf field 6. Field 5, which the legacy client reads, rounds or
- * omits their values.
+ * The tags of the record types that are decoded from protobuf field 6. The legacy client reads field 5 instead, where
+ * their values are rounded or omitted.
  */
 const [ACCOUNT, HOLD, TOKEN, HOLDING, ITEM] = [3, 6, 7, 8, 9];
 
@@ -44,7 +44,7 @@ function fromUnits(units, decimals) {
 }
 
 /**
- * Reads the first fields of a record, which is encoded with Borsh.
+ * Describes a Borsh-encoded record, reading only its first fields.
  * @type {(reader: Reader) => string | undefined}
  */
 function describeRecord(reader) {

@@ -1,4 +1,4 @@
-// The dgt_topology family: declarations that nodes sign with their vote keys. Its state is the dgt.topology setting.
+// The dgt_topology family: declarations that nodes sign with their vote keys. It stores its state in `dgt.topology`.
 
 import { Message } from '../codec/protobuf.js';
 import { families as words } from '../words/en.js';

@@ -43,7 +43,7 @@ async function searchByTime(visit, time, high) {
 }
 
 /**
- * Reads the value at an address. Uses the list route, which does not treat a missing value as an error.
+ * Reads the value at an address. Uses `/state?address=`, which does not treat a missing value as an error.
  * @type {(visit: Visit, address: string, head?: string) => Promise<StateValue>}
  */
 export const valueAt = async ({ get }, address, head) => ({

@@ -1,4 +1,4 @@
-// The tab's single `/live` stream. It is closed while the tab is hidden, because browsers limit connections per host.
+// The tab's single `/live` stream. A hidden tab closes its stream, because browsers limit connections per host.
 
 import { get, urlOf } from './rest.js';
 
@@ -16,11 +16,11 @@ let [failures, timer, clockOffset] = [0, 0, 0];
 /** @type {number | undefined} */
 let heardAt;
 
-/** The time on the node's clock. Ages are computed from it, since the browser's clock may be wrong. */
+/** The time on the node's clock. Block ages use it, because the browser's clock may be wrong. */
 export const nodeTime = () => Date.now() + clockOffset;
 
 /**
- * Calls `draw` with the newest event of the given kind: immediately, then on updates, at most once per frame.
+ * Calls `draw` now with the newest event of this kind, if any. Calls it again on updates, at most once per frame.
  * @type {<K extends keyof LiveEvents>(kind: K, draw: (data: LiveEvents[K]) => void, signal?: AbortSignal) => void}
  */
 export function watch(kind, draw, signal = undefined) {

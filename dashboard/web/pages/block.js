@@ -95,7 +95,7 @@ async function signers({ get }, block) {
 
 /** @type {(visit: Visit, block: Rest.Vertex) => Promise<Content>} */
 async function transactions(visit, block) {
-  // The node's list continues into older blocks, so count the transactions already shown to find where this block ends.
+  // The transaction list continues into older blocks, so count the rows already shown to find where this block ends.
   const seen = Number(visit.query.seen) || 0;
   const left = block.transactions - seen;
   if (left <= 0) return note(words.noTransactions);

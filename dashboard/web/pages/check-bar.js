@@ -1,4 +1,4 @@
-// The bar that verifies the proof of the item on a page, and shows the verdict.
+// A bar that lets the user verify the proof for the displayed item, and shows the verdict.
 
 import { attempt } from '../codec/guess.js';
 import { describePayload } from '../families/all.js';
@@ -11,7 +11,7 @@ import { verify } from '../proof/verify.js';
 import { checks as words, labels, reasons } from '../words/en.js';
 import { number } from '../words/format.js';
 
-/** The storage key includes the path, because behind a proxy the nodes of several networks may share one origin. */
+/** The storage key includes the path, because a proxy may serve several networks from one origin. */
 export const TRUST_KEY = `trust ${location.pathname}`;
 
 /** @type {() => Trust | undefined} */
@@ -31,7 +31,7 @@ export const verifyCommand = proof =>
   );
 
 /**
- * Each check also compares the `proven` values with those `shown`, because a valid proof may be for another item.
+ * Each check also compares the `proven` values with the `shown` values, because a valid proof may be for another item.
  * @param {Visit} visit
  * @param {string} question
  * @param {{ label?: string, path: string, shown: unknown[], proven: (claim: Claim) => unknown[] }[]} checks

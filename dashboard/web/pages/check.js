@@ -74,7 +74,7 @@ function trustForm(changed) {
 /** @type {(visit: Visit, file: File) => Promise<Content>} */
 async function checkFile(visit, file) {
   const bytes = new Uint8Array(await file.slice(0, FILE_BYTES).arrayBuffer());
-  // Windows PowerShell writes UTF-16, which begins with a byte order mark.
+  // Windows PowerShell saves files as UTF-16 with a byte order mark.
   const encoding = { 0xff: 'utf-16le', 0xfe: 'utf-16be' }[bytes[0]];
   const proof = attempt(() => JSON.parse(new TextDecoder(encoding).decode(bytes)));
   if (proof?.data?.container) return [notice('warn', words.unchecked, words.rowProof), verifyCommand(proof)];

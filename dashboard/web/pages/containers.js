@@ -8,7 +8,7 @@ import { labels, ledger, containers as words } from '../words/en.js';
 import { number } from '../words/format.js';
 import { kindOf, retentionOf } from './container.js';
 
-/** The page size. It is large because the node pages by address, so sorting by name works only within a page. */
+/** The page size. The node paginates by address and we can sort by name only within a page, so pages are large. */
 const LISTED = 1000;
 
 /** @type {Page} */

@@ -11,7 +11,7 @@ import { checks, labels, ledger as words } from '../words/en.js';
 import { fill } from '../words/format.js';
 import { checkBar } from './check-bar.js';
 
-/** How many transactions of each block are shown. All their ids must fit into a URL that proxies accept. */
+/** How many transactions to show per block. Their ids all go into one URL, whose length proxies limit. */
 const WRITERS = 2;
 
 /** @type {Page} */
@@ -31,8 +31,8 @@ async function content(visit) {
   return [
     checkBar(visit, value === null ? checks.absence : checks.value, {
       path: `state/${address}?proof=true&head=${block.id}`,
-      // The transaction id must be undefined, which rules out a receipt proof. A receipt also contains values, but a
-      // later transaction in the same block may have overwritten them.
+      // Expect no transaction id, so that a receipt proof is refused. A receipt also contains values, but a later
+      // transaction in the same block may have overwritten them.
       shown: [block.block_num, block.time_ms, JSON.stringify([stored]), undefined],
       proven: ({ header, values, transactionId }) => [
         header.height,

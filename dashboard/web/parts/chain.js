@@ -6,7 +6,7 @@ import { blockLink } from './inline.js';
 import { strip } from './layout.js';
 import { table } from './table.js';
 
-/** The time over which the rate is averaged. */
+/** The window over which throughput is averaged. */
 const WINDOW_MS = 5000;
 
 export class RateMeter {

@@ -11,7 +11,7 @@ function collect(content, nodes) {
 
 /**
  * @param {string} selector A tag with its classes, such as `p.note`.
- * A function value is added as a listener for the event named by its key.
+ * @param {Attributes} attributes A value that is a function becomes a listener for the event named by its key.
  * @param {Content[]} content
  */
 export function el(selector, attributes = {}, ...content) {

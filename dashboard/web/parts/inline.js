@@ -55,7 +55,7 @@ export const signerLink = key => id(key, href('transactions', '', { signer: key 
 /** @type {(value: string) => HTMLElement} */
 export function copyButton(value) {
   const label = (title = words.copy) => element.classList.toggle('done', (element.title = title) === words.copied);
-  // Uses execCommand, because navigator.clipboard does not exist on plain http.
+  // Use execCommand, because navigator.clipboard is unavailable over plain HTTP.
   const click = () => {
     document.addEventListener(
       'copy',

@@ -58,7 +58,7 @@ export function loading(visit, load) {
 }
 
 /**
- * Navigates to another page. The promise never resolves, so this page keeps loading until it is replaced.
+ * Navigates to another page. The promise never resolves, so the placeholder stays until the new page appears.
  * @type {(href: string) => Promise<Content>}
  */
 export const redirect = href => new Promise(() => location.replace(href));

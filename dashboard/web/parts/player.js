@@ -8,7 +8,7 @@ import { note } from './layout.js';
 import { dot, hasHappened, rings } from './rings.js';
 import { momentsOf, stepsOf } from './story.js';
 
-/** The playback durations per view that the user can choose from. */
+/** The user's choices for how long one view takes to play. */
 const PLAY_MS = [3000, 10_000, 1000];
 const ANNOUNCE_EVERY_MS = 10_000;
 
@@ -113,7 +113,7 @@ export class Player {
     this.#timer = 0;
     if (!this.shown || now === undefined) return this.offer(this.#newest);
     this.#draw(this.shown, now);
-    // The last frame stays longer, so that it can be read.
+    // Show the last frame for longer, so that the user can read it.
     this.#timer = setTimeout(() => this.#advance(), this.#playMs / (this.#moments.length ? 12 : 3));
   }
 

@@ -6,7 +6,7 @@ import { number } from '../words/format.js';
 import { el } from './dom.js';
 
 const [INNER, OUTER] = [82, 150];
-/** The minimum arc length per validator at which names are shown. */
+/** Names are shown only if each validator has at least this much arc length. */
 const LABEL_ROOM = 50;
 /** The gap between two clusters, as a fraction of the ring. */
 const GAP = 0.02;
@@ -22,7 +22,7 @@ const point = (radius, turn) =>
   [Math.sin, Math.cos].map((axis, at) => ((at ? -radius : radius) * axis(2 * Math.PI * turn)).toFixed(1));
 
 /**
- * Draws a validator as a dot: the left half is its NOTARIZE, the right half its FINALIZE, and a cross its NULLIFY.
+ * Draws a validator as a dot. The left half shows a NOTARIZE vote, the right half FINALIZE, and a cross NULLIFY.
  * @type {(votes: boolean[], r: number) => Content}
  */
 export function dot([notarize, finalize, nullify], r) {

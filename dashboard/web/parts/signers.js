@@ -1,4 +1,4 @@
-// The validators that signed a block's certificate, and those that did not, by cluster.
+// A table that shows, for each cluster, which validators signed a block's certificate and which did not.
 
 import { labels, ledger as words } from '../words/en.js';
 import { fill } from '../words/format.js';

@@ -25,7 +25,7 @@ export function stepsOf(view) {
 }
 
 /**
- * Returns three moments per step, so that its votes appear gradually. In real time, most votes would appear at once.
+ * Returns three playback times per step, so that the votes appear gradually. In real time, most would appear at once.
  * @type {(view: Rest.View) => number[]}
  */
 export function momentsOf(view) {

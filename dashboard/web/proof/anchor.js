@@ -1,4 +1,4 @@
-// The trust anchor: verifies a final block, starting at the network file and following each rollback and epoch.
+// Verifies that a block is final. The chain of trust starts at the network file and follows each rollback and epoch.
 
 import { fromHex, fromInteger, toHex } from '../codec/bytes.js';
 import { checkCertificate } from './certificate.js';
@@ -22,7 +22,7 @@ export function parseTrust(text) {
 }
 
 /**
- * Hashes a node's `/network` response, and compares the hashes with those that the user trusts.
+ * Derives the network id and committee hash from a `/network` response, and checks them against `trust`.
  * @type {(answer: Rest.HistoryAnswer['data'], trust: Trust | undefined) => Anchor}
  */
 export function anchorOf(answer, trust) {
@@ -77,7 +77,7 @@ function checkHeader(anchor, { height, id, network, epoch, committee }) {
   ensure(id === (agreedBlock(anchor, height) ?? id), 'network');
   const [own, next] = anchor.committees.slice(Number(epoch));
   ensure(own, 'epoch');
-  // Accept a committee only for heights within its epoch, because its keys could also sign blocks at other heights.
+  // A committee's keys can sign blocks at any height, so accept only heights within that committee's epoch.
   const hasBegun = !own.boundary || height > own.boundary.height;
   const hasEnded = next?.boundary && height >= next.boundary.height && id !== next.boundary.id;
   ensure(committee === own.hash && hasBegun && !hasEnded, 'committee');

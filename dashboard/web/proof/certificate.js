@@ -1,4 +1,4 @@
-// Checks that a certificate is a committee's finalization of a block (consensus/SPEC.md 3.4).
+// Checks that a certificate finalizes a block and was signed by the given committee (consensus/SPEC.md 3.4).
 
 import { Reader, concat, fromBase64, fromHex, fromInteger } from '../codec/bytes.js';
 import { isQuorum } from './committee.js';
@@ -6,11 +6,11 @@ import { isSigned } from './ed25519.js';
 import { ensure } from './ensure.js';
 
 const FINALIZE = 2;
-/** The page's content security policy forbids workers, so a check yields to the browser after this many signatures. */
+/** How many signatures to verify before yielding to the browser. The content security policy forbids workers. */
 const SLICE = 16;
 
 /**
- * Returns the names of the signers.
+ * Verifies the certificate and returns the signers' names.
  * @type {(base64: string, header: Header, committee: Committee) => Promise<string[]>}
  */
 export async function checkCertificate(base64, header, { epoch, hash, topology }) {

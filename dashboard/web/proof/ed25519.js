@@ -1,4 +1,4 @@
-// Verifies ed25519 signatures (RFC 8032) as strictly as the node: canonical encodings, and no points of small order.
+// Verifies ed25519 signatures (RFC 8032). Like the node, it refuses non-canonical encodings and small-order points.
 
 import { fromInteger, toInteger } from '../codec/bytes.js';
 import { sha512 } from './sha2.js';
@@ -59,7 +59,7 @@ export function isSigned(key, message, signature) {
   const [a, r, s] = [decode(key), decode(signature.subarray(0, 32)), littleEndian(signature.subarray(32))];
   if (!a || !r || s >= ORDER) return false;
   const k = littleEndian(sha512(signature.subarray(0, 32), key, message)) % ORDER;
-  // Computes sB - kA in one pass over the bits of both factors.
+  // Computes sB - kA in one pass over the bits of both scalars.
   const minusA = [-a[0], a[1], a[2], -a[3]];
   const summands = [undefined, BASE, minusA, add(BASE, minusA)];
   let sum = NEUTRAL;

@@ -1,4 +1,4 @@
-// SHA-2 (FIPS 180-4). WebCrypto lacks SHA-512/256, and is unavailable to pages served over plain HTTP.
+// SHA-2 (FIPS 180-4). WebCrypto is not used: it lacks SHA-512/256 and is unavailable over plain HTTP.
 
 import { concat, fromInteger } from '../codec/bytes.js';
 

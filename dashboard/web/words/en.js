@@ -1,4 +1,4 @@
-// All texts, in English. {0}, {1} and so on stand for values.
+// All texts, in English. {0}, {1} and so on are placeholders.
 
 export * from './en/containers.js';
 export * from './en/frame.js';

@@ -20,7 +20,7 @@ const DURATIONS = UNITS.map(([size, unit]) => ({
 export const number = value => NUMBER.format(typeof value === 'string' ? BigInt(value) : value);
 
 /**
- * Takes the amount as a decimal string, which Intl formats exactly. A JavaScript number would be rounded.
+ * Formats an amount given as a decimal string. Intl formats strings exactly, whereas a number would be rounded.
  * @type {(text: string) => string}
  */
 export const amount = text => AMOUNT.format(/** @type {any} */ (text));
@@ -47,7 +47,7 @@ export const TIME_ZONE = LOCAL_TIME.resolvedOptions().timeZone;
 export const localTime = date => LOCAL_TIME.format(date);
 
 /**
- * Replaces {0}, {1} and so on.
+ * Replaces {0}, {1} and so on with `values`.
  * @type {(template: string, ...values: (string | number | bigint)[]) => string}
  */
 export const fill = (template, ...values) =>
@@ -61,7 +61,7 @@ export const parseHeight = text =>
   /^(\d{1,19}|\d{1,3}([\s,.'’]\d{3}){1,5})$/.test(text) ? BigInt(text.replace(/\D/g, '')) : undefined;
 
 /**
- * Parses an ISO 8601 date and time. The default zone is the local one; a date alone means the end of that day.
+ * Parses an ISO 8601 date and time, by default in the local time zone. A date alone means the end of that day.
  * @type {(text: string) => number}
  */
 export function parseTime(text) {

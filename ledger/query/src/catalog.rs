@@ -49,7 +49,7 @@ impl CatalogEntry {
         Self::first(db, "name = ?", [name])
     }
 
-    /// The first container that meets a condition.
+    /// Returns the first entry that satisfies the SQL `condition`.
     pub(crate) fn first(
         db: &Connection,
         condition: &'static str,

@@ -8,7 +8,7 @@ use txfamilies::container::{Column, Identifier, TableSchema};
 use crate::lexer::split;
 use crate::sqlite::message;
 
-/// Keywords that SQLite accepts, but whose effect containers do not implement.
+/// Keywords that SQLite accepts but containers do not support.
 const UNSUPPORTED: [&str; 8] =
     ["AS", "AUTOINCREMENT", "CHECK", "COLLATE", "DEFAULT", "ON", "REFERENCES", "UNIQUE"];
 

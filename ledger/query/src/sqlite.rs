@@ -6,7 +6,7 @@ use std::path::Path;
 use rusqlite::{Connection, ErrorCode, OpenFlags, Result, Statement};
 use txfamilies::container::{Column, ColumnType, Value, timestamp};
 
-/// The declared column type that distinguishes booleans from integers in a result.
+/// The SQL type with which boolean columns are declared. It lets a query result distinguish booleans from integers.
 pub(crate) const BOOL: &str = "BOOL INTEGER";
 
 pub(crate) fn connect(path: &Path, flags: OpenFlags) -> Result<Connection> {
@@ -48,7 +48,7 @@ pub(crate) fn bind_row<'a>(
             statement.raw_bind_parameter(index, timestamp::format(*ms))
         }
         Value::Integer(number) => statement.raw_bind_parameter(index, number),
-        // Widen a FLOAT to `f64` as its JSON encoding does, so that `value = 0.1` finds the FLOAT 0.1.
+        // Convert a FLOAT to `f64` via its JSON encoding, so that `value = 0.1` matches a FLOAT stored as 0.1.
         Value::Float(_) | Value::Double(_) => {
             statement.raw_bind_parameter(index, kind.to_json(value).as_f64())
         }
@@ -61,7 +61,7 @@ pub(crate) fn is_damage(error: &rusqlite::Error) -> bool {
     matches!(error.sqlite_error_code(), Some(ErrorCode::DatabaseCorrupt | ErrorCode::NotADatabase))
 }
 
-/// SQLite's message without the statement, which may differ from what the user wrote.
+/// Returns SQLite's error message without the SQL text, because that text may differ from what the user wrote.
 pub(crate) fn message(error: rusqlite::Error) -> String {
     match error {
         rusqlite::Error::SqlInputError { msg, .. } => msg,

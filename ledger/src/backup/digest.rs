@@ -1,5 +1,5 @@
-//! The record digest of a file: the output of `mdb_dump -n FILE | sed '1,/HEADER=END/d' | sha256sum`. A store has the
-//! same digest whether its chain is in one file or split across several.
+//! The digest of a file's records. It equals the output of `mdb_dump -n FILE | sed '1,/HEADER=END/d' | sha256sum`. A
+//! store has the same digest whether it is kept in one file or split across several.
 
 use std::path::Path;
 
@@ -16,7 +16,7 @@ pub struct FileDigest {
     pub records: u64,
 }
 
-/// Computes the digest of a file's records. Writes nothing but LMDB's lock file, which is removed afterwards.
+/// Computes the digest of a file's records. The only file written is LMDB's lock file, which is removed afterwards.
 pub fn digest(path: &Path) -> Result<FileDigest, StoreError> {
     // Check the pages first, because reading a damaged one could crash LMDB.
     pages::check_structure(path)?;
@@ -28,7 +28,7 @@ pub fn digest(path: &Path) -> Result<FileDigest, StoreError> {
     Ok(hasher.finish())
 }
 
-/// Computes the digest of a store, across all its files. The caller holds the directory's lock.
+/// Computes the digest of a store, across all its files. The caller must hold the directory's lock.
 pub fn digest_store(directory: &Path, kind: FileKind) -> Result<FileDigest, StoreError> {
     if !(kind.is_numbered() && FileName::has_later_pairs(directory)) {
         return digest(&FileName::first(kind).path_in(directory));

@@ -26,7 +26,7 @@ pub enum LedgerError {
          `dgt start --rebuild` rebuilds state and receipts from the stored blocks"
     )]
     Ahead { file: String, height: u64, blocks: u64 },
-    /// The network was rolled back, but these files were not, or only in part.
+    /// The network was rolled back, but this node's files were not, or were only partly rolled back.
     #[error(
         "the network file contains a rollback that this node has not finished: run \
          `dgt rollback --to-height {} --to-block {}`",
@@ -37,7 +37,7 @@ pub enum LedgerError {
         /// The first rollback that the block store lacks.
         rollback: Box<Rollback>,
     },
-    /// These files were rolled back, but the network file lacks the rollback.
+    /// This node's files were rolled back, but the network file does not contain the rollback.
     #[error(
         "block-01.lmdb was rolled back to height {}, block {}, and now belongs to network {network_id}, but the \
          network file does not contain this rollback: copy the network file from a node that was rolled back",
@@ -50,7 +50,7 @@ pub enum LedgerError {
         /// The network's id after that rollback.
         network_id: NetworkId,
     },
-    /// A rollback does not fit the chain on disk.
+    /// A rollback cannot be applied to the chain on disk.
     #[error("{0}")]
     Rollback(String),
     /// A file lacks the newest blocks because the node was killed.
@@ -98,7 +98,7 @@ impl LedgerError {
         matches!(self, Self::Store(error) if error.is_out_of_space())
     }
 
-    /// Whether a block needs rules that this program does not know.
+    /// Whether the error means that a block requires a protocol version that this program does not support.
     pub fn is_unknown_protocol(&self) -> bool {
         matches!(self, Self::Store(StoreError::UnknownProtocol(_)))
     }

@@ -1,5 +1,6 @@
 //! Creation of a new ledger. All files are created in a staging folder and moved into place only when they are
-//! complete. An interrupted first start is therefore repeated, and never mistaken for a ledger that lost a file.
+//! complete. If the first start is interrupted, the next start therefore retries, and does not conclude that the ledger
+//! has lost a file.
 
 use std::io;
 use std::path::Path;

@@ -56,16 +56,17 @@ impl Ledger {
         &self.consensus
     }
 
-    /// Loads the id filters into memory, so that looking up a new id rarely reads a file. This reads the index of the
-    /// newest pair, so the caller must check the pages of that pair first. Blocks may be committed meanwhile. `go_on`
-    /// is called for every id; if it returns `false`, loading stops with an `Interrupted` error.
+    /// Loads the id filters into memory, so that looking up a new id rarely reads a file. Loading reads the index of
+    /// the newest pair, so the caller must check the pages of that pair first. Blocks may be committed meanwhile.
+    /// `go_on` is called for every id; if it returns `false`, loading stops with an `Interrupted` error.
     pub fn load_ids(&self, go_on: &dyn Fn() -> bool) -> Result<(), StoreError> {
         self.committed.block.load_ids(go_on)?;
         self.committed.receipts.load_ids(go_on)
     }
 
-    /// Checks each closed file that has no intact id filter, and stores a filter for it. Costs nothing if all filters
-    /// are intact. Blocks may be committed meanwhile, and `go_on` works as in [`Ledger::load_ids`].
+    /// For each closed file whose id filter is missing or damaged, checks the file and stores a new filter. Costs
+    /// nothing if all filters are intact. Blocks may be committed meanwhile, and `go_on` works as in
+    /// [`Ledger::load_ids`].
     pub fn store_filters(&self, go_on: &dyn Fn() -> bool) -> Result<(), StoreError> {
         self.committed.block.store_filters(go_on)?;
         self.committed.receipts.store_filters(go_on)
@@ -119,7 +120,7 @@ impl Ledger {
         self.reader().head()
     }
 
-    /// Fails if this program does not know the rules of the block that follows the head.
+    /// Fails if the next block requires a protocol version that this program does not support.
     pub fn check_rules(&self) -> Result<(), StoreError> {
         check_rules(&ParentView::new(self.reader(), Some(self.head().height), Vec::new()))
     }
@@ -131,8 +132,8 @@ impl Ledger {
     }
 
     /// Runs `execute` on the parent's state. If a concurrent commit prunes the state being read, execution restarts
-    /// from a newer committed ancestor. If there is no newer one, the parent is reported as unknown: it is too old,
-    /// since a competing child was committed long ago.
+    /// from a newer committed ancestor. If there is no newer one, the parent is reported as unknown. Such a parent is
+    /// obsolete: the chain moved past it long ago.
     pub(crate) fn on_parent<T>(
         &self,
         parent: &BlockId,
@@ -153,7 +154,7 @@ impl Ledger {
         }
     }
 
-    /// The view of the chain that a child of `parent` is executed against.
+    /// The view of the chain against which a child of `parent` is executed.
     fn view_of(&self, parent: &BlockId) -> Result<ParentView, LedgerError> {
         let reader = self.reader();
         let mut layers = Vec::new();

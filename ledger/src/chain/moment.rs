@@ -19,7 +19,7 @@ pub struct Moment<'a> {
 
 pub struct MomentFile<'a> {
     pub name: FileName,
-    /// The hash that identifies a closed file; `None` for other files. Files with the same hash have the same records.
+    /// The file's identifying hash if it is closed, otherwise `None`. Files with the same hash have the same records.
     pub closed: Option<Hash>,
     pub records: HeldFile<'a>,
 }

@@ -45,7 +45,8 @@ impl Ledger {
         ledger.committed.recent.load(&ledger.committed.block)?;
         ledger.recover()?;
         if ledger.head().height < SLICES {
-            // The chain is so short that all its blocks have just been read, so loading the ids at once is cheap.
+            // The chain is so short that all its blocks have just been read, so it is cheap to load the id filters
+            // right now.
             ledger.load_ids(&|| true)?;
         }
         ledger.reader().load_epoch()?;
@@ -141,7 +142,7 @@ impl Ledger {
 
     fn replay_stored(&self, height: u64) -> Result<(), LedgerError> {
         let block = self.committed.block.read_block(height)?;
-        // State is read at the parent's height, so versions above it that the file already has are never seen.
+        // Move the head back to the parent. Reads then ignore any newer state versions that the file already contains.
         *self.committed.head.write() = height.checked_sub(1).map(|below| self.head_at(below)).transpose()?;
         let parent = ParentView::new(self.reader(), height.checked_sub(1), Vec::new());
         let executed = self.executor.replay(&parent, &block)?;

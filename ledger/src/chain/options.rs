@@ -15,7 +15,7 @@ pub struct GenesisBlock {
     pub cfg_hash: ConfigHash,
     /// In milliseconds since 1970.
     pub time_ms: u64,
-    /// Every batch must be valid, or opening the ledger fails.
+    /// The genesis batches. Opening the ledger fails if any of them is invalid.
     pub batches: Vec<Verified<Batch>>,
 }
 
@@ -24,7 +24,8 @@ pub struct OpenOptions {
     pub directory: PathBuf,
     /// The maximum size of each file in bytes; 0 means that only disk space limits it.
     pub map_bytes: usize,
-    /// The size in bytes at which a block or receipts file is closed, and the next pair begins; 0 means never.
+    /// When a block file or a receipts file reaches this size in bytes, its pair is closed and a new pair begins. With
+    /// 0, files are never closed.
     pub file_bytes: u64,
     /// Rebuilds state and receipts from the blocks.
     pub rebuild: bool,

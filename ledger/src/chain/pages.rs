@@ -7,9 +7,9 @@ use super::Ledger;
 use crate::reader::CommittedStores;
 use crate::store::{File, FileKind, FileName, StoreError, existing_files, pages};
 
-/// Checks the files of a store if their total size is at most `check_bytes`. The vote store is always checked, since it
-/// decides whether this node may vote. Its seals are not checked here: a damaged vote stops the node from voting, but
-/// not from starting.
+/// Checks the files of a store if their total size is at most `check_bytes`. The vote store is checked whatever its
+/// size, since it determines whether this node may vote. Its record checksums (seals) are not checked here: a damaged
+/// vote must prevent the node from voting, but not from starting.
 pub(super) fn check_before_opening(
     directory: &Path,
     kind: FileKind,
@@ -21,8 +21,8 @@ pub(super) fn check_before_opening(
     for name in names {
         let path = name.path_in(directory);
         match size(name) {
-            // An empty file counts as damaged, unless the block store is empty too, which means that the first start
-            // was interrupted.
+            // An empty file counts as damaged, unless the block store is empty too. In that case, the node's first
+            // start was interrupted.
             0 if size(FileName::first(FileKind::Block)) == 0 && !FileName::has_later_pairs(directory) => {}
             _ if kind == FileKind::Consensus => _ = pages::check_structure(&path)?,
             bytes if is_small || bytes == 0 => _ = pages::check(&path, &mut |_| {})?,
@@ -39,7 +39,7 @@ impl Ledger {
     pub fn check_large_files(&self, check_bytes: u64, go_on: &dyn Fn() -> bool) -> Result<(), StoreError> {
         for file in self.large_stores(check_bytes).filter_map(|mut files| files.pop()) {
             let found = file.check_pages(go_on)?;
-            tracing::info!(file = file.name(), pages = found.all, "checked");
+            tracing::info!(file = file.name(), pages = found.all, "checked the file's pages");
         }
         Ok(())
     }

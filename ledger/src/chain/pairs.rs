@@ -27,7 +27,7 @@ impl Ledger {
         self.align_receipts()
     }
 
-    /// Closes the receipts file if it is complete and its block file is closed.
+    /// Closes the current receipts file if the matching block file is closed and both files end at the same block.
     pub(super) fn align_receipts(&self) -> Result<(), StoreError> {
         let CommittedStores { block, receipts, .. } = &*self.committed;
         if receipts.count() < block.count()

@@ -10,7 +10,8 @@ use crate::execute::Executed;
 use crate::place::TransactionPlace;
 use crate::store::schema;
 
-/// Calls `put` with each record that consecutive blocks add to the block store, except those of [`crate::index`].
+/// Calls `put` with each record that `blocks` add to the block store, except the records of [`crate::index`]. The
+/// blocks must be consecutive.
 pub(super) fn for_each_block_record<E>(
     blocks: &[impl Borrow<Executed>],
     mut put: impl FnMut(&[u8], &[u8]) -> Result<(), E>,
@@ -26,7 +27,7 @@ pub(super) fn for_each_block_record<E>(
     ids.iter().try_for_each(|(id, height)| put(&schema::height_by_block(id), height))
 }
 
-/// Calls `put` with each record that consecutive blocks add to the receipt store.
+/// Calls `put` with each record that `blocks` add to the receipt store. The blocks must be consecutive.
 pub(crate) fn for_each_receipt_record<E>(
     blocks: &[impl Borrow<Executed>],
     mut put: impl FnMut(&[u8], &[u8]) -> Result<(), E>,

@@ -12,8 +12,8 @@ use crate::store::{
     ConsensusFile, Durability, File, FileKind, FileLock, FileName, NumberedStore, StoreError, lineage, schema,
 };
 
-/// Opens the four stores and checks that they belong to the network. A rebuild needs the block store, so no file is
-/// removed until that store is known to be complete.
+/// Opens the four stores and checks that they belong to the network. A rebuild needs the block store, so it removes the
+/// old state and receipts only after the block store is known to be complete.
 pub(super) fn open_stores(
     directory: &Path,
     lock: FileLock,
@@ -81,8 +81,9 @@ pub(crate) fn check_lineage(blocks: &File, expected: &Lineage) -> Result<(), Led
     }
 }
 
-/// Removes the files that can be rebuilt from the blocks. They may be damaged, so they are not even opened.
-/// The state store is removed first, so that after a crash the node finds it missing and asks for the rebuild again.
+/// Removes the files that can be rebuilt from the blocks. They may be damaged, so they are not even opened. The state
+/// store is removed first: if the node crashes midway, the next start finds that store missing and tells the operator
+/// to run the rebuild again.
 fn remove_derived(directory: &Path) -> std::io::Result<()> {
     FileName::first(FileKind::Merkle).remove_from(directory)?;
     let mut receipts =

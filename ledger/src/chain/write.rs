@@ -10,9 +10,9 @@ use crate::place::Head;
 use crate::state_file;
 use crate::store::{File, StoreError, Writer, epochs, schema};
 
-/// The maximum number of blocks per write, which is one LMDB transaction in each file. A power loss can undo one such
-/// transaction. Recovery then re-executes its blocks and needs their parents' states. Those still exist, because at
-/// least 64 states are always kept.
+/// The maximum number of blocks per write. A write is one LMDB transaction in each file, and a power loss can undo one
+/// such transaction. Recovery then re-executes the write's blocks, which requires their parents' states. Those states
+/// still exist, because at least 64 states are always kept.
 const BLOCKS_PER_WRITE: usize = 32;
 /// Blocks are added to a write until it has this many transactions. Larger writes would save little per transaction,
 /// but need a lot of free disk space at once.
@@ -20,11 +20,11 @@ const TRANSACTIONS_PER_WRITE: u64 = 2_000;
 /// A write also ends once its blocks reach this total size.
 const BYTES_PER_WRITE: usize = 4 << 20;
 const _: () =
-    assert!(BLOCKS_PER_WRITE as u64 <= SLICES, "a write includes each slice of the index at most once");
+    assert!(BLOCKS_PER_WRITE as u64 <= SLICES, "a write must include each index slice at most once");
 
 impl Ledger {
-    /// Commits final blocks, in order, on top of the head. They are readable when this returns, and durable after
-    /// [`Ledger::sync`]. Until that sync, the vote store keeps their bodies.
+    /// Commits final blocks, in order, on top of the head. The blocks are readable when this call returns, and durable
+    /// after [`Ledger::sync`]. Until that sync, the vote store keeps their bodies.
     pub fn commit(&self, blocks: &[Arc<Executed>]) -> Result<(), LedgerError> {
         let _writing = self.writing.lock();
         let Some((first, last)) = blocks.first().zip(blocks.last()) else { return Ok(()) };
@@ -122,7 +122,8 @@ fn blocks_of_next_write(blocks: &[Arc<Executed>]) -> usize {
 }
 
 /// The blocks above a file's head. After a power loss, the receipt store and the state store may have different heads.
-/// A block must not be written again to the store that is ahead, or the state would be pruned twice.
+/// A store that already has a block must skip it; writing the block to the state store again would prune the state
+/// twice.
 fn above_head<'a>(file: &File, blocks: &'a [Arc<Executed>]) -> Result<&'a [Arc<Executed>], StoreError> {
     let head = Head::of(file)?.map(|head| head.height);
     let held = blocks.partition_point(|executed| Some(executed.header().height) <= head);

@@ -29,13 +29,14 @@ pub(super) struct Ahead {
     pub(super) least_transactions: usize,
     /// Splits batches into groups that do not conflict with each other.
     pub(super) plan: fn(&[&Batch]) -> Vec<Group>,
-    /// Backs off from planning while plans find no parallelism.
+    /// Skips planning for a while after a plan has found no parallelism.
     pub(super) pause: Arc<Pause>,
 }
 
 /// Exponential backoff for planning. If all batches of a block conflict, for example because they use the same account,
-/// the batches of the next block probably will, too. So after a plan with a single group, the next list of batches
-/// (usually one block) is executed without a plan. Each further single-group plan doubles the number of lists skipped.
+/// the batches of the next block will probably conflict too. When a plan has only one group, planning is therefore
+/// skipped for the next list of batches (usually one block). Each further single-group plan doubles the number of lists
+/// skipped.
 pub(super) struct Pause {
     /// The maximum backoff, in batch lists.
     most: u32,
@@ -74,7 +75,8 @@ impl Pause {
 /// little and would delay the return to parallel execution.
 pub(super) const LONGEST_PAUSE: u32 = 4;
 
-/// Executing this many transactions takes about a millisecond; waking a thread takes about ten microseconds.
+/// The minimum number of transactions for parallel execution. Executing this many takes about a millisecond, while
+/// waking a thread takes about ten microseconds.
 pub(super) const LEAST_TRANSACTIONS: usize = 50;
 
 /// The context shared by all groups of a block.
@@ -96,9 +98,9 @@ pub(super) fn helpers(threads: usize) -> Option<Arc<ThreadPool>> {
 }
 
 impl Ahead {
-    /// Executes as many of the leading batches as it can, possibly none, and returns the outcomes that sequential
-    /// execution would give. The caller executes any remaining batches sequentially. An error is a storage fault of
-    /// this node.
+    /// Executes a prefix of `batches` in parallel, and returns the same outcomes that sequential execution would give.
+    /// The prefix may be empty. The caller executes any remaining batches sequentially. Fails only on a local storage
+    /// fault.
     pub(super) fn execute(
         &self,
         ground: &Ground<'_>,
@@ -207,7 +209,8 @@ impl Ground<'_> {
 mod tests {
     use super::Pause;
 
-    /// For each of the next blocks, `p` if it is planned and `.` if it is skipped.
+    /// Simulates `blocks` blocks whose plans have `groups` groups each. Returns one character per block: `p` if the
+    /// block was planned, `.` if planning was skipped.
     fn planned(pause: &Pause, groups: usize, blocks: usize) -> String {
         let plan = |_| {
             let is_planned = pause.should_plan();

@@ -52,7 +52,7 @@ impl From<StoreError> for Stop {
 }
 
 impl BlockScope<'_> {
-    /// Executes a batch. An error is a storage fault of this node.
+    /// Executes a batch. Fails only on a local storage fault; an invalid batch is reported in the result.
     pub(super) fn execute(&self, before: &Before<'_>, batch: &Batch) -> Result<BatchResult, StoreError> {
         let (effects, contents, work) = Default::default();
         let mut run = Execution { scope: self, before, effects, contents, work };
@@ -73,8 +73,8 @@ impl Execution<'_> {
             let invalid = Invalid::new(RejectionReason::SignerNotPermitted, denial.message);
             return Ok(Err(reject(batch, denial.transaction, invalid)));
         }
-        // Check all dependencies before executing anything. A batch that has to wait for one is left out of the block,
-        // so it must not count towards the block's work limit.
+        // Check all dependencies before executing anything. A batch with a missing dependency may be left out of the
+        // block to wait, and must then add nothing to the block's work.
         if self.scope.rules.protocol >= Protocol::V2
             && let Err(rejection) =
                 for_each_transaction(batch, |earlier, next| self.check_dependencies(earlier, next))?
@@ -115,8 +115,8 @@ impl Execution<'_> {
                 let message = format!("Invalid address in inputs or outputs: '{text}'");
                 Invalid::new(RejectionReason::BadAddress, message)
             })?;
-        // A panicking transaction is invalid and never stops the node. Whatever the family left in the context is
-        // dropped with it.
+        // A panic makes the transaction invalid but never stops the node. Any partial changes are dropped with the
+        // context.
         let applied = catch_unwind(AssertUnwindSafe(|| family.apply(transaction, &mut context)));
         if let Some(fault) = context.take_fault() {
             return Err(Stop::Fault(fault));

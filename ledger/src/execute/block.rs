@@ -22,8 +22,8 @@ pub(crate) struct Built {
 }
 
 impl Executor {
-    /// Builds a block from the candidates, in order, until it is full or has `max_transactions`. Skips candidates
-    /// that are already decided. An error is a storage fault of this node.
+    /// Builds a block from the candidates, in order, until it is full or has `max_transactions`. Skips candidates that
+    /// are already decided. Fails only on a local storage fault.
     pub(crate) fn build(
         &self,
         parent: &ParentView,
@@ -132,7 +132,7 @@ impl Executor {
     }
 }
 
-/// Fails if this program does not know the rules that apply to a child of `parent`.
+/// Fails if a child of `parent` requires a protocol version that this program does not support.
 pub(crate) fn check_rules(parent: &ParentView) -> Result<(), StoreError> {
     Rules::at(&parent.open()?).map(drop)
 }

@@ -52,9 +52,9 @@ struct BlockSize {
 struct Limits {
     entries: usize,
     bytes: usize,
-    /// The batch that reaches this limit is still included whole.
+    /// A soft limit: the batch that reaches or crosses it is still included in full.
     transactions: usize,
-    /// As with `transactions`, the batch that reaches this limit is still included.
+    /// A soft limit, like `transactions`.
     work: Work,
 }
 
@@ -105,7 +105,7 @@ impl<'a> BlockBuilder<'a> {
         })
     }
 
-    /// Stops accepting batches once this many transactions are decided, including those of rejected batches.
+    /// Stops accepting batches once the block has this many transactions. Transactions in rejected batches count too.
     pub(super) fn with_at_most(mut self, transactions: usize) -> Self {
         self.limits.transactions = transactions;
         self
@@ -135,7 +135,7 @@ impl<'a> BlockBuilder<'a> {
     }
 
     /// Takes as many items as fit into the block, assuming that all their batches are valid. Stops before a duplicate
-    /// batch, because how a duplicate is handled depends on the outcomes of the earlier batches.
+    /// batch, because its handling depends on the outcomes of the earlier batches.
     pub(super) fn window<T, E>(
         &self,
         items: &mut Peekable<impl Iterator<Item = Result<T, E>>>,
@@ -172,8 +172,8 @@ impl<'a> BlockBuilder<'a> {
         self.executor.ahead.execute(&ground, self.past, &batches.collect::<Vec<_>>())
     }
 
-    /// The next batch's outcome: taken from the parallel execution if there was one, otherwise computed now. Its work
-    /// counts towards the block's limit.
+    /// Returns the next batch's outcome. Takes it from `ahead` if the batch was already executed in parallel, and
+    /// otherwise executes the batch now. Adds the batch's work to the block's total.
     pub(super) fn outcome(
         &mut self,
         ahead: &mut VecDeque<BatchResult>,
@@ -220,15 +220,15 @@ impl<'a> BlockBuilder<'a> {
         self.entries.push(entry);
     }
 
-    /// The committee in the state after this block, if it differs from the committee that votes on the block (SPEC 3.16
-    /// E1).
+    /// Returns the new committee if this block changes the committee, that is, if the committee in the resulting state
+    /// differs from the one that votes on the block (SPEC 3.16 E1).
     fn next_committee(&self) -> Option<Topology> {
         let committee = committee_in(self.effects.changes.get(&COMMITTEE_ADDRESS)?.as_ref()?)?;
         (self.rules.protocol >= Protocol::V2 && committee.cfg_hash() != self.template.cfg_hash)
             .then_some(committee)
     }
 
-    /// Completes the block with its parent and the roots computed by execution.
+    /// Completes the block, filling in its parent's id and the roots computed by execution.
     pub(super) fn finish(self) -> Result<Executed, StoreError> {
         let next_committee = self.next_committee();
         let parent = self.past.header()?;

@@ -1,5 +1,5 @@
-//! The context of one transaction. It gives access to the declared addresses only, on top of the changes of the
-//! batch and the block so far.
+//! The context in which one transaction executes. The transaction can access only its declared addresses. Its reads see
+//! the changes made earlier in the batch and in the block.
 
 use bytes::Bytes;
 use ledger_types::family::{Context, ContextError};
@@ -69,8 +69,8 @@ impl<'a> TransactionContext<'a> {
         Work::of(self.changes.values(), self.read_bytes)
     }
 
-    /// The transaction's changes and its receipt. The receipt lists all sets, then all deletes, each in address
-    /// order.
+    /// The transaction's changes and its receipt. The receipt lists the set operations first and then the deletes. Both
+    /// lists are in address order.
     pub(super) fn finish(self, transaction: &Transaction) -> (StateChanges, Receipt) {
         let change = |(address, value): (&Address, &Option<Bytes>)| StateChange {
             address: *address,

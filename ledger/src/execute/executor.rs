@@ -36,9 +36,11 @@ impl From<&BlockHeader> for BlockTemplate {
 #[derive(Clone)]
 pub struct PendingBatch {
     pub batch: Arc<Verified<Batch>>,
-    /// If `true`, a missing dependency causes the batch to be rejected. Otherwise the batch keeps waiting.
+    /// Whether the batch's wait for its dependencies has expired. If `true`, a missing dependency causes a rejection.
+    /// If `false`, the batch keeps waiting.
     pub waited_enough: bool,
-    /// The committed height when the batch arrived. If a later block has rejected the batch, it counts as decided.
+    /// The height of the head when the batch arrived. If a block above this height has rejected the batch, the batch is
+    /// not proposed again.
     pub since_height: u64,
 }
 
@@ -85,12 +87,12 @@ pub struct Executor {
 }
 
 impl Executor {
-    /// Uses all cores when worthwhile.
+    /// Creates an executor that uses all cores when parallel execution is worthwhile.
     pub fn new(registry: Arc<dyn FamilyRegistry>) -> Self {
         Self::with_threads(registry, available_parallelism().map_or(1, usize::from))
     }
 
-    /// Uses only the caller's thread, for callers that execute several blocks at once.
+    /// Creates an executor that uses only the caller's thread. This suits callers that execute several blocks at once.
     pub fn on_one_thread(registry: Arc<dyn FamilyRegistry>) -> Self {
         Self::with_threads(registry, 1)
     }

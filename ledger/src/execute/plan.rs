@@ -6,8 +6,8 @@
 //! - they share a transaction (by id or by content), or
 //! - one depends on a transaction of the other.
 //!
-//! A batch sees nothing else of the block: a [`Context`](ledger_types::family::Context) reads only inputs and writes
-//! only outputs, and rules and settings come from the parent's state.
+//! A batch cannot observe the block's other batches in any other way. A [`Context`](ledger_types::family::Context)
+//! reads only declared inputs and writes only declared outputs, and rules and settings come from the parent's state.
 //!
 //! Batches whose outputs overlap are kept in order as well, although they need not be. This lets the planner make a
 //! single pass over the sorted prefixes. It costs little parallelism, since outputs are nearly always declared as
@@ -20,7 +20,7 @@ use ledger_types::{AddressPrefix, Batch, Hash, TransactionId};
 /// Planning is not worthwhile if transactions declare more than this many inputs, outputs and dependencies on average.
 const DECLARED_PER_TRANSACTION: usize = 16;
 
-/// Ascending indices into the list of batches. Batches in different groups do not conflict.
+/// A group of batches, as ascending indices into the batch list. Batches in different groups do not conflict.
 pub(super) type Group = Vec<usize>;
 
 /// Splits batches into groups. The order of the groups is unspecified.
@@ -62,14 +62,15 @@ impl Declared {
             .flat_map(|(place, batch)| batch.transactions.iter().map(move |one| (place, one)))
         {
             let header = &transaction.header;
-            // Invalid prefixes can be skipped: they make their transaction invalid before its family sees it.
+            // Invalid prefixes can be skipped, because a transaction that declares one is rejected before it can access
+            // any state.
             for (texts, is_output) in [(&header.inputs, false), (&header.outputs, true)] {
                 let prefixes = texts.iter().filter_map(|text| text.parse().ok());
                 declared.accesses.extend(prefixes.map(|prefix| Access { prefix, is_output, batch }));
             }
             declared.ids.push((transaction.id, batch));
             declared.contents.push((transaction.content_hash(), batch));
-            // A dependency that is not a valid id is always missing, regardless of earlier batches.
+            // A dependency that is not a valid id can be skipped: no earlier batch can satisfy it.
             let dependencies = header.dependencies.iter().filter_map(|text| text.parse().ok());
             declared.dependencies.extend(dependencies.map(|id| (id, batch)));
         }

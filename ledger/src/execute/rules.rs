@@ -22,7 +22,8 @@ pub(super) struct Rules {
 }
 
 impl Rules {
-    /// Reads a block's rules from its parent's state. Fails if this program does not know them.
+    /// Reads a block's rules from its parent's state. Fails if the state requires a protocol version that this program
+    /// does not support.
     pub(super) fn at(past: &Past<'_>) -> Result<Self, StoreError> {
         let protocol = Protocol::read(past.state(&setting::address(setting::PROTOCOL))?.as_deref())?;
         // A limit of zero would halt the chain, so zero is treated as unset.
@@ -41,8 +42,8 @@ impl Rules {
         })
     }
 
-    /// Why the roles do not permit the batch, or `None` if they do. `past` must be the parent state from which these
-    /// rules were read.
+    /// Returns the reason why the roles deny the batch, or `None` if they permit it. `past` must be the parent state
+    /// from which these rules were read.
     pub(super) fn denial(&self, past: &Past<'_>, batch: &Batch) -> Result<Option<Denial>, StoreError> {
         if self.protocol < Protocol::V2 {
             return Ok(None);
@@ -62,8 +63,8 @@ impl Rules {
         })
     }
 
-    /// Whether the transaction is exempt from the list of permitted families. Settings must stay changeable, or a wrong
-    /// list could never be corrected.
+    /// Whether the transaction is exempt from the list of permitted families. It must always be possible to change
+    /// settings; otherwise a mistake in that list could never be corrected.
     fn is_always_permitted(&self, family: &str, version: &str, outputs: &[String]) -> bool {
         if self.protocol >= Protocol::V2 {
             return identity::is_governance(family, version);

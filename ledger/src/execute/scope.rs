@@ -19,8 +19,8 @@ pub(super) struct BlockScope<'a> {
 /// Everything that a batch can read besides its own transactions.
 pub(super) struct Before<'a> {
     pub(super) past: &'a Past<'a>,
-    /// The effects of the block's earlier batches, newest first. Batches that do not conflict with this one may be
-    /// omitted.
+    /// The effects of the block's earlier batches, newest first. Batches that do not conflict with the current batch
+    /// may be omitted.
     pub(super) block: &'a [&'a Effects],
 }
 

@@ -15,12 +15,12 @@ use crate::state::{Branch, LayeredSource, LoadedBranch, NodeKey, NodeSource, Sta
 use crate::state_file::{StateView, require_kept};
 use crate::store::{Snapshot, StoreError};
 
-/// Everything below a block: its parent and all ancestors.
+/// The chain on which a block is executed: its parent and all earlier ancestors.
 #[derive(Clone)]
 pub(crate) struct ParentView {
     reader: Reader,
-    /// The height of the newest committed ancestor. Committed data above it is ignored: the layers replace it.
-    /// `None` before genesis.
+    /// The height of the newest committed ancestor, or `None` before genesis. Committed data above this height is
+    /// ignored, and `layers` is read instead.
     base_height: Option<u64>,
     /// Executed ancestors above the base, newest first.
     layers: Vec<Arc<Executed>>,
@@ -43,16 +43,17 @@ impl ParentView {
     }
 }
 
-/// One thread's view of the chain below a block. Drop it after executing the block: its snapshot keeps old pages
-/// alive.
+/// One thread's view of a block's ancestors. Drop it after executing the block, because its snapshot prevents LMDB from
+/// reusing freed pages.
 pub(crate) struct Past<'a> {
     parent: &'a ParentView,
     merkle: Snapshot<'a>,
     branches: RefCell<Branches>,
 }
 
-/// A cache of verified branches below the top levels of the state tree. A block usually writes the addresses that it
-/// reads, so it needs their branches twice, and verifying a branch costs more than reading it.
+/// A cache of verified branches below the top levels of the state tree. A block usually needs each branch twice: once
+/// to read an address and once to write it. The cache avoids verifying the branch again, which costs more than reading
+/// it.
 pub(crate) type Branches = HashMap<NodeKey, Arc<Branch>>;
 
 /// The committed state. Each branch is read and verified only once.
@@ -143,8 +144,8 @@ impl<'a> Past<'a> {
         self.is_committed(id, Places::batch)
     }
 
-    /// Whether the batch was rejected above `height`. Only leaders may use this, to skip batches. The result depends on
-    /// how far this node has committed, so voters must not use it to validate a block.
+    /// Whether the batch was rejected in a block above `height`. Only a leader may call this, to skip batches when it
+    /// builds a block. Voters must not use it to validate a block, because the result depends on this node's head.
     pub(super) fn has_rejection_above(&self, id: &BatchId, height: u64) -> Result<bool, StoreError> {
         if self.parent.layers.iter().any(|layer| layer.decides(id)) {
             return Ok(true);

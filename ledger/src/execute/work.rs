@@ -1,5 +1,5 @@
-//! The work of executing batches, measured in state accesses. The block size limit alone does not bound this work: 8
-//! MiB of small rows would mean 400,000 state changes, which take seconds on every node.
+//! The work of executing batches, measured in state accesses. The block size limit alone does not bound this work: an 8
+//! MiB block of small rows would cause 400,000 state changes, which would take every node seconds to execute.
 
 use std::ops::AddAssign;
 
@@ -17,7 +17,7 @@ impl Work {
     pub(super) const UNLIMITED: Self =
         Self { changes: usize::MAX, written_bytes: usize::MAX, read_bytes: usize::MAX };
 
-    /// A batch may not exceed this limit, and a block that has reached it is full.
+    /// The work limit. No single batch may exceed it, and a block is full once its total work reaches it.
     pub(super) fn limit(protocol: Protocol) -> Self {
         if protocol < Protocol::V2 {
             return Self::UNLIMITED;

@@ -8,8 +8,8 @@ use ledger_types::{BatchId, Hash, TransactionId};
 use crate::place::{BatchPlace, TransactionPlace};
 use crate::store::schema::{self, StoreKey};
 
-/// The number of slices. The first byte of an id selects its slice. An id's index record is written fewer than `SLICES`
-/// blocks after the block that contains the id. This number is part of the file format, since all nodes must have
+/// The number of slices. The first byte of an id selects its slice. An id's index record is written at most `SLICES -
+/// 1` blocks after the block that contains the id. `SLICES` is part of the file format, since all nodes must have
 /// identical files.
 pub(crate) const SLICES: u64 = 64;
 

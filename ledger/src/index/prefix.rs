@@ -5,7 +5,8 @@ use data_encoding::HEXLOWER;
 /// A hex prefix of the id of a block, batch or transaction.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct IdPrefix {
-    /// Padded with a zero if the number of digits is odd. No matching id sorts before these bytes.
+    /// The decoded prefix, padded with a zero digit if it has an odd number of digits. No matching id sorts before
+    /// these bytes.
     bytes: Vec<u8>,
     digits: usize,
 }

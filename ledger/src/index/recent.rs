@@ -1,4 +1,4 @@
-//! The index records that are not written yet.
+//! The in-memory part of the index, which includes the records that are not written to disk yet.
 
 use std::collections::HashMap;
 use std::ops::RangeInclusive;
@@ -15,8 +15,8 @@ use crate::store::{NumberedStore, StoreError};
 #[derive(Default)]
 pub(crate) struct Recent(RwLock<Places>);
 
-/// The positions of the ids in the newest blocks. Includes every id whose index record is not yet in the file, and some
-/// whose record already is.
+/// The positions of the ids in the newest blocks. Includes every id whose index record is not yet in the file, and also
+/// some ids whose records have already been written.
 #[derive(Default)]
 pub(crate) struct Places {
     batches: Table<BatchId>,
@@ -34,7 +34,7 @@ impl<I: Id> Default for Table<I> {
 }
 
 impl Recent {
-    /// Loads the newest blocks of a block store, if it has any.
+    /// Adds the ids of the newest blocks in the block store. Does nothing if the store is empty.
     pub(crate) fn load(&self, blocks: &NumberedStore) -> Result<(), StoreError> {
         let Some(head) = Head::of(blocks.newest())? else { return Ok(()) };
         let lowest = head.height.saturating_sub(SLICES - 1);
@@ -44,7 +44,8 @@ impl Recent {
         Ok(())
     }
 
-    /// The position of an id, which may be above the head. `in_memory` selects the id's table.
+    /// Looks up the position of an id. The position may be above the head. `in_memory` looks the id up in the
+    /// appropriate in-memory table.
     pub(crate) fn place_of<I: Id>(
         &self,
         blocks: &NumberedStore,
@@ -73,8 +74,8 @@ impl Recent {
         }
     }
 
-    /// Calls `put` with each record that is written at these heights, in nearly ascending key order. The range must
-    /// include each slice at most once.
+    /// Calls `put` with each record that is due to be written at one of `heights`, in nearly ascending key order.
+    /// `heights` must span at most `SLICES` blocks, so that no slice occurs twice.
     pub(crate) fn for_each_record<E>(
         &self,
         heights: RangeInclusive<u64>,
@@ -86,8 +87,9 @@ impl Recent {
         places.contents.for_each(heights, &mut put)
     }
 
-    /// For each height, evicts the records that its slice wrote on earlier turns. The records just written stay in
-    /// memory until the slice's next turn, since clients mostly query recent batches.
+    /// Each height is one slice's turn to be written. For each of `heights`, evicts the records that were written on
+    /// that slice's earlier turns. The records just written stay in memory until the slice's next turn, since clients
+    /// mostly query recent batches.
     pub(crate) fn forget(&self, heights: RangeInclusive<u64>) {
         for height in heights {
             // The lock is released after each height, to let readers in.

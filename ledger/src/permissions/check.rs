@@ -14,7 +14,7 @@ use crate::store::StoreError;
 pub struct Denial {
     /// The first transaction that is not permitted; the zero id for an empty batch.
     pub transaction: TransactionId,
-    /// Becomes part of a rejection, so its wording must not change.
+    /// The error text. It becomes part of a rejection, so its wording must not change.
     pub message: String,
 }
 
@@ -23,7 +23,8 @@ pub struct Denial {
 pub(crate) struct Permissions(Mutex<RoleCache>);
 
 impl Permissions {
-    /// Returns `None` if the batch is permitted. `state` must read the same state in every call.
+    /// Checks the batch's signers, and returns `None` if the batch is permitted. Every call must pass a `state` that
+    /// reads the same version of the state.
     pub(crate) fn denial(&self, batch: &Batch, state: ReadState<'_>) -> Result<Option<Denial>, StoreError> {
         match self.of_batch_signer(batch, state)? {
             None => self.of_transaction_signers(batch, state),

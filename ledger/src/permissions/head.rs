@@ -12,7 +12,7 @@ use crate::reader::{ReadError, Reader};
 /// batches are checked.
 pub struct HeadPermissions {
     reader: Reader,
-    /// A height, and the permissions of its state.
+    /// The cached permissions, and the height to which they apply.
     cached: Mutex<(u64, Arc<Permissions>)>,
 }
 
@@ -21,7 +21,8 @@ impl HeadPermissions {
         Self { reader, cached: Mutex::default() }
     }
 
-    /// Why the next block would not permit the batch, or `None` if it would. Does not verify signatures.
+    /// Returns the reason why the next block would deny the batch, or `None` if the batch is permitted. Does not verify
+    /// signatures.
     pub fn denial(&self, batch: &Batch) -> Result<Option<Denial>, ReadError> {
         loop {
             let (height, permissions) = self.at_head();

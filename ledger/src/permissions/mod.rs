@@ -1,6 +1,6 @@
 //! Decides who may sign batches and transactions, based on the roles and policies in state. The authoritative check
-//! runs during execution, against the state of the block's parent. REST also checks against the head's state, so that
-//! clients learn of a denial at once.
+//! runs during execution, against the state of the block's parent. The REST API also checks submitted batches against
+//! the head's state, so that clients learn of a denial at once.
 
 mod check;
 mod head;

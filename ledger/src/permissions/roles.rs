@@ -11,7 +11,8 @@ use ledger_types::{Address, PublicKey};
 use super::key_filter::KeyFilter;
 use crate::store::StoreError;
 
-/// How many roles are cached. Clients can invent family names, so the cache needs a limit.
+/// The maximum number of cached roles. Each family name has its own role and clients can invent family names, so the
+/// cache needs a limit.
 pub(super) const CACHED_ROLES: usize = 256;
 
 pub(super) type ReadState<'a> = &'a dyn Fn(&Address) -> Result<Option<Bytes>, StoreError>;
@@ -38,7 +39,7 @@ impl fmt::Display for Restriction {
     }
 }
 
-/// Caches the lookups of roles and policies in one state, including lookups that found nothing.
+/// Caches role and policy lookups for one version of the state, including lookups that found nothing.
 #[derive(Debug, Default)]
 pub(super) struct RoleCache {
     roles: HashMap<String, Option<Arc<Restriction>>>,

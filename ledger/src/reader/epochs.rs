@@ -15,8 +15,8 @@ pub struct Epochs {
 }
 
 impl Reader {
-    /// Creates a reader of epochs. `first` is the initial committee, from the network file; the block store records
-    /// only the later committees.
+    /// Creates an [`Epochs`] reader. The caller passes the initial committee from the network file as `first`, because
+    /// the block store records only the later committees.
     pub fn epochs(&self, first: Topology) -> Result<Epochs, ReadError> {
         let block_0 = self.block_id(0)?.ok_or_else(|| self.damaged(0, "missing"))?;
         Ok(Epochs { reader: self.clone(), first: Arc::new(Epoch::first(first, block_0)) })

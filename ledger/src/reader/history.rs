@@ -22,8 +22,8 @@ impl Reader {
     /// The newest revision at or below a committed height. `None` if there is none, or if it was pruned.
     pub fn revision(&self, address: &Address, height: u64) -> Result<Option<Revision>, ReadError> {
         let view = self.0.merkle.read()?;
-        // If `height` is pruned, read the oldest kept state instead. Its value may have been written at or below
-        // `height`.
+        // If `height` is pruned, read the oldest kept state instead. The value in that state is still the right one if
+        // it was written at or below `height`.
         let kept = height.max(state_file::oldest(&view)?);
         let state = StateView::with_top(&view, &self.0.top);
         let read =
@@ -37,7 +37,7 @@ impl Reader {
         Ok(read().map_err(|error| state.fault(error))?.filter(|revision| revision.height <= height))
     }
 
-    /// The transactions of a block that wrote to an address, in order.
+    /// The transactions that wrote to `address` in the block at `height`, in order.
     pub fn writers(&self, address: &Address, height: u64) -> Result<Vec<TransactionId>, ReadError> {
         let mut writers = Vec::new();
         self.for_each_receipt(height, |encoded| {

@@ -32,7 +32,7 @@ impl Inclusion {
 }
 
 impl Reader {
-    /// Proves that the batch of a committed transaction is an entry of its block.
+    /// Proves that the batch containing a committed transaction is included in its block.
     pub fn transaction_proof(&self, id: &TransactionId) -> Result<Option<Inclusion>, ReadError> {
         let Some(place) = self.transaction_place(id)? else { return Ok(None) };
         let height = place.batch.height;
@@ -44,7 +44,7 @@ impl Reader {
         inclusion.map(Some).ok_or_else(|| damaged("the index points past the block's last entry"))
     }
 
-    /// Proves that the receipt of a committed transaction is one of its block's receipts.
+    /// Proves that the receipt of a committed transaction is included in its block's receipts root.
     pub fn receipt_proof(&self, id: &TransactionId) -> Result<Option<Inclusion>, ReadError> {
         let Some(place) = self.transaction_place(id)? else { return Ok(None) };
         let height = place.batch.height;

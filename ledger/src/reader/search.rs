@@ -24,7 +24,7 @@ impl Reader {
         placed.filter_map(Result::transpose).take(limit).collect()
     }
 
-    /// The matching ids, including those above the head.
+    /// The ids that match `prefix`, including ids in blocks above the head.
     fn candidates(&self, prefix: &IdPrefix, limit: usize) -> Result<BTreeSet<ItemId>, ReadError> {
         // Search the in-memory index before the files, so that an id that moves to disk between the two searches is
         // still found.
@@ -60,7 +60,8 @@ impl Reader {
     }
 }
 
-/// Up to `limit` ids that match `prefix`, starting at `first_key`. The table's keys must consist of a tag and an id.
+/// Scans one table from `first_key` and returns up to `limit` ids that match `prefix`. The table's keys must consist of
+/// a tag and an id.
 fn stored_ids(
     file: &File,
     first_key: &[u8],

@@ -15,7 +15,7 @@ impl Reader {
     }
 
     /// Like [`Reader::state`], but also verifies the tree against the state root in the block's header, so that any
-    /// wrong or missing value is detected. Returns `None` above the head.
+    /// wrong or missing value is detected. Returns `None` if `height` is above the head.
     pub fn proven_state(&self, address: &Address, height: u64) -> Result<Option<Bytes>, ReadError> {
         let expected = match self.try_head() {
             Some(head) if head.height == height => Some(head.state_root),
@@ -37,10 +37,11 @@ impl Reader {
         }
     }
 
-    /// The addresses and values that match a range query, in the query's order.
+    /// Returns the addresses and values that match a range query, in the order that the query requests.
     pub fn state_range(&self, query: &StateQuery) -> Result<Vec<(Address, Bytes)>, ReadError> {
         self.look_at_state(|view| {
-            // Read the root to fail if the height is pruned. The presence records alone do not reveal pruning.
+            // Read the root first, so that the query fails if the height is pruned. The presence records alone do not
+            // reveal pruning.
             tree::root(view, query.height)?;
             let addresses = presence::range(view, query)?.into_iter();
             let value = |address| {
@@ -55,8 +56,8 @@ impl Reader {
         })
     }
 
-    /// Proves the value of an address, or its absence, under the state root of a committed block. The proof does
-    /// not contain the value; [`Reader::state`] returns it for the same height.
+    /// Proves the value of an address, or its absence, under the state root of a committed block. The proof does not
+    /// contain the value; to read the value, call [`Reader::state`] with the same height.
     pub fn state_proof(&self, address: &Address, height: u64) -> Result<StateProof, ReadError> {
         self.look_at_state(|view| tree::prove(view, height, address))
     }

@@ -84,8 +84,8 @@ impl Branch {
         }
     }
 
-    /// Creates a branch with room for `leaves` leaves, and calls `set` to fill in its children. The branch is built in
-    /// place because it is larger than a kilobyte, so moving it is expensive.
+    /// Creates a branch with room for `leaves` leaves, and calls `set` to fill in its children. A branch is larger than
+    /// a kilobyte and expensive to move, so it is built in place.
     pub(super) fn build<T>(leaves: usize, set: impl FnOnce(&mut Self) -> T) -> (Arc<Self>, T) {
         let mut branch = Arc::new(Self::empty(leaves));
         // Nothing else refers to the branch yet, so `make_mut` copies nothing.
@@ -172,9 +172,9 @@ impl Branch {
         self.hashes[1]
     }
 
-    /// Descends the four binary levels towards a nibble's slot, appends the sibling hash at each level (top level
-    /// first), and returns the child in the slot. Stops early at a range of slots that contains only one leaf, and
-    /// returns that leaf. Stops and returns `None` at an empty range.
+    /// Descends the four binary levels towards a nibble's slot and returns the child in that slot. Appends each level's
+    /// sibling hash to `siblings`, top level first. Stops early in two cases: returns `None` if the remaining range of
+    /// slots is empty, and returns the leaf if the range contains nothing but one leaf.
     pub(super) fn descend(&self, nibble: u8, siblings: &mut Vec<Hash>) -> Option<Child> {
         let mut range = 1;
         for level in (0..4).rev() {
@@ -202,8 +202,8 @@ impl Branch {
             self.hashes[range] = if held == 0 {
                 EMPTY_ROOT
             } else if held.is_power_of_two() && self.leaves & held != 0 {
-                // A range with just one leaf takes that leaf's hash. A lone branch is not collapsed in this
-                // way.
+                // If a range's only child is a leaf, the range takes that leaf's hash. This does not apply if the only
+                // child is a branch.
                 self.hashes[16 + held.trailing_zeros() as usize]
             } else {
                 hashing::inner(&self.hashes[2 * range], &self.hashes[2 * range + 1])

@@ -9,7 +9,7 @@
 use ledger_types::hash::sha256;
 use ledger_types::{Address, Hash};
 
-/// The root of a state without values, and of every empty subtree.
+/// The hash of every empty subtree, and therefore the root of an empty state.
 pub const EMPTY_ROOT: Hash = Hash(*b"SPARSE_MERKLE_PLACEHOLDER_HASH__");
 
 /// The number of nibbles in a key hash, and therefore the maximum depth of the tree.
@@ -34,8 +34,8 @@ pub(super) fn inner(left: &Hash, right: &Hash) -> Hash {
     node(*b"JMT::IntrnalNode", left, right)
 }
 
-/// Hashes a node's domain and two hashes. Most of an update's time is spent here, so the three pieces are first copied
-/// into one buffer, which is faster to hash.
+/// Hashes a domain separator followed by two hashes. An update spends most of its time here, so the three pieces are
+/// first copied into one buffer: hashing a single buffer is faster.
 fn node<const N: usize>(domain: [u8; N], left: &Hash, right: &Hash) -> Hash {
     let mut node = [0; 80];
     let node = &mut node[..N + 2 * Hash::LEN];

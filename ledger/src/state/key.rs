@@ -17,7 +17,7 @@ use super::hashing::{self, NIBBLES};
 pub struct NodeKey {
     version: u64,
     depth: u8,
-    /// Two nibbles in each byte, high one first, padded with zeros.
+    /// The path, packed two nibbles per byte with the high nibble first, and padded with zeros.
     path: Hash,
 }
 
@@ -41,7 +41,8 @@ impl NodeKey {
         Self { version, depth: 0, path: Hash::ZERO }
     }
 
-    /// The key of the node that `version` wrote at `depth` on the path to `key_hash`. `depth` is at most 64 nibbles.
+    /// The key of the node at `depth` on the path to `key_hash`, as written by `version`. `depth` is at most 64
+    /// nibbles.
     pub(super) fn on_way(version: u64, key_hash: &Hash, depth: usize) -> Self {
         let mut path = Hash::ZERO;
         let bytes = depth.div_ceil(2);

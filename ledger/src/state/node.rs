@@ -6,13 +6,14 @@
 //! |---|---|
 //! | 0 empty tree, only at a root | - |
 //! | 1 the tree's only leaf, only at a root | leaf |
-//! | 2 branch | bitmap of children (2), bitmap of those that are leaves (2), then per child in nibble order: age, hash (32); or a leaf. Bit `n` is nibble `n` |
+//! | 2 branch | bitmap of children (2), bitmap of leaf children (2), then the children in nibble order |
 //!
-//! A leaf is encoded as age, key hash (32), value hash (32). The age is the node's own version minus the version that
-//! wrote the child. It is encoded in LEB128 and usually takes one or two bytes.
+//! Bit `n` of a bitmap stands for nibble `n`. A child branch is encoded as age, hash (32). A leaf is encoded as age,
+//! key hash (32), value hash (32). The age is the node's own version minus the version that wrote the child. It is
+//! encoded in LEB128 and usually takes one or two bytes.
 //!
-//! A node's hash does not cover the versions of its children. They are protected by the record's checksum (the seal;
-//! see `store`).
+//! A node's hash does not cover the version numbers of its children. Those numbers are protected by the record's
+//! checksum (called its seal; see `store`).
 
 use std::ops::Deref;
 use std::sync::Arc;
@@ -33,7 +34,7 @@ pub(super) enum TreeNode<B = Arc<Branch>> {
 }
 
 impl<B> TreeNode<B> {
-    /// Converts the branch, if the node is one.
+    /// Applies `place` to the branch if this node is a branch. Other nodes are unchanged.
     pub(super) fn map<C>(self, place: impl FnOnce(B) -> C) -> TreeNode<C> {
         match self {
             Self::Empty => TreeNode::Empty,
@@ -52,7 +53,7 @@ impl<B: Deref<Target = Branch>> TreeNode<B> {
         }
     }
 
-    /// Appends the encoded node. The version of `key` must not be below those of the children.
+    /// Appends the encoded node to `record`. No child may have a newer version than `key`.
     pub(super) fn encode(&self, key: &NodeKey, record: &mut Vec<u8>) {
         match self {
             Self::Empty => record.push(0),

@@ -1,5 +1,6 @@
-//! Presence records. They record the versions at which an address gains or loses its value, so that scans in address
-//! order need no tree. The value itself is found through the tree, so updating an existing value writes nothing here.
+//! Presence records, which mark the versions at which an address gains or loses its value. They allow scans in address
+//! order without using the tree. Values are found through the tree, so updating an existing value writes no presence
+//! record.
 //!
 //! The key is `address (35) || bitwise-not version (8, big-endian)`, so the newest record of an address comes first.
 //! The record is `1` if the address has a value as of this version, and `0` if it has none. A record applies until the
@@ -77,7 +78,7 @@ pub fn is_present(cursor: &dyn PresenceCursor, address: &Address, version: u64) 
     decode(found, record)
 }
 
-/// The newest version, up to `version`, at which an address gained or lost its value.
+/// The newest version at or before `version` at which the address gained or lost its value.
 pub fn changed_at(
     cursor: &dyn PresenceCursor,
     address: &Address,

@@ -17,9 +17,10 @@ use super::source::{NodeSource, load_branch, load_root};
 pub enum ProofEnd {
     /// The address's own leaf: it has a value.
     Present,
-    /// Nothing: the address has no value.
+    /// An empty subtree: the address has no value.
     Vacant,
-    /// Another address's leaf, which is alone in the subtree where this address would be: the address has no value.
+    /// The leaf of another address, so this address has no value. The leaf is the only one in the subtree where this
+    /// address would be.
     Other {
         /// SHA-256 of the other address.
         key_hash: Hash,
@@ -30,10 +31,10 @@ pub enum ProofEnd {
 
 /// A Merkle proof of an address's value, or of its absence, under a state root.
 ///
-/// Encoding: `end (1: 0 present, 1 vacant, 2 other || key hash (32) || value hash (32)) || siblings (2) || bitmap ||
-/// hashes`. The bitmap has one bit for each sibling, lowest level first, highest bit first. A bit is set if the sibling
-/// is not empty, and padding bits are zero. The hashes of the siblings that are not empty follow. The encoding has at
-/// most 8,291 bytes.
+/// Encoding: `end || sibling count (2) || bitmap || hashes`. `end` is one byte: 0 for present, 1 for vacant or 2 for
+/// other. A 2 is followed by `key hash (32) || value hash (32)`. The bitmap has one bit per sibling, starting with the
+/// lowest level in the most significant bit. A bit is set if the sibling is not empty, and padding bits are zero.
+/// `hashes` lists the non-empty siblings. The encoding takes at most 8,291 bytes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StateProof {
     end: ProofEnd,

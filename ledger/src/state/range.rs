@@ -20,7 +20,7 @@ pub struct StateQuery {
     pub limit: usize,
 }
 
-/// The addresses that match a query and have a value, in the query's order.
+/// Returns the addresses that match a query and have a value, in the order that the query requests.
 pub fn range(cursor: &dyn PresenceCursor, query: &StateQuery) -> Result<Vec<Address>, StateError> {
     let (low, high) = bounds(query);
     let mut found = Vec::new();

@@ -1,4 +1,4 @@
-//! Sources of tree nodes: a store, and updates that are not stored yet.
+//! Sources of tree nodes: either a store alone, or a store overlaid with updates that are not stored yet.
 
 use std::collections::BTreeMap;
 use std::ops::Deref;
@@ -47,7 +47,8 @@ pub trait NodeSource {
     /// The record of a node; `None` if there is none.
     fn record(&self, key: &NodeKey) -> Result<Option<&[u8]>, StateError>;
 
-    /// The node, if it is in memory because this process wrote it or has already read and checked it.
+    /// Returns the node if it is in memory, either because this process wrote it or because it was already read and
+    /// checked.
     fn known(&self, _: &NodeKey) -> Option<LoadedBranch<'_>> {
         None
     }

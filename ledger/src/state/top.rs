@@ -1,6 +1,5 @@
-//! A cache of the top levels of the newest committed tree. Nearly every update changes most nodes in these levels.
-//! Every cached node was either written by this process or already read and checked, so it is not read or checked
-//! again.
+//! A cache of the top levels of the newest committed tree. Nearly every update changes most nodes in these levels. A
+//! cached node does not need to be checked again, because this process either wrote it or checked it when reading it.
 
 use std::sync::Arc;
 
@@ -14,8 +13,8 @@ use super::tree_update::TreeUpdate;
 /// The number of levels that are cached, starting at the root. These levels have at most 69,905 nodes, no matter which
 /// addresses clients choose.
 const LEVELS: usize = 5;
-/// The number of nodes in all cached levels. `FEW_NODES` excludes the deepest level, which has about fifteen times as
-/// many nodes as the other levels combined.
+/// `NODES` is the number of nodes in all cached levels. `FEW_NODES` is the number without the deepest level, which has
+/// about fifteen times as many nodes as the other levels combined.
 const NODES: usize = (16usize.pow(LEVELS as u32) - 1) / 15;
 const FEW_NODES: usize = NODES / 16;
 /// The deepest level is cached only if the process may use at least this much memory.
@@ -26,7 +25,7 @@ pub(super) fn holds(key: &NodeKey) -> bool {
     key.depth() < LEVELS
 }
 
-/// The cached nodes, indexed by `place`.
+/// The cached nodes. The function `place` gives each node's index.
 pub struct Top(RwLock<Vec<VersionedBranch>>);
 
 /// A cached node and the version that wrote it; `None` if no node is cached at this position.
@@ -61,8 +60,8 @@ impl Top {
     /// Caches the nodes that a committed update wrote.
     pub fn commit(&self, update: &TreeUpdate) {
         let mut nodes = self.0.write();
-        // Evict the previous root first. If the new root is empty or a leaf, it is not cached, and the previous root
-        // would be mistaken for the newest one.
+        // Evict the previous root first. A new root that is empty or a leaf is not cached, so the previous root would
+        // otherwise stay and be mistaken for the newest one.
         nodes[0] = None;
         update.top().for_each(|(key, branch)| put(&mut nodes, key, LoadedBranch::Pending(branch)));
     }
@@ -75,7 +74,8 @@ fn put(nodes: &mut [VersionedBranch], key: &NodeKey, branch: LoadedBranch<'_>) {
         Some((version, kept)) => {
             *version = key.version();
             match Arc::get_mut(kept) {
-                // Overwrite the old node. Freeing and allocating memory all over the heap would cost more than copying.
+                // Reuse the old node's allocation. Copying is cheaper than freeing and allocating memory all over the
+                // heap.
                 Some(kept) => kept.clone_from(&branch),
                 None => *kept = branch.share(),
             }

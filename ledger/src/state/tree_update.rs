@@ -44,7 +44,7 @@ impl TreeUpdate {
         self.nodes.iter().map(|(key, place)| (key, &self.records[place.clone()]))
     }
 
-    /// Like [`TreeUpdate::nodes`], but returns owned records and encoded keys. Collected into a map, they form a
+    /// Like [`TreeUpdate::nodes`], but returns encoded keys and owned records. A map of these pairs can be used as a
     /// [`super::NodeSource`].
     pub fn records(&self) -> impl Iterator<Item = (Vec<u8>, Bytes)> {
         self.nodes().map(|(key, record)| (key.encode().to_vec(), Bytes::copy_from_slice(record)))

@@ -22,8 +22,8 @@ struct TreeChange<'a> {
     value_hash: Option<Hash>,
 }
 
-/// An update in progress. For branches below the cached levels, `made.branches` acts as a stack: they are pushed onto
-/// its end and popped as soon as they are encoded.
+/// An update in progress. Branches that are too deep to be cached use `made.branches` as a stack: each is pushed when
+/// it is created, and popped as soon as it is encoded.
 pub(super) struct Update<'a> {
     source: &'a dyn NodeSource,
     made: TreeUpdate,
@@ -91,7 +91,8 @@ impl Update<'_> {
         Ok(())
     }
 
-    /// Applies changes to one slot and returns its new child. There must be at least one change.
+    /// Applies changes to one child slot of a branch, and returns the slot's new content. There must be at least one
+    /// change.
     fn place(
         &mut self,
         depth: usize,
@@ -139,7 +140,8 @@ impl Update<'_> {
         Ok(copy)
     }
 
-    /// Copies a branch into the update and returns its index. The copy is written directly into the vector.
+    /// Copies a branch into the update and returns its index. The copy is cloned directly into the vector, without a
+    /// temporary.
     fn take(&mut self, branch: &Branch) -> usize {
         self.made.branches.extend_from_slice(std::slice::from_ref(branch));
         self.made.branches.len() - 1
@@ -164,7 +166,7 @@ impl Update<'_> {
         made
     }
 
-    /// The new subtree for a slot that was empty or had a leaf.
+    /// Builds the new subtree for a slot that was empty or held a leaf.
     fn leaves(&mut self, depth: usize, old: Option<Leaf>, changes: &[TreeChange<'_>]) -> Made {
         let mut leaves = Vec::with_capacity(changes.len() + 1);
         let mut untouched = old;

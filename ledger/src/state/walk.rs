@@ -24,9 +24,9 @@ pub(crate) struct VersionChange {
     pub(crate) removed: BTreeMap<Hash, Leaf>,
 }
 
-/// Compares a version's tree with the previous version's, skipping the subtrees that they share. Every node written by
-/// this version is checked against its key and the hash in its parent. Every older node or leaf that this version
-/// refers to must be part of the previous version.
+/// Compares a version's tree with the previous version's, skipping the subtrees that they share. Checks every node that
+/// this version wrote against its key and against the hash stored in its parent. Also checks that any older node or
+/// leaf that this version refers to is part of the previous version.
 ///
 /// To validate a series of versions, check the first with [`whole`] and each later one with this function. The total
 /// cost is linear in the number of stored nodes.
@@ -148,8 +148,8 @@ impl TreeWalk<'_> {
         self.branches(place, old.as_deref(), new.as_deref())
     }
 
-    /// Removes from the result the leaves that are in both trees. Such leaves only moved, because the tree around them
-    /// grew or shrank.
+    /// Removes the leaves that are in both trees from `added` and `removed`. These leaves did not change; they only
+    /// moved because the tree around them grew or shrank.
     fn finish(mut self) -> Result<VersionChange, StateError> {
         let VersionChange { added, removed, .. } = &mut self.change;
         added.retain(|key_hash, leaf| {
@@ -169,7 +169,7 @@ impl TreeWalk<'_> {
 }
 
 fn foreign(key: NodeKey) -> StateError {
-    let reason = "a newer parent refers to it, but the preceding version has another node here";
+    let reason = "a newer node refers to it, but it is not part of the preceding version's tree";
     StateError::DamagedNode { key, reason }
 }
 
@@ -183,7 +183,7 @@ pub(crate) struct Whole {
     pub(crate) leaves: u64,
 }
 
-/// Walks a version's whole tree and checks every node against its key and the hash in its parent.
+/// Walks a version's whole tree. Checks every node against its key and against the hash stored in its parent.
 pub(crate) fn whole(source: &dyn NodeSource, version: u64) -> Result<Whole, StateError> {
     let root = load_root(source, version)?;
     let mut found =
@@ -241,7 +241,7 @@ mod tests {
         changed.extend(third.records());
         assert!(compare_with_previous(&unchanged, 2).is_ok());
         let error = compare_with_previous(&changed, 2).unwrap_err();
-        assert!(error.to_string().contains("the preceding version has another node here"), "{error}");
+        assert!(error.to_string().contains("not part of the preceding version's tree"), "{error}");
     }
 
     proptest! {

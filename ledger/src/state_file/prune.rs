@@ -1,7 +1,7 @@
-//! Prunes old versions of the state when the network keeps only a limited number of them. A version is pruned in the
-//! same write transaction that stores the block with which it expires. The chain alone determines what is pruned and
-//! when, so the state stores of all nodes stay identical. The exception is a rollback, after which nodes may
-//! temporarily keep different numbers of old versions.
+//! Prunes old versions of the state when the network keeps only a limited number of them. When a new block makes a
+//! version expire, the version is pruned in the write transaction that stores that block's state. The chain alone
+//! determines what is pruned and when, so the state stores of all nodes stay identical. The exception is a rollback,
+//! after which nodes may temporarily keep different numbers of old versions.
 
 use std::num::NonZeroU64;
 
@@ -17,8 +17,8 @@ use crate::store::{Snapshot, StoreError, Writer, schema};
 /// reasons: after a power loss, the node re-executes its last blocks, and a block may be executed on a parent below the
 /// head.
 const LEAST_KEPT: NonZeroU64 = NonZeroU64::new(64).unwrap();
-/// The maximum number of versions pruned per block. Each block adds one version, so pruning two lets the store catch up
-/// in reasonable time after the setting is lowered.
+/// The maximum number of versions pruned per block. Each block adds one version, so pruning two clears the backlog in
+/// reasonable time after the number of kept versions is lowered.
 const STEPS_PER_BLOCK: u32 = 2;
 
 /// The oldest version in the state store.
@@ -32,8 +32,8 @@ fn read_oldest(file: &str, record: Option<&[u8]>) -> Result<u64, StoreError> {
     oldest.ok_or_else(|| StoreError::damaged(file, "oldest version", "expected a height greater than 0"))
 }
 
-/// Prunes the versions that expire with the block at `height`. `writer` is the transaction that writes the block's
-/// state. `keep` is the number of versions to keep, read from the network's settings at the block's parent.
+/// Prunes the versions that expire when the block at `height` is committed. `writer` is the transaction that writes the
+/// block's state. `keep` is the number of versions to keep, according to the settings in the parent block's state.
 pub fn prune(writer: &mut Writer<'_>, height: u64, keep: Option<NonZeroU64>) -> Result<(), StoreError> {
     let due = oldest_kept(height, keep.map(|keep| keep.max(LEAST_KEPT)));
     let before = read_oldest(writer.file_name(), writer.get(schema::STATE_OLDEST)?)?;

@@ -1,12 +1,12 @@
-//! The list of records that a block made unreachable. These records can be deleted once the heights before that block
-//! are no longer kept.
+//! A stale list: the records that a block made unreachable. These records can be deleted once the heights before that
+//! block are no longer kept.
 //!
-//! A list is stored in parts, so that no part needs overflow pages. A part is a sequence of items, and no item is
-//! split:
+//! A list is stored in parts that are small enough to avoid overflow pages. Each part is a sequence of whole items. An
+//! item has one of these forms:
 //!
-//! - `0`, version u64, nibble count u8, nibbles: a tree node;
-//! - `1`, version u64, address 35: a value;
-//! - `2`, address 35: an address that gained or lost its value.
+//! - `0`, version (u64), nibble count (u8), nibbles: a tree node;
+//! - `1`, version (u64), address (35 bytes): a value;
+//! - `2`, address (35 bytes): an address that gained or lost its value.
 //!
 //! The items appear in this order, sorted within each kind.
 
@@ -25,7 +25,7 @@ const PRESENCE: u8 = 2;
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Stale {
     pub(crate) nodes: Vec<NodeKey>,
-    /// The version that wrote each value, and its address.
+    /// Each value, identified by the version that wrote it and by its address.
     pub(crate) values: Vec<(u64, Address)>,
     /// Addresses whose older presence records may no longer be needed.
     pub(crate) presence: Vec<Address>,
@@ -55,7 +55,7 @@ impl Stale {
         parts.0
     }
 
-    /// Adds the items of an encoded part; `None` if the encoding is invalid.
+    /// Decodes a part and adds its items to the list. Returns `None` if the encoding is invalid.
     pub(crate) fn extend(&mut self, mut part: &[u8]) -> Option<()> {
         while let Some((kind, rest)) = part.split_first() {
             let (item, rest) = match *kind {

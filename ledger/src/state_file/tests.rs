@@ -39,7 +39,7 @@ fn block(height: u64, keep: Option<u64>) -> Vec<Verified<Batch>> {
     batches.into_iter().chain(keep.map(keep_versions)).collect()
 }
 
-/// A stopped ledger, with the expected state (excluding settings) at each height.
+/// A closed ledger, with the expected state (excluding settings) at each height.
 struct Chain {
     folder: TempDir,
     blocks: Vec<Block>,
@@ -157,7 +157,7 @@ fn the_same_chain_always_makes_the_same_state_file() {
     let expected = chain.digest();
     drop(Ledger::open(&OpenOptions { rebuild: true, ..options(chain.folder.path()) }).unwrap());
     assert_eq!(chain.digest(), expected, "rebuilt");
-    // When one transaction commits many blocks, pruning reads lists of stale records that this same transaction wrote.
+    // When one write transaction commits many blocks, pruning must read stale lists that are not yet committed.
     let folder = tempfile::tempdir().unwrap();
     let ledger = Ledger::open(&options(folder.path())).unwrap();
     for group in chain.blocks.chunks(80) {
@@ -191,7 +191,8 @@ fn receipts_that_lag_behind_are_rebuilt_while_the_state_is_kept() {
 
 #[test]
 fn a_state_ahead_of_the_receipts_is_not_pruned_twice() {
-    // The setting comes late, so every height has more to prune than the per-block limit allows.
+    // The setting is made late, so there is a pruning backlog and every later block prunes the maximum number of
+    // versions.
     let chain = Chain::new(90, (80, 64));
     let short = Chain::new(85, (80, 64));
     let expected = chain.digest();
@@ -321,7 +322,7 @@ fn verify_detects_every_changed_or_missing_record_of_a_pruned_file() {
         assert!(error.is_some(), "the deletion of {key:02x?} was not detected");
         write(key, Some(value));
     }
-    // Put back records that were pruned.
+    // Reinsert records that were pruned. Verification must detect these too.
     let whole = Chain::new(60, (1, 64));
     let path = whole.folder.path().join(FileKind::Merkle.file_name());
     let gone =

@@ -39,7 +39,7 @@ pub struct FileStats {
     pub depth: u32,
     pub branch_pages: usize,
     pub leaf_pages: usize,
-    /// Pages of values that are too large for a leaf page.
+    /// The number of pages that hold values too large for a leaf page.
     pub overflow_pages: usize,
     pub entries: usize,
 }
@@ -94,7 +94,7 @@ impl Writer<'_> {
 }
 
 impl File {
-    /// Copies a snapshot of the file into an open, empty file and syncs the copy.
+    /// Copies a snapshot of the file into an open, empty file. Does not sync the copy.
     pub fn copy_to(&self, target: &mut std::fs::File, copying: Copying) -> Result<(), StoreError> {
         let compaction = match copying {
             Copying::AsIs => CompactionOption::Disabled,

@@ -1,5 +1,5 @@
-//! The vote store. Misreading a vote could make the node vote twice, so a read reports which records are damaged
-//! instead of just failing. The consensus crate defines what the records mean.
+//! The vote store. Misreading a vote could make the node vote twice, so a read does not simply fail on damage: it
+//! reports which records are damaged. The consensus crate defines what the records mean.
 
 use std::os::unix::fs::MetadataExt as _;
 use std::time::SystemTime;
@@ -26,8 +26,8 @@ pub struct ConsensusFile {
 }
 
 impl ConsensusFile {
-    /// Checks that an open file is the vote store of the given network. An empty file is initialized as such a store.
-    /// Also returns whether the file was empty.
+    /// Checks that an open file is the vote store of the given network, or initializes the file if it is empty. Returns
+    /// the store and whether the file was empty.
     pub fn new(file: File, network_id: NetworkId) -> Result<(Self, bool), StoreError> {
         let was_empty = schema::check_meta(&file, FileKind::Consensus, network_id)?;
         Ok((Self { file }, was_empty))
@@ -57,7 +57,7 @@ impl ConsensusFile {
     }
 
     /// All intact records whose tag (the first byte of the key) is less than `tag`, in key order. Damaged records are
-    /// listed regardless of their tag, since the damage may have changed it.
+    /// listed regardless of their tag, since the tag itself may be damaged.
     pub fn records_below(&self, tag: u8) -> Result<Records, StoreError> {
         let mut records = Records::default();
         self.collect(&[], tag, &mut records)?;
@@ -93,7 +93,8 @@ impl ConsensusFile {
     /// such as a disk snapshot or a cloned volume, keeps the same id and cannot be detected this way.
     pub fn id(&self) -> std::io::Result<[u8; 8]> {
         let metadata = std::fs::metadata(self.file.path())?;
-        // If the file system keeps no creation time, a copy on another machine may have the same inode by chance.
+        // The creation time is included because a copy on another machine may have the same inode by chance. If the
+        // file system does not record creation times, such a copy goes undetected.
         let created =
             metadata.created().ok().and_then(|time| time.duration_since(SystemTime::UNIX_EPOCH).ok());
         let nanoseconds = created.map_or(0, |time| time.as_nanos());

@@ -18,7 +18,7 @@ use super::{StoreError, seal};
 /// How long [`File::open`] waits for a stock LMDB tool, such as `mdb_dump`, to close the file.
 const STOCK_TOOL_PATIENCE: Duration = Duration::from_secs(5);
 
-/// When commits are durable.
+/// Determines when commits become durable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Durability {
     /// Each commit is durable when it returns.
@@ -44,8 +44,8 @@ impl FileOptions {
     pub const EXISTING: Self = Self { durability: Durability::EveryCommit, map_bytes: 0, must_exist: true };
 }
 
-/// An open LMDB file. Dropping it closes the file. It also removes the `-lock` file, unless another process still has
-/// the LMDB file open.
+/// An open LMDB file. Dropping it closes the file and removes the `-lock` file. The `-lock` file is kept if another
+/// process still has the LMDB file open.
 pub struct File {
     pub(super) env: Env<WithoutTls>,
     pub(super) records: Database<'static, Raw, Raw>,
@@ -207,7 +207,7 @@ impl File {
         }
     }
 
-    /// Resizes the map. The caller must hold `turn` and have exclusive access at the gate.
+    /// Resizes the map. The caller must hold `turn`, and must have exclusive access through `gate`.
     ///
     /// # Errors
     /// Fails if the process cannot get that much address space. The map is then unchanged.

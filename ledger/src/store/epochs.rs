@@ -11,7 +11,7 @@ use ledger_types::{Address, BlockHeader, BlockId, Epoch, Topology, setting};
 use super::{File, FileKind, NumberedStore, StoreError, Writer, pages, schema};
 use crate::place::Head;
 
-/// The state address that holds the committee of the next block.
+/// The state address of the committee that votes on the next block.
 pub static COMMITTEE_ADDRESS: LazyLock<Address> = LazyLock::new(|| setting::address(setting::TOPOLOGY));
 
 /// Decodes the committee from the value at [`COMMITTEE_ADDRESS`].
@@ -24,8 +24,8 @@ pub(crate) fn put(writer: &mut Writer<'_>, epoch: &Epoch) -> Result<(), StoreErr
     schema::set_format(writer, schema::EPOCHS_FORMAT_VERSION)
 }
 
-/// The epoch that a stopped node's next block will belong to, read from the block store alone. `None` means epoch 0.
-/// The caller must hold the folder's lock.
+/// Reads the epoch of a stopped node's next block, using only the block store. `None` means epoch 0. The caller must
+/// hold the folder's lock.
 pub fn newest_in(directory: &Path) -> Result<Option<Epoch>, StoreError> {
     // Check the pages first, because reading a damaged one could crash LMDB.
     pages::check_stores(directory, &[FileKind::Block])?;

@@ -1,4 +1,4 @@
-//! Free space on the disk. Writes are refused before the disk is full, so that none fails halfway.
+//! Free space on the disk. Writes are refused before the disk is full, so that no write fails halfway.
 
 use std::path::Path;
 

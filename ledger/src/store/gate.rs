@@ -7,8 +7,8 @@ use parking_lot::{Condvar, Mutex};
 /// The maximum number of concurrent reads. It is below the 126 slots of LMDB's reader table, so that no read fails for
 /// lack of a slot.
 const READS_AT_ONCE: usize = 100;
-/// How long a resize blocks new reads. The timeout prevents a deadlock: the thread whose read delays the resize may
-/// itself be waiting for one of the blocked reads.
+/// The maximum time for which a waiting resize blocks new reads. The timeout prevents a deadlock: the resize waits for
+/// a running read, whose thread may in turn be waiting for one of the blocked reads.
 const PATIENCE: Duration = Duration::from_millis(100);
 
 #[derive(Default)]
@@ -38,8 +38,8 @@ impl ReadGate {
         (state.readers == 0).then(act)
     }
 
-    /// Blocks new reads and runs `act` once the current reads have ended. Returns `None` without running `act` if they
-    /// take too long.
+    /// Blocks new reads and runs `act` once the current reads have ended. If the current reads take too long, returns
+    /// `None` without running `act`.
     pub(super) fn try_alone<T>(&self, act: impl FnOnce() -> T) -> Option<T> {
         let mut state = self.state.lock();
         state.is_closed = true;

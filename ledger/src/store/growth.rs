@@ -7,12 +7,12 @@ use super::{Durability, File, FileOptions, StoreError, Writer};
 /// The map size of a new file.
 const FIRST_MAP_BYTES: usize = 16 << 20;
 /// A map grows when it is less than `SPARE` times the file's size. The headroom is for `mdb_load`: a file restored from
-/// a dump has the same map size, but may need twice as many pages.
+/// a dump gets the original's map size, but may need twice as many pages.
 const SPARE: usize = 4;
 
 impl File {
-    /// Opens or creates a file whose map grows as needed, up to `most_map_bytes`. 0 means that only the disk limits the
-    /// size.
+    /// Opens or creates a file whose map grows as needed, up to `most_map_bytes`. If `most_map_bytes` is 0, only the
+    /// disk limits the size.
     pub fn open_growing(
         path: &Path,
         durability: Durability,
@@ -59,7 +59,8 @@ impl File {
     }
 
     /// Grows the map before it is full, if its limit allows. If more than half of the map is in use, this briefly
-    /// blocks new reads; otherwise the map grows only if no read is in progress. The caller must hold `turn`.
+    /// blocks new reads; otherwise the map grows only if no read is in progress. The caller must hold the writer lock,
+    /// `turn`.
     pub(super) fn grow_ahead(&self, used_bytes: usize) {
         let map_bytes = self.map_bytes();
         if self.most_map_bytes.is_none_or(|most| map_bytes >= most) || used_bytes <= map_bytes / SPARE {

@@ -19,7 +19,9 @@ pub(crate) fn read(file: &File) -> Result<Option<Lineage>, StoreError> {
         }
         let lineage = lineage.then(rollback);
         if lineage.current() != after {
-            return Err(damaged("its network id does not match the rollback".to_owned()));
+            return Err(damaged(
+                "the stored network id differs from the id derived from the rollback".to_owned(),
+            ));
         }
         found = Some(lineage);
         number += 1;

@@ -49,8 +49,8 @@ impl FileLock {
         }
     }
 
-    /// Like [`FileLock::take`], for callers that only read the guarded files. Also works on a read-only file system. An
-    /// existing lock is honoured even in that case, because its owner may be writing to the same folder through another
+    /// Like [`FileLock::take`], for callers that only read the guarded files. Also works on a read-only file system.
+    /// Even then an existing lock is honoured, because its owner may be writing to the same folder through another
     /// mount.
     pub fn take_to_read(path: &Path) -> Result<Self, LockError> {
         match Self::take(path) {
@@ -82,7 +82,8 @@ fn held(mut file: File, path: &Path) -> LockError {
 
 impl Drop for FileLock {
     fn drop(&mut self) {
-        // Remove the file before releasing the lock. Afterwards, the path could refer to another process's lock file.
+        // Remove the file while the lock is still held. Once the lock is released, the path could refer to another
+        // process's lock file.
         if self.file.as_ref().is_some_and(|file| is_still_at(file, &self.path)) {
             let _ = std::fs::remove_file(&self.path);
         }
@@ -97,8 +98,9 @@ fn is_still_at(file: &File, path: &Path) -> bool {
     }
 }
 
-/// LMDB's reader table, a file beside the data file. LMDB never removes it. Dropping a `ReaderTable` removes it, unless
-/// another process has the data file open and therefore holds a lock on the table.
+/// LMDB's reader table: the `-lock` file beside the data file. LMDB never removes this file, so dropping a
+/// `ReaderTable` does. The file is kept if another process has the data file open and therefore holds a lock on the
+/// table.
 pub(super) struct ReaderTable(PathBuf);
 
 impl ReaderTable {
@@ -114,8 +116,8 @@ impl ReaderTable {
         let _ = std::fs::remove_file(&self.0);
     }
 
-    /// Whether another process has the data file open. The calling process must not have it open, because closing the
-    /// table here would release the caller's fcntl locks.
+    /// Whether another process has the data file open. The calling process must not have the data file open: this
+    /// method opens and closes the table, which would release the caller's fcntl locks on it.
     pub(super) fn is_held(&self) -> std::io::Result<bool> {
         let table = match OpenOptions::new().read(true).write(true).open(&self.0) {
             // On a read-only file system no process can have a reader table.

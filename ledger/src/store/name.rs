@@ -93,8 +93,9 @@ impl FileName {
         Self::all_in(directory).is_ok_and(|names| names.iter().any(|name| name.number > 1))
     }
 
-    /// The stores whose first file is missing from a directory. If there are several pairs, the block and receipt
-    /// stores are never listed, because opening them gives a better error that includes the missing file's heights.
+    /// The stores whose first file is missing from a directory. If there are several pairs of files, the block and
+    /// receipt stores are left out: opening those stores gives a better error, which names the heights in the missing
+    /// file.
     pub fn missing_stores(directory: &Path) -> Vec<FileKind> {
         let has_later_pairs = Self::has_later_pairs(directory);
         let kinds = FileKind::ALL.into_iter().filter(|kind| !(has_later_pairs && kind.is_numbered()));

@@ -10,13 +10,13 @@ use super::{File, FileKind, Snapshot, StoreError, Writer};
 use crate::place::{Head, TransactionPlace};
 use crate::state::{NodeKey, presence};
 
-/// The format of new files.
+/// The format version of new files.
 pub(crate) const FORMAT_VERSION: u32 = 4;
-/// The format of a block store that contains a boundary. Versions of dgt that predate epochs refuse this format, so
-/// they cannot go on voting in epoch 0.
+/// The format version of a block store that contains a boundary block. Releases of dgt that predate epochs refuse this
+/// format, so they cannot go on voting in epoch 0.
 pub(crate) const EPOCHS_FORMAT_VERSION: u32 = 5;
-/// Marks a closed file. Versions of dgt that predate numbered files refuse this format, so they cannot mistake the
-/// first pair for the whole chain.
+/// The format version that marks a file as closed. Releases of dgt that predate numbered files refuse this format, so
+/// they cannot mistake the first pair of files for the whole chain.
 pub(crate) const CLOSED_FORMAT_VERSION: u32 = 6;
 /// The position of the format version in the meta record.
 const META_VERSION: Range<usize> = 5..9;
@@ -103,7 +103,7 @@ pub(crate) fn is_known_format(version: u32) -> bool {
     (FORMAT_VERSION..=CLOSED_FORMAT_VERSION).contains(&version)
 }
 
-/// Whether a meta record names a format that this program reads.
+/// Whether this program can read the format version given in a meta record.
 pub(super) fn is_of_this_format(meta: &[u8]) -> bool {
     format_in(meta).is_some_and(is_known_format)
 }
@@ -130,7 +130,7 @@ pub(crate) fn set_format(writer: &mut Writer<'_>, version: u32) -> Result<(), St
     writer.put(META, &meta)
 }
 
-/// Marks a file as closed, and stores its record count. Only the file's single writer may call this.
+/// Marks a file as closed, and stores its record count. Only the one thread that writes to the file may call this.
 pub(super) fn mark_closed(file: &File) -> Result<(), StoreError> {
     let records = file.read()?.len()?;
     file.change(|writer| {
@@ -203,7 +203,7 @@ fn read_meta(file: &str, kind: FileKind, meta: Vec<u8>) -> Result<MetaRecord, St
     Ok(MetaRecord { network_id, records })
 }
 
-/// A key on the stack. A block needs thousands of keys, so they are not heap-allocated.
+/// A key stored on the stack. Each block needs thousands of keys, so heap allocation is avoided.
 pub(crate) struct StoreKey {
     bytes: [u8; Self::MOST],
     len: usize,
@@ -295,7 +295,8 @@ pub(crate) fn state_values(height: u64) -> StoreKey {
     StoreKey::new(&[&[STATE_VERSION], &height.to_be_bytes(), &[VERSION_VALUE]])
 }
 
-/// The key of one part of a stale list, which names the records that the block at `height` made unreachable.
+/// The key of one part of the stale list for `height`. The list names the records that the block at that height made
+/// unreachable.
 pub(crate) fn state_stale(height: u64, part: u32) -> StoreKey {
     StoreKey::new(&[&[STATE_VERSION], &height.to_be_bytes(), &[VERSION_STALE], &part.to_be_bytes()])
 }

@@ -9,8 +9,8 @@ use super::{File, StoreError};
 /// A key and its value, both borrowed from the memory map.
 pub type KeyValue<'a> = (&'a [u8], &'a [u8]);
 
-/// A snapshot of a file. Every read verifies the record's seal (its checksum) and returns the value without the seal.
-/// Only [`Snapshot::for_each_stored`] returns values as they are stored.
+/// A snapshot of a file. Reads verify the record's seal (its checksum) and return the value without the seal. The
+/// exception is [`Snapshot::for_each_stored`], which returns values as they are stored.
 pub struct Snapshot<'a> {
     pub(super) file: &'a File,
     pub(super) transaction: RoTxn<'a, WithoutTls>,

@@ -30,7 +30,7 @@ struct WriteSize {
 }
 
 impl WriteSize {
-    /// The size of the new pages, assuming they are half full, plus the copies of modified pages.
+    /// The estimated total: the new pages, assumed to be half full, plus the copies of modified pages.
     fn all(&self) -> u64 {
         self.bytes.saturating_mul(2).saturating_add(self.changed.min(self.changeable)) as u64
     }
@@ -50,8 +50,9 @@ impl File {
         Ok(Writer { file: self, transaction, sealed: Vec::new(), size, _turn: turn })
     }
 
-    /// Like [`File::error`], but for writes. If the disk fills up during a write, LMDB reports an I/O error. In that
-    /// case LMDB aborts before syncing anything, so the existing data is unchanged.
+    /// Like [`File::error`], but returns [`StoreError::NoRoom`] for an I/O error on a nearly full disk. LMDB reports a
+    /// plain I/O error if the disk fills up during a write. In that case it aborts before syncing anything, so the
+    /// existing data is unchanged.
     pub(super) fn write_error(&self, operation: &'static str, source: heed::Error) -> StoreError {
         let is_failure = matches!(&source, heed::Error::Io(error) if error.raw_os_error() == Some(Errno::IO.raw_os_error()));
         match free_space::check(self) {
@@ -124,7 +125,8 @@ impl Writer<'_> {
         cleared.map_err(|source| self.file.write_error("writing", source))
     }
 
-    /// Adds to the size estimate of this write: the bytes of a key and value, and the pages copied to store them.
+    /// Adds to the size estimate of this write. `bytes` is the size of a key and its value, and `pages` is the number
+    /// of existing pages that must be copied to store them.
     pub(super) fn count(&mut self, bytes: usize, pages: usize) {
         self.size.bytes = self.size.bytes.saturating_add(bytes);
         self.size.changed = self.size.changed.saturating_add(pages * self.file.page_bytes);
@@ -133,11 +135,11 @@ impl Writer<'_> {
     /// Makes the changes visible, and durable according to the file's [`Durability`](super::Durability).
     ///
     /// # Errors
-    /// If the disk reports a failure, the file's contents are unknown, so all later writes are refused. A full map or a
-    /// full disk only fails this commit.
+    /// If the disk reports a failure, the file's contents are unknown, so all later writes are refused. If the map or
+    /// the disk is full, only this commit fails.
     pub fn commit(self) -> Result<(), StoreError> {
         let file = self.file;
-        // So far, all changes are only in memory.
+        // The changes are still only in memory, so check that they fit on the disk before writing them.
         free_space::check_size(file, self.size.all())?;
         self.transaction.commit().map_err(|source| {
             let error = file.write_error("committing", source);

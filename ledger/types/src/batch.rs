@@ -144,8 +144,8 @@ impl Batch {
         Ok(Verified(Arc::new(self)))
     }
 
-    /// Copies the batch's bytes out of the buffer they were read from, which may be far larger and would otherwise
-    /// stay in memory as long as the batch.
+    /// Copies the batch's bytes out of the buffer they were read from. The buffer may be far larger than the batch, and
+    /// would otherwise stay in memory for as long as the batch does.
     pub fn detach(&mut self) {
         let own = |bytes: &mut Bytes| *bytes = Bytes::copy_from_slice(bytes);
         own(&mut self.header_bytes);

@@ -30,7 +30,7 @@ pub struct BlockHeader {
     /// All zeros for genesis.
     pub parent: BlockId,
     pub proposer: ValidatorId,
-    /// The proposer's clock in milliseconds since 1970; always later than the parent's.
+    /// The time on the proposer's clock, in milliseconds since 1970. Always later than the parent block's time.
     pub time_ms: u64,
     /// Needed to verify a proof against `entries_root`.
     pub entry_count: u32,
@@ -205,15 +205,15 @@ impl Entry {
         }
     }
 
-    /// The stored form, which is also a leaf of the Merkle tree under `entries_root`: a tag byte (0 for a batch, 1 for
-    /// a rejection), then the content.
+    /// The stored form: a tag byte (0 for a batch, 1 for a rejection), then the content. The same bytes are a leaf of
+    /// the Merkle tree whose root is `entries_root`.
     pub fn encode(&self) -> Vec<u8> {
         let mut writer = Encoder::new();
         self.write(&mut writer);
         writer.finish()
     }
 
-    /// Appends what [`Entry::encode`] returns.
+    /// Appends the same bytes that [`Entry::encode`] returns.
     pub fn write(&self, writer: &mut Encoder) {
         match self {
             Self::Batch(batch) => batch.encode(writer.u8(0)),
@@ -251,7 +251,7 @@ pub enum BlockError {
     EntryCount,
 }
 
-/// A header and its entries. Decoding does not check the roots; the ledger does.
+/// A header and its entries. Decoding does not check the header's Merkle roots; the ledger checks them.
 #[derive(Clone, Debug)]
 pub struct Block {
     pub header: BlockHeader,

@@ -44,7 +44,7 @@ pub enum Statement {
     Notarize(Candidate),
     /// Makes the notarized block final.
     Finalize(Candidate),
-    /// Gives up the views from `from_view` to `view`, inclusive. Requires `from_view <= view`.
+    /// Abandons the views from `from_view` to `view`, inclusive. Requires `from_view <= view`.
     Nullify {
         from_view: u64,
         /// The view that the voter wants to leave.
@@ -79,9 +79,9 @@ impl Statement {
         }
     }
 
-    /// Appends the 88 bytes of fields that every vote has: view, height, block and `from_view`. Height and block are
-    /// zero in a NULLIFY. The caller must first write the kind byte and, for signing, the fields that bind the
-    /// statement to its network.
+    /// Appends the fields that every vote has (88 bytes): view, height, block and `from_view`. Height and block are
+    /// zero in a NULLIFY. The caller must first write the kind byte. When encoding for a signature, it must also first
+    /// write the fields that bind the statement to its network.
     pub fn encode_fields(&self, writer: &mut Encoder) {
         self.certified().encode_fields(writer);
         writer.u64(self.from_view());
@@ -141,8 +141,9 @@ impl Certified {
         }
     }
 
-    /// The statement that a signer with this `from_view` signed. `None` if no honest validator would sign it, because
-    /// `from_view` is above the view or, in a vote for a block, differs from the view.
+    /// Reconstructs the statement that a signer signed, given that signer's `from_view`. Returns `None` if no honest
+    /// validator would sign it: `from_view` must equal the view in a vote for a block, and must not exceed the view in
+    /// a NULLIFY.
     pub fn statement(&self, from_view: u64) -> Option<Statement> {
         match *self {
             Self::Notarization(candidate) => {
@@ -181,7 +182,7 @@ impl Certified {
 /// One signer's entry in a certificate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CertificateVote {
-    /// The first view that the signer gave up in a nullification. In other certificates, the certificate's view.
+    /// In a nullification, the first view that the signer abandoned. In other certificates, the certificate's view.
     pub from_view: u64,
     pub signature: Signature,
 }
@@ -231,9 +232,8 @@ impl Certificate {
         self.certified.view()
     }
 
-    /// The first view that the certificate covers. For a nullification, this is the highest `from_view` among the
-    /// signers, because not all of them gave up the earlier views. For other certificates, it is the certificate's
-    /// view.
+    /// The first view that the certificate covers. A nullification covers only the views that all signers abandoned, so
+    /// this is their highest `from_view`. For other certificates, it is the certificate's view.
     pub fn from_view(&self) -> u64 {
         self.votes.values().map(|vote| vote.from_view).max().unwrap_or(self.view())
     }

@@ -20,7 +20,8 @@ impl Epoch {
         Self { number: 0, height: 0, block: block_0, topology }
     }
 
-    /// The epoch that follows a boundary. `None` unless the header names this topology as the next committee.
+    /// The epoch that follows a boundary block. `None` if the boundary's header does not name `topology` as the next
+    /// committee.
     pub fn after(boundary: &BlockHeader, topology: Topology) -> Option<Self> {
         let number = boundary.epoch.checked_add(1)?;
         let is_named = boundary.next_cfg_hash == Some(topology.cfg_hash());

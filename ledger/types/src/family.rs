@@ -51,13 +51,13 @@ pub trait FamilyRegistry: Send + Sync {
 
 /// A transaction's access to the state and to its own receipt.
 pub trait Context {
-    /// Reads the value at an address. A declared input must cover it.
+    /// Reads the value at an address. The transaction's declared inputs must cover the address.
     fn get(&mut self, address: &Address) -> Result<Option<Bytes>, ContextError>;
 
-    /// Sets the value at an address. A declared output must cover it.
+    /// Sets the value at an address. The transaction's declared outputs must cover the address.
     fn set(&mut self, address: Address, value: Bytes) -> Result<(), ContextError>;
 
-    /// Deletes the value at an address, if there is one. A declared output must cover the address.
+    /// Deletes the value at an address, if there is one. The transaction's declared outputs must cover the address.
     fn delete(&mut self, address: Address) -> Result<(), ContextError>;
 
     /// Adds an event to the receipt.

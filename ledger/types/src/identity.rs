@@ -1,5 +1,5 @@
-//! The addresses of policies and roles, and the names that the ledger itself reads. A policy is a list of permitted
-//! and denied keys; a role says what a policy applies to.
+//! The addresses of policies and roles, and the policy and role names that the ledger itself reads. A policy is a list
+//! of permitted and denied keys; a role says what a policy applies to.
 
 use prost::Message as _;
 
@@ -14,7 +14,7 @@ pub const ROLE_PREFIX: &str = "00001d01";
 
 /// The setting with the public keys that may change policies and roles, comma-separated.
 pub const ALLOWED_KEYS: &str = "sawtooth.identity.allowed_keys";
-/// The key of a policy entry that matches every key.
+/// The wildcard that matches every key in a policy entry.
 pub const ANY_KEY: &str = "*";
 /// The policy that is used when no role applies.
 pub const DEFAULT_POLICY: &str = "default";
@@ -30,8 +30,9 @@ pub fn family_role(family: &str) -> String {
     format!("{TRANSACTION_SIGNER}.{family}")
 }
 
-/// Whether the family governs the network. Such families are exempt from roles and from the list of permitted families;
-/// otherwise a mistake in either could never be corrected. Each of them checks its own signers.
+/// Whether the family governs the network. Roles and the list of permitted families do not apply to these families;
+/// otherwise a mistake in a role or in the list could never be corrected. Each governance family checks its signers
+/// itself.
 pub fn is_governance(family: &str, version: &str) -> bool {
     matches!((family, version), ("sawtooth_settings" | "dgt_settings" | FAMILY | "dgt_topology", "1.0"))
 }
@@ -60,8 +61,8 @@ fn address<const N: usize>(prefix: &str, parts: [(&str, usize); N]) -> Address {
     address.parse().expect("invariant: prefix and parts have 70 hex characters")
 }
 
-/// Finds a policy in the state value at its address. An undecodable value is treated as absent. That should not occur,
-/// because only the identity family writes to these addresses.
+/// Looks up a policy in `state_value`, the value stored at the policy's address. An undecodable value is treated as
+/// absent. Such a value should not occur, because only the identity family writes to these addresses.
 pub fn policy_of(name: &str, state_value: &[u8]) -> Option<Policy> {
     PolicyList::decode(state_value).ok()?.policies.into_iter().find(|policy| policy.name == name)
 }

@@ -12,8 +12,8 @@ pub const NONCE_BYTES: usize = 256;
 pub const FAMILY_NAME_BYTES: usize = 128;
 pub const FAMILY_VERSION_BYTES: usize = 32;
 pub const STATE_VALUE_BYTES: usize = 1024 * 1024;
-/// The maximum number of state changes in a batch, under protocol 2 and later. A batch that exceeds it is rejected, and
-/// a block that has reached it is full.
+/// The maximum number of state changes in a batch, under protocol 2 and later. A batch that exceeds the limit is
+/// rejected. A block is full once its batches together have reached the limit.
 pub const STATE_CHANGES: usize = 10_000;
 /// Like [`STATE_CHANGES`], but for the total size of the values written. This limit is needed because a small
 /// transaction can rewrite a large value.

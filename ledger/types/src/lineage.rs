@@ -82,7 +82,8 @@ impl Lineage {
         last.map_or(self.first, |(_, id)| *id)
     }
 
-    /// The target block of a rollback to this height, unless a later rollback discarded that block.
+    /// The block that a rollback made the head at this height. `None` if there was no such rollback, or if a later
+    /// rollback discarded the block.
     pub fn agreed(&self, height: u64) -> Option<BlockId> {
         let last = self.rollbacks.iter().rev().find(|(rollback, _)| rollback.height <= height);
         last.filter(|(rollback, _)| rollback.height == height).map(|(rollback, _)| rollback.block)

@@ -41,12 +41,12 @@ impl Protocol {
         }
     }
 
-    /// The rules for blocks whose parent has this value at the setting's address.
+    /// Determines the rules for a block from `state_value`, the value at the setting's address in the parent's state.
     ///
-    /// A program that supports only V1 stores any value that members vote for, so a high number alone does not prove
-    /// that a newer program accepted it. Under V2 and later, a vote therefore also stores the previous number in
-    /// [`setting::PROTOCOL_BEFORE`], which no vote under V1 can write. Without that entry, the value 2 selects V2 and
-    /// any other value selects V1.
+    /// A release of dgt that supports only V1 stores any value that members vote for. So a high number alone does not
+    /// prove that a newer release validated the vote. For this reason, a vote under V2 or later also stores the
+    /// previous number in [`setting::PROTOCOL_BEFORE`], which no vote under V1 can write. Without that entry, the value
+    /// 2 selects V2 and any other value selects V1.
     pub fn read(state_value: Option<&[u8]>) -> Result<Self, UnknownProtocol> {
         let number = |key| -> Option<u64> {
             let text = setting::value_of(key, state_value?)?;

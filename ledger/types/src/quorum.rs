@@ -1,7 +1,8 @@
 //! Computes quorums (SPEC 3.3). All quorum arithmetic is in this module.
 //!
-//! A quorum needs more than two thirds of all nodes. In addition, a quorum of the clusters must each reach their own
-//! node quorum, unless the topology selects the quorum by nodes (SPEC E12).
+//! A quorum needs more than two thirds of all nodes. In addition, enough clusters (the cluster quorum) must each reach
+//! a quorum among their own nodes (the node quorum). This second requirement does not apply if the topology selects the
+//! quorum by nodes (SPEC E12).
 //!
 //! With both requirements, any two quorums share an honest node under either fault model (SPEC 3.1), where `f` is
 //! [`faulty`]:
@@ -68,7 +69,7 @@ impl Quorum {
         &self.shape
     }
 
-    /// The minimum number of signers from this cluster for a cluster certificate; 0 if the quorum is by nodes.
+    /// The minimum number of signers from this cluster for a cluster certificate; 0 under [`QuorumRule::Nodes`].
     pub fn node_quorum(&self, cluster: u16) -> Option<usize> {
         let least = self.node_quorums.get(usize::from(cluster))?;
         Some(if self.rule == QuorumRule::Nodes { 0 } else { *least })
@@ -84,8 +85,8 @@ impl Quorum {
         self.flat_quorum
     }
 
-    /// Whether the nodes form a quorum, given the number of distinct nodes in each cluster. Ignores counts for clusters
-    /// that do not exist.
+    /// Whether a set of nodes forms a quorum. `counts` is the number of distinct nodes from each cluster. Counts for
+    /// clusters that do not exist are ignored.
     pub fn is_met(&self, counts: &[usize]) -> bool {
         let clusters = counts.iter().zip(&self.node_quorums).filter(|(count, least)| count >= least).count();
         let nodes: usize = counts.iter().zip(&self.shape).map(|(count, size)| count.min(size)).sum();
@@ -109,7 +110,7 @@ impl Quorum {
             && self.is_met_by(ready.iter().copied())
     }
 
-    /// Whether these nodes must include an honest one under both fault models, M1 and M2.
+    /// Whether at least one of these nodes is guaranteed to be honest under both fault models, M1 and M2.
     pub fn has_honest(&self, nodes: impl IntoIterator<Item = ValidatorId>) -> bool {
         let counts = self.counts(nodes);
         let beyond = counts.iter().zip(&self.shape).filter(|(count, size)| **count > faulty(**size)).count();
@@ -139,8 +140,9 @@ impl Quorum {
         2 * self.flat_quorum - self.shape.iter().sum::<usize>()
     }
 
-    /// Whether the quorum by nodes is as safe as the quorum by clusters. It is if the overlap of any two quorums
-    /// exceeds both the size of the largest cluster and the number of nodes that can be faulty under M2 (SPEC 3.1).
+    /// Whether [`QuorumRule::Nodes`] is as safe as [`QuorumRule::Clusters`] for this committee. That is the case if the
+    /// overlap of any two quorums exceeds both the size of the largest cluster and the number of nodes that can be
+    /// faulty under M2 (SPEC 3.1).
     pub fn is_safe_by_nodes(&self) -> bool {
         let shared = self.overlap();
         let mut sizes = self.shape.clone();

@@ -36,7 +36,8 @@ pub struct Event {
 }
 
 impl Receipt {
-    /// The stored form, which is also a leaf of the Merkle tree under a block's `receipts_root`.
+    /// Encodes the receipt for storage. The same bytes are a leaf of the Merkle tree whose root is the block's
+    /// `receipts_root`.
     pub fn encode(&self) -> Vec<u8> {
         let mut writer = Encoder::new();
         writer.raw(&self.transaction.0).u32(count(self.state_changes.len()));

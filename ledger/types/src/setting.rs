@@ -1,4 +1,4 @@
-//! The addresses of network settings, and the keys that the ledger itself reads.
+//! The addresses of network settings, and the names of the settings that the ledger itself reads.
 
 use data_encoding::HEXLOWER;
 use prost::Message as _;
@@ -16,9 +16,9 @@ pub const APPROVAL_THRESHOLD: &str = "sawtooth.settings.vote.approval_threshold"
 /// The open proposals. Only the settings family writes them.
 pub const PROPOSALS: &str = "sawtooth.settings.vote.proposals";
 pub const MAX_BATCHES_PER_BLOCK: &str = "sawtooth.publisher.max_batches_per_block";
-/// The permitted families, as JSON. Without this setting all are permitted.
+/// The permitted transaction families, as JSON. If unset, all families are permitted.
 pub const TRANSACTION_FAMILIES: &str = "sawtooth.validator.transaction_families";
-/// The maximum number of bytes that a block's entries may have.
+/// The maximum total size of a block's entries, in bytes.
 pub const BLOCK_MAX_BYTES: &str = "dgt.consensus.block_max_bytes";
 /// The initial estimate of the network delay.
 pub const DELTA0_MS: &str = "dgt.consensus.delta0_ms";
@@ -34,15 +34,15 @@ pub const CONTAINER_ADMINS: &str = "dgt.container.admins";
 pub const KEEP_VERSIONS: &str = "dgt.state.keep_versions";
 /// The rules by which the next block is executed ([`Protocol`](crate::Protocol)).
 pub const PROTOCOL: &str = "dgt.protocol";
-/// The value of [`PROTOCOL`] before it was raised. This entry is stored at the address of [`PROTOCOL`], not at its own.
-/// A direct vote on this key would write to the key's own address, so no vote can forge the entry.
+/// The previous value of [`PROTOCOL`]. This entry is stored at the address of [`PROTOCOL`], not at the address derived
+/// from its own key. A direct vote on this key would write to the derived address, so no vote can forge the entry.
 pub const PROTOCOL_BEFORE: &str = "dgt.protocol.before";
 /// The committee that votes on the next block, as JSON. Under protocol 1 it is fixed at genesis.
 pub const TOPOLOGY: &str = "dgt.topology";
-/// The validators' `HOST:PORT` by name, as JSON. This entry is stored at the address of [`TOPOLOGY`].
+/// A JSON map from validator name to `HOST:PORT`. This entry is stored at the address of [`TOPOLOGY`].
 pub const TOPOLOGY_ADDRESSES: &str = "dgt.topology.addresses";
 
-/// The settings that members can propose under the prefix `dgt.`.
+/// The settings with the prefix `dgt.` that members can vote on.
 pub const DGT_KEYS: [&str; 9] = [
     BLOCK_MAX_BYTES,
     DELTA0_MS,
@@ -74,9 +74,9 @@ pub fn address(key: &str) -> Address {
     Address::from_parts(NAMESPACE, &key).expect("invariant: the key has 64 hex characters")
 }
 
-/// Looks up a key in the state value at the key's address. Several keys may share an address. A value that is not a
-/// `Setting` message is treated as absent. That should not occur, because only the settings family writes to these
-/// addresses.
+/// Looks up a setting in `state_value`, the value stored at the setting's address. Several settings may share an
+/// address. A value that is not a `Setting` message is treated as absent. Such a value should not occur, because only
+/// the settings family writes to these addresses.
 pub fn value_of(key: &str, state_value: &[u8]) -> Option<String> {
     let setting = Setting::decode(state_value).ok()?;
     setting.entries.into_iter().find(|entry| entry.key == key).map(|entry| entry.value)

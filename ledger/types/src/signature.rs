@@ -83,8 +83,8 @@ pub struct SignedMessage<'a> {
     pub signature: Signature,
 }
 
-/// How many ed25519 signatures are verified as one group. This bounds the work that one invalid signature can
-/// waste, and larger groups would be barely faster.
+/// How many ed25519 signatures are verified as one group. The limit bounds the work wasted on a group with an invalid
+/// signature. Larger groups would be barely faster.
 const TOGETHER: usize = 32;
 
 /// Verifies signatures, each by the rule of its scheme. ed25519 signatures are cheaper to verify in groups than
@@ -163,8 +163,7 @@ impl std::str::FromStr for PublicKey {
     }
 }
 
-/// A private key, wiped from memory when dropped. Tools use it to sign. The only key of this type in a node is its vote
-/// key.
+/// A private key, wiped from memory when dropped. Tools sign with it. A node uses this type only for its vote key.
 #[derive(Clone)]
 pub struct PrivateKey {
     curve: Curve,

@@ -33,7 +33,8 @@ pub struct ValidatorId {
     pub node: u16,
 }
 
-/// Counts from 1, as configuration files do: `c2-1` is the first validator of the second cluster.
+/// Displays both indices counting from 1, as configuration files do: `c2-1` is the first validator of the second
+/// cluster.
 impl std::fmt::Display for ValidatorId {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "c{}-{}", u32::from(self.cluster) + 1, u32::from(self.node) + 1)
@@ -47,8 +48,8 @@ pub struct Validator {
     pub name: String,
     pub vote_key: VoteKey,
     pub net_key: NetKey,
-    /// Whether the validator may serve as an arbitrator, which is meant to relay votes between clusters. Relaying is
-    /// not implemented.
+    /// Whether the validator may serve as an arbitrator. Arbitrators are intended to relay votes between clusters, but
+    /// relaying is not implemented.
     pub delegate: bool,
 }
 
@@ -221,8 +222,8 @@ impl Topology {
         self.validators().find(|(_, validator)| validator.net_key == *key).map(|(id, _)| id)
     }
 
-    /// Appends the canonical bytes: counts, names, keys and delegate flags in order, then the byte 1 if the quorum is
-    /// by nodes.
+    /// Appends the canonical encoding: the counts, names, keys and delegate flags in order. A final byte with the value
+    /// 1 is added for [`QuorumRule::Nodes`].
     pub fn encode(&self, writer: &mut Encoder) {
         writer.u16(length(self.clusters.len()));
         for cluster in &self.clusters {

@@ -12,7 +12,7 @@ use crate::limits;
 use crate::proto::client as proto;
 use crate::signature::{PublicKey, Signature, SignatureError, SignedMessage, verify_all};
 
-/// A structurally valid transaction. The signature is checked together with its batch's, or by
+/// A structurally valid transaction. Its signature is checked later, either when its batch is verified or by
 /// [`Transaction::verify_signature`].
 #[derive(Clone, Debug)]
 pub struct Transaction {
@@ -58,7 +58,7 @@ impl Transaction {
         Self::from_parts(id, message.header, message.payload)
     }
 
-    /// Like [`Transaction::from_proto`], but takes the stored parts.
+    /// Like [`Transaction::from_proto`], but takes the fields as they are stored.
     pub fn from_parts(
         id: TransactionId,
         header_bytes: Bytes,

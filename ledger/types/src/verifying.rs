@@ -2,8 +2,8 @@
 //!
 //! There are three optimizations:
 //! - Parsed public keys are cached. Parsing computes a square root, which costs a tenth of a verification.
-//! - R is tested for small order by comparing its bytes with a table. `verify_strict` computes another square root to
-//!   get the same result.
+//! - To test whether the signature's point R has small order, its bytes are looked up in a table. `verify_strict`
+//!   computes another square root to get the same result.
 //! - Comparing R with the result of the verification equation requires a field inversion. Signatures that are verified
 //!   together share a single inversion.
 
@@ -61,7 +61,7 @@ const SMALL_ORDER: [[u8; 32]; 8] = {
 #[derive(Clone, Copy)]
 pub(crate) struct Ed25519Key {
     bytes: [u8; 32],
-    /// The negated point, as the equation uses it.
+    /// The key's point A, negated, because the verification equation uses -A.
     minus_a: EdwardsPoint,
     pub(crate) has_small_order: bool,
 }
@@ -83,18 +83,19 @@ pub(crate) fn secp256k1_key(bytes: &[u8; 33]) -> Option<secp256k1::PublicKey> {
     SECP256K1.get(bytes, |bytes| secp256k1::PublicKey::from_byte_array_compressed(*bytes).ok())
 }
 
-/// ed25519 signatures that are verified together. A signature is valid if and only if `VerifyingKey::verify_strict`
-/// accepts it: its own equation holds, neither the key nor R has small order, and s is reduced.
+/// A group of ed25519 signatures that are verified together. A signature is valid if and only if
+/// `VerifyingKey::verify_strict` accepts it: its verification equation holds, neither the key nor R has small order,
+/// and s is reduced.
 #[derive(Default)]
 pub(crate) struct Strict {
     /// The R that each verification equation expects: sB - kA.
     expected: Vec<EdwardsPoint>,
-    /// The R of each signature as bytes, and the caller's index of the signature.
+    /// For each signature, the bytes of its R and the index that the caller gave it.
     claimed: Vec<([u8; 32], usize)>,
 }
 
 impl Strict {
-    /// Adds a signature. Returns `false` if it is invalid regardless of its equation.
+    /// Adds a signature. Returns `false` if the signature is invalid whether or not its equation holds.
     #[must_use]
     pub(crate) fn add(
         &mut self,
@@ -133,8 +134,8 @@ impl Strict {
     }
 }
 
-/// A cache of parsed keys, in which two bytes of a key select its slot. A new key replaces the one in its slot, so
-/// memory is bounded. An attacker who targets a slot can only force the evicted keys to be parsed again.
+/// A cache of parsed keys. Two bytes of a key select its slot, and a new key evicts the one in that slot, so memory is
+/// bounded. The worst an attacker can do by targeting a slot is to force the evicted keys to be parsed again.
 struct Parsed<const N: usize, K>(Vec<CachedKey<N, K>>);
 
 type CachedKey<const N: usize, K> = Mutex<Option<([u8; N], K)>>;

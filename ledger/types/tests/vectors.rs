@@ -1,5 +1,5 @@
-//! Tests the validation of received batches, using batches from real clients, a violation of each rule, and batches at
-//! each limit.
+//! Tests the validation of received batches. The inputs are batches from real clients, batches that each break one
+//! rule, and batches at each limit.
 
 use bytes::Bytes;
 use data_encoding::HEXLOWER;

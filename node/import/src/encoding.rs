@@ -36,7 +36,7 @@ impl TextEncoding {
         }
     }
 
-    /// Detects the encoding from the content. Reads the whole file, because its only non-ASCII character may be in the
+    /// Detects the encoding from the content. Reads the whole file, because the first non-ASCII character may be on the
     /// last line.
     fn by_content(mut file: impl BufRead) -> Result<Self, ImportError> {
         let mut has_utf8 = false;

@@ -11,7 +11,7 @@ use crate::records::{CsvRecord, CsvRecords, Dialect};
 use crate::source::{ImportError, quoted};
 
 const SEPARATORS: [u8; 4] = *b",;\t|";
-/// How many records to search for the header. It need not be the first record, because a title may precede it.
+/// How many records to search for the header. The header need not be the first record, because a title may precede it.
 const SEARCHED: usize = 20;
 
 /// How the cells under a heading are used.
@@ -27,9 +27,9 @@ pub(crate) struct CsvHeader {
     pub(crate) dialect: Dialect,
     /// `None` if the user has supplied the headings.
     pub(crate) record: Option<CsvRecord>,
-    /// The use of each cell in a line, up to the last heading that is not empty.
+    /// How each cell of a line is used, up to the last non-empty heading.
     pub(crate) uses: Vec<CellUse>,
-    /// Whether a space follows each separator in the header, and so presumably in all lines.
+    /// Whether a space follows each separator in the header. If so, all lines are assumed to be padded this way.
     pub(crate) is_padded: bool,
 }
 
@@ -78,7 +78,8 @@ impl CsvHeader {
     }
 }
 
-/// Reads the start of the file with each separator, and returns the first record with the highest score.
+/// Parses the start of the file once with each candidate separator, and returns the highest-scoring record. On a tie,
+/// the earliest record wins.
 fn best_record(
     file: &mut (impl Read + Seek),
     encoding: TextEncoding,
@@ -92,7 +93,8 @@ fn best_record(
         for record in CsvRecords::new(&mut *file, dialect).take(SEARCHED) {
             let record = match record {
                 Ok(record) => record,
-                // The error may be due to a wrong separator, so keep it only as a last resort and try the next.
+                // The error may be due to a wrong separator, so try the next one. Report the error only if no record is
+                // found.
                 Err(error) => {
                     best = best.or(Err(error));
                     break;

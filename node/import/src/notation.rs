@@ -60,8 +60,8 @@ impl Notation {
     }
 }
 
-/// Rounds a fraction to the nearest float. Fails if a nonzero number would become zero, or if a whole number would lose
-/// digits.
+/// Parses a number. For FLOAT and DOUBLE, a fractional value is rounded to the nearest float, but parsing fails if a
+/// nonzero number would become zero or a whole number would lose digits.
 fn parse_number(kind: ColumnType, number: &str) -> Result<Value, String> {
     let value = kind.parse(number)?;
     let (float, shortest): (f64, &dyn ToString) = match &value {
@@ -81,7 +81,7 @@ fn parse_number(kind: ColumnType, number: &str) -> Result<Value, String> {
     if is_kept { Ok(value) } else { Err(format!("{} would lose digits as a {kind}", quoted(number))) }
 }
 
-/// Evidence for a column's notation. Each field describes the first cell found in that category.
+/// Evidence of which notation a column uses. Each field holds the text and location of the first cell of its kind.
 #[derive(Clone, Default)]
 pub(crate) struct Clues {
     only_american: Option<String>,

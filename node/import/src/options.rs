@@ -14,7 +14,7 @@ pub struct CsvOptions {
     pub times: TimeOptions,
     /// Strings that are read as NULL, in addition to the empty cell.
     pub nulls: Vec<String>,
-    /// The headings of a file that has no header.
+    /// The headings to use for a file that has no header.
     pub headings: Vec<String>,
     /// Maps a heading to a column with a different name.
     pub mapped: Vec<(String, Identifier)>,

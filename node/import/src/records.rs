@@ -9,7 +9,7 @@ use std::mem;
 use crate::encoding::TextEncoding;
 use crate::source::ImportError;
 
-/// The size limit of a record. It is several times the size of the largest valid row in text form.
+/// The size limit of a record. It is several times the size of the largest valid row written as text.
 const RECORD_BYTES: usize = 1 << 20;
 
 #[derive(Clone, Copy, Debug)]

@@ -1,5 +1,5 @@
-//! Stores checked rows in a temporary SQLite database, sorted by address. Staging detects duplicate keys in a file of
-//! any size, allows a merge with the rows on the ledger, and ensures that exactly the checked rows are sent.
+//! Stores checked rows in a temporary SQLite database, sorted by address. This lets an import detect duplicate keys in
+//! a file of any size, compare its rows with those already on the ledger, and send exactly the rows that it checked.
 
 use ledger_types::Address;
 use rusqlite::{Connection, OptionalExtension as _};
@@ -22,7 +22,7 @@ pub enum Comparison {
 
 impl StagedRows {
     pub fn new() -> Result<Self, ImportError> {
-        // An empty path opens a temporary database, which spills to a file that is gone when the process exits.
+        // An empty path opens a temporary database. It spills to a file, which disappears when the process exits.
         let database = Connection::open("")?;
         database.execute_batch(
             "PRAGMA journal_mode = OFF;

@@ -16,7 +16,7 @@ pub struct CsvTable<'a> {
     schema: &'a TableSchema,
     options: &'a CsvOptions,
     header: CsvHeader,
-    /// The notation of each column.
+    /// The date or number format detected for each column.
     notations: Vec<Notation>,
     /// The initial values of every row: the user's constants, and NULL in the other columns.
     template: Row,
@@ -44,7 +44,7 @@ impl<'a> CsvTable<'a> {
         self.header.record.as_ref().map(|record| record.text.as_str())
     }
 
-    /// Assumptions that the user should know about.
+    /// Describes the assumptions that were made about the file, for display to the user.
     pub fn notes(&self) -> Vec<String> {
         let encoding = self.header.dialect.encoding;
         let is_detected = encoding != TextEncoding::UTF_8 && self.options.encoding != Some(encoding);
@@ -60,7 +60,7 @@ impl<'a> CsvTable<'a> {
         encoding.into_iter().chain(title).chain(multiline).chain(missing).collect()
     }
 
-    /// Reads the surveyed file from its start.
+    /// Reads the rows. `file` must be the one that was passed to [`Self::survey`], and is read again from the start.
     pub fn rows(
         &self,
         file: &mut (impl Read + Seek),
@@ -73,8 +73,8 @@ impl<'a> CsvTable<'a> {
         Ok(self.records(file)?.map(move |record| record.map(row)))
     }
 
-    /// Returns the records below the header, except those with only empty cells. Lines that contain only spaces are
-    /// also skipped, unless the file has a single column, where such a line could be a value.
+    /// Returns the records below the header. Skips records whose cells are all empty. Also skips lines that contain
+    /// only spaces, unless the file has a single column, in which case the spaces could be a value.
     fn records(
         &self,
         file: &mut (impl Read + Seek),
@@ -157,7 +157,7 @@ impl<'a> CsvTable<'a> {
         }
     }
 
-    /// A quoted STRING such as `"NA"` is never treated as NULL.
+    /// Whether a cell matches a `--null` marker. A quoted cell in a STRING column, such as `"NA"`, never matches.
     fn is_null_marker(&self, index: usize, is_quoted: bool, text: &str) -> bool {
         let is_string = matches!(self.header.uses.get(index), Some(CellUse::Column(at)) if self.schema.columns()[*at].kind == ColumnType::String);
         !(is_quoted && is_string) && self.options.nulls.iter().any(|marker| marker == text)

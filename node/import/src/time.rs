@@ -1,4 +1,5 @@
-//! Parses dates and times in everyday formats by rewriting them to ISO 8601, which the container family can parse.
+//! Parses dates and times in common formats. They are first rewritten to ISO 8601, the format that the container family
+//! parses.
 
 use std::str::FromStr;
 
@@ -22,16 +23,18 @@ pub struct LocalZone(TimeZone);
 
 #[derive(Clone, Debug, Default)]
 pub struct TimeOptions {
-    /// Two-digit years are accepted only if this is set, because any part of `10/11/12` could be the year.
+    /// The order of day, month and year. Two-digit years are accepted only if this is set, because any part of
+    /// `10/11/12` could be the year.
     pub order: Option<DateOrder>,
     /// The time zone for times that do not specify one. The default is UTC.
     pub zone: Option<LocalZone>,
-    /// Whether to drop digits beyond the millisecond instead of refusing them.
+    /// Whether to truncate times with sub-millisecond precision instead of refusing them.
     pub truncates: bool,
 }
 
 impl TimeOptions {
-    /// Returns milliseconds since 1970. The error is a phrase that the caller appends to the invalid text.
+    /// Returns milliseconds since 1970. An error is a phrase such as "has a two-digit year", which the caller prints
+    /// after the invalid text.
     pub(crate) fn parse(&self, text: &str, detected: DateOrder) -> Result<i64, &'static str> {
         if text.ends_with('Z')
             && let Some(ms) = timestamp::parse(text)
@@ -76,7 +79,8 @@ impl TimeOptions {
         Ok(format!("{century}{year}-{:02}-{day:0>2}", month_number(month).ok_or(INVALID)?))
     }
 
-    /// Splits an upper-case time into the time of day in 24-hour format and the UTC offset, which may be empty.
+    /// Splits an upper-cased time string into the time of day (in 24-hour format) and the UTC offset. The offset is
+    /// empty if the string has none.
     fn iso_clock<'a>(&self, time: &'a str) -> Result<(String, &'a str), &'static str> {
         let suffix = time.trim_start_matches(|it: char| it.is_ascii_digit() || ":.,".contains(it));
         let (hour, rest) = time[..time.len() - suffix.len()].split_once(':').ok_or(INVALID)?;

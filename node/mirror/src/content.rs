@@ -9,7 +9,8 @@ const DEPTH: usize = 16;
 /// The largest payload that is converted. Decoding can take a hundred times the payload's size in memory.
 const PAYLOAD_BYTES: usize = 16 * 1024;
 
-/// Returns `None` unless the payload is a small CBOR map whose strings contain no NUL. Byte strings become hex.
+/// Converts a payload to JSON, with byte strings in hex. Returns `None` unless the payload is a small CBOR map with no
+/// NUL in its text strings.
 pub(crate) fn content(payload: &[u8]) -> Option<Value> {
     let mut decoder = (payload.len() <= PAYLOAD_BYTES).then(|| Decoder::new(payload))?;
     item(&mut decoder, DEPTH).filter(|value| value.is_object() && decoder.position() == payload.len())

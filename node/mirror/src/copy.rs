@@ -1,5 +1,5 @@
-//! Rows in the binary format of COPY. Encoding needs no connection, so a thread can prepare the next rows while the
-//! server stores the previous ones.
+//! Rows in the binary format of PostgreSQL's COPY. Encoding needs no connection, so a thread can prepare the next rows
+//! while the server stores the previous ones.
 
 use std::borrow::Cow;
 use std::pin::pin;
@@ -74,7 +74,7 @@ impl CopyField<'_> {
     }
 }
 
-/// Replaces NUL, which PostgreSQL's text cannot hold, with U+FFFD.
+/// Replaces NUL with U+FFFD, because PostgreSQL's `text` type cannot store NUL.
 pub(crate) fn without_nul(text: &str) -> Cow<'_, str> {
     if text.contains('\0') { text.replace('\0', "\u{fffd}").into() } else { text.into() }
 }

@@ -52,7 +52,8 @@ pub struct Mirror {
 }
 
 impl Mirror {
-    /// Opens an installed mirror. If it is empty, stores `block_0`, which determines whether the mirror keeps history.
+    /// Opens a mirror whose schema is installed. If the mirror is empty, stores `block_0`, whose scope then determines
+    /// whether the mirror keeps history.
     pub async fn open(mut session: DatabaseSession, network: NetworkId, block_0: &RunRows) -> Result<Self> {
         let database = begin(&mut session.client).await?;
         schema::check(&database).await?;
@@ -90,7 +91,8 @@ impl Mirror {
         epoch.transpose().map_err(|error| undecodable("ledger.epochs", error))
     }
 
-    /// Signalled when the member has added to the outbox or the backlog, and when the connection ends.
+    /// Signalled when one of the member's database sessions adds to the outbox or the backlog, and when the connection
+    /// ends.
     pub fn notifications(&self) -> Arc<Notify> {
         self.session.notifications.clone()
     }
@@ -99,7 +101,7 @@ impl Mirror {
         PublishQueue(&mut self.session.client)
     }
 
-    /// Stores runs that start right after the cursor.
+    /// Stores the given runs. The first must start at the block after the cursor.
     pub async fn apply(&mut self, runs: &[RunRows]) -> Result<()> {
         if runs.is_empty() {
             return Ok(());
@@ -118,7 +120,7 @@ impl Mirror {
         if is_complete { Ok(()) } else { self.refresh().await }
     }
 
-    /// Removes everything above the block that `to` points to.
+    /// Rolls the mirror back to the block `to`, removing the data of all later blocks.
     pub async fn roll_back(&mut self, to: MirrorCursor) -> Result<()> {
         let database = begin(&mut self.session.client).await?;
         self.cursor.move_to(to, &database).await?;
@@ -129,7 +131,8 @@ impl Mirror {
         self.refresh().await
     }
 
-    /// Checks that nobody else has moved the cursor, and applies the backlog.
+    /// Checks that nobody else has moved the cursor, and applies the backlog of journal steps to the containers'
+    /// tables.
     pub async fn refresh(&mut self) -> Result<()> {
         while self.read_cursor().await?.try_get("has_backlog")? {
             let database = begin(&mut self.session.client).await?;
@@ -147,7 +150,8 @@ impl Mirror {
     }
 }
 
-/// Returns `false` if the runs touch more tables than one transaction may lock, so that a backlog remains.
+/// Stores the runs. Returns `false` if some journal steps remain in the backlog, which happens when the runs touch more
+/// tables than one database transaction may lock.
 async fn write_runs(database: &Transaction<'_>, runs: &[RunRows]) -> Result<bool> {
     HistoryRows::write(database, &Vec::from_iter(runs.iter().flat_map(|run| &run.history))).await?;
     for epoch in runs.iter().flat_map(|run| &run.next_epoch) {

@@ -1,4 +1,4 @@
-//! Why the mirror cannot be read or written.
+//! Errors from reading or writing the mirror.
 
 use crate::connect::{ConnectError, explain};
 

@@ -16,7 +16,7 @@ use crate::copy::{CopyRows, copy};
 use crate::error::{Result, undecodable};
 use crate::history::MirrorPosition;
 
-/// Once a step has this many rows, the next transaction starts a new step.
+/// Once a [`JournalStep`] has this many rows, the next ledger transaction starts a new step.
 const STEP_ROWS: usize = 1_000;
 
 type SqlTexts = Vec<Option<String>>;
@@ -127,7 +127,7 @@ impl<'a> JournalWriter<'a> {
         Ok(())
     }
 
-    /// Writes the steps and adds them to the backlog.
+    /// Writes the steps to the journal, and adds them to the backlog of steps that have yet to be applied.
     pub(crate) async fn finish(self) -> Result<()> {
         copy(self.database, "journal", &[&self.rows]).await?;
         self.database.execute("SELECT ledger.queue_steps($1)", &[&self.first_step]).await?;

@@ -1,8 +1,8 @@
 //! Mirrors the ledger in PostgreSQL (docs/postgresql.md).
 //!
 //! Verified blocks become [`RunRows`], which a [`Mirror`] stores as history and as a journal of container changes. The
-//! functions in the folder `sql` fill the containers' tables from that journal. In the other direction, a
-//! [`PublishQueue`] turns the rows that the member inserts into signed batches.
+//! SQL functions in `sql/` fill the containers' tables from that journal. In the other direction, the member inserts
+//! rows in PostgreSQL, and a [`PublishQueue`] turns them into signed batches.
 #![forbid(unsafe_code)]
 
 pub mod connect;

@@ -60,8 +60,8 @@ impl PublishQueue<'_> {
     }
 }
 
-/// Signs a submission (the rows of one database transaction). Stores the id of the resulting batch, or the reason why
-/// no batch could be built.
+/// Builds and signs the batch for a submission (the rows of one database transaction). Stores the batch's id, or the
+/// reason why the batch could not be built.
 async fn sign(database: &Transaction<'_>, key: &PrivateKey, submission: &str) -> Result<Option<Batch>> {
     match read(database, submission).await?.and_then(|parts| submission::sign(key, submission, &parts)) {
         Ok(batch) => {
@@ -86,7 +86,7 @@ async fn sign(database: &Transaction<'_>, key: &PrivateKey, submission: &str) ->
     }
 }
 
-/// Reads a submission's rows. The inner error says why they cannot be published.
+/// Reads a submission's rows. If they cannot be published, the inner `Result` contains the reason.
 async fn read(
     database: &Transaction<'_>,
     submission: &str,

@@ -1,4 +1,4 @@
-//! Converts consecutive blocks into rows, doing all the work that needs no database connection.
+//! Converts consecutive blocks into rows. This is the part of mirroring that needs no database connection.
 
 use bytes::Bytes;
 use ledger_types::receipt::Receipt;
@@ -27,20 +27,21 @@ pub struct RunRows {
     pub(crate) last: BlockHeader,
     pub(crate) next_epoch: Option<Epoch>,
     pub(crate) history: Option<HistoryRows>,
-    /// These are decoded later, one at a time, because their rows can be much larger once decoded.
+    /// These transactions are decoded later, one at a time, because their rows can take much more memory once decoded.
     pub(crate) container_transactions: Vec<(MirrorPosition, Transaction, Receipt)>,
     pub(crate) verdicts: Vec<BatchDecision>,
 }
 
 impl RunRows {
-    /// Converts verified blocks, given the encoded receipts of each. `blocks` must not be empty.
+    /// Converts verified blocks into rows. `receipts[i]` contains the encoded receipts of `blocks[i]`. `blocks` must
+    /// not be empty.
     pub fn new(
         blocks: &[Block],
         receipts: &[Vec<Bytes>],
         next_epoch: Option<&Epoch>,
         scope: MirrorScope,
     ) -> Result<Self> {
-        assert_eq!(blocks.len(), receipts.len(), "every block needs its receipts");
+        assert_eq!(blocks.len(), receipts.len(), "expected one list of receipts per block");
         let mut run = Self {
             parent: blocks[0].header.parent,
             last: blocks[blocks.len() - 1].header.clone(),

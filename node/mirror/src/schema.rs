@@ -19,8 +19,8 @@ pub const SCHEMA: [&str; 8] = [
 const VERSION: i32 = 1;
 const INSPECT: &str = include_str!("../sql/queries/inspect.sql");
 
-/// Begins a transaction that overrides the database's default isolation level and statement timeout. With a timeout, a
-/// large block would fail on every retry.
+/// Begins a transaction with READ COMMITTED isolation and no statement timeout, whatever the database's defaults are.
+/// With a timeout, storing a large block could fail on every retry.
 pub(crate) async fn begin(client: &mut Client) -> Result<Transaction<'_>> {
     let database = client.build_transaction().isolation_level(IsolationLevel::ReadCommitted).start().await?;
     database.batch_execute("SET LOCAL statement_timeout = 0").await?;

@@ -15,8 +15,8 @@ use super::admin_error;
 use crate::home::Home;
 use crate::{backup, clock, thread};
 
-/// A backup is aborted if free space on the node's disk falls below this limit, well before the node would have to stop
-/// voting.
+/// A backup is aborted if free space on the node's disk falls below this limit. The limit is well above the level at
+/// which the node stops voting.
 const MIN_FREE_MIB: u64 = 256;
 
 pub(crate) struct LiveBackups {

@@ -19,7 +19,7 @@ use crate::text_file::read_text_file;
 
 const HEADING: &str =
     "# Written by `dgt operator`. While this file exists, the admin port requires a token.\n";
-/// Lets people and secret scanners recognize a token.
+/// A prefix that lets people and secret scanners recognize a token.
 const TOKEN_PREFIX: &str = "dgt_";
 
 #[derive(Deserialize, Serialize)]
@@ -34,8 +34,8 @@ struct OperatorList {
 struct StoredOperator {
     name: SafeName,
     role: OperatorRole,
-    /// A token has 256 random bits, so unlike a password it needs neither a salt nor a slow hash. Timing the hash
-    /// comparison does not help an attacker to guess the token.
+    /// The token's SHA-256 hash. A token has 256 random bits, so unlike a password it needs neither a salt nor a slow
+    /// hash. The comparison need not be constant-time either: its timing does not help an attacker guess the token.
     token_sha256: Hash,
 }
 
@@ -62,8 +62,8 @@ impl OperatorFile {
         Ok(self.read()?.is_some())
     }
 
-    /// Returns `None` only if the file does not exist. An empty or unreadable file, or a dangling symlink, must not
-    /// disable authentication.
+    /// Returns `None`, which disables authentication, only if the file does not exist. An empty or unreadable file, or
+    /// a dangling symlink, must not have that effect.
     fn read(&self) -> Result<Option<Vec<StoredOperator>>> {
         if self.0.symlink_metadata().is_err_and(|error| error.kind() == ErrorKind::NotFound) {
             return Ok(None);
@@ -79,7 +79,7 @@ impl OperatorFile {
     }
 
     fn update<T>(&self, change: impl FnOnce(&mut Vec<StoredOperator>) -> Result<T>) -> Result<T> {
-        // Lock the folder, because the file itself is replaced.
+        // Lock the folder rather than the file, because writing replaces the file.
         let folder = self.0.with_file_name("");
         let lock = File::open(&folder).and_then(|folder| folder.lock().map(|()| folder));
         let _lock = lock.with_context(|| format!("locking {}", folder.display()))?;
@@ -92,7 +92,8 @@ impl OperatorFile {
     fn write(&self, list: &OperatorList) -> Result<()> {
         let mut file = TempFile::create(&self.0, 0o600)?;
         write!(file, "{HEADING}\n{}", toml::to_string(list)?)?;
-        // The file holds no secret, and the node must be able to read it even if root wrote it with a strict umask.
+        // Make the file world-readable, so that the node can read it even if root wrote it with a strict umask. It
+        // contains no secrets.
         std::fs::set_permissions(file.path(), Permissions::from_mode(0o644))?;
         Ok(file.publish()?)
     }

@@ -25,8 +25,8 @@ impl Admission {
         Self { pool, arriving: Arc::default(), reader, clock }
     }
 
-    /// Adds batches to the pool, all or none. Low-priority threads must not call this, because it takes the
-    /// pool's lock.
+    /// Adds batches to the pool atomically. Low-priority threads must not call this, because holding the pool's lock
+    /// there would cause priority inversion.
     #[allow(clippy::disallowed_methods, reason = "this is the pool's only entry point")]
     pub(super) fn admit(&self, batches: Vec<Verified<Batch>>, source: BatchSource) -> Result<(), AdmitError> {
         self.pool.admit(batches, source, &self.reader, self.clock.now().monotonic_ms)

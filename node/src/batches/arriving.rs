@@ -10,8 +10,8 @@ use parking_lot::{Condvar, Mutex};
 
 use crate::quota::Permit;
 
-/// A batch and its sender. The id alone is not unique: two peers may send different contents under one id, and one copy
-/// may be forged.
+/// A batch's id and its sender. The id alone is not unique: two peers may send different contents under one id, and one
+/// copy may be forged.
 pub(super) type Arrival = (BatchId, NetKey);
 
 /// Unverified batches from peers, bounded by each peer's quota.
@@ -24,7 +24,7 @@ pub(crate) struct Arriving {
 #[derive(Default)]
 struct ArrivingBatches {
     batches: BTreeMap<Arrival, VerificationStage>,
-    /// The last invalid batch of each peer, and what is wrong with it.
+    /// For each peer, the id of the last invalid batch that it sent, and why that batch is invalid.
     offences: BTreeMap<NetKey, String>,
 }
 
@@ -42,8 +42,8 @@ pub(super) struct Begun {
     permit: Arc<Permit>,
 }
 
-/// A batch with valid signatures. It counts as arriving until this guard is dropped, which happens once the batch is in
-/// the pool or no longer needed.
+/// A batch with valid signatures. It stays in the [`Arriving`] set until this guard is dropped, which happens once the
+/// batch is in the pool or no longer needed.
 pub(super) struct VerifiedBatch {
     pub(super) batch: Verified<Batch>,
     _end: End,

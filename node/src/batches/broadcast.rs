@@ -14,7 +14,7 @@ use crate::network::{Links, StreamKind};
 /// Maximum bytes of batches per frame. A larger batch gets a frame of its own.
 const FRAME_BYTES: usize = 1 << 20;
 
-/// How long a batch is pending before it is resent, and the interval between resends, in milliseconds.
+/// How long a batch must be pending before it is resent, in milliseconds. Also the interval between resends.
 const REPEAT_MS: u64 = 2_000;
 /// Maximum number of batches per resend. Even one batch tells a peer that a block is needed.
 const REPEATED: usize = 100;
@@ -31,8 +31,8 @@ impl Broadcast {
         Self { links, pool, repeated_ms: Mutex::default() }
     }
 
-    /// Sends admitted batches to all connected peers. A disconnected peer requests them when a block refers
-    /// to them, or receives them through [`Self::repeat`].
+    /// Sends admitted batches to all connected peers. A peer that is disconnected catches up later: it requests the
+    /// batches when a block refers to them, or receives them through [`Self::repeat`].
     pub(crate) fn send(&self, batches: &[Verified<Batch>]) {
         if self.links.has_peers() {
             for frame in frames(batches.iter().map(|batch| &**batch)) {
@@ -41,8 +41,9 @@ impl Broadcast {
         }
     }
 
-    /// Resends long-pending batches, including those received from a peer, to all peers. Otherwise a peer that lost
-    /// them would see no pending work, and would never vote to replace an idle leader. Most calls do nothing.
+    /// Resends batches that have been pending for a long time to all peers, even batches that came from a peer.
+    /// Otherwise a peer that lost them would see no pending work, and would never vote to replace an idle leader. Does
+    /// nothing unless a resend is due.
     pub(crate) fn repeat(&self, now_ms: u64) {
         let is_old = |since_ms: u64| since_ms.saturating_add(REPEAT_MS) <= now_ms;
         let mut repeated_ms = self.repeated_ms.lock();
@@ -131,12 +132,12 @@ mod tests {
             broadcast.repeat(now_ms);
             links.waiting(validator(2), StreamKind::Batches)
         };
-        assert_eq!(waiting(1_000 + REPEAT_MS - 1), 0, "not pending long enough");
+        assert_eq!(waiting(1_000 + REPEAT_MS - 1), 0, "the batch is too new to be resent");
         assert_eq!(waiting(1_000 + REPEAT_MS), 1);
-        assert_eq!(waiting(1_000 + 2 * REPEAT_MS - 1), 1, "just resent");
+        assert_eq!(waiting(1_000 + 2 * REPEAT_MS - 1), 1, "the next resend is not due yet");
         assert_eq!(waiting(1_000 + 2 * REPEAT_MS), 2);
         pool.remove(&[batch(1).id]);
-        assert_eq!(waiting(1_000 + 9 * REPEAT_MS), 2, "nothing is pending");
+        assert_eq!(waiting(1_000 + 9 * REPEAT_MS), 2, "nothing should be resent once the pool is empty");
     }
 
     #[test]

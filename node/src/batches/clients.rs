@@ -24,11 +24,11 @@ use crate::thread::Joined;
 
 /// Maximum bytes of batches per verification job, unless a single batch is larger. A job takes a few milliseconds.
 const PIECE_BYTES: usize = 16 << 10;
-/// A group of submissions that are admitted together stops growing at this many bytes. The limit is low because peers
+/// Submissions are admitted in groups, and a group stops growing at this many bytes. The limit is low because peers
 /// should receive a batch soon after it enters the pool.
 const GROUP_BYTES: usize = 64 << 10;
-/// Maximum bytes of client batches accepted but not yet admitted; further submissions wait. Each batch is
-/// charged its encoded size plus `BATCH_BYTES` of memory overhead.
+/// Maximum total size of the client batches that are waiting to be admitted. At this limit, further submissions block.
+/// Each batch counts as its encoded size plus `BATCH_BYTES` of memory overhead.
 pub(super) const TAKEN_BYTES: usize = 32 << 20;
 const BATCH_BYTES: usize = 1 << 10;
 
@@ -46,8 +46,8 @@ pub(crate) struct ClientIntake {
     engine: EngineHooks,
     room: Arc<Semaphore>,
     batches: Arc<ClientBatches>,
-    // Must be declared after `batches`: dropping this field joins the thread, which exits only once `batches` is
-    // dropped.
+    // Must be declared after `batches`, so that it is dropped later. Dropping this field joins the admission thread,
+    // and that thread exits only once `batches` is gone.
     _thread: Joined,
 }
 
@@ -64,7 +64,7 @@ struct ClientBatches {
 #[derive(Default)]
 struct Waiting {
     batches: VecDeque<Unverified>,
-    /// The number of scheduled jobs. Each takes more batches from this queue when it finishes.
+    /// The number of scheduled jobs. When a job finishes, it schedules a successor if this queue is not empty.
     jobs: usize,
 }
 
@@ -128,7 +128,7 @@ impl ClientIntake {
         let room = sizes.iter().map(|bytes| bytes + BATCH_BYTES).sum::<usize>().min(TAKEN_BYTES);
         let room = u32::try_from(room).map_err(|_| IntakeError::QueueFull)?;
         // If a client disconnects while waiting for this permit, its batches are simply dropped. Once the permit is
-        // acquired, they count towards `TAKEN_BYTES`.
+        // acquired, the batches count towards `TAKEN_BYTES`.
         let room = self.room.clone().acquire_many_owned(room).await.map_err(|_| stops())?;
         let (answer, answered) = oneshot::channel();
         self.batches.put(batches, &sizes, answer, room);
@@ -175,7 +175,7 @@ impl ClientBatches {
         self.verifiers.spawn(BatchSource::Client, work);
     }
 
-    /// Verifies some batches, and schedules another job while any are left.
+    /// Verifies some batches, then schedules another job if the queue is not empty.
     fn work(self: &Arc<Self>) {
         let verified = catch_unwind(AssertUnwindSafe(|| self.verify()));
         let goes_on = {
@@ -218,7 +218,7 @@ impl ClientBatches {
 }
 
 impl Submitted {
-    /// Verifies the batch at index `place`, unless the submission is already answered or its client has disconnected.
+    /// Verifies the batch at index `place`, unless the reply has already been sent or the client has disconnected.
     /// Returns the whole submission once its last batch is verified.
     fn verify(&self, batch: Batch, place: usize) -> Option<VerifiedSubmission> {
         let is_over =
@@ -263,7 +263,7 @@ impl ClientAdmission {
         (self.engine.pool_changed)();
     }
 
-    /// Admits verified submissions until all senders are gone.
+    /// Admits verified submissions until the channel is closed.
     fn run(&self, checked: &Receiver<Vec<VerifiedSubmission>>) {
         while let Ok(mut group) = checked.recv() {
             let bytes = |of: &[VerifiedSubmission]| {

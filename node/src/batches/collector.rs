@@ -36,11 +36,12 @@ impl Collector {
         Self { admission, pool_changed: Box::new(pool_changed) }
     }
 
-    /// Looks for batches in the pool, among the arriving batches, and in the batch list that a peer sent.
+    /// Looks for the wanted batches in the pool, among the unverified batches from peers, and in `sent`, a batch list
+    /// that a peer sent.
     ///
-    /// Batches found outside the pool are verified immediately, and added to the pool if it has room. Keeping them
-    /// there helps in two cases: the proposal's view may fail, and a peer may send the batches in several parts, none
-    /// of which should be requested twice.
+    /// Batches found outside the pool are verified immediately, and added to the pool if it has room. This helps in two
+    /// cases. If the proposal's view fails, the batches are still available for the next one. If a peer sends the
+    /// batches in several parts, the earlier parts need not be requested again.
     pub(crate) fn collect(
         &self,
         wanted: Vec<BatchId>,
@@ -63,7 +64,8 @@ impl Collector {
         search.add(pooled);
     }
 
-    /// Verifies the wanted batches that are still arriving, and waits for any that another thread is verifying.
+    /// Verifies the wanted batches that are queued for verification, and waits for any that another thread is already
+    /// verifying.
     fn take_arriving(&self, search: &mut Search) -> Result<(), StoreError> {
         let begun = self.admission.arriving.begin_all(&search.wanted);
         let verified: Vec<VerifiedBatch> = begun.into_par_iter().filter_map(Begun::verify).collect();

@@ -2,7 +2,8 @@
 //!
 //! Client batches arrive through [`ClientIntake`], peer batches through [`PeerIntake`]. Low-priority threads verify
 //! their signatures ([`Verifiers`]). The batches then enter the pool through [`Admission`], on one thread for clients
-//! and one for peers. A batch that a proposal refers to may skip the queue: [`Collector`] looks for it at every stage.
+//! and one for peers. If a proposal refers to a batch, that batch can skip the queue: [`Collector`] looks for it at
+//! every stage.
 //!
 //! This module does not import the engine, and calls it only through [`EngineHooks`].
 

@@ -30,8 +30,8 @@ pub(super) const SMALL_FRAME_BYTES: usize = 32 << 10;
 pub(crate) struct PeerIntake {
     quotas: PeerQuotas,
     batches: Arc<PeerBatches>,
-    // Must be declared after `batches`: dropping this field joins the thread, which exits only once `batches` is
-    // dropped.
+    // Must be declared after `batches`, so that it is dropped later. Dropping this field joins the admission thread,
+    // and that thread exits only once `batches` is gone.
     _admission: Joined,
 }
 
@@ -86,8 +86,8 @@ impl PeerIntake {
 
 impl PeerBatches {
     /// Queues a frame's new batches, if the pool has room, and schedules their verification. Both steps happen in one
-    /// synchronous call. Otherwise a closing link could cancel the call between them, leaving the batches queued
-    /// forever.
+    /// synchronous call. Otherwise the task could be cancelled between the two steps when the link closes, and the
+    /// batches would stay queued forever.
     fn hold(self: &Arc<Self>, from: NetKey, frame: Bytes, permit: Permit) -> Result<(), String> {
         let batches = unknown(frame, &self.admission)?;
         // Check for room before verifying signatures, so that a peer's batches cost almost nothing while the pool is
@@ -123,7 +123,7 @@ impl PeerBatches {
     }
 }
 
-/// Adds verified batches to the pool until all senders are gone.
+/// Adds verified batches to the pool until the channel is closed.
 fn admit_all(checked: &Receiver<Vec<VerifiedBatch>>, admission: &Admission, engine: &EngineHooks) {
     while let Ok(first) = checked.recv() {
         let group: Vec<Vec<VerifiedBatch>> = std::iter::once(first).chain(checked.try_iter()).collect();
@@ -150,7 +150,7 @@ fn admit_all(checked: &Receiver<Vec<VerifiedBatch>>, admission: &Admission, engi
     }
 }
 
-/// Decodes a frame, and returns the batches that are neither pending nor decided on this node.
+/// Decodes a frame, and returns the batches that are neither in the pool nor already committed or rejected.
 fn unknown(frame: Bytes, admission: &Admission) -> Result<Vec<Batch>, String> {
     let mut batches = batch_list::decode(frame).map_err(|error| format!("invalid batch list: {error}"))?;
     if batches.len() > BATCHES_PER_LIST {

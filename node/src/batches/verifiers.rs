@@ -12,7 +12,7 @@ use parking_lot::{Condvar, Mutex};
 
 use crate::thread;
 
-/// The threads' `nice` increment. On a busy core, it leaves them about a tenth of the CPU time.
+/// The `nice` increment for the threads. On a busy core, they get about a tenth of the CPU time.
 const NICENESS: i32 = 10;
 
 /// A thread pool with one thread per core. Clients and peers get equal time while both have batches waiting, so that
@@ -30,7 +30,8 @@ struct SharedJobs {
 struct Queues {
     of_clients: VecDeque<Job>,
     of_peers: VecDeque<Job>,
-    /// The time spent on client jobs minus the time spent on peer jobs, in nanoseconds. Reset when a queue is empty.
+    /// The time spent on client jobs minus the time spent on peer jobs, in nanoseconds. It is reset whenever either
+    /// queue is empty.
     lead_of_clients: i64,
     is_stopped: bool,
 }
@@ -49,8 +50,8 @@ impl Verifiers {
         Ok(verifiers)
     }
 
-    /// Queues a job behind the others from the same source. A job should take only a few milliseconds, since
-    /// others wait for it.
+    /// Appends a job to its source's queue. A job should take only a few milliseconds, because it delays the jobs
+    /// behind it.
     pub(crate) fn spawn(&self, source: BatchSource, work: impl FnOnce() + Send + 'static) {
         self.0.queues.lock().of(source).push_back(Box::new(work));
         self.0.changed.notify_one();
@@ -58,7 +59,8 @@ impl Verifiers {
 }
 
 impl Drop for Verifiers {
-    /// Each thread exits after its current job. They are not joined, because `drop` may run on one of them.
+    /// Tells each thread to exit after its current job. The threads are not joined, because `drop` may run on one of
+    /// them.
     fn drop(&mut self) {
         let mut queues = self.0.queues.lock();
         queues.is_stopped = true;
@@ -76,8 +78,8 @@ impl SharedJobs {
         let _ = rustix::process::nice(NICENESS);
         while let Some((source, job)) = self.next() {
             let begun = Instant::now();
-            // The panic has already been logged. Callers waiting for the job notice the failure when its captured
-            // values are dropped.
+            // The panic message has already been logged. Unwinding drops the job's captured values, which signals the
+            // failure to any caller that is waiting for the job.
             if catch_unwind(AssertUnwindSafe(job)).is_err() {
                 tracing::error!("a verification job panicked");
             }

@@ -1,4 +1,4 @@
-//! The client of a node's admin port, and the flags that select the port and the token.
+//! A client for a node's admin port, and the flags that specify its URL and the operator token.
 
 use std::path::PathBuf;
 use std::time::Duration;

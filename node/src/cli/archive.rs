@@ -12,7 +12,8 @@ use super::genesis::execute_block_0;
 use super::sources::{NetworkChoice, SourceTracker};
 use crate::runs::{self, ChainSource, RunReader, RunVerifier};
 
-/// How long a request waits for a new block. Finishing a file can be delayed by up to this long.
+/// The long-poll timeout: how long a request waits for a new block. An archive file may be finished up to this much
+/// later than scheduled.
 const POLL: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Args)]
@@ -20,11 +21,11 @@ pub(super) struct Archive {
     /// The folder for the archive files. An existing archive is resumed, even if its files were moved elsewhere.
     #[arg(value_name = "DIR")]
     folder: PathBuf,
-    /// URLs of nodes or folders of other archives, separated by commas.
+    /// The sources to copy from, separated by commas. Each is a node's URL or another archive's folder.
     #[arg(long, required = true, value_delimiter = ',', value_name = "SOURCE")]
     from: Vec<ChainSource>,
-    /// Keep running, and finish each file this long (such as 20s or 1h) after writing its first block [default: copy
-    /// the existing blocks, then exit].
+    /// Keep running, and start a new archive file periodically. Each file is finished TIME (such as 20s or 1h) after
+    /// its first block was written [default: copy the existing blocks, then exit].
     #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
     every: Option<Duration>,
     #[command(flatten)]

@@ -109,7 +109,7 @@ pub(super) fn statuses(connection: &Connection, ids: &[String], wait: Duration) 
         loop {
             let left = wait.saturating_sub(start.elapsed());
             let found = connection.statuses(some, left)?;
-            // A node may wait for less time than requested.
+            // The node may respond before the requested wait is over, so poll again if time remains.
             let is_pending = found.iter().any(|status| status["status"] == "PENDING");
             if is_pending && wait.saturating_sub(start.elapsed()) >= Duration::from_secs(1) {
                 continue;

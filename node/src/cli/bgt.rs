@@ -78,10 +78,10 @@ pub(super) struct Change {
 
 #[derive(Debug, Args)]
 pub(super) struct Transfer {
-    /// The wallet that pays.
+    /// The payer's wallet.
     #[arg(value_parser = wallet)]
     name: String,
-    /// The wallet that receives.
+    /// The recipient's wallet.
     #[arg(value_parser = wallet)]
     to: String,
     /// The amount.
@@ -90,7 +90,7 @@ pub(super) struct Transfer {
     signing: Signing,
 }
 
-/// Refuses an empty name. The ledger would accept it, but it most likely comes from an unset shell variable.
+/// Refuses an empty name. The ledger would accept one, but the most likely cause is an unset shell variable.
 fn wallet(name: &str) -> Result<String, String> {
     if name.is_empty() { Err("a wallet needs a name".to_owned()) } else { Ok(name.to_owned()) }
 }

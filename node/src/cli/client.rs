@@ -20,9 +20,10 @@ pub(super) const DEFAULT_URL: &str = "http://127.0.0.1:8108";
 pub(super) const PATIENCE: Duration = Duration::from_secs(30);
 /// Maximum size of a response body.
 const ANSWER_BYTES: u64 = 64 << 20;
-/// Error code for an address without a value.
+/// The error code returned when a state address has no value.
 const STATE_NOT_FOUND: u64 = 75;
-/// Error code for a node that is not accepting batches. In the message, older nodes put other text before [`REASON`].
+/// The error code returned when a node is not accepting batches. Older nodes start the error message with generic text,
+/// followed by [`REASON`].
 const NOT_READY: u64 = 15;
 /// Precedes the reason in an error message.
 const REASON: &str = "Reason: ";
@@ -62,14 +63,15 @@ impl Connection {
         Self { url, accepts_any_certificate: false }
     }
 
-    /// A connection for probing the admin port of a node on this machine. The certificate is not verified: it rarely
-    /// names the local address, and a probe carries no secret.
+    /// A connection for probing the admin port of a node on this machine. The certificate is not verified, because it
+    /// rarely covers the local address and a probe sends no secrets.
     pub(super) fn local_admin(settings: &Settings) -> Self {
         let scheme = if settings.admin_tls_certificate.is_some() { "https" } else { "http" };
         Self { url: format!("{scheme}://{}", reached(settings.admin)), accepts_any_certificate: true }
     }
 
-    /// ` --url URL` for a suggested command, without any password. Empty for the default URL.
+    /// Returns ` --url URL`, without any password, for appending to a command that is suggested to the user. Returns an
+    /// empty string for the default URL.
     pub(super) fn flag(&self) -> String {
         match self.url("") {
             url if url == DEFAULT_URL => String::new(),
@@ -83,12 +85,12 @@ impl Connection {
         found.map(|found| bytes_at(&found, "/data")).transpose()
     }
 
-    /// Gets a document. `path` begins with a slash.
+    /// Fetches a JSON document. `path` begins with a slash.
     pub(super) fn get(&self, path: &str, query: &[(&str, &str)]) -> Result<Value> {
         self.ask(path, query)?.document(self)
     }
 
-    /// Gets a value in the state; `None` if the address has no value.
+    /// Fetches a state value. Returns `None` if the address has no value.
     pub(super) fn find(&self, path: &str, query: &[(&str, &str)]) -> Result<Option<Value>> {
         let answer = self.ask(path, query)?;
         match answer.error()["code"].as_u64() {
@@ -97,7 +99,7 @@ impl Connection {
         }
     }
 
-    /// Gets a document as a health check, with `patience` as the timeout and never through a proxy.
+    /// Fetches a JSON document for a health check. Uses `patience` as the timeout, and bypasses any proxy.
     pub(super) fn probe(&self, path: &str, patience: Duration) -> Result<Value> {
         let url = self.url(path);
         let mut config = http::config(&url).timeout_global(Some(patience)).proxy(None);
@@ -149,7 +151,8 @@ impl Connection {
         join_url(&self.url, path)
     }
 
-    /// The error for a 404 without an error document, which means that the URL is not a node's REST interface.
+    /// Builds the error for a 404 response that has no JSON error body. Such a response means that the URL does not
+    /// point to a node's REST interface.
     fn misled(&self, url: &str) -> anyhow::Error {
         let base = http::without_password(&self.url(""));
         if base.parse::<Uri>().is_ok_and(|base| !["", "/"].contains(&base.path())) {
@@ -216,7 +219,7 @@ pub(super) struct ErrorAnswer {
     message: String,
 }
 
-/// The node's error message, reduced to the reason if it contains one.
+/// Formats a node's error for display. If the message contains [`REASON`], returns only the text after it.
 fn explain(code: Option<u64>, title: &str, message: &str) -> String {
     match message.split_once(REASON) {
         Some((_, reason)) => reason.to_owned(),

@@ -102,21 +102,21 @@ enum Command {
     Backup(backup::Backup),
     /// Copy verified blocks into files, from which a replica can follow the chain offline.
     Archive(archive::Archive),
-    /// Mirror the ledger in PostgreSQL, and publish rows inserted in PostgreSQL to the ledger.
+    /// Mirror the ledger into PostgreSQL, and publish rows from PostgreSQL back to the ledger.
     Feed(feed::Feed),
     /// Export a ledger as JSON lines or CSV, from a stopped node's files or a running node.
     Export(export::Export),
-    /// Run mdb_dump, mdb_load, mdb_stat or mdb_copy, with the same options as the standard LMDB tools. You can also run
-    /// them through a link to this binary that is named after the tool.
+    /// Run mdb_dump, mdb_load, mdb_stat or mdb_copy, with the same options as the standard LMDB tools. You can also
+    /// create a link to this binary, give the link the tool's name, and run the link.
     #[command(subcommand)]
     Mdb(mdb::Mdb),
     /// Verify the chain in a stopped node's files.
     Verify(verify::Verify),
-    /// Roll a stopped node back to a block that all members agreed on, under a new network id.
+    /// Roll a stopped node back to a block that all members agreed on. The chain continues under a new network id.
     Rollback(rollback::Rollback),
     /// Verify offline that a block is final, using the response from /blocks/{id}/certificate.
     VerifyCertificate(VerifyCertificate),
-    /// Verify a proof offline. It may prove a state value, the absence of a value, a transaction or a receipt.
+    /// Verify a proof offline: a proof of a state value, of a value's absence, of a transaction or of a receipt.
     VerifyProof(VerifyProof),
     /// Check that a node takes part in its network and accepts batches.
     Healthcheck(status::Healthcheck),

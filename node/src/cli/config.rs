@@ -62,7 +62,8 @@ impl Config {
     }
 }
 
-/// Checks the names in `network.peers` against the network file, unless the committee may have changed since.
+/// Checks the names in `network.peers` against the network file. Skips the check if the committee may no longer match
+/// that file.
 fn check_peers(home: &Home, settings: &Settings) -> Result<()> {
     if !home.network_file().exists() || peers::may_have_later_committee(home, settings) {
         return Ok(());
@@ -73,7 +74,8 @@ fn check_peers(home: &Home, settings: &Settings) -> Result<()> {
     let own = VoteKeys::read(home).ok().and_then(|keys| Some(keys.seat_in(topology)?.0));
     let is_complete = topology.validators().all(|(id, _)| Some(id) == own || addresses.contains_key(&id));
     match peers::refuse_strangers(&strangers) {
-        // As in `dgt start`, this is only a warning: the unknown nodes may be about to join.
+        // As in `dgt start`, unknown names only cause a warning if every validator has an address: they may belong to
+        // nodes that are about to join.
         Err(error) if is_complete => eprintln!("warning: {error}"),
         checked => checked?,
     }

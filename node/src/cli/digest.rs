@@ -38,7 +38,8 @@ impl Digest {
                 bail!("{}: no ledger in this folder", path.display());
             }
             for kind in FileKind::ALL.into_iter().filter(|kind| !missing.contains(kind)) {
-                // Print a store under the name of its first file, so that all nodes print the same lines.
+                // Label each store's digest with the name of the store's first file, so that all nodes print the same
+                // lines.
                 print(out, &path.join(kind.file_name()), digest_store(&path, kind)?)?;
             }
         }

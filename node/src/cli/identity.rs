@@ -139,8 +139,8 @@ impl Signing {
     }
 }
 
-/// Fails with upgrade instructions if the network's protocol is too old. The ledger itself would only report an unknown
-/// family.
+/// Fails with upgrade instructions if the network's protocol is too old. Without this check, the user would only see
+/// the ledger's error about an unknown family.
 fn require_protocol(connection: &Connection) -> Result<()> {
     let key = setting::PROTOCOL;
     let needed = Protocol::V2.number();

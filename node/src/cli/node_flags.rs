@@ -9,7 +9,7 @@ use clap::Args;
 use crate::config::{Flag, LogFormat, ResolvedSettings, Settings, resolve};
 use crate::home::Home;
 
-/// A node's folder, and settings that override those in its settings file.
+/// A node's folder, and flags that override its settings file.
 #[derive(Clone, Debug, Args)]
 pub(super) struct NodeFlags {
     /// The node's folder, which contains etc, keys, data, logs and backup.

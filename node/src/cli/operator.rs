@@ -20,7 +20,7 @@ const COLUMNS: &[Column] =
 pub(super) enum Operators {
     /// Add an operator and print the new token. Once the first operator is added, the admin port requires a token.
     Add {
-        /// The name that the audit log shows.
+        /// The operator's name, as shown in the audit log.
         name: SafeName,
         /// The operator's role: `view` can read from the admin port, `backup` can also create and delete backups, and
         /// `admin` can do everything.
@@ -36,7 +36,7 @@ pub(super) enum Operators {
         #[command(flatten)]
         style: ListStyle,
     },
-    /// Remove an operator, whose token stops working at once.
+    /// Remove an operator. The operator's token stops working immediately.
     Remove {
         /// The operator's name.
         name: SafeName,
@@ -47,7 +47,7 @@ pub(super) enum Operators {
 
 #[derive(Debug, Args)]
 pub(super) struct TargetNode {
-    /// The folder of the node, which may be running. Ignored with --url.
+    /// The node's folder. The node does not need to be stopped. Ignored with --url.
     #[arg(long, env = "DGT_HOME", default_value = "dgt_clust/c1/dgt1", value_name = "DIR")]
     home: PathBuf,
     #[command(flatten)]

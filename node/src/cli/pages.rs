@@ -30,7 +30,7 @@ pub(super) struct Window {
 }
 
 impl Window {
-    /// Limits a table in a terminal to its first items, unless the user sets a limit.
+    /// Applies the default limit if the output is a table in a terminal and the user has set no limit.
     #[must_use]
     pub(super) fn printed(self, format: Format) -> Self {
         let is_read = format == Format::Default && terminal_width().is_some();
@@ -57,7 +57,7 @@ impl Window {
 }
 
 pub(super) struct End {
-    /// The block at which the list was read.
+    /// The id of the block as of which the list was read.
     pub(super) head: Option<String>,
     /// The value of `--start` that continues the list.
     next: Option<String>,
@@ -76,7 +76,7 @@ impl End {
     }
 }
 
-/// Passes the items of each page to `take`. All pages are read as of the first page's head.
+/// Reads a list and passes the items of each page to `take`. All pages are read as of the same block as the first page.
 pub(super) fn read_list(
     connection: &Connection,
     path: &str,
@@ -113,7 +113,8 @@ pub(super) fn read_list(
     }
 }
 
-/// The URL path of an item. Refuses ids that are not alphanumeric, because they could point to a different path.
+/// The URL path of an item. An id that is not alphanumeric is refused, because it could make the URL point to a
+/// different resource.
 pub(super) fn path_of(resource: &str, id: &str) -> Result<String> {
     match !id.is_empty() && id.bytes().all(|byte| byte.is_ascii_alphanumeric()) {
         true => Ok(format!("/{resource}/{id}")),

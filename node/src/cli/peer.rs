@@ -29,7 +29,7 @@ pub(super) struct Peer {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// List the links to all peers; CSV, JSON and YAML contain only the endpoints of connected peers.
+    /// List the links to all peers. The CSV, JSON and YAML formats list only the endpoints of connected peers.
     List {
         #[command(flatten)]
         style: ListStyle,
@@ -56,7 +56,7 @@ impl Peer {
     }
 }
 
-/// A node's status, with the name of each validator beside its place.
+/// A node's status, with each validator's name appended to its place, as in `c2-1 (b1)`.
 pub(super) fn named_status(connection: &Connection) -> Result<Value> {
     let mut status = connection.get("/status", &[])?["data"].clone();
     let names = names(&connection.get("/topology", &[])?["data"]);
@@ -77,7 +77,8 @@ pub(super) fn print_links(out: &mut dyn Write, status: &Value) -> Result<()> {
     list.finish(None)
 }
 
-/// Appends the validator's name to a field that contains its place, unless name and place are the same.
+/// Turns a validator's place, such as `c2-1`, into `c2-1 (b1)` by appending its name. Does nothing if the name equals
+/// the place.
 fn add_name(field: &mut Value, names: &BTreeMap<String, String>) {
     let validator = field.as_str().unwrap_or_default();
     if let Some(name) = names.get(validator).filter(|name| *name != validator) {

@@ -40,8 +40,8 @@ pub(super) fn read_network(file: &Path) -> Result<Genesis> {
     wiring::read_network(file)?.genesis().with_context(|| file.display().to_string())
 }
 
-/// If this stopped node will not vote right after its next start, for example after a restore, returns the message that
-/// it will log. The message names the command to run and its consequences.
+/// Predicts whether this stopped node will be unable to vote right after its next start, for example after a restore.
+/// If so, returns the message that the node will log, which says what command to run and what the consequences are.
 ///
 /// # Errors
 /// If the node is running, or if its next start will be refused.

@@ -37,7 +37,7 @@ impl Progress {
     }
 }
 
-/// For example `pages [#######.......................] 24 %, 1200 of 5000 MiB, 600/s`.
+/// Formats a progress line, such as `pages [#######.......................] 24 %, 1200 of 5000 MiB, 600/s`.
 fn line(task: &str, unit: &str, done: u64, all: Option<u64>, elapsed: Duration) -> String {
     const WIDTH: usize = 30;
     let rate = done as f64 / elapsed.as_secs_f64().max(0.001);

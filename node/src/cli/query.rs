@@ -23,8 +23,8 @@ pub(super) struct Query {
     /// A SELECT statement, or - to read it from standard input.
     #[arg(required = true)]
     sql: Option<String>,
-    /// Value for the next ? in the statement, parsed as JSON if possible and otherwise passed as text. Numbers such as
-    /// 007 and 1.10 stay text.
+    /// Value for the next ? in the statement, parsed as JSON if possible and otherwise passed as text. Numbers that
+    /// parsing would alter, such as 007 and 1.10, are passed as text.
     #[arg(short, long = "parameter", value_name = "VALUE", allow_hyphen_values = true)]
     parameters: Vec<String>,
     /// URL of the node's REST interface.
@@ -39,7 +39,7 @@ pub(super) struct Query {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Build the indexes that were added to large containers. Queries may be refused during the build.
+    /// Build missing indexes on large containers. Queries may be refused during the build.
     Reindex(AdminConnection),
 }
 
@@ -114,7 +114,7 @@ fn headings(columns: Vec<String>) -> Vec<String> {
     if short.iter().collect::<HashSet<_>>().len() == short.len() { short } else { columns }
 }
 
-/// Adds a number to duplicate column names, because a JSON object would keep only one of their values.
+/// Appends a number to duplicate column names, because a JSON object can have only one value per name.
 fn distinct(mut columns: Vec<String>) -> Vec<String> {
     let mut seen = HashSet::new();
     for (number, name) in (1..).zip(&mut columns) {

@@ -39,8 +39,8 @@ pub(super) fn rule_name(rule: QuorumRule) -> &'static str {
 /// The `--quorum` flag, shared by the commands that create a network.
 #[derive(Clone, Copy, Debug, Default, Args)]
 pub(super) struct QuorumChoice {
-    /// The quorum rule for deciding a block [default: `nodes` if there are several clusters and it is as safe as
-    /// `clusters`; otherwise `clusters`].
+    /// The quorum rule for deciding a block [default: `clusters`, unless there are several clusters and `nodes` is
+    /// equally safe].
     #[arg(long, value_enum, value_name = "RULE")]
     quorum: Option<QuorumBy>,
 }
@@ -76,7 +76,8 @@ pub(super) fn print_quorum(out: &mut dyn Write, topology: &Topology) -> Result<(
     print_advice(out, topology)
 }
 
-/// Compares the quorum rules if the other rule has an advantage, and warns if a single failure would stop the network.
+/// Prints a comparison of the two quorum rules if the one not in use has an advantage. Also warns if a single failure
+/// would stop the network.
 pub(super) fn print_advice(out: &mut dyn Write, topology: &Topology) -> Result<()> {
     if let Some(choice) = choice(topology) {
         writeln!(out, "{choice}")?;
@@ -97,7 +98,7 @@ pub(super) fn tolerance(topology: &Topology) -> String {
     }
 }
 
-/// Compares the two rules. Returns `None` if the other rule has no advantage over the current one.
+/// Compares the two rules. Returns `None` if switching rules would have no advantage.
 fn choice(topology: &Topology) -> Option<String> {
     let [by_clusters, by_nodes] =
         [QuorumRule::Clusters, QuorumRule::Nodes].map(|rule| topology.clone().with_rule(rule));

@@ -28,7 +28,7 @@ pub(super) struct Rollback {
     /// Id of the last block to keep, as agreed by all members.
     #[arg(long, value_name = "ID")]
     to_block: BlockId,
-    /// Id of the network before the rollback; needed only to roll back to the same block again.
+    /// The network's id before the rollback. Needed only to roll back to the same block a second time.
     #[arg(long, value_name = "ID")]
     from_network: Option<NetworkId>,
     /// Print what would be undone without changing anything.
@@ -74,12 +74,16 @@ impl Rollback {
         files.run(&rollback, &VoidVotes)?;
         report(out, "rolled", &undone, before, after)?;
         report_committee(out, committee, &home)?;
-        writeln!(out, "Run this on all other nodes. Start the nodes once all print the same network id.")?;
+        writeln!(
+            out,
+            "Run this on all other nodes. Start the nodes once all have printed the same network id."
+        )?;
         Ok(())
     }
 }
 
-/// Compares the rollbacks in the block store (`stored`) and in the network file (`told`) with the requested one.
+/// Determines what remains to be done, by comparing the requested rollback with those recorded in the block store
+/// (`stored`) and in the network file (`told`).
 fn step(
     stored: &Lineage,
     told: &Lineage,
@@ -170,8 +174,8 @@ fn report_done(
 }
 
 /// Removes the votes, which are void under the new network id. Keeps the finalizations of the remaining blocks and the
-/// evidence from the remaining epochs. Evidence from later epochs is removed, because their numbers will be reused for
-/// other committees.
+/// evidence from the remaining epochs. Evidence from later epochs is removed, because those epoch numbers will be
+/// reused for other committees.
 struct VoidVotes;
 
 impl Votes for VoidVotes {
@@ -186,7 +190,8 @@ impl Votes for VoidVotes {
     }
 
     fn fresh(&self, last: &BlockHeader) -> Vec<(Vec<u8>, Vec<u8>)> {
-        // Without a floor at the last block's view, the first start would assume that votes were lost.
+        // Set the floor to the last block's view. Otherwise, at its next start the node would assume that votes were
+        // lost.
         let floor = Record::Floor { epoch: last.next_epoch(), view: last.view };
         vec![(floor.key().encode(), floor.value())]
     }

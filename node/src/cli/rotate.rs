@@ -1,4 +1,4 @@
-//! `dgt rotate`. The command can be interrupted at any point: the new key is on disk before the ledger learns of it,
+//! `dgt rotate`. The command can be interrupted at any point: the new key is written to disk before it is announced,
 //! and every retry uses the same key.
 
 use std::io::Write;
@@ -27,11 +27,11 @@ pub(super) struct Rotate {
     /// The folder of the running node.
     #[arg(long, env = "DGT_HOME", default_value = "dgt_clust/c1/dgt1", value_name = "DIR")]
     home: PathBuf,
-    /// URL of the node's REST interface [default: the one in its settings].
+    /// URL of the node's REST interface [default: taken from the node's settings].
     #[arg(long, env = "DGT_API_URL")]
     url: Option<String>,
-    /// Instead of rotating, delete the keys that earlier rotations retired. This node will then be unable to vote if
-    /// the network is rolled back to a block before those rotations.
+    /// Instead of rotating, delete the old keys from earlier rotations. This node will then be unable to vote if the
+    /// network is rolled back to a block before those rotations.
     #[arg(long)]
     forget: bool,
     /// Wait up to this many seconds for each step.
@@ -56,27 +56,27 @@ impl Rotate {
         let key = rotate(&connection, &signer, Duration::from_secs(self.wait))?;
         writeln!(out, "{} now votes with the key {key}", signer.name())?;
         writeln!(out, "Update your copy of {}.", home.keys().join("vote.priv").display())?;
-        writeln!(out, "The old key is kept for a rollback. To delete it, run")?;
+        writeln!(out, "The old key is kept in case of a rollback. To delete it, run")?;
         let url = self.url.map(|_| connection.flag()).unwrap_or_default();
         Ok(writeln!(out, "  dgt rotate --forget --home {}{url}", shell_word(&self.home.to_string_lossy()))?)
     }
 }
 
-/// Checks that the running node will be able to read the new key. A validator would lose its vote if the new key were
-/// written to a copy of its folder, or by another user.
+/// Checks that the running node will be able to read the new key. The validator could no longer vote if the key were
+/// written to a copy of the node's folder, or if another user owned the key file.
 fn check_node_can_read(home: &Home) -> Result<()> {
     let lock = home.vote_lock();
     if let Ok(owner) = lock.metadata().map(|lock| lock.uid()) {
         ensure!(
             owner == rustix::process::geteuid().as_raw(),
-            "run this command as user {owner}, who runs the node: a key file is readable only by its owner"
+            "run this command as the node's user (uid {owner}): a key file is readable only by its owner"
         );
     }
     ensure!(holder(&lock).is_some(), "no validator is running in {}; start it first", home.path().display());
     Ok(())
 }
 
-/// Returns the new key once the node has switched to it.
+/// Rotates the vote key, and returns the new key once the node has switched to it.
 fn rotate(connection: &Connection, signer: &NodeSigner<'_>, wait: Duration) -> Result<VoteKey> {
     let listed = signer.validator.vote_key;
     let new = match signer.keys.next() {
@@ -114,8 +114,8 @@ fn announce_next_key(connection: &Connection, signer: &NodeSigner<'_>, wait: Dur
 }
 
 fn forget(out: &mut dyn Write, connection: &Connection, signer: &NodeSigner<'_>) -> Result<()> {
-    // A key moves from a proposal to an agreed change, and then into the committee. Read these three in the same order,
-    // so that a key is not missed if it moves between reads.
+    // A key first appears in a proposal, then in an agreed change, and finally in the committee. Read them in that
+    // order, so that a key is not missed if it advances between two reads.
     let proposed = open_changes(connection)?;
     let membership = read_membership(connection)?;
     let changes =

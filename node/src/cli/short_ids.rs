@@ -1,4 +1,4 @@
-//! Expands the abbreviated ids that tables show in a terminal.
+//! Expands abbreviated ids, such as those shown in tables in a terminal.
 
 use anyhow::{Result, bail};
 use serde_json::Value;
@@ -23,7 +23,7 @@ pub(super) enum Kind {
 }
 
 impl Kind {
-    /// The list to search, the JSON pointer to an item's id, and the name of such an id in messages.
+    /// Returns the REST path to search, the JSON pointer to an item's id, and what error messages call the id.
     fn list(self) -> (&'static str, &'static str, &'static str) {
         match self {
             // `/dag` lists block ids without the blocks' contents.
@@ -37,7 +37,7 @@ impl Kind {
 /// Expands the abbreviated id of a committed item. Any other text is returned unchanged.
 ///
 /// # Errors
-/// Unless exactly one of the newest items matches.
+/// If none of the newest items matches, or more than one does.
 pub(super) fn whole_id(connection: &Connection, kind: Kind, given: &str) -> Result<String> {
     if !is_beginning(given, ID_CHARS) {
         return Ok(given.to_owned());
@@ -53,7 +53,7 @@ pub(super) fn whole_id(connection: &Connection, kind: Kind, given: &str) -> Resu
 /// Expands an abbreviated address, using the state at block `head` or at the newest block.
 ///
 /// # Errors
-/// Unless exactly one address matches.
+/// If no address matches, or more than one does.
 pub(super) fn whole_address(connection: &Connection, given: &str, head: Option<&str>) -> Result<String> {
     if !is_beginning(given, ADDRESS_CHARS) {
         return Ok(given.to_owned());

@@ -53,7 +53,8 @@ impl SourceTracker {
         }
     }
 
-    /// Records a request's result and returns the fetched run, if any. A repeated failure is printed only once.
+    /// Records a request's result and returns the fetched run, if any. If the same failure repeats, it is printed only
+    /// once.
     pub(super) fn note(&mut self, Fetched { source, result }: Fetched) -> Option<VerifiedRun> {
         let before = self.results[source].replace(result.as_ref().map(drop).map_err(String::clone));
         if let Err(trouble) = &result
@@ -68,8 +69,8 @@ impl SourceTracker {
         Some(run)
     }
 
-    /// Whether the sources have no more blocks. On a busy network they may never run out, so this is also true after
-    /// reaching a block that was created after tracking began.
+    /// Whether the sources have no more blocks. A busy network may never stop producing blocks, so this is also true
+    /// once a fetched block is newer than this tracker.
     pub(super) fn has_reached_end(&self) -> bool {
         self.requests_without_blocks >= self.sources.len() || self.newest_block_ms > self.began_ms
     }

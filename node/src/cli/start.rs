@@ -18,14 +18,14 @@ use crate::{log, names};
 pub(super) struct Start {
     #[command(flatten)]
     node: NodeFlags,
-    /// The network file for the first start [default: create a single-node network with this node's keys].
+    /// The network file to use at the first start [default: create a single-node network with this node's keys].
     #[arg(long, value_name = "FILE")]
     network: Option<PathBuf>,
     /// Rebuild state and receipts from the blocks.
     #[arg(long)]
     rebuild: bool,
-    /// Declare that the vote store was restored or is damaged. The node asks its peers how far it has voted, and does
-    /// not vote until it is past that point.
+    /// Declare that the vote store was restored or is damaged. The node asks its peers for the last view in which it
+    /// voted, and does not vote again until it is past that view.
     #[arg(long, conflicts_with = "trust_vote_store")]
     restored: bool,
     /// Trust the vote store even if it seems outdated. If it lacks votes, this node may sign conflicting votes.
@@ -91,13 +91,13 @@ fn greet(out: &mut dyn Write, started: &Started<'_>) -> std::io::Result<()> {
     out.flush()
 }
 
-/// Prints commands to try. Omits those that the node would refuse now.
+/// Prints commands to try, except those that the node would currently refuse.
 fn suggest(out: &mut dyn Write, started: &Started<'_>) -> std::io::Result<()> {
     let Started { topology, seat, api, scheme, height, heard, is_quorum_heard, refusal, .. } = started;
     let program = std::env::args().next().unwrap_or_else(|| "dgt".to_owned());
     let api = reached(*api);
-    // With TLS, suggest curl instead of dgt: a certificate rarely names the local address, and only curl can be told to
-    // ignore the mismatch.
+    // With TLS, suggest curl instead of dgt. A certificate is rarely valid for the local address, and only curl can be
+    // told to ignore the mismatch.
     let is_plain = *scheme == "http";
     let url = match api.port() {
         8108 => String::new(),

@@ -34,7 +34,7 @@ impl Status {
     }
 }
 
-/// Prints a node's status as text: a line for each field, then the links if the node has peers.
+/// Prints a node's status as text: one line per field, followed by a table of links if the node has peers.
 fn print_status(out: &mut dyn Write, status: &Value) -> Result<()> {
     let node = &status["node"];
     let text = |name: &str| text_at(node, name);
@@ -88,8 +88,8 @@ fn membership_lines(node: &Value) -> impl Iterator<Item = (&'static str, String)
     [text("epoch"), transition("joining"), transition("leaving"), text("change")].into_iter().flatten()
 }
 
-/// The status line for the state of the network, with the number of further nodes that may fail. Replicas and older
-/// nodes do not report the state.
+/// The status line that shows the network's state and how many more nodes may fail. Replicas and older nodes do not
+/// report the state.
 pub(super) fn network_state(node: &Value) -> Option<(&'static str, String)> {
     let may_fail = node["may_fail"].as_u64().map(|count| format!(", {count} more may fail"));
     Some(("state", format!("{}{}", node["network_state"].as_str()?, may_fail.unwrap_or_default())))
@@ -109,7 +109,7 @@ fn following_lines(following: &Value) -> Result<Vec<(&'static str, String)>> {
 /// Formats the catch-up rate and the remaining time. Empty unless the node is catching up.
 fn going(node: &Value) -> String {
     let going = &node["catching_up"];
-    let rate = going["blocks_per_second"].as_u64().map(|rate| format!(": {rate} blocks a second"));
+    let rate = going["blocks_per_second"].as_u64().map(|rate| format!(": {rate} blocks per second"));
     let remaining = going["remaining_seconds"].as_u64().map(|seconds| format!(", {seconds} s left"));
     rate.unwrap_or_default() + &remaining.unwrap_or_default()
 }
@@ -128,11 +128,11 @@ fn offenders(node: &Value) -> Result<String> {
 
 #[derive(Debug, Args)]
 pub(super) struct Healthcheck {
-    /// URL of the node's REST interface or admin port [default: $DGT_API_URL, else the admin port of --home].
+    /// URL of the node's REST interface or admin port [default: $DGT_API_URL, else the admin port of the node in
+    /// --home].
     #[arg(long, conflicts_with = "home")]
     url: Option<String>,
-    /// The folder of a node on this machine, whose admin port is checked [default: $DGT_HOME, else
-    /// dgt_clust/c1/dgt1].
+    /// Check the admin port of the local node in this folder [default: $DGT_HOME, else dgt_clust/c1/dgt1].
     #[arg(long, value_name = "DIR")]
     home: Option<PathBuf>,
     /// Seconds to wait for a response.

@@ -13,7 +13,7 @@ use serde_json::Value;
 use super::batch::statuses;
 use super::client::Connection;
 
-/// Size limit for the batches in one request. It is below a node's default limit for a request body.
+/// Size limit for the batches in one request. It is below the default request body limit of a node.
 const REQUEST_BYTES: usize = 8 << 20;
 /// Size limit of the input file.
 const FILE_BYTES: u64 = 1 << 30;
@@ -26,8 +26,8 @@ pub(super) fn run(out: &mut dyn Write, connection: &Connection, file: &Path, wai
     if ids.is_empty() {
         bail!("{}: the file contains no batches", file.display());
     }
-    // Even when not waiting, report the batches that are already committed. A failure of this lookup is ignored, since
-    // the submission will report the cause.
+    // Even with a zero `wait`, report which batches are already committed. Ignore a failure of this lookup: the
+    // submission below will report the same problem.
     let known =
         if wait.is_zero() { statuses(connection, &ids, wait).unwrap_or_default() } else { Vec::new() };
     let mut accepted = 0;
@@ -62,7 +62,7 @@ pub(super) fn submit(connection: &Connection, batches: Vec<proto::Batch>) -> Res
     connection.submit(&list.encode_to_vec())
 }
 
-/// The reason why a block rejected a batch.
+/// The reason why a batch was rejected.
 #[derive(Debug, thiserror::Error)]
 #[error("rejected: {0}")]
 pub(super) struct BatchRejected(pub(super) String);
@@ -85,7 +85,7 @@ pub(super) fn commit(connection: &Connection, batch: proto::Batch, wait: Duratio
 /// Waits for the batches to be committed and prints the status and id of each.
 ///
 /// # Errors
-/// If a batch is still not committed after `wait`. If `wait` is zero, all batches are reported as pending instead.
+/// If a batch is still not committed after `wait`. A zero `wait` is not an error: all batches are reported as pending.
 pub(super) fn report(
     out: &mut dyn Write,
     connection: &Connection,

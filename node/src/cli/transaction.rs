@@ -58,7 +58,7 @@ enum Command {
         #[command(flatten)]
         style: DocumentStyle,
     },
-    /// Print a proof of a transaction and its changes, for `dgt verify-proof FILE --network-id ID`.
+    /// Print a proof of a transaction and its state changes. Check it with `dgt verify-proof FILE --network-id ID`.
     Proof {
         /// The transaction's id, or a prefix of it.
         transaction_id: String,
@@ -99,7 +99,7 @@ impl Transaction {
     }
 }
 
-/// Everything that `dgt verify-proof` needs besides the network's id.
+/// Builds a proof with everything that `dgt verify-proof` needs except the network's id.
 fn proof(node: &Connection, id: &str, network: &Path) -> Result<Value> {
     let fetch = |resource| {
         Ok::<_, anyhow::Error>(node.get(&(path_of(resource, id)? + "/proof"), &[])?["data"].take())

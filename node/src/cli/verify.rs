@@ -21,8 +21,8 @@ use crate::home::Home;
 
 #[derive(Debug, Args)]
 pub(super) struct Verify {
-    /// The node's data folder [default: the one in --home]. The network file is read from ../etc, relative to this
-    /// folder.
+    /// The node's data folder [default: the data folder under --home]. The network file is read from ../etc, relative
+    /// to the data folder.
     #[arg(value_name = "DATA_DIR", conflicts_with = "home")]
     directory: Option<PathBuf>,
     /// The folder of the stopped node.
@@ -93,7 +93,7 @@ struct Network {
 impl Network {
     fn read(path: &Path) -> Result<Self> {
         let genesis = read_network(path)?;
-        // The block id only determines the order of leaders, which does not matter for certificates, so zero will do.
+        // Pass a zero block id. The id only determines the order of leaders, which does not affect certificates.
         let committee = Committee::new(genesis.lineage.clone(), 0, genesis.topology, &BlockId::ZERO);
         let genesis = GenesisBlock {
             lineage: genesis.lineage,
@@ -105,7 +105,7 @@ impl Network {
     }
 }
 
-/// Checks certificates by the rules of consensus. Holds the committee of epoch 0.
+/// Checks certificates against the consensus rules. The field is the committee of epoch 0.
 struct Certificates(Committee);
 
 impl CertificateCheck for Certificates {
@@ -137,7 +137,7 @@ fn print(
 ) -> Result<()> {
     let head = &summary.head;
     writeln!(out, "{}: clean", directory.display())?;
-    writeln!(out, "  pages          {}, each either free or used once", summary.pages)?;
+    writeln!(out, "  pages          {}, each free or used exactly once", summary.pages)?;
     writeln!(out, "  head           {} {}", head.height, head.id)?;
     writeln!(out, "  epoch          {}", summary.epoch)?;
     writeln!(out, "  batches        {}", summary.batches)?;

@@ -22,7 +22,7 @@ pub(super) struct FileValue {
     pub(super) place: SettingSource,
 }
 
-/// The text of each setting that a file sets, by dotted name.
+/// The values in a settings file, as text, keyed by dotted name.
 pub(crate) type FileValues = BTreeMap<&'static str, String>;
 
 pub(crate) fn file_values(path: &Path) -> Result<FileValues, ConfigError> {

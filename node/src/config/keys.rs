@@ -11,7 +11,7 @@ const MIB: u64 = 1 << 20;
 const HOUR_MS: u64 = 3_600_000;
 
 pub(crate) struct SettingKey {
-    /// The dotted name: TOML tables, then the key.
+    /// The dotted name: the enclosing TOML tables, followed by the key.
     pub(crate) name: &'static str,
     /// What the setting does, in one sentence.
     pub(crate) about: &'static str,

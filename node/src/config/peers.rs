@@ -35,7 +35,7 @@ pub(crate) fn parse_endpoint(text: &str) -> Result<String, String> {
     })
 }
 
-/// Parses a name in exactly the form that [`ValidatorId`] displays: `c01-1` is invalid.
+/// Parses a name such as `c1-1`. Only the exact form that [`ValidatorId`] displays is accepted, so `c01-1` is invalid.
 pub(crate) fn parse_validator(name: &str) -> Option<ValidatorId> {
     let (cluster, node) = name.strip_prefix('c')?.split_once('-')?;
     let index = |text: &str| text.parse::<u16>().ok()?.checked_sub(1);

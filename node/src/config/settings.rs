@@ -29,22 +29,22 @@ pub(crate) struct Settings {
     pub(crate) admin: SocketAddr,
     pub(crate) admin_tls_certificate: Option<PathBuf>,
     pub(crate) admin_tls_key: Option<PathBuf>,
-    /// The address on which this node listens for other validators. `None` in a network of one.
+    /// The address on which this node listens for other validators. `None` in a single-node network.
     pub(crate) network: Option<SocketAddr>,
     pub(crate) transport: Transport,
-    /// The other validators by name, each with its `HOST:PORT`.
+    /// The name and `HOST:PORT` of each of the other validators.
     pub(crate) peers: Vec<(String, String)>,
-    /// The `HOST:PORT` advertised instead of `network`.
+    /// The `HOST:PORT` to advertise instead of the listening address in `network`.
     pub(crate) advertise: Option<String>,
     /// The sources from which a replica copies the chain. Empty for a validator.
     pub(crate) follow: Vec<ChainSource>,
-    /// The sources from which a node with keys copies the chain while it is not in the committee.
+    /// The sources from which a node copies the chain while it has validator keys but no seat in the committee.
     pub(crate) join: Vec<ChainSource>,
     /// Whether this node submits sweeps of containers.
     pub(crate) sweep: bool,
-    /// Maximum size of each LMDB file, in GiB. With 0, only the disk limits it.
+    /// Maximum size of each LMDB file, in GiB. 0 means that only the disk limits the size.
     pub(crate) map_gib: usize,
-    /// The size in MiB at which block and receipts files are closed. With 0, they are never closed.
+    /// The size in MiB at which the block file and the receipts file are closed. 0 means never.
     pub(crate) file_mib: usize,
     /// Stores up to this size in MiB are checked at startup, larger ones in the background.
     pub(crate) check_mib: usize,

@@ -9,7 +9,7 @@ pub(crate) fn template() -> String {
     template_with(&FileValues::new())
 }
 
-/// Like [`template`], with these values set.
+/// Like [`template`], but the settings in `values` are set instead of commented out.
 pub(crate) fn template_with(values: &FileValues) -> String {
     let mut text = String::from(
         "# The settings of one node. Flags override the environment, which overrides this file.\n\

@@ -92,7 +92,7 @@ fn every_limit_of_the_api_is_a_setting() {
     let fields = printed.lines().filter_map(|line| line.strip_prefix("    ")?.split_once(": "));
     let fields: Vec<&str> = fields.map(|(field, _)| field).filter(|field| !field.starts_with(' ')).collect();
     assert!(fields.contains(&"wait_max"), "{printed}");
-    // Skip `sql_bytes`: its setting is `query.request_bytes`, next to the other limits on SQL.
+    // Skip `sql_bytes`: its setting is named `query.request_bytes` and is grouped with the other SQL limits.
     for field in fields.into_iter().filter(|field| *field != "sql_bytes") {
         let names = [format!("api.{field}"), format!("api.limits.{field}"), format!("api.limits.{field}_ms")];
         assert!(KEYS.iter().any(|key| names.contains(&key.name.to_owned())), "{field} is not a setting");

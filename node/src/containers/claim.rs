@@ -1,8 +1,9 @@
 //! Looks up a row by its key. A node runs the lookup on its state, and `dgt verify-proof` repeats it on the values in a
 //! proof.
 //!
-//! The lookup also needs the container's definition. Expired rows and rows of dropped containers stay in the state
-//! until they are swept, and only the definition has the names and types of the columns.
+//! The lookup also needs the container's definition, for two reasons. Only the definition has the names and types of
+//! the columns. It is also needed to recognize expired rows and rows of dropped containers, which stay in the state
+//! until they are swept.
 
 use api::ContainerError;
 use bytes::Bytes;

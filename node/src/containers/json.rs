@@ -36,7 +36,7 @@ pub(super) fn parse_name(text: &str) -> Result<Identifier, ContainerError> {
     text.parse().map_err(ContainerError::InvalidName)
 }
 
-/// Parses a row's key. A single-column key is the value as plain text. A multi-column key is a JSON array of strings
+/// Parses a row's key. A single-column key is given as plain text, and a multi-column key as a JSON array of strings
 /// and integers.
 pub(super) fn parse_key(schema: &TableSchema, text: &str) -> Result<Row, ContainerError> {
     let texts = match schema.key().len() {

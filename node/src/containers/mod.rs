@@ -1,4 +1,4 @@
-//! Reads containers from the state: for the REST interface, for proofs, and to sweep them.
+//! Reads containers from the state, for the REST interface, proofs and sweeps.
 
 mod claim;
 mod json;

@@ -37,8 +37,8 @@ impl<'a> PageBuilder<'a> {
     }
 }
 
-/// An upper bound on an item's size in a response. The stored size cannot serve as a bound: a row that is stored in 3
-/// bytes can expand to 999 NULLs.
+/// An upper bound on an item's size in a response. The stored size is not an upper bound: a row that takes 3 bytes in
+/// the state can expand to 999 NULLs.
 fn response_bytes(item: &Value) -> usize {
     let escaped = |byte| if matches!(byte, ..b' ' | b'"' | b'\\' | 0x7f..) { r"\u0000".len() } else { 1 };
     let content = match item {

@@ -1,6 +1,6 @@
 //! Reads a range of rows in key order, a page at a time.
 //!
-//! Rows are ordered in the state by only the first 8 bytes of the key's first column. Rows that share these bytes form
+//! In the state, rows are ordered only by the first 8 bytes of their first key column. Rows that share these bytes form
 //! a *group*, which is read in full and then sorted. A group that exceeds the scan budget of a request is split, and
 //! each piece is sorted separately. The pieces depend only on the state, so any node can serve the next page.
 
@@ -20,7 +20,7 @@ use super::scan::{ALL_ADDRESSES, ScannedState, ScannedValue, ascending, damaged,
 pub(super) struct RowRange<'a> {
     pub(super) definition: &'a Definition,
     pub(super) block_time_ms: u64,
-    /// The inclusive bounds of the key's first column.
+    /// The inclusive bounds on the first key column.
     pub(super) from: Option<Value>,
     pub(super) to: Option<Value>,
     pub(super) reverse: bool,

@@ -40,7 +40,7 @@ pub(super) fn slots(
         .map(|found| DefinitionSlot::decode(&found?.1).map_err(damaged))
 }
 
-/// The values that are both under a prefix and in a range.
+/// The values whose addresses have `prefix` and are within `range`, in ascending order.
 pub(super) fn ascending(
     state: ScannedState<'_>,
     prefix: AddressPrefix,
@@ -50,8 +50,8 @@ pub(super) fn ascending(
         .take_while(move |found| found.as_ref().map_or(true, |(address, _)| range.contains(address)))
 }
 
-/// Like [`ascending`], but in reverse order. It first looks up the lowest address in use and ends the scan there,
-/// because a seek below that address would have to skip every row that was ever swept from a time series.
+/// Like [`ascending`], but in reverse order. It first looks up the lowest address in use and ends the scan there. In a
+/// time series, a seek below that address would have to skip over every row that was ever swept.
 pub(super) fn descending(
     state: ScannedState<'_>,
     prefix: AddressPrefix,

@@ -1,4 +1,4 @@
-//! Finds the rows that a sweep may remove, in a node's own state or over REST.
+//! Finds the rows that a sweep may remove. The state can be read locally or over REST.
 
 use anyhow::{Result, anyhow};
 use ledger_types::{Address, AddressPrefix};

@@ -39,7 +39,7 @@ impl Sweeper {
         runtime: Handle,
         on_panic: impl FnOnce(String) + Send + 'static,
     ) -> Result<Self> {
-        // The key is kept on disk across restarts, so that the members can name it in a policy.
+        // The key is kept on disk across restarts, so that the members can list it in a policy.
         let (key, _) = KeyFiles::new(&home.keys(), "sweep").read_or_make(Curve::Ed25519)?;
         tracing::info!(key = %key.public_key(), "sweeping containers");
         let stop = CancellationToken::new();
@@ -60,7 +60,7 @@ struct SweepWorker {
     swept: BTreeMap<Identifier, SweepMark>,
 }
 
-/// The values that determine which rows can be swept under a container name.
+/// The two values that determine which of a container's rows can be swept.
 #[derive(Clone, Copy, PartialEq)]
 struct SweepMark {
     drops: u64,
@@ -104,9 +104,9 @@ impl SweepWorker {
         Ok(())
     }
 
-    /// Rows expire by block time, which does not advance on an idle network. If rows have expired by the local clock,
-    /// this method submits an empty sweep to force a new block. A sweep that listed the rows could be rejected: if the
-    /// local clock is ahead, they may not have expired by block time yet.
+    /// Rows expire by block time, which does not advance on an idle network. If rows have expired according to the
+    /// local clock, this method submits an empty sweep to force a new block. The sweep is empty because listing the
+    /// rows could get it rejected: the local clock may be ahead of block time.
     fn advance_block_time(&self) -> Result<()> {
         let state = ScannedState::Newest(&self.node.reader);
         let now_ms = wall_ms();

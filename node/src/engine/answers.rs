@@ -27,7 +27,7 @@ pub(super) enum Question {
     Run { from_height: u64 },
 }
 
-/// The request queue. Each peer has only a few slots, so that it cannot delay the others.
+/// The request queue. Each peer may queue only a few requests, so that one peer cannot delay the others.
 pub(super) struct Questions {
     queue: Sender<(ValidatorId, Question)>,
     pub(super) waiting: Arc<Mutex<BTreeMap<ValidatorId, usize>>>,
@@ -81,8 +81,8 @@ impl Answerer {
             match self.answer(question) {
                 Ok(Some(message)) => self.links.send(Recipients::One(peer), &message),
                 Ok(None) => {}
-                // Only log the error: the peer will ask another node, and the next reader of the damaged record will
-                // report it too.
+                // Only log the error. The peer will ask another node, and any other code that reads the damaged record
+                // will report the error again.
                 Err(error) => tracing::error!(%peer, %error, "cannot answer a peer's request"),
             }
         }
@@ -98,8 +98,8 @@ impl Answerer {
         })
     }
 
-    /// The batches at these indices of a block, as many as fit into one message. A rejected batch is not part
-    /// of the block, so it is available only while it is in the pool.
+    /// Returns the block's batches at `indices`, as many as fit into one message. A rejected batch is not part of the
+    /// block, so it is available only while it is in the pool.
     fn entries(&self, id: BlockId, indices: &[u32]) -> Result<Option<Entries>, StoreError> {
         // Look among the executed blocks first, then among the committed ones. A commit publishes the new head before
         // it drops the executed block, so this order cannot miss a block.

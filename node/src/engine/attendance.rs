@@ -1,5 +1,5 @@
-//! Detects missed votes. Votes are broadcast to all validators, so if a view reached a quorum and no vote
-//! arrived from some validator, that validator missed its vote.
+//! Detects missed votes. Every vote is broadcast to all validators. If a view reaches a quorum but this node receives
+//! no vote from a validator, that validator counts as having missed the vote.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -14,7 +14,8 @@ const GRACE: u64 = 8;
 pub(super) struct Attendance {
     committee: Arc<Committee>,
     own: ValidatorId,
-    /// The voters by view, for views that this node has entered and views close to its current one.
+    /// The validators that voted in each view. Covers only views that this node has entered or that are close to its
+    /// current view.
     views: BTreeMap<u64, Heard>,
     newest: u64,
 }

@@ -9,7 +9,7 @@ use crate::fault::Fault;
 
 /// The number of unwritten final blocks at which execution pauses.
 const BLOCKS: usize = 128;
-/// How often a waiting executor checks whether the committer still runs.
+/// How often a waiting executor checks that the committer is still running.
 const LOOK: Duration = Duration::from_millis(200);
 
 #[derive(Default)]

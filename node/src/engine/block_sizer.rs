@@ -15,14 +15,15 @@ pub(super) struct BlockSizer {
 }
 
 impl BlockSizer {
-    /// The target for a block's maximum execution time. It fits into a view even with the shortest default timeouts.
+    /// The execution time that a block should not exceed. It fits into a view even with the shortest default timeouts.
     pub(super) const BUDGET: Duration = Duration::from_millis(500);
 
     pub(super) fn new(budget: Duration) -> Self {
         Self { budget, transactions: MAX_TRANSACTIONS }
     }
 
-    /// The number of transactions at which the next proposal is full. It is at least 1, so a batch always fits.
+    /// The transaction count at which the next proposal is considered full. It is at least 1, so the first batch always
+    /// fits.
     pub(super) fn transactions(&self) -> usize {
         self.transactions
     }

@@ -50,7 +50,8 @@ pub(super) struct Committer {
 
 impl Committer {
     pub(super) fn run(self, decided: &Receiver<Decided>) {
-        // Start at 0, because the previous process may not have synced its last blocks. The vote store still has them.
+        // Treat no block as synced at first, because the previous process may not have synced its last blocks. The vote
+        // store still has those blocks.
         let mut synced = 0;
         let mut watch = Watch::default();
         loop {
@@ -113,7 +114,7 @@ impl Committer {
         }
     }
 
-    /// Syncs if at least this many blocks were written since the last sync.
+    /// Syncs if at least `blocks` blocks were written since the last sync.
     fn sync_after(&self, synced: &mut u64, blocks: u64) -> Result<(), LedgerError> {
         if self.ledger.head().height >= *synced + blocks {
             *synced = self.sync()?;

@@ -28,7 +28,8 @@ use crate::quota::Permit;
 use crate::reason::reason;
 use crate::votes::LedgerVotes;
 
-/// Maximum number of inputs per turn. Responses wait for the turn's sync, so a flood of inputs must not delay it.
+/// Maximum number of inputs per turn. Responses are sent only after the turn's sync, so a flood of inputs must not
+/// delay that sync.
 const INPUTS_PER_TURN: usize = 256;
 
 pub(super) struct Driver {
@@ -65,7 +66,7 @@ impl Driver {
         turn.inputs.push_back(self.pending());
         let ended = self.perform(&mut turn, restored).and_then(|()| self.finish(turn));
         let ended = ended.and_then(|()| self.turns(events));
-        // After a fault, the other threads exit, which causes an error here. Do not report it as a second fault.
+        // After a fault, the other threads exit, so sending to them fails. Do not report that error as a second fault.
         if let Some(error) = ended.err().filter(|_| self.fault.get().is_none()) {
             // A full disk is not fatal: no message that depends on the failed write has been sent, so the node can
             // continue once space is freed and it is restarted.
@@ -177,7 +178,7 @@ impl Driver {
                     Ok(()) => anyhow::bail!("consensus halted: {reason}"),
                     Err(error) => anyhow::bail!(
                         "consensus halted: {reason}. Do not start this node again: the proof could not be \
-                         written, so nothing will block a restart: {error:#}"
+                         written, so nothing prevents a restart: {error:#}"
                     ),
                 },
             }

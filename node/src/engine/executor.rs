@@ -25,8 +25,8 @@ const CANDIDATES_PER_BLOCK: usize = 4_000;
 pub(super) enum Task {
     /// Build this node's proposal.
     Build { view: u64, parent: BlockId, time_ms: u64, allow_empty: bool },
-    /// Assemble and check another validator's proposal. `refs` lists its entries (see `refs.rs`), and `entries`
-    /// contains any batches that a peer sent for it.
+    /// Assemble and check another validator's proposal. `refs` lists the proposal's entries (see `refs.rs`). `entries`
+    /// contains any of its batches that a peer has sent.
     Check { header: BlockHeader, refs: Bytes, entries: Bytes },
     /// Check a block whose body was stored before a restart.
     CheckStored { header: BlockHeader, body: Bytes },
@@ -141,8 +141,8 @@ impl ExecutionThread {
                 self.answer(Input::ProposalAssembled { block, body: executed.body().clone() });
                 true
             }
-            // The refs do not match the header: the proposer may have signed another block's refs. Other validators may
-            // have the correct refs.
+            // The refs do not match the header: the proposer may have sent this header with the refs of a different
+            // block. Other validators may have the correct refs.
             Err(LedgerError::OtherEntries) => {
                 self.answer(Input::ProposalMissing { block, missing: Vec::new() });
                 return Ok(());
@@ -161,7 +161,7 @@ impl ExecutionThread {
         Ok(())
     }
 
-    /// Collects the proposal's batches. `entries` contains any batches that a peer sent for it.
+    /// Collects the proposal's batches. `entries` contains any that a peer has sent.
     fn assemble(&self, header: &BlockHeader, refs: Bytes, entries: Bytes) -> Result<Assembled, LedgerError> {
         let Ok(refs) = refs::decode(refs, header.entry_count) else {
             return Ok(Assembled::Missing(Vec::new()));
@@ -184,8 +184,8 @@ impl ExecutionThread {
         Ok(Assembled::Whole(assembled))
     }
 
-    /// Executes a stored block. Its rejections are not checked again, because this node or a quorum has already checked
-    /// the body.
+    /// Executes a stored block. The rejections in the block are not checked again, because this node or a quorum has
+    /// already checked them.
     fn check_stored(&self, header: &BlockHeader, body: Bytes) -> Result<(), LedgerError> {
         let block = header.id();
         let is_its_body = |stored: &Block| {

@@ -86,6 +86,8 @@ mod tests {
         let refusal = file.check().unwrap_err().to_string();
         assert!(refusal.contains("two blocks are final in one view"), "{refusal}");
         assert!(refusal.contains("halted.json"), "{refusal}");
-        HaltFile::new(keys.path(), NetworkId([2; 32])).check().expect("a rollback changes the network id");
+        HaltFile::new(keys.path(), NetworkId([2; 32]))
+            .check()
+            .expect("a new network id should lift the halt");
     }
 }

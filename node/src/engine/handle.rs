@@ -14,7 +14,7 @@ use crate::fault::Fault;
 use crate::progress::CatchUpRate;
 use crate::quota::Permit;
 
-/// The core's state after its last turn, for other threads to read.
+/// A copy of the core's state for other threads to read. It is updated as the driver runs.
 #[derive(Clone, Debug)]
 pub(super) struct Shown {
     pub(super) status: CoreStatus,
@@ -147,8 +147,8 @@ impl EngineHandle {
         is_so.then(|| too_few_vote(&shown.doubtful, &self.committee))
     }
 
-    /// Why the node is not ready: it refuses batches, or is not voting yet. A rolling restart or restore
-    /// waits for `None` before it moves on to the next node.
+    /// Why the node is not ready: it refuses batches, or is not voting yet. A rolling restart or restore moves on to
+    /// the next node only once this returns `None`.
     pub(crate) fn not_ready(&self) -> Option<String> {
         let is_alone = self.committee.topology().validators().nth(1).is_none();
         self.takes_no_batches().or_else(|| match self.status().duty {

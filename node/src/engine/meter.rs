@@ -1,4 +1,4 @@
-//! Measures how long blocks and votes take in consensus. No decision depends on these measurements.
+//! Measures how long blocks and votes take in consensus. Consensus itself does not depend on these measurements.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -65,15 +65,15 @@ impl BlockTimer {
         }
     }
 
-    /// Called after each turn of the consensus thread.
+    /// Called after each iteration of the consensus thread's loop.
     pub(super) fn turn_ended(&self, status: &CoreStatus) {
         if status.is_quorum_heard {
             self.pipeline.quorum_heard();
         }
     }
 
-    /// Starts timing a block, unless it is already being timed: a proposal is checked again when its missing entries
-    /// arrive.
+    /// Starts timing a block, unless it is already being timed. That happens when a proposal is checked again after its
+    /// missing entries arrive.
     fn proposed(&mut self, block: BlockId) {
         if self.find(&block).is_none() {
             let timed = Timed { block, proposed: Instant::now(), notarized: None };

@@ -61,7 +61,7 @@ pub(crate) struct Parts {
     pub(crate) links: Links,
     pub(crate) broadcast: Arc<Broadcast>,
     pub(crate) admission: Arc<Admission>,
-    /// The file next to the keys that is used to detect a restored vote store (see `vote_store.rs`).
+    /// The file in the keys folder that reveals whether the vote store was restored (see `vote_store.rs`).
     pub(crate) vote_generation: PathBuf,
     pub(crate) occasion: Occasion,
     pub(crate) fault: Arc<Fault>,
@@ -77,10 +77,11 @@ pub(crate) struct Engine {
     threads: Vec<JoinHandle<()>>,
 }
 
-/// Why a stopped node will not vote right after its next start, or `None` if it will.
+/// Predicts whether a stopped node will vote right after its next start. Returns `None` if it will, otherwise the
+/// reason.
 ///
 /// # Errors
-/// If the next start will be refused.
+/// Fails if the node would refuse to start.
 pub(crate) fn foresee(
     votes: &ConsensusFile,
     home: &Home,
@@ -200,7 +201,7 @@ impl Drop for Engine {
     /// Stops the threads. The node casts no more votes, but final blocks are still written and synced.
     fn drop(&mut self) {
         let _ = self.handle.inputs.send(EngineEvent::Stop);
-        // A panic has already been reported.
+        // Ignore join errors: any panic has already been reported.
         self.threads.drain(..).for_each(|thread| _ = thread.join());
     }
 }

@@ -7,8 +7,8 @@ use consensus::{CommittedHead, Record};
 use ledger_types::BlockId;
 use ledger_types::certificate::VoteKind;
 
-/// The height of the highest final block that is connected to `head` by an unbroken chain of stored bodies. If there is
-/// no such block, the height of `head`.
+/// Returns the height of the highest final block that is connected to `head` by an unbroken chain of stored bodies.
+/// Returns the height of `head` if there is no such block.
 pub(super) fn height_of(records: &[Record], head: &CommittedHead) -> u64 {
     let mut headers = BTreeMap::new();
     let mut finalised: Vec<BlockId> = Vec::new();

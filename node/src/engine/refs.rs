@@ -1,5 +1,5 @@
-//! How a proposal refers to its entries: batches by id, rejections in full. Peers already have the batches in their
-//! pools.
+//! Encodes the entries of a proposal. Batches are sent by id only, because peers already have them in their pools.
+//! Rejections are sent in full.
 
 use bytes::Bytes;
 use ledger_types::codec::{CodecError, Decoder, Encoder};
@@ -12,8 +12,7 @@ pub(super) struct EntryRef {
     pub(super) rejection: Option<Rejection>,
 }
 
-/// Encodes a block's entries: for each one a tag byte (0 batch, 1 rejection), then the batch id or the
-/// rejection.
+/// Encodes a block's entries. Each is a tag byte followed by either a batch id (tag 0) or a rejection (tag 1).
 pub(super) fn encode(block: &Block) -> Bytes {
     let mut writer = Encoder::new();
     for entry in &block.entries {

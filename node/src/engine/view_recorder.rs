@@ -1,4 +1,4 @@
-//! Records the timeline of each view for `GET /views`. No decision depends on these records.
+//! Records the timeline of each view for `GET /views`. Consensus does not depend on these records.
 
 use std::sync::Arc;
 use std::time::Instant;

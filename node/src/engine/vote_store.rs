@@ -16,7 +16,7 @@ use crate::clusters;
 use crate::keys::write_line;
 use crate::votes::{LedgerVotes, LiveVotes, load};
 
-/// A wrapper around a stopped node's vote store that discards writes, for a dry run of the next start.
+/// Wraps a stopped node's vote store and discards all writes. Used for a dry run of the next start.
 struct Untouched<'a>(&'a ConsensusFile);
 
 impl VoteStore for Untouched<'_> {
@@ -42,8 +42,8 @@ pub(crate) enum Occasion {
     NoLostVotes,
 }
 
-/// Starts a new incarnation of this node. It is persisted in the vote store and in `file`, next to the keys,
-/// before anything is signed.
+/// Starts a new incarnation of this node. Before the node signs anything, the incarnation is persisted both in the vote
+/// store and in `file`, which is in the keys folder.
 pub(crate) fn begin_incarnation(
     ledger: &Arc<Ledger>,
     file: &Path,
@@ -65,10 +65,11 @@ pub(crate) fn begin_incarnation(
     Ok((start, loaded))
 }
 
-/// Why a stopped node will not vote right after its next start, or `None` if it will.
+/// Predicts whether a stopped node will vote right after its next start. Returns `None` if it will, otherwise the
+/// reason.
 ///
 /// # Errors
-/// If the next start will be refused.
+/// Fails if the node would refuse to start.
 pub(super) fn foresee(
     votes: &ConsensusFile,
     file: &Path,
@@ -79,8 +80,8 @@ pub(super) fn foresee(
     let host = host(votes, file, network_id, has_peers(topology), 0)?;
     let (start, loaded) =
         begin(&mut Untouched(votes), &host, Operator::Silent).context("loading the vote store")?;
-    // A replica's folder also looks as if it had lost its vote history. Do not report that, because the node has never
-    // run as a validator.
+    // A replica's folder looks like that of a validator that has lost its vote history. Do not report a loss, because a
+    // replica has never voted.
     let is_replica = start.previous.is_none() && loaded.damaged.is_empty() && host.file.is_none();
     Ok(doubt(&start, &loaded, topology).filter(|_| !is_replica))
 }
@@ -147,7 +148,7 @@ pub(super) fn doubt(start: &Start, loaded: &LoadedRecords, topology: &Topology) 
 }
 
 /// Reads the last incarnation from the file. An incarnation from before a rollback has an older network id and is
-/// ignored. That is safe: either this node has not voted since the rollback, or the vote store has those votes.
+/// ignored. That is safe: any votes that this node has cast since the rollback are in the vote store.
 fn read(file: &Path, network_id: NetworkId) -> Result<Option<Incarnation>> {
     let text = match std::fs::read_to_string(file) {
         Ok(text) => text,

@@ -15,7 +15,7 @@ use super::status::FollowerStatus;
 use crate::fault::Fault;
 use crate::runs::{Fetched, VerifiedRun};
 
-/// How often the thread checks whether it must stop while it is idle.
+/// How often the idle thread checks whether it must stop.
 const TICK: Duration = Duration::from_millis(100);
 /// How often state and receipts are synced. After a power loss, the next start recomputes the unsynced part from the
 /// blocks.
@@ -25,8 +25,8 @@ pub(super) struct Applier {
     pub(super) ledger: Arc<Ledger>,
     pub(super) certificates: CertificateWriter,
     pub(super) pending: Arc<ForwardedBatches>,
-    /// `None` in a replica. A node with a pool is joining or leaving. It may have a seat in the next committee, so it
-    /// stops following at a boundary.
+    /// `None` in a replica. Only a joining or leaving node follows with a pool. Such a node may have a seat in the next
+    /// committee, so it stops following at a boundary.
     pub(super) pool: Option<Arc<Pool>>,
     pub(super) status: Arc<FollowerStatus>,
     pub(super) head: watch::Sender<u64>,

@@ -1,5 +1,5 @@
-//! Maintains a replica's vote store as if it belonged to a validator that never voted. This lets the replica prove its
-//! blocks to other nodes and later become a validator.
+//! Maintains a replica's vote store as if it belonged to a validator that never voted. This lets the replica prove to
+//! other nodes that its blocks are final, and later become a validator.
 
 use std::sync::Arc;
 
@@ -40,22 +40,23 @@ impl CertificateWriter {
         Ok(Self { votes, origin, floor: floor.unwrap_or_default(), highest })
     }
 
-    /// Durably stores the proof of a run that continues the ledger, and raises the floor.
+    /// Durably stores the finality proof of a run that extends the ledger, and raises the floor.
     pub(crate) fn write(&mut self, run: &VerifiedRun) -> Result<(), StoreError> {
         let ledger = &self.votes.0;
         let proof = run.certificate().and_then(|it| Some((it, it.certified().candidate()?)));
         let mut changes = Vec::new();
         if let Some((certificate, finalized)) = proof {
             for height in ledger.head().height + 1..=finalized.height {
-                // An earlier run may have proven more blocks than it had bodies for. Keep that run's certificate,
-                // because a run that this node serves must end at a block with its own finalization.
+                // An earlier run's certificate may already cover this height, if that run had more headers than bodies.
+                // Do not overwrite it: any run that this node serves must end at a block with its own finalization.
                 if finalization(ledger.consensus(), height)?.is_none() {
                     changes
                         .push(Change::Put(Record::FinalizedAt { height, certificate: certificate.clone() }));
                 }
             }
         }
-        // Votes from before a rollback are void: they prove old blocks, but consensus must not continue from them.
+        // A certificate from before a rollback still proves that old blocks are final, but consensus must not resume
+        // from it.
         let current =
             proof.filter(|(_, finalized)| self.origin.is_none_or(|origin| finalized.height > origin.height));
         let view = current.map_or(run.last().view, |(_, finalized)| finalized.view);

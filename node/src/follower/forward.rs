@@ -61,7 +61,8 @@ impl Forwarder {
         }
         let slot = self.slots.clone().acquire_owned().await.map_err(failed)?;
         let since_height = self.pending.begin().ok_or(IntakeError::QueueFull)?;
-        // Client signatures are valid in any network, so forward batches only to sources known to have this chain.
+        // A client's signature is valid in any network, so forward batches only to sources that are known to be on this
+        // chain.
         let targets: Vec<_> =
             self.targets.iter().filter(|it| self.status.is_working(it.index)).cloned().collect();
         let ids: Vec<BatchId> = batches.iter().map(|batch| batch.id).collect();
@@ -100,7 +101,7 @@ fn failed(error: impl std::fmt::Display) -> IntakeError {
     IntakeError::NotReady(format!("this replica cannot forward batches: {error}"))
 }
 
-/// Tries the targets in order until one accepts the batches or finds them invalid.
+/// Tries the targets in order until one accepts the batches or refuses them as invalid.
 fn post(targets: &[ForwardTarget], batches: &[Batch]) -> Result<(), IntakeError> {
     let list = BatchList { batches: batches.iter().map(Batch::to_proto).collect(), ..BatchList::default() };
     let list = list.encode_to_vec();

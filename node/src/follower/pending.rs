@@ -1,4 +1,4 @@
-//! Tracks forwarded batches that a source has accepted but that are not yet in a block on this node.
+//! Tracks forwarded batches from the time a source accepts them until they appear in a block on this node.
 
 use std::collections::HashMap;
 use std::time::{Duration, Instant};
@@ -36,8 +36,8 @@ impl ForwardedBatches {
     /// Adds a batch unless it is already decided, which happens if its block arrives before the source's response. A
     /// rejection at or below `since_height` belongs to an earlier submission and is ignored.
     pub(super) fn add(&self, id: BatchId, since_height: u64) -> Result<(), StoreError> {
-        // Take the lock before the lookups. If the batch's block is committed after them, `remove_decided` then waits
-        // and removes the new entry.
+        // Take the lock before the lookups. If the batch's block is committed just after the lookups, `remove_decided`
+        // waits for the lock and then removes the new entry.
         let mut accepted_at = self.accepted_at.lock();
         if self.reader.batch_place(&id)?.is_none() && self.reader.rejection_height(&id)? <= Some(since_height)
         {
@@ -56,8 +56,8 @@ impl ForwardedBatches {
         pending.map(|(id, _)| *id).collect()
     }
 
-    /// Removes the batches that a block decided. Call this only after the block is readable. Otherwise a client could
-    /// briefly see the status UNKNOWN.
+    /// Removes the batches that a block has committed or rejected. Call this only after the block is readable.
+    /// Otherwise a client could briefly see the status UNKNOWN.
     pub(super) fn remove_decided(&self, block: &Block) {
         let mut accepted_at = self.accepted_at.lock();
         block.entries.iter().for_each(|entry| _ = accepted_at.remove(&entry.batch_id()));

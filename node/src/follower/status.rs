@@ -18,7 +18,7 @@ use crate::progress::{CatchUpRate, Watch};
 use crate::runs::Fetched;
 use crate::status;
 
-/// A replica that is behind by more than this is not ready.
+/// A replica is not ready if it lags by more than this.
 const READY_WITHIN: Duration = Duration::from_secs(30);
 
 pub(super) struct FollowerStatus {
@@ -73,7 +73,8 @@ impl FollowerStatus {
         state.rate = state.watch.note(state.head.height, state.goal(), Instant::now());
     }
 
-    /// Whether the last request to a source succeeded, which shows that the source has this chain.
+    /// Whether the last request to a source succeeded. Success shows that the source is on the same chain as this
+    /// replica.
     pub(super) fn is_working(&self, source: usize) -> bool {
         matches!(self.state.lock().sources[source].last, Some(Ok(_)))
     }

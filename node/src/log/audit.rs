@@ -31,14 +31,14 @@ pub(crate) fn audit_to(folder: &Path) -> Result<()> {
     Ok(())
 }
 
-/// The audit files. Lines that cannot be written go to the ordinary log instead, so that they are not lost when the
-/// disk is full.
+/// The audit files. If a write fails, for example because the disk is full, the lines go to the ordinary log so that
+/// they are not lost.
 struct AuditFiles(RollingFileAppender);
 
 impl Write for AuditFiles {
     fn write(&mut self, lines: &[u8]) -> io::Result<usize> {
         if let Err(error) = self.0.write_all(lines) {
-            tracing::error!(%error, "cannot write the audit log; its lines follow");
+            tracing::error!(%error, "cannot write to the audit log; writing its lines here instead");
             LINES.get().into_iter().for_each(|log| log.put(lines));
         }
         Ok(lines.len())
@@ -66,7 +66,7 @@ struct AuditLine<'a> {
 impl AuditSink for AuditLog {
     fn is_enabled(&self, category: AuditCategory) -> bool {
         match category {
-            // An operator must not be able to hide from the audit log by changing the filter.
+            // Ignore the log filter, so that an operator cannot hide admin requests by changing it.
             AuditCategory::Admin => true,
             AuditCategory::Connect => enabled!(target: "audit::connect", Level::DEBUG),
             AuditCategory::Write => enabled!(target: "audit::write", Level::DEBUG),
@@ -77,7 +77,7 @@ impl AuditSink for AuditLog {
     fn record(&self, event: &AuditEvent) {
         let time = humantime::format_rfc3339_millis(UNIX_EPOCH + Duration::from_millis(clock::wall_ms()));
         let line = AuditLine { time: time.to_string(), target: "audit", node: &self.node, event };
-        let mut line = serde_json::to_vec(&line).expect("invariant: an event has only text and numbers");
+        let mut line = serde_json::to_vec(&line).expect("invariant: an audit event is always serializable");
         line.push(b'\n');
         let put = if event.has_operator() { LogQueue::put_important } else { LogQueue::put };
         AUDIT_LINES.get().or(LINES.get()).into_iter().for_each(|log| put(log, &line));

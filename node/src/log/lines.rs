@@ -1,4 +1,4 @@
-//! A non-blocking queue of lines for a terminal, pipe or file that may stall.
+//! A non-blocking queue for log lines. Their destination (a terminal, pipe or file) may stall.
 
 use std::io::{self, Write};
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -27,7 +27,7 @@ struct SharedQueue {
 #[derive(Default)]
 struct Queue {
     waiting: Piece,
-    /// Whether the thread is still writing the lines that it took.
+    /// Whether the thread is still writing the lines that it last dequeued.
     is_writing: bool,
 }
 
@@ -36,7 +36,7 @@ struct Queue {
 struct Piece {
     bytes: Vec<u8>,
     lines: u64,
-    /// The number of later lines that were dropped because the queue was full.
+    /// How many lines were dropped after these because the queue was full.
     dropped: u64,
 }
 
@@ -45,7 +45,8 @@ impl LogQueue {
     pub(super) fn to(mut file: impl Write + Send + 'static) -> io::Result<Self> {
         let lines = Self::default();
         let shared = lines.0.clone();
-        // Restart the writer after a panic, because the panic itself is reported through this log.
+        // Restart the writer after a panic. Otherwise the panic message, which goes to this same log, would never be
+        // written.
         let write = move || while catch_unwind(AssertUnwindSafe(|| shared.write_to(&mut file))).is_err() {};
         thread::detach("log", write)?;
         Ok(lines)
@@ -57,7 +58,8 @@ impl LogQueue {
         self.0.changed.notify_all();
     }
 
-    /// Like [`Self::put`], but may use extra queue space that a flood of ordinary lines cannot fill.
+    /// Like [`Self::put`], but may use reserved queue space, so that a flood of ordinary lines cannot crowd this line
+    /// out.
     pub(super) fn put_important(&self, line: &[u8]) {
         self.0.queue.lock().waiting.put_within(2 * WAITING_BYTES, line);
         self.0.changed.notify_all();

@@ -14,7 +14,7 @@ use super::frames::SILENCE;
 /// A random id that a process picks at startup.
 pub(super) type ProcessId = [u8; 16];
 
-/// The process that is accepted for each peer.
+/// Records which process this node currently accepts for each peer.
 #[derive(Debug, Default)]
 pub(super) struct Claims(Mutex<BTreeMap<NetKey, Claim>>);
 
@@ -58,7 +58,7 @@ impl Claims {
         }
     }
 
-    /// Whether the accepted process of a peer uses this connection.
+    /// Whether this connection belongs to the peer's accepted process.
     pub(super) fn holds(&self, peer: NetKey, connection: ConnectionId) -> bool {
         self.0.lock().get(&peer).is_some_and(|claim| claim.connections.contains(&connection))
     }

@@ -12,13 +12,13 @@ use tokio::time::timeout;
 use super::lane::Lane;
 use super::traffic::{RateLimiter, Traffic};
 
-/// How long a peer may be silent, or leave data unread.
+/// How long a peer may stay silent, or stop reading, before its stream times out.
 pub(super) const SILENCE: Duration = Duration::from_secs(5);
 /// How often a keep-alive is sent when there is nothing else to send.
 const LIFE: Duration = Duration::from_secs(1);
 /// The allocation step. Memory is allocated as data arrives, not up front for a frame's declared length.
 const CHUNK: usize = 64 << 10;
-/// Maximum bytes per read. The stream zeroes the buffer that it is given, so a larger one would be slower.
+/// Maximum bytes per read. The stream zeroes the read buffer on every call, so a larger buffer would be slower.
 const PIECE: usize = 16 << 10;
 const LENGTH: usize = 4;
 
@@ -61,7 +61,8 @@ impl<'a, S: AsyncRead + Unpin> FrameReader<'a, S> {
         Self { stream, meter, buffer: BytesMut::new() }
     }
 
-    /// Returns the next non-empty frame in its own allocation. `heard` is called for every frame.
+    /// Returns the next non-empty frame, in a buffer of its own. `heard` is called for every frame, including
+    /// keep-alives.
     pub(super) async fn next(&mut self, mut heard: impl FnMut()) -> Result<Bytes, StreamError> {
         loop {
             let length = usize::try_from(self.read(LENGTH).await?.get_u32()).unwrap_or(usize::MAX);
@@ -177,7 +178,7 @@ mod tests {
     #[tokio::test]
     async fn a_flood_is_read_at_the_limited_rate() {
         let meter = RateLimiter::new(StreamKind::Consensus);
-        // The burst, plus two seconds' worth of frames.
+        // Send enough frames for the burst allowance plus two more seconds.
         let count = 6 * 4_000;
         let flood: Vec<u8> = std::iter::repeat_n([0, 0, 0, 1, 9], count).flatten().collect();
         let mut reader = FrameReader::new(&flood[..], &meter);

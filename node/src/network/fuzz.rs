@@ -19,7 +19,7 @@ use super::lane::{Lane, Overflow};
 use super::streams::StreamKind;
 use super::traffic::{RateLimiter, Traffic};
 
-/// How much memory a reader may hold beyond what was sent to it.
+/// How many bytes a reader may allocate in excess of the bytes sent to it.
 const SLACK: usize = 256 << 10;
 
 fn cases() -> u32 {
@@ -27,7 +27,7 @@ fn cases() -> u32 {
         .map_or(1_000, |text| text.parse().expect("DGT_FUZZ_CASES must be a number"))
 }
 
-/// Bytes that arrive piece by piece, followed by the end of the stream.
+/// A stream that delivers its bytes piece by piece, and then ends.
 struct Pieces(VecDeque<Vec<u8>>);
 
 impl AsyncRead for Pieces {

@@ -1,5 +1,5 @@
-//! Decides who may connect, and opens streams on the connections: the part of the network that runs inside
-//! libp2p.
+//! The part of the network code that runs inside libp2p. It decides who may connect, and opens streams on the
+//! connections.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::IpAddr;
@@ -24,8 +24,8 @@ const STRANGERS: usize = 16;
 const STRANGERS_PER_ADDRESS: usize = 2;
 /// Limit on concurrent handshakes with each known peer address. These slots are reserved for that address.
 const PER_KNOWN_ADDRESS: usize = 64;
-/// The handshake rate limit, per second. All unknown addresses share one limit, and each known address has its own.
-/// Bursts of up to [`BURST`] seconds' worth are allowed. Each handshake costs about a millisecond.
+/// Maximum handshakes per second. All unknown addresses share one limit, and each known address has its own. Bursts of
+/// up to [`BURST`] seconds' worth are allowed. Each handshake costs about a millisecond.
 const HANDSHAKES: f64 = 20.0;
 const BURST: f64 = 4.0;
 /// How many addresses are remembered for each peer.
@@ -64,7 +64,7 @@ pub(super) struct OpenStream {
     pub(super) stream: Stream,
 }
 
-/// Accepts validators, and opens streams on their connections.
+/// Accepts connections from validators, and opens streams on them.
 #[derive(Debug)]
 pub(super) struct ConnectionGate {
     peers: BTreeSet<PeerId>,

@@ -12,7 +12,7 @@ use super::frames::{SILENCE, StreamError};
 pub(super) enum Answer {
     /// The process is accepted.
     Welcome = 1,
-    /// Another process with the same key is linked.
+    /// The process is refused, because another process with the same key already has a link.
     Busy = 2,
 }
 

@@ -74,7 +74,8 @@ impl Lane {
         self.filled.notify_one();
     }
 
-    /// Waits until the lane has frames, then dequeues them until it is empty or [`TAKEN_BYTES`] is reached.
+    /// Waits until the lane has frames, then dequeues them until the lane is empty or their total size reaches
+    /// [`TAKEN_BYTES`].
     pub(super) async fn take(&self) -> Vec<Bytes> {
         loop {
             let taken = self.frames.lock().take();
@@ -85,7 +86,7 @@ impl Lane {
         }
     }
 
-    /// Drops all frames, because their link is gone.
+    /// Drops all frames. Called when the link goes down.
     pub(super) fn clear(&self) {
         let mut frames = self.frames.lock();
         frames.bytes = 0;

@@ -1,4 +1,4 @@
-//! The tasks of a link, which read a peer's streams and write to them.
+//! The tasks that read and write the streams of a link.
 
 use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
@@ -19,7 +19,7 @@ use super::hello::{self, Answer};
 use super::links::Links;
 use super::streams::StreamKind;
 
-/// Receives frames from peers. A stalled future blocks only frames of the same kind from the same peer.
+/// Receives frames from peers. If `take` stalls, it holds up only frames of the same kind from the same peer.
 pub(crate) trait Inbox: Send + Sync + 'static {
     /// Handles a frame, exactly as the peer sent it. Frames of one kind arrive in order, one at a time.
     ///
@@ -32,8 +32,8 @@ pub(crate) trait Inbox: Send + Sync + 'static {
         frame: Bytes,
     ) -> impl Future<Output = Result<(), String>> + Send;
 
-    /// Reports that the peers in `by` are connected to another process with this node's keys. There are too many of
-    /// them to all be faulty, so this process must stop.
+    /// Reports that the peers in `by` are connected to another process with this node's keys. They outnumber the
+    /// validators that can be faulty, so the report is true and this process must stop.
     fn displaced(&self, by: &[ValidatorId]);
 }
 
@@ -57,7 +57,7 @@ pub(super) struct StreamId {
 /// Events for the connection manager.
 #[derive(Debug)]
 pub(super) enum News {
-    /// The peer's process is accepted on this connection.
+    /// This node has accepted the peer's process on this connection.
     Heard { peer: NetKey, connection: ConnectionId },
     /// The peer accepts this node's messages.
     Up { peer: NetKey },
@@ -99,8 +99,8 @@ pub(super) async fn read<I: Inbox>(
     shared.ended(place, error).await;
 }
 
-/// Returns whether the peer's process is accepted. The process identifies itself on the consensus stream; the other
-/// streams wait for the outcome.
+/// Decides whether to accept the peer's process, and returns `true` if it is accepted. The process identifies itself on
+/// the consensus stream; the other streams wait for the outcome.
 async fn admit<I>(
     shared: &LinkContext<I>,
     place: StreamId,

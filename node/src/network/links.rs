@@ -1,4 +1,4 @@
-//! The node's handle to its links, through which senders queue frames without blocking.
+//! The node's handle to its links. Senders use it to queue frames without blocking.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -80,7 +80,7 @@ impl Links {
         Self { table: Arc::default(), changed: Arc::default(), transport }
     }
 
-    /// The links of a node without a network port. They never come up.
+    /// Creates the links for a node without a network port. They never come up.
     pub(crate) fn none() -> Self {
         Self::new(Transport::Tcp)
     }
@@ -213,8 +213,9 @@ impl Links {
         states
     }
 
-    /// Records why there is no link to a peer, and logs the reason if it changed. A refused link does not recover by
-    /// itself. If too many validators refuse for all of them to be faulty, this also logs one error that lists them.
+    /// Records why there is no link to a peer, and logs the reason if it has changed. A refusal is logged as a warning,
+    /// because it does not clear up by itself. If more validators refuse than can be faulty, an error that lists them
+    /// is logged as well.
     pub(super) fn note(&self, key: NetKey, trouble: LinkProblem) {
         let Some(entry) = self.table.read().entries.get(&key).cloned() else { return };
         let peer = entry.config.name;
@@ -247,7 +248,7 @@ impl Links {
                 "{} of {} other validators refuse this node or present the wrong keys: {}. They cannot all \
                  be faulty: most likely this node's network file, keys or rollback history differ from theirs. \
                  Compare the network files with `dgt genesis show`. If the committee has changed, \
-                 `dgt topology show` on another node tells whether this node is still in it",
+                 `dgt topology show` on another node shows whether this node is still in it",
                 refusing.len(),
                 states.len(),
                 refusing.join(", ")

@@ -49,7 +49,7 @@ pub(super) struct ConnectionManager<I> {
     looking_up: BTreeSet<NetKey>,
     news: mpsc::Receiver<News>,
     transport: Transport,
-    /// The roster that `remotes` reflects.
+    /// The roster from which `remotes` was last updated.
     entries: BTreeMap<NetKey, LinkEntry>,
 }
 
@@ -91,7 +91,8 @@ impl<I: Inbox> ConnectionManager<I> {
     fn follow_roster(&mut self) {
         let entries = self.shared.links.entries();
         for (key, before) in std::mem::take(&mut self.entries) {
-            // A peer that was removed and added again has new queues, which its old connections do not serve.
+            // A peer that was removed and then added again has new queues. Its old connections still use the old
+            // queues, so they must be closed.
             if !entries.get(&key).is_some_and(|now| Arc::ptr_eq(&now.peer, &before.peer)) {
                 self.close_all(key);
                 self.remotes
@@ -238,7 +239,7 @@ impl<I: Inbox> ConnectionManager<I> {
         self.choose(peer);
     }
 
-    /// Closes the peer's older connections in the same direction, which may have died unnoticed.
+    /// Closes the peer's older connections that have the same direction as this one. They may have died unnoticed.
     fn on_heard(&mut self, peer: NetKey, connection: ConnectionId) {
         let direction = |id: &ConnectionId| self.connections.get(id).map(|held| held.is_inbound);
         let Some(remote) = self.remotes.get(&peer) else { return };
@@ -374,7 +375,7 @@ impl<I: Inbox> ConnectionManager<I> {
     }
 
     /// Reports a second process with this node's keys once enough peers have been answering "busy" for long enough.
-    /// Their number must exceed the number of validators that can be faulty.
+    /// There must be more such peers than the maximum number of faulty validators.
     fn look_for_a_second_process(&self) {
         let busy = self.remotes.iter().filter(|(_, remote)| remote.is_long_busy());
         let mut busy: Vec<_> = busy.filter_map(|(peer, _)| self.entries.get(peer)?.config.place).collect();

@@ -1,7 +1,7 @@
 //! Links to the other validators: libp2p over TCP with Noise and Yamux, or over QUIC.
 //!
-//! Senders queue frames in [`Links`] without blocking. [`open()`] also returns the I/O side: a task that
-//! maintains a link to every peer, and the tasks that read and write the streams. Frames from peers go to an
+//! [`open()`] returns two halves. Senders queue frames in [`Links`] without blocking. The I/O side runs one task that
+//! maintains a link to every peer, plus the tasks that read and write the streams. Frames from peers go to an
 //! [`Inbox`].
 
 mod budget;

@@ -1,4 +1,4 @@
-//! Opens the network: binds the port and checks the keys before anything runs.
+//! Opens the network: binds the port and checks the net key before any task is started.
 
 use std::collections::BTreeSet;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
@@ -30,7 +30,7 @@ pub(crate) struct Config {
     pub(crate) address: SocketAddr,
 }
 
-/// The I/O side of the links, bound to its port but not started.
+/// The I/O side of the links, bound to its port but not yet started.
 pub(crate) struct Network {
     swarm: Swarm<ConnectionGate>,
     links: Links,
@@ -66,7 +66,7 @@ fn keypair(key: &PrivateKey) -> Result<Keypair> {
     if !matches!(key.public_key(), PublicKey::Ed25519(_)) {
         bail!("the net key must be an ed25519 key");
     }
-    // A copy, because `try_from_bytes` wipes its input.
+    // Copy the key, because `try_from_bytes` wipes its input.
     let mut secret = *key.secret_bytes();
     Ok(ed25519::SecretKey::try_from_bytes(&mut secret).map(ed25519::Keypair::from)?.into())
 }

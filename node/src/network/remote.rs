@@ -15,16 +15,16 @@ const RETRY_MOST: Duration = Duration::from_secs(2);
 /// The length of a ban after a protocol violation. It doubles each time, up to `BAN_MOST`.
 const BAN: Duration = Duration::from_secs(1);
 const BAN_MOST: Duration = Duration::from_secs(60);
-/// How long peers must keep reporting another process with this node's key before this node believes them. This is
-/// longer than a dead process's claim takes to expire.
+/// How long peers must keep reporting another process with this node's key before this node believes them. The period
+/// is long enough for the peers to time out a process that has died.
 const DISPLACED: Duration = Duration::from_secs(7);
 /// How long a link must have been stable for its next state change to be logged at info level.
 const TOLD: Duration = Duration::from_secs(1);
-/// Limit on the connections of one peer: one for each direction, their replacements, and those that are being
-/// closed.
+/// Maximum number of connections per peer, including those being closed. It allows for one in each direction, plus a
+/// replacement for each.
 const CONNECTIONS: usize = 4;
-/// How many connections in a row a peer must close before it is considered to be refusing this node. A single close may
-/// only mean that the peer has shut down.
+/// How many connections in a row a peer must close before this node treats it as a refusal. A single close may just
+/// mean that the peer has shut down.
 const HANG_UPS: u32 = 3;
 
 pub(super) struct Remote {
@@ -38,7 +38,7 @@ pub(super) struct Remote {
     closing: BTreeSet<ConnectionId>,
     /// The connection that this node sends on.
     pub(super) sending: Option<ConnectionId>,
-    /// The deadline for `sending` to come up.
+    /// The deadline by which the link must be up on the `sending` connection.
     up_by: Option<Instant>,
     /// How many connections in a row the peer closed before the link was up.
     hang_ups: u32,
@@ -47,7 +47,7 @@ pub(super) struct Remote {
     faults: u32,
     /// When the peer's ban ends.
     banned_until: Option<Instant>,
-    /// When the last change of the link was logged.
+    /// When the link's state last changed. Every change is logged.
     told: Option<Instant>,
     /// When the peer first reported that it is linked to another process with this node's key.
     busy_since: Option<Instant>,
@@ -112,7 +112,7 @@ impl Remote {
         is_due
     }
 
-    /// Whether a dial is still needed now that its address is resolved. If not, cancels the scheduled retry.
+    /// Whether a dial is still needed after the peer's address has been resolved. If not, cancels the scheduled retry.
     pub(super) fn wants_dial(&mut self) -> bool {
         let is_wanted = self.connections.is_empty() && self.banned_until.is_none();
         if !is_wanted {
@@ -143,7 +143,8 @@ impl Remote {
         true
     }
 
-    /// Chooses the oldest connection to send on, unless one is in use.
+    /// Chooses the oldest connection for sending and returns it. Returns `None` if one is already chosen or none is
+    /// open.
     pub(super) fn choose(&mut self) -> Option<ConnectionId> {
         let chosen = self.connections.first().copied().filter(|_| self.sending.is_none())?;
         (self.sending, self.up_by) = (Some(chosen), Some(Instant::now() + HANDSHAKE));

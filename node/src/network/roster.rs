@@ -7,12 +7,12 @@ use ledger_types::topology::NetKey;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Roster {
-    /// The epoch with which outgoing frames are labelled. The places in `peers` are those of this epoch.
+    /// The epoch number for outgoing frames. The places in `peers` also refer to this epoch.
     pub(crate) epoch: u64,
-    /// The peers, by the net key that authenticates them. Unlike a place, the key distinguishes a machine from its
-    /// replacement.
+    /// The peers, indexed by net key. Places would not work as an index, because a machine and its replacement have the
+    /// same place.
     pub(crate) peers: BTreeMap<NetKey, PeerConfig>,
-    /// The number of validators that is guaranteed to include an honest one: one more than can be faulty.
+    /// The maximum number of faulty validators, plus one. Any group of this size includes an honest validator.
     pub(crate) believed: usize,
 }
 
@@ -22,7 +22,7 @@ pub(crate) struct PeerConfig {
     pub(crate) name: String,
     /// `None` for a node that is joining or has left.
     pub(crate) place: Option<ValidatorId>,
-    /// `HOST:PORT` addresses, tried in turn. If there are none, the peer has to dial this node.
+    /// `HOST:PORT` addresses, tried round-robin. If there are none, the peer has to dial this node.
     pub(crate) addresses: Vec<String>,
     /// `None` unless the node has left the committee.
     pub(crate) handover: Option<Handover>,
@@ -31,7 +31,8 @@ pub(crate) struct PeerConfig {
 /// The grace period after a boundary. During it, a removed validator may still read new blocks and forward batches.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Handover {
-    /// The height of the boundary. Blocks up to this height stay available, so that the node can learn of its removal.
+    /// The height of the boundary. Blocks up to this height stay available even after the handover ends, so that the
+    /// removed node can learn of its removal.
     pub(crate) height: u64,
     /// When the handover ends, in milliseconds since 1970.
     pub(crate) ends_ms: u64,

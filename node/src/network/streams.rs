@@ -44,7 +44,7 @@ const NAMES: [(StreamKind, &str); 3] = [
     (StreamKind::Blocks, "/dgt/blocks/1"),
     (StreamKind::Batches, "/dgt/batches/1"),
 ];
-/// Maximum number of streams waiting to be handled. No honest peer opens more, so further ones are closed.
+/// Maximum number of streams waiting to be handled. An honest peer never exceeds it, so any excess streams are closed.
 const MOST_WAITING: usize = 8;
 
 /// The protocol names of the streams in a network. Cheap to clone.
@@ -63,7 +63,7 @@ impl Names {
     }
 }
 
-/// The result of opening a stream. The peer refuses it if it does not know the stream's name.
+/// The result of opening a stream. A peer refuses a stream whose protocol name it does not know.
 #[derive(Debug)]
 pub(super) enum StreamOutcome {
     Opened { way: StreamKind, is_inbound: bool, stream: Stream },

@@ -17,7 +17,7 @@ use super::trouble::LinkProblem;
 use super::{Config, StreamKind, Transport, open};
 use town::{Held, Node, PATIENCE, Told, Town, free_port, key, net_key, place, start};
 
-/// Generates these tests for every transport that is built in.
+/// Generates a test for each listed function and each transport in this build.
 macro_rules! over_each_transport {
     ($($name:ident),+ $(,)?) => {
         mod tcp {

@@ -11,11 +11,11 @@ use super::streams::StreamKind;
 
 /// How many seconds' worth of frames may arrive at once.
 const BURST: f64 = 4.0;
-/// How many bytes of a frame count as one unit of work. A unit costs about one signature verification, and a signature
-/// in a certificate takes at least this many bytes.
+/// How many bytes of a frame count as one unit of work. A unit is roughly the cost of verifying one signature, and each
+/// signature in a certificate takes up at least this many bytes.
 const UNIT_BYTES: usize = 72;
-/// Maximum units of work charged for a frame's length. Any larger consensus frame is a proposal, which consists of
-/// batch ids rather than signatures.
+/// Maximum units of work charged for a frame's length. The only consensus frames that exceed this cap are proposals,
+/// which are long because of their batch ids, not their signatures.
 const FRAME_UNITS: usize = 64;
 
 /// Limits what a peer may send on one kind of stream, over all of its connections.
@@ -26,8 +26,8 @@ pub(super) struct RateLimiter {
 }
 
 impl RateLimiter {
-    /// The limit on the consensus stream caps the cost of a peer's invalid messages at a fifth of a CPU core. Frames of
-    /// blocks and batches are much larger, so on those streams the byte limit matters most.
+    /// The rates for the consensus stream ensure that a peer's invalid messages cost at most a fifth of a CPU core.
+    /// Frames of blocks and batches are much larger, so on those streams the byte limit matters most.
     pub(super) fn new(way: StreamKind) -> Self {
         let (units, bytes) = match way {
             StreamKind::Consensus => (4_000.0, 16e6),

@@ -17,12 +17,12 @@ use libp2p::{Multiaddr, PeerId, Transport as _, noise, tcp, yamux};
 use super::socket::PeerSocket;
 use super::streams::Names;
 
-/// Timeout for connecting and completing the handshake. The same timeout applies again to opening the streams and
-/// receiving the peer's welcome.
+/// Timeout for connecting and completing the handshake. A second timeout of the same length covers opening the streams
+/// and receiving the peer's `Welcome`.
 pub(super) const HANDSHAKE: Duration = Duration::from_secs(3);
-/// The stream limit of a connection. Yamux divides a 1 GiB receive window among the allowed streams, so this limit
-/// fixes each window at 256 KiB, even if the peer fakes its round-trip time. With a 50 ms round trip, that allows 5
-/// MB/s per stream.
+/// Maximum number of streams per connection. Yamux divides a 1 GiB receive window among the allowed streams, so this
+/// limit pins each stream's window at 256 KiB, even if the peer fakes its round-trip time. With a 50 ms round trip, a
+/// stream can carry 5 MB/s.
 const STREAMS: usize = 4_096;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -30,7 +30,7 @@ pub(crate) enum Transport {
     /// TCP with Noise and Yamux. The network id is the Noise prologue.
     #[default]
     Tcp,
-    /// QUIC. Its handshake checks only keys, so the names of the streams contain the network's id.
+    /// QUIC. Its handshake checks only the keys, so the network id is added to the stream protocol names instead.
     Quic,
 }
 
@@ -96,9 +96,9 @@ fn over_tcp(key: &Keypair, network_id: NetworkId) -> Result<Connections> {
 fn over_quic(key: &Keypair) -> Result<Connections> {
     use super::frames::SILENCE;
 
-    /// Limit on the open streams of one connection. An honest peer has one for each kind of frame.
+    /// Maximum number of open streams per connection. An honest peer opens one for each kind of frame.
     const STREAMS: u32 = 16;
-    /// Limits on the unread bytes of one stream, and of all streams of a connection.
+    /// Limits on unread bytes, per stream and per connection.
     const STREAM_BYTES: u32 = 1 << 20;
     const CONNECTION_BYTES: u32 = 4 << 20;
 

@@ -1,4 +1,4 @@
-//! The reasons for a missing link to a peer, as far as the transport reports them.
+//! Reasons why the link to a peer is down, to the extent that the transport reveals them.
 
 use std::error::Error;
 use std::fmt;
@@ -12,7 +12,7 @@ pub(crate) enum LinkProblem {
     NoName(String),
     /// Nothing answers at the peer's address, or the program that answers is not a node.
     NotReached(String),
-    /// The handshake or the stream names show that the peer belongs to another network.
+    /// The handshake or the stream protocol names show that the peer belongs to another network.
     Foreign,
     /// A node with a different key answers at the peer's address.
     OtherKey(PeerId),
@@ -51,7 +51,8 @@ impl LinkProblem {
         matches!(self, Self::Foreign | Self::HangsUp) || self.is_wrong_address()
     }
 
-    /// Whether the settings have a wrong address for the peer. The peer may still dial this node.
+    /// Whether the settings have the wrong address for the peer. The link can still come up if the peer dials this
+    /// node.
     pub(super) fn is_wrong_address(&self) -> bool {
         matches!(self, Self::OtherKey(_) | Self::Own)
     }
@@ -71,8 +72,8 @@ fn chain<'a>(error: &'a (dyn Error + 'static)) -> impl Iterator<Item = &'a (dyn 
     std::iter::successors(Some(error), |&error: &&'a (dyn Error + 'static)| error.source())
 }
 
-/// Whether the handshake failed cryptographically. Its keys depend on the network id, so this indicates a peer in
-/// another network.
+/// Whether the handshake failed with a cryptographic error. The handshake's keys depend on the network id, so such an
+/// error indicates that the peer is in another network.
 fn is_handshake(error: &(dyn Error + 'static)) -> bool {
     chain(error).any(|error| match error.downcast_ref() {
         Some(noise::Error::Noise(_)) => true,

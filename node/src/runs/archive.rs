@@ -23,7 +23,7 @@ const NEXT: &str = "next";
 struct NextBlock {
     height: u64,
     parent: BlockId,
-    /// The network id when the file was written. It shows which rollbacks the archive has taken into account.
+    /// The network id at the time the file was written. It shows which rollbacks the archive has taken into account.
     network: NetworkId,
     /// All epochs after the first. They are kept because a rollback may return to any of them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -42,7 +42,7 @@ pub(crate) struct Archive {
     lineage: Lineage,
     /// The last block appended.
     cursor: Cursor,
-    /// The epochs that have begun up to the cursor, except epoch 0.
+    /// All epochs that have begun by the cursor's height, except epoch 0.
     epochs: Vec<Epoch>,
     unfinished: Option<UnfinishedFile>,
     _lock: FileLock,

@@ -17,7 +17,7 @@ use crate::votes::finalization;
 const FILE_BYTES: usize = 64 << 20;
 
 /// Writes the blocks above `after` to one file, until the file is full or contains block `target`. Returns the file's
-/// name and its last height, or `None` if the node cannot yet prove that any block above `after` is final.
+/// name and the height of its last block. Returns `None` if no block above `after` is proven final yet.
 pub(crate) fn export_runs(
     ledger: &Ledger,
     lineage: &Lineage,

@@ -12,13 +12,13 @@ use super::format::{EncodedRun, RunPrefix, truncated};
 /// The name of a run file, such as `000000000001.run`, or `000000000121-2.run` after the network's second rollback.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct RunFileName {
-    /// How many rollbacks preceded the file.
+    /// The number of rollbacks that the network had been through when the file was written.
     pub(super) rollbacks: usize,
     pub(super) first_height: u64,
 }
 
 impl RunFileName {
-    /// Ignores letter case, which some removable disks change.
+    /// Parses a file name. Case is ignored, because the file systems of some removable disks do not preserve it.
     pub(super) fn parse(name: &str) -> Option<Self> {
         let (stem, _) =
             name.rsplit_once('.').filter(|(_, extension)| extension.eq_ignore_ascii_case("run"))?;
@@ -81,8 +81,8 @@ impl RunFile {
         }
     }
 
-    /// Whether reading failed with an OS error. Unlike damaged contents, such an error may go away without the file
-    /// changing.
+    /// Whether reading failed with an OS error. Such an error may be temporary, whereas damaged contents stay damaged
+    /// until the file changes.
     pub(super) fn is_unreadable(&self) -> bool {
         self.damage.as_ref().and_then(Error::downcast_ref).and_then(io::Error::raw_os_error).is_some()
     }

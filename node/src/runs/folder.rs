@@ -1,4 +1,5 @@
-//! A folder of files as a source. Files may arrive in any order, overlap, be replaced, or disappear.
+//! A source that reads runs from the files in a folder. Files may arrive in any order, overlap, be replaced, or
+//! disappear.
 
 use std::collections::BTreeMap;
 use std::os::unix::fs::MetadataExt as _;
@@ -37,7 +38,7 @@ impl RunFolder {
     /// Returns the run that follows the cursor, or `None` if the folder has nothing newer.
     ///
     /// # Errors
-    /// If files with blocks above the cursor are damaged or missing. The error names them.
+    /// Fails if files with blocks above the cursor are damaged or missing. The error lists these files.
     pub(super) fn next(&mut self, verifier: &RunVerifier, cursor: Cursor) -> Result<Option<VerifiedRun>> {
         if let Some(run) = self.read(verifier, cursor) {
             return Ok(Some(run));

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use consensus::message::MESSAGE_BYTES;
 use ledger_types::BlockHeader;
 
-/// Size limit of a run's receipts. Only a run of a single block can come near it.
+/// Size limit for a run's receipts. Only single-block runs can come close to this limit.
 pub(super) const RECEIPTS_BYTES: usize = 256 << 20;
 /// An upper bound on the size of an encoded block header.
 const HEADER_BYTES: usize = 1024;
@@ -59,7 +59,7 @@ impl RunPrefix {
         Ok(Self { heights: first..=last, unread_message_bytes: message.limit() })
     }
 
-    /// Moves to the end of the run, which may be beyond the end of the file, and returns that offset.
+    /// Seeks to the end of the run and returns that offset. If the file is truncated, the offset may be past its end.
     pub(super) fn skip_rest(&self, input: &mut BufReader<impl Read + Seek>) -> io::Result<u64> {
         input.seek_relative(self.unread_message_bytes.cast_signed())?;
         let receipts = read_len(input, RECEIPTS_BYTES)?;

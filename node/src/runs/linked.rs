@@ -1,5 +1,5 @@
-//! A source that fetches runs from the validators, for a node that has links but is not in the committee (SPEC 3.16
-//! E8).
+//! A source that fetches runs from the validators over peer links. It is used by nodes that are not in the committee
+//! (SPEC 3.16 E8).
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};

@@ -11,9 +11,9 @@ use crate::votes::finalization;
 
 /// Reads a run of committed blocks that starts at `from_height`.
 ///
-/// A run must end at a block that is proven final, either by its own finalization or by a rollback to it. This function
+/// A run must end at a proven block: one that has its own finalization or is the target of a rollback. This function
 /// picks the last proven block whose body still fits into the message. If there is none, it picks the first proven
-/// block past the size limit, and includes only the headers of the blocks that do not fit.
+/// block past the size limit, and blocks that do not fit are sent as headers only.
 ///
 /// `origin` is the block that the network last rolled back to.
 pub(crate) fn read(

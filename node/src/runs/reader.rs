@@ -1,4 +1,4 @@
-//! Follows the chain through several sources. A source can withhold blocks but not forge them, so one working
+//! Follows the chain by reading from several sources. A source can withhold blocks but not forge them, so one working
 //! source is enough.
 
 use std::sync::Arc;
@@ -18,14 +18,14 @@ use crate::reason::reason;
 const TURN: Duration = Duration::from_secs(10);
 /// How long a failed source is skipped, provided that another node is available.
 const REST: Duration = Duration::from_secs(30);
-/// After a request that returns no blocks, the minimum time from its start to the next request to the same source.
+/// Minimum interval between the starts of two requests to the same source, if the first returned no blocks.
 const RETRY: Duration = Duration::from_millis(250);
 
 /// The result of one request to one source.
 pub(crate) struct Fetched {
     /// The index of the source.
     pub(crate) source: usize,
-    /// The error says why the source is currently unusable.
+    /// On failure, contains the reason why the source is currently unusable.
     pub(crate) result: Result<Delivery, String>,
 }
 
@@ -90,7 +90,7 @@ impl RunReader {
         Ok(Self { verifier, cursor, sources, current: 0, turn_began: now })
     }
 
-    /// Asks one source for the next blocks, and advances the cursor past them. If the source is a node, it waits up to
+    /// Requests the next blocks from one source, and advances the cursor past them. A source that is a node waits up to
     /// `wait` for a new block.
     pub(crate) fn fetch(&mut self, wait: Duration) -> Fetched {
         let source = self.current;
@@ -147,8 +147,8 @@ impl RunReader {
         }
     }
 
-    /// Whether another node source that has not failed can replace the source at `index`. Folders do not count, since
-    /// they may stay empty.
+    /// Whether some other node can take over from the source at `index`. Nodes that have failed do not count. Neither
+    /// do folders, since they may stay empty.
     fn has_other_node(&self, index: usize) -> bool {
         let mut others = self.sources[..index].iter().chain(&self.sources[index + 1..]);
         others.any(|it| {

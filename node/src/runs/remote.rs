@@ -96,6 +96,6 @@ pub(crate) fn error_message(mut response: Response<Body>) -> String {
     let document: Value = serde_json::from_slice(&body).unwrap_or_default();
     match document["error"]["message"].as_str() {
         Some(message) => message.replace(char::is_control, " "),
-        None => format!("it answers {}", response.status()),
+        None => format!("it responded with {}", response.status()),
     }
 }

@@ -17,7 +17,7 @@ use super::format::{EncodedRun, RECEIPTS_BYTES};
 use super::range;
 use crate::thread::Joined;
 
-/// The thread's `nice` increment. At this priority, the thread gets about a tenth of a busy core.
+/// The thread's `nice` increment. At this priority, the thread gets about a tenth of a busy CPU core.
 const NICENESS: i32 = 10;
 /// How long a request may wait for room in the queue. Requests come in bursts, because each new block wakes all
 /// followers at once.
@@ -28,10 +28,10 @@ struct RunRequest {
     answer: oneshot::Sender<Result<Option<Bytes>, RunError>>,
 }
 
-/// Prepares runs at low priority, so that followers cannot slow down voting. It accepts two requests at a time: one in
-/// progress and one queued.
+/// Prepares runs at low priority, so that followers cannot slow down voting. The server holds at most two requests at a
+/// time: one in progress and one queued.
 pub(crate) struct RunServer {
-    // Dropped first, which ends the thread.
+    // Must be dropped before `_thread`: closing the channel ends the thread.
     requests: mpsc::Sender<RunRequest>,
     _thread: Joined,
 }

@@ -143,7 +143,7 @@ fn of_an_old_run_only_the_blocks_that_rollbacks_kept_are_taken() {
     let fork = Chain::new().grow(11..=15);
     assert!(
         refusal(verify(&chain, &fork, 0)).starts_with("invalid run"),
-        "the fork lacks the rollback target"
+        "a fork without the rollback target should be refused"
     );
 }
 
@@ -170,7 +170,7 @@ fn sources_are_urls_or_folders_and_hide_passwords() {
     assert_eq!(parse(" node:8108/"), Ok(ChainSource::Node("http://node:8108".into())));
     assert_eq!(parse("./at:1"), Ok(ChainSource::Folder("./at:1".into())));
     assert_eq!(parse("./a:b@c"), Ok(ChainSource::Folder("./a:b@c".into())));
-    assert!(parse("ann:secret@node").is_err(), "a folder's name would be logged with the password");
+    assert!(parse("ann:secret@node").is_err(), "should be refused, or the password would be logged");
     assert_eq!(parse("https://ann:secret@node/dgt/").unwrap().to_string(), "https://node/dgt");
     for invalid in
         ["", "tcp://node:8101", "http://", "http:/ann:secret@node:1", "http://a b", "http://node?x"]

@@ -21,8 +21,8 @@ pub(crate) struct Cursor {
 }
 
 impl Cursor {
-    /// Rewinds the cursor by any rollbacks since it was stored. `network` is the network id at the time it was stored.
-    /// Returns `None` if the lineage does not include that id.
+    /// Rewinds the cursor to account for any rollbacks since it was stored. `network` is the network id at the time it
+    /// was stored. Returns `None` if the lineage does not include that id.
     pub(crate) fn rewound(mut self, network: NetworkId, lineage: &Lineage) -> Option<Self> {
         let known =
             (0..=lineage.rollbacks().len()).find(|count| lineage.up_to(*count).current() == network)?;
@@ -34,7 +34,7 @@ impl Cursor {
         Some(self)
     }
 
-    /// Fails if `theirs`, the source's block at the cursor's height, is not the cursor's block.
+    /// Fails if `theirs` differs from the cursor's block. `theirs` is the source's block at the same height.
     pub(super) fn check_same(&self, theirs: BlockId) -> Result<()> {
         let Self { height, block } = self;
         ensure!(
@@ -91,7 +91,7 @@ impl VerifiedRun {
         Cursor { height: self.last().height, block: self.last().id() }
     }
 
-    /// The run as it arrived. It may begin with blocks at or below the cursor, which `blocks` omits.
+    /// The run as it arrived. Unlike `blocks`, it may still include blocks at or below the cursor.
     pub(super) fn encoded(&self) -> Option<&EncodedRun> {
         self.encoded.as_ref()
     }

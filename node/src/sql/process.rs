@@ -37,12 +37,12 @@ impl WorkerProcess {
         self.child.as_mut().is_some_and(|child| matches!(child.try_wait(), Ok(None)))
     }
 
-    /// After an I/O error or a cancellation, the worker cannot be used again.
+    /// Runs a job. After an I/O error or a cancellation, the worker cannot be used again.
     pub(super) async fn run(&mut self, job: &SqlJob) -> io::Result<Result<SqlAnswer, SelectError>> {
         self.socket.write_all((serde_json::to_string(job)? + "\n").as_bytes()).await?;
         let mut line = String::new();
         if self.socket.read_line(&mut line).await? == 0 {
-            return Err(io::Error::other("the process ended without an answer"));
+            return Err(io::Error::other("the process exited without responding"));
         }
         match serde_json::from_str(&line)? {
             JobOutcome::Failed(error) => Ok(Err(error)),

@@ -1,5 +1,5 @@
-//! The worker process. It reads one [`SqlJob`] per line of standard input, and answers each with a [`JobOutcome`] on one
-//! line, followed by the body.
+//! The worker process. It reads one [`SqlJob`] per line from standard input. For each job, it writes one line with the
+//! [`JobOutcome`], followed by the response body.
 
 use std::io::{BufRead as _, Write, stdin};
 use std::path::Path;

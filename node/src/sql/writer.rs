@@ -1,4 +1,5 @@
-//! The thread that keeps the SQL file up to date. Its failures never stop the node: it reports them and tries again.
+//! The thread that keeps the SQL file up to date. A failure here never stops the node: the thread reports it and tries
+//! again.
 
 use std::io;
 use std::path::PathBuf;
@@ -29,7 +30,7 @@ pub(super) struct SqlWriter {
     tasks: mpsc::Sender<WriterTask>,
     hurry: Arc<Notify>,
     progress: watch::Receiver<SqlProgress>,
-    // Dropped before the thread is joined.
+    // Must be dropped before `_thread`, because it tells the thread to stop.
     _stop: DropGuard,
     _thread: Joined,
 }
@@ -112,7 +113,7 @@ impl WriterState {
         }
     }
 
-    /// Returns whether there may be more to do.
+    /// Does one round of work on the SQL file. Returns `true` if there may be more to do.
     fn step(&mut self, task: Option<WriterTask>) -> Result<bool, FileError> {
         if let Some(WriterTask::Rebuild) = task {
             self.file = None;

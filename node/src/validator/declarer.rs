@@ -1,4 +1,4 @@
-//! Sends this node's READY declarations for the agreed changes whose committee includes it.
+//! Sends a READY declaration for each agreed change whose new committee includes this node.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -23,7 +23,7 @@ const VALID_MS: u64 = 60_000;
 const RETRY: Duration = Duration::from_secs(1);
 /// How many blocks a node may be behind and still count as ready.
 const LAG: u64 = 2;
-/// How recently a follower must have been confirmed up to date to count as ready.
+/// A follower counts as ready only if it was known to be up to date within this many milliseconds.
 const BEHIND_MS: u64 = 5_000;
 
 /// The declarations of one epoch.
@@ -38,7 +38,7 @@ struct SentDeclaration {
     at: Instant,
 }
 
-/// An agreed change whose committee lists this node.
+/// An agreed change whose new committee lists this node.
 struct Prospect<'a> {
     agreed: &'a AgreedChange,
     next: Topology,
@@ -83,7 +83,8 @@ impl Declarer {
         Ok(oldest)
     }
 
-    /// Sends a declaration unless a recent one is on the ledger or pending. Returns why the last one failed, if it did.
+    /// Sends a declaration unless a recent one is pending or already on the ledger. If the last declaration failed,
+    /// returns the reason.
     fn renew(
         &mut self,
         context: &ValidatorContext,
@@ -130,8 +131,8 @@ impl Prospect<'_> {
         let of_activity = match &term.activity {
             Activity::Votes { engine, .. } => {
                 let status = engine.status();
-                // Do not declare until the newcomers are ready: they may take days, and each renewed declaration adds a
-                // block.
+                // Wait for the newcomers before declaring. They may take days to become ready, and every renewal of
+                // this node's declaration in the meantime would add a block.
                 self.waiting_for(newcomers(term.committee.topology(), &self.next))
                     .or_else(|| (status.duty != Duty::Votes).then(|| "this node is not voting".to_owned()))
                     .or_else(|| lag(status.final_height))
@@ -150,7 +151,7 @@ impl Prospect<'_> {
         of_activity.or_else(|| missing_links(context, &self.next, "next"))
     }
 
-    /// Names those of `nodes` that are not ready yet. Returns `None` if all are ready.
+    /// Returns a message that lists which of `nodes` are not ready yet, or `None` if all are ready.
     fn waiting_for<'v>(&self, nodes: impl Iterator<Item = (ValidatorId, &'v Validator)>) -> Option<String> {
         let missing = nodes.filter(|(_, node)| !self.agreed.is_ready(&node.vote_key, wall_ms()));
         let names: Vec<&str> = missing.map(|(_, node)| node.name.as_str()).collect();

@@ -1,5 +1,5 @@
-//! Serves final blocks to peers that the core cannot serve: those in another epoch or outside the committee (SPEC
-//! 3.16 E6).
+//! Serves final blocks to peers that are in another epoch or outside the committee. The core cannot serve these peers
+//! (SPEC 3.16 E6).
 
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -21,7 +21,7 @@ use crate::quota::PeerQuotas;
 use crate::role::RoleContext;
 use crate::runs::{FollowerFrame, LinkAnswer};
 
-/// How long to hold a peer's first frame of the next epoch while waiting for this node to enter that epoch.
+/// When a peer's first frame of the next epoch arrives early, how long to wait for this node to enter that epoch.
 const EARLY: Duration = Duration::from_millis(500);
 /// Per-peer limits on the number and total size of messages queued for the driver.
 pub(crate) const WAITING_MESSAGES: usize = 256;
@@ -35,7 +35,7 @@ pub(crate) struct PeerInbox {
     batches: PeerIntake,
     history: HistoryServer,
     links: Links,
-    /// For each peer, the last epoch for which one of its frames was held. Only one frame per peer and epoch is held.
+    /// The epoch of each peer's most recent early frame. This node waits at most once per peer and epoch.
     awaited: Mutex<BTreeMap<NetKey, u64>>,
 }
 
@@ -104,8 +104,8 @@ impl PeerInbox {
         self.term.get()
     }
 
-    /// Verifies a message, on a blocking thread if it carries certificates. Returns `None` if the node is shutting
-    /// down.
+    /// Verifies a message. Messages that carry certificates are verified on a blocking thread. Returns `None` if the
+    /// node is shutting down.
     async fn verify(term: Arc<Term>, message: Message) -> Result<Option<VerifiedMessage>, String> {
         let is_cheap = match message {
             Message::Vote(_)

@@ -1,4 +1,4 @@
-//! A node with keys: a validator, or a node that is joining or has left the committee.
+//! Runs a node that has keys: a validator, a node that is joining the committee, or one that has left it.
 //!
 //! The links, the pool and admission last as long as the process. The component that adds blocks lasts for only one
 //! epoch (a [`Term`]), and the [`Supervisor`] replaces it at each boundary. That component is the engine if the
@@ -71,8 +71,8 @@ impl RunningValidator {
         let supervisor = Supervisor::start(context.clone(), operator)?;
         let term = supervisor.term();
         let on_panic = {
-            // Capture only the fault: threads that are never joined hold this closure, so it must not keep the ledger's
-            // files open.
+            // Capture only `fault`, not the whole context. Threads that are never joined hold this closure, and would
+            // otherwise keep the ledger's files open.
             let fault = context.role.fault.clone();
             move |reason| fault.set_fatal(reason)
         };

@@ -63,7 +63,8 @@ impl Departure {
     }
 }
 
-/// The status of a node whose chain ends before an epoch that the node had already entered, as after a restore.
+/// The status of a node whose chain ends in an earlier epoch than the node had already reached. This happens after a
+/// restore.
 pub(super) fn of_restored(epoch: &Epoch, reached: u64) -> SeatStatus {
     let detail = format!(
         "this node had reached epoch {reached}, but its blocks end in epoch {}, so it is catching up. If it has no \
@@ -100,7 +101,7 @@ pub(super) fn of_outsider(
             return Ok(SeatStatus { leaving, ..SeatStatus::default() });
         }
         (None, None, None) => {
-            "no proposal lists this node's keys in the blocks copied so far: a member must run the command that \
+            "the blocks copied so far have no proposal with this node's keys: a member must run the command that \
              `dgt join` printed"
                 .to_owned()
         }

@@ -20,8 +20,8 @@ use crate::engine::EngineHandle;
 use crate::network::LinkState;
 use crate::status::{catching_up, disk_free_bytes, files, quorum};
 
-/// Adds client batches to the pool and broadcasts them. A node without a seat does this only while it has links to a
-/// quorum and its handover, if any, has not ended. Otherwise it forwards the batches to a source.
+/// Adds client batches to the pool and broadcasts them. A node without a seat forwards them to a source instead if it
+/// lacks links to a quorum, or if its handover period has ended.
 pub(super) struct ValidatorIntake {
     pub(super) context: Arc<ValidatorContext>,
     pub(super) term: CurrentTerm,

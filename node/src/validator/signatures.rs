@@ -1,5 +1,5 @@
-//! Caches valid signatures, so that each is verified only once. A vote arrives on its own and again in every
-//! peer's certificates, and a faulty validator may keep replaying valid messages.
+//! Caches valid signatures, so that each is verified only once. The same signature arrives many times: first in a vote,
+//! then in every peer's certificates. A faulty validator may also keep replaying valid messages.
 
 use std::collections::{BTreeMap, HashSet};
 
@@ -18,7 +18,7 @@ pub(super) struct Remembering<V> {
     good: BTreeMap<VoteKey, Mutex<Good>>,
 }
 
-/// A signer's most recent valid signatures. When `newer` is full, it replaces `older`.
+/// A signer's most recent valid signatures. When `newer` is full, its contents replace those of `older`.
 #[derive(Default)]
 struct Good {
     newer: HashSet<Hash>,

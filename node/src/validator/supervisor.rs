@@ -26,7 +26,7 @@ use crate::reason::reason;
 use crate::runs::LinkedSource;
 use crate::vote_keys::VoteKeys;
 
-/// How often links and lag are checked while an agreed change is pending or this node has no seat.
+/// How often to check this node's links and lag while an agreed change is pending or the node has no seat.
 const TICK: Duration = Duration::from_millis(100);
 
 pub(super) enum Wakeup {
@@ -50,7 +50,8 @@ enum EpochWorker {
 
 struct EpochState {
     epoch: Arc<Epoch>,
-    /// The newest epoch that this node had entered before `epoch` began. After a restore, it may be later than `epoch`.
+    /// The highest epoch that this node had ever entered, read when it enters `epoch`. After a restore, it may be
+    /// higher than `epoch`.
     reached: u64,
     keys: VoteKeys,
     membership: Membership,
@@ -135,9 +136,9 @@ impl Supervisor {
         self.report(progress)
     }
 
-    /// Clears the rollback guard once a declaration sent by this process is committed. The commit proves that no later
-    /// epoch had begun when this process started. So no earlier process can have voted in a later epoch, whatever
-    /// happened to the vote store (SPEC 3.16 E5).
+    /// Clears the rollback guard once a declaration sent by this process is committed. The commit proves that the next
+    /// epoch had not begun when this process started. No earlier process can therefore have voted in that epoch, even
+    /// if the vote store has lost votes (SPEC 3.16 E5).
     fn clear_guard_if_proven(&mut self) -> Result<()> {
         if !self.has_seat()
             && !self.state.is_guard_cleared
@@ -161,8 +162,8 @@ impl Supervisor {
         let (worker, term) = self.state.begin(&self.context, Occasion::Boundary)?;
         self.worker = Some(worker);
         self.terms.send_replace(term);
-        // Batches that arrived during the switch were reported only to the old engine, and were not sent to the new
-        // validators. Report and send them again.
+        // If batches arrived during the switch, the new engine has not been notified of them, and the new validators
+        // have not received them. Catch up on both.
         self.term().pool_changed();
         self.context.broadcast.send_pending();
         let Epoch { number, height, topology, .. } = &*self.state.epoch;
@@ -233,8 +234,8 @@ impl EpochState {
     fn begin(&self, context: &ValidatorContext, occasion: Occasion) -> Result<(EpochWorker, Arc<Term>)> {
         let ValidatorContext { role, home, .. } = context;
         let Epoch { number, topology, .. } = &*self.epoch;
-        // Record the epoch before renaming the keys. Without the record, the node would refuse to start with a key that
-        // the network file does not list.
+        // Record the epoch before renaming the keys. After the rename, the network file no longer lists this node's
+        // key, and the node would refuse to start without the record.
         if *number > self.reached {
             reached::write(home, role.lineage.current(), *number)?;
         }
@@ -277,7 +278,8 @@ impl EpochState {
     /// Picks up newly agreed changes, declarations and addresses.
     fn follow_membership(&mut self, context: &ValidatorContext) -> Result<()> {
         let stored = context.state_of(setting::TOPOLOGY)?;
-        // A different committee means that a boundary has just been committed. The next step handles that.
+        // If the stored committee differs from this epoch's, a boundary has just been committed. The supervisor's next
+        // `step` handles the boundary.
         if stored != self.stored_membership
             && let Some(membership) =
                 Membership::decode(&stored).filter(|it| it.committee == self.epoch.topology)
@@ -299,9 +301,9 @@ impl EpochState {
             &context.settings,
         );
         let is_listed = roster.peers.remove(&context.net_key).is_some();
-        // Peers refuse a node that is not in the roster, so an unlisted node normally does not dial them. A later epoch
-        // may list the node, though. It therefore still dials if it knows that a later epoch exists, or if the links
-        // are its only way to learn of one.
+        // Peers refuse a node that is not in the roster, so an unlisted node normally does not dial them. However, a
+        // later epoch may list this node. So it still dials if it knows that a later epoch exists, or if it has no
+        // other way to find out.
         if !is_listed && !self.is_past() && (self.departure.is_some() || !context.settings.join.is_empty()) {
             roster.peers.clear();
         }

@@ -1,4 +1,5 @@
-//! A node's activity in one epoch, as seen by the threads that run across epochs.
+//! A term is what a node does during one epoch: vote or follow. Threads that outlive an epoch access the current term
+//! through a handle.
 
 use std::sync::Arc;
 

@@ -82,7 +82,7 @@ impl Compare {
     }
 }
 
-/// Runs a binary once, in a separate process and on a new network.
+/// Runs the benchmark once against `binary`, in a separate process and on a new network.
 fn measure(binary: &Path, words: &str) -> Figures {
     let binary = binary.canonicalize().unwrap_or_else(|error| panic!("{}: {error}", binary.display()));
     let file = tempfile::NamedTempFile::new().expect("creating a temporary file");
@@ -112,8 +112,8 @@ fn ratios(base: &Figures, with: &Figures) -> Figures {
     ratios
 }
 
-/// Prints the ratios of the medians, with the range of the ratios over all pairs of runs. A difference counts as
-/// significant if the ratio is above 1 in every pair, or below 1 in every pair.
+/// Prints, for each figure, the ratio of the two medians and the range of the per-pair ratios. (A pair is one run of
+/// each build.) A difference counts as significant if the ratio is above 1 in every pair, or below 1 in every pair.
 fn print_ratios(base: &Summary, with: &Summary, pairs: &Summary) {
     println!("  {:<34} {:>10} {:>10}   with / base", "medians", "base", "with");
     for (name, spread) in pairs.whole() {

@@ -19,14 +19,14 @@ use tests::measure::{
 const RUNS: u32 = 3;
 /// The default number of accounts. `DGT_BENCH_ACCOUNTS` overrides it.
 const ACCOUNTS: u32 = 200_000;
-/// The percentage of transactions that change the same account.
+/// The percentage of transactions that all update a single hot account.
 const HOT_SHARE: u32 = 5;
-/// The number of transactions in flight when measuring peak throughput. Each entry is (minimum batch size,
-/// transactions). [`Part::Window`] doubles the number, to show that a larger window does not raise the throughput.
+/// The number of transactions in flight (the *window*) when measuring peak throughput. Each entry is (minimum batch
+/// size, window). [`Part::Window`] doubles the window, to show that a larger one does not raise the throughput.
 const IN_FLIGHT: [(u32, u32); 2] = [(100, 6_400), (1, 1_024)];
 /// Transactions per second for [`Part::Lone`]: slow enough that each is decided long before the next is sent.
 const LONE: u32 = 5;
-/// An upper bound on the transactions per second of a client that waits for each commit.
+/// An upper bound on the rate, in transactions per second, of a client that waits for each commit.
 const ONE_BY_ONE: f64 = 400.0;
 /// The number of state versions that a pruned network keeps.
 const KEPT: u64 = 100;
@@ -72,11 +72,11 @@ enum Part {
     Peak,
     /// One run of the peak measurement with twice the window
     Window,
-    /// Latency at 25% and 50% of peak throughput
+    /// Latency in an open loop, at 25% and 50% of peak throughput
     Open,
-    /// Single transactions on an idle network
+    /// Latency of single transactions on an idle network
     Lone,
-    /// Peak throughput of a network that keeps only the newest states
+    /// Peak throughput of a network that keeps only the newest state versions
     Pruned,
 }
 
@@ -161,7 +161,7 @@ impl Full {
 }
 
 impl Kind {
-    /// The arguments for a closed-loop run with `times` times the window of the peak measurement.
+    /// The arguments for a closed-loop run. Its window is that of the peak measurement, multiplied by `times`.
     fn window(self, times: u32) -> String {
         let (_, in_flight) = IN_FLIGHT
             .into_iter()
@@ -174,7 +174,7 @@ impl Kind {
         self.show_as("load", pace, stand, output, runs, ceiling)
     }
 
-    /// Measures `runs` times, each time from the initial state.
+    /// Repeats the measurement `runs` times, starting from the initial state each time.
     fn show_as(
         self,
         what: &str,
@@ -218,7 +218,7 @@ impl Kind {
 fn lone(shape: Shape, stand: &mut Stand, output: &mut Output) {
     let calibration = show_calibration(output);
     for (pace, words) in [
-        (format!("{LONE} a second, each alone"), format!("--rate {LONE}")),
+        (format!("{LONE} per second on an idle network"), format!("--rate {LONE}")),
         ("one after the other".into(), "--window 1".into()),
     ] {
         let run = |_| {

@@ -75,7 +75,7 @@ pub(crate) fn aggregates(network: &Testnet, rows: u32) -> [f64; 2] {
         start.elapsed().as_secs_f64() * 1e3
     };
     [AGGREGATE, GROUPED].map(|sql| {
-        // The first query starts the worker process.
+        // Warm up: the first query has to start the worker process.
         time(sql);
         let pids = with_children(network.pids()[0]);
         let before = CpuTimes::of_all(&pids);

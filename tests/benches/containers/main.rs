@@ -1,4 +1,5 @@
-//! Compares containers with PostgreSQL on the same machine: `cargo bench -p tests --bench containers`.
+//! Compares dgt's containers (ledger tables) with PostgreSQL on the same machine: `cargo bench -p tests --bench
+//! containers`.
 #![allow(clippy::print_stdout, clippy::unwrap_used, reason = "a benchmark prints and fails by panicking")]
 
 mod bulk;
@@ -57,7 +58,7 @@ fn main() {
     );
     report("SQL thread, us per row", thread_us, &Goal::AtMost(5.0));
     report("SQL thread, longest delay in s", behind_s, &Goal::AtMost(1.0));
-    report("commit p99, with two endless queries / without", slowdown, &Goal::AtMost(1.5));
+    report("slowdown of commit p99 under two endless queries", slowdown, &Goal::AtMost(1.5));
 }
 
 fn report(figure: &str, value: f64, goal: &Goal) {

@@ -56,7 +56,7 @@ pub(crate) fn height(network: &Testnet, node: usize) -> u64 {
     network.status(node)["height"].as_str().unwrap().parse().unwrap()
 }
 
-/// Prints and returns the CPU time of the processes' threads since `before`.
+/// Prints and returns the CPU time that each thread of these processes has used since `before`.
 pub(crate) fn profile(pids: &[i32], before: &CpuTimes, count: u32, unit: &str) -> CpuTimes {
     let used = CpuTimes::of_all(pids).since(before);
     println!(

@@ -1,4 +1,4 @@
-//! Steady loads: how well the SQL thread keeps up, and how endless queries affect commit latency.
+//! Steady loads: how well the SQL thread keeps up, and how non-terminating queries affect commit latency.
 
 use std::collections::VecDeque;
 use std::thread::{scope, sleep};
@@ -18,7 +18,7 @@ const ENDLESS: &str =
 const PUT_EVERY: Duration = Duration::from_millis(100);
 const SAMPLE_EVERY: Duration = Duration::from_millis(20);
 
-/// Puts 10,000 rows per second. Returns the SQL thread's CPU time in microseconds per row, and its longest delay in
+/// Writes 10,000 rows per second. Returns the SQL thread's CPU time in microseconds per row, and its maximum lag in
 /// seconds.
 pub(crate) fn sql_thread(network: &Testnet, first_row: u32, span: Duration) -> (f64, f64) {
     let node = network.client(0);
@@ -44,7 +44,7 @@ pub(crate) fn sql_thread(network: &Testnet, first_row: u32, span: Duration) -> (
     (used.threads()["query"] * 1e6 / f64::from(rows), delay.as_secs_f64())
 }
 
-/// The longest time from seeing a height committed to seeing it in the SQL file.
+/// The longest observed delay between a block's commit and its appearance in the SQL file.
 fn longest_delay(network: &Testnet, is_load_over: impl Fn() -> bool) -> Duration {
     let mut awaited = VecDeque::new();
     let mut longest = Duration::ZERO;
@@ -61,8 +61,8 @@ fn longest_delay(network: &Testnet, is_load_over: impl Fn() -> bool) -> Duration
     }
 }
 
-/// The ratio of p99 commit latency with and without two endless queries on the client's node. The baseline is measured
-/// both before and after, because the machine's speed drifts.
+/// The factor by which p99 commit latency grows while two non-terminating queries run on the client's node. The
+/// baseline is measured both before and after the queries, because the machine's speed drifts.
 pub(crate) fn slowdown_by_queries(network: &Testnet, span: Duration) -> f64 {
     let mut quiet = commit_times(network, "before", span / 2);
     let busy = scope(|threads| {
@@ -73,7 +73,7 @@ pub(crate) fn slowdown_by_queries(network: &Testnet, span: Duration) -> f64 {
                 while Instant::now() < end {
                     let start = Instant::now();
                     let answer = query(node, ENDLESS);
-                    assert!(start.elapsed() > Duration::from_secs(1), "the query did not run: {answer}");
+                    assert!(start.elapsed() > Duration::from_secs(1), "the query ended too soon: {answer}");
                 }
             });
         }

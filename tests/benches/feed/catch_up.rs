@@ -1,5 +1,5 @@
-//! Compares a new feed's catch-up rate with that of a binary COPY, which loads the same rows from files into identical
-//! tables and indexes.
+//! Compares the catch-up rate of a new feed with the rate of PostgreSQL's binary COPY. The COPY loads the same rows
+//! from files into identical tables and indexes.
 
 use std::time::Instant;
 

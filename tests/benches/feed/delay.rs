@@ -1,5 +1,5 @@
-//! Measures the time from a block's commit on the source (when its batches become COMMITTED) until a query on the
-//! mirror sees its rows.
+//! Measures the mirror's delay: the time from when the source commits a block (its batches become COMMITTED) until a
+//! query on the mirror sees the block's rows.
 
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
 use std::time::{Duration, Instant};
@@ -17,11 +17,11 @@ pub(crate) fn sample(source: &Client, database: &str, load: impl FnOnce()) -> Ve
     let (commits, committed) = mpsc::channel();
     std::thread::scope(|scope| {
         scope.spawn(move || watch_source(source, &stopped, &commits));
-        let runtime = tokio::runtime::Runtime::new().expect("a runtime");
+        let runtime = tokio::runtime::Runtime::new().expect("creating the Tokio runtime");
         let delays = scope.spawn(move || runtime.block_on(watch_mirror(database, committed)));
         load();
         drop(stop);
-        delays.join().expect("sampling")
+        delays.join().expect("the sampling thread does not panic")
     })
 }
 
@@ -43,7 +43,8 @@ fn watch_source(source: &Client, stop: &Receiver<()>, commits: &mpsc::Sender<(i6
 }
 
 async fn watch_mirror(database: &str, commits: Receiver<(i64, Instant)>) -> Vec<Duration> {
-    let session = Destination::resolve(Some(database)).expect("a URI").connect().await.expect("a connection");
+    let session =
+        Destination::resolve(Some(database)).expect("a URI").connect().await.expect("opening a connection");
     session.client.batch_execute("LISTEN ledger").await.expect("listening");
     let query = session.client.prepare("SELECT FROM ledger.blocks WHERE height = $1").await.expect("a query");
     let mut delays = Vec::new();

@@ -23,7 +23,7 @@ struct Arguments {
     /// The network, as CLUSTERSxNODES
     #[arg(long, default_value = "1x4")]
     shape: Shape,
-    /// Batches in flight while the peak is measured
+    /// Number of batches in flight while peak throughput is measured
     #[arg(long, default_value_t = 64)]
     window: u32,
     /// Append every set of figures to this file, as a line of JSON
@@ -68,8 +68,8 @@ fn main() {
     }
 }
 
-/// Runs a load three times: without a feed, with a feed, and again with the feed to sample the delay. Sampling needs
-/// its own run because it puts extra load on the node.
+/// Runs a load three times: without a feed, with a feed, and again with the feed while sampling how far the mirror
+/// lags. Sampling needs its own run because it puts extra load on the node.
 fn in_step(postgres: &Postgres, stand: &mut Stand, load: &str) -> Figures {
     let without = stand.measure(load, 0.0);
     let source = stand.network().client(0).clone();

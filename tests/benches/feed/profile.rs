@@ -1,10 +1,11 @@
-//! The CPU time of each stage between a node and the mirror.
+//! Measures the CPU time spent in each stage of the pipeline from a node to the mirror.
 
 use tests::feed::Feed;
 use tests::measure::{CpuTimes, Figures};
 use tests::postgres::{Postgres, SUPERUSER};
 
-/// Finds the feed's backend: the newest TCP connection to the mirror database. psql connects over the Unix socket.
+/// Finds the PostgreSQL backend that serves the feed. It is the one with the newest TCP connection to the mirror
+/// database; psql does not match, because it uses the Unix socket.
 const BACKEND: &str = "SELECT pid FROM pg_stat_activity WHERE datname = 'mirror' AND client_addr IS NOT NULL
                        ORDER BY backend_start DESC LIMIT 1";
 
@@ -16,12 +17,12 @@ pub(crate) struct Profile {
 
 impl Profile {
     pub(crate) fn start(postgres: &Postgres, feed: &Feed, nodes: Vec<i32>) -> Self {
-        let backend = postgres.psql(SUPERUSER, BACKEND).parse().expect("the feed's backend");
+        let backend = postgres.psql(SUPERUSER, BACKEND).parse().expect("finding the feed's backend");
         let pids = [nodes, vec![feed.pid()], vec![backend]];
         Self { before: pids.each_ref().map(|pids| CpuTimes::of_all(pids)), pids }
     }
 
-    /// Moves the baseline to before the feed started. `nodes` holds the nodes' CPU times at that point.
+    /// Backdates the baseline to just before the feed started. `nodes` is the CPU time that the nodes had used by then.
     pub(crate) fn backdated(self, nodes: CpuTimes) -> Self {
         Self { before: [nodes, CpuTimes::default(), CpuTimes::default()], ..self }
     }

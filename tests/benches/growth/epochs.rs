@@ -16,7 +16,7 @@ use txfamilies::topology::ChangeStep;
 use crate::{Growth, LOAD, filled};
 
 const BOUNDARIES: usize = 100;
-/// The pause after each boundary, which lets the network return to its normal pace.
+/// How long to wait after each boundary, so that the network returns to its normal pace.
 const SPACING: Duration = Duration::from_millis(200);
 
 pub(crate) fn measure(growth: &mut Growth) {
@@ -53,21 +53,22 @@ fn under_load(
     let options = format!("load --batch-size 100 --rate {rate:.0} --seconds {seconds}{urls}");
     let options = Options::parse_from(options.split(' '));
     let (tell, milestones) = channel();
-    let runtime = Runtime::new().expect("a runtime");
+    let runtime = Runtime::new().expect("creating the Tokio runtime");
     let load = std::thread::spawn(move || runtime.block_on(run_watched(options, move || _ = tell.send(()))));
     milestones.recv().expect("the load begins");
     let mut figures = change(network);
     assert!(milestones.try_recv().is_err(), "the change took longer than the {seconds} s of load");
-    let (report, _) = load.join().expect("the load generator").expect("a complete run");
+    let (report, _) =
+        load.join().expect("the load generator does not panic").expect("the load run completes");
     assert_eq!((report.whole_run.rejected, report.whole_run.undecided), (0, 0), "{report}");
     figures.add("committed_per_second", report.measured.committed_per_second);
-    figures.add("latency_p99_ms", report.measured.latency.expect("a latency").p99_ms);
+    figures.add("latency_p99_ms", report.measured.latency.expect("the report includes latencies").p99_ms);
     figures.add("refusals", report.measured.refusals as f64);
     figures
 }
 
-/// Crosses `BOUNDARIES` boundaries and measures the pause at each one. The pause is the difference between the header
-/// timestamps of the boundary and the next block.
+/// Crosses `BOUNDARIES` epoch boundaries and measures the pause at each one. The pause is the difference between the
+/// timestamps of the boundary block and the next block.
 fn pauses(network: &Testnet) -> Figures {
     for (epoch, delegate) in (1..).zip([true, false].into_iter().cycle()).take(BOUNDARIES) {
         let step = ChangeStep::Delegate { name: network.name(3), delegate };
@@ -102,7 +103,7 @@ fn pause_ms(network: &Testnet, epoch: &Value) -> u64 {
 fn admit(network: &Testnet, step: ChangeStep) -> Figures {
     let began = Instant::now();
     network.client(0).commit(&network.proposal(vec![step], false));
-    network.wait("a vote of the new node", || {
+    network.wait("the new node has voted", || {
         let votes = network.client(4).try_get("/votes").map_err(|error| error.to_string())?.text;
         if votes.contains(&network.name(4)) { Ok(()) } else { Err(votes) }
     });

@@ -1,4 +1,5 @@
-//! Measures one node while its chain grows from empty to long, under the resource limits of a Docker Compose project.
+//! Measures one node as its chain grows, starting from an empty chain. The node runs under the default resource limits
+//! of a Docker Compose project.
 
 use tests::control_group::{ControlGroup, Limits};
 use tests::measure::{Shape, Stand, number_from_env};

@@ -1,5 +1,5 @@
-//! How costs grow: `cargo bench -p tests --bench growth [-- PARTS..] [--large]`. The parts are `accounts`, `nodes`,
-//! `payloads`, `sync`, `replica`, `epochs` and `history`; `docs/benchmark.md` explains them and their figures.
+//! Measures how costs scale: `cargo bench -p tests --bench growth [-- PARTS..] [--large]`. The parts are `accounts`,
+//! `nodes`, `payloads`, `sync`, `replica`, `epochs` and `history`; `docs/benchmark.md` explains them and their figures.
 #![allow(clippy::print_stdout, clippy::panic, reason = "a benchmark prints and fails by panicking")]
 
 mod epochs;
@@ -13,19 +13,20 @@ use clap::{Parser, ValueEnum};
 use ledger_types::signature::Curve;
 use tests::measure::{Calibration, Figures, Output, Shape, Stand, at_most, ceiling, number_from_env, words};
 
-/// The default number of accounts for all parts except `accounts`. `DGT_BENCH_ACCOUNTS` overrides it.
+/// The default number of accounts in every part except `accounts`. `DGT_BENCH_ACCOUNTS` overrides it.
 const ACCOUNTS: u32 = 20_000;
-/// The numbers of accounts for the part `accounts`.
+/// The account counts at which the `accounts` part measures.
 const SIZES: [u32; 2] = [100_000, 1_000_000];
-/// The additional number of accounts to measure with `--large`. That run takes hours and about 50 GB.
+/// The account count that `--large` adds to `SIZES`. That run takes hours and needs about 50 GB.
 const LARGE: u32 = 10_000_000;
-/// The networks for the part `nodes`. The last two have the same number of nodes.
+/// The networks for the `nodes` part, as (clusters, nodes per cluster). The last two have the same total number of
+/// nodes.
 const SHAPES: [(u16, u16); 5] = [(1, 1), (1, 2), (1, 4), (1, 8), (2, 4)];
-/// The payload sizes for the part `payloads`.
+/// The payload sizes in bytes for the `payloads` part.
 const PAYLOADS: [u32; 3] = [100, 1_000, 10_000];
 /// The load for all parts except `payloads`. It saturates every network in `SHAPES`.
 const LOAD: &str = "--batch-size 100 --window 64";
-/// The load for large payloads. The bytes in flight must fit into a pool.
+/// The load for large payloads. Its window is smaller, because all batches in flight must fit into a node's pool.
 const LOAD_OF_LARGE: &str = "--batch-size 100 --window 32";
 
 #[derive(Debug, Parser)]
@@ -34,7 +35,7 @@ struct Arguments {
     /// Parts to measure
     #[arg(value_enum, default_values = ["accounts", "nodes", "payloads", "sync", "replica", "epochs"])]
     parts: Vec<Part>,
-    /// Network for the part `accounts`, as CLUSTERSxNODES
+    /// Network for the `accounts` part, as CLUSTERSxNODES
     #[arg(long, default_value = "1x4")]
     shape: Shape,
     /// Also measure ten million accounts
@@ -47,17 +48,17 @@ struct Arguments {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum Part {
-    /// Cost of a transaction with a growing number of accounts
+    /// Cost of a transaction as the number of accounts grows
     Accounts,
-    /// Cost of a transaction with a growing number of nodes
+    /// Cost of a transaction as the number of nodes grows
     Nodes,
-    /// Cost of a transaction with a growing payload size
+    /// Cost of a transaction as the payload grows
     Payloads,
     /// Sync rate of a wiped node, and startup time with a long chain
     Sync,
     /// Catch-up rate of a new replica, and commit latency with and without a replica
     Replica,
-    /// Pause at a boundary, admission of a node, and rotation of all keys
+    /// Length of the pause at an epoch boundary, time to add a node, and time to rotate all keys
     Epochs,
     /// Commit rate of one node under Docker resource limits as its chain grows; takes half an hour and is not run by
     /// default

@@ -7,7 +7,7 @@ use tests::node::{Home, Node, Start};
 
 use crate::{Growth, LOAD, filled, runs};
 
-/// The load under which latency is measured, as a share of the peak.
+/// The load at which latency is measured, as a fraction of peak throughput.
 const SHARE: f64 = 0.25;
 
 pub(crate) fn measure(growth: &mut Growth) {
@@ -44,7 +44,7 @@ pub(crate) fn measure(growth: &mut Growth) {
     growth.show("replica", &load, &pairs);
 }
 
-/// Starts a replica of the first node, and waits until it has all blocks.
+/// Starts a replica that follows the first node, and waits until the replica has all blocks.
 fn catch_up(stand: &mut Stand, home: &Home) -> Node {
     let network = stand.network();
     let start = Start::new(home).arg("--network").arg(network.path().join("network.toml"));

@@ -58,7 +58,8 @@ fn fetch_and_start(stand: &mut Stand, made: &Figures) -> Figures {
     figures
 }
 
-/// Starts a node, and adds two times to `figures`: until it serves requests, and until it is ready.
+/// Starts a node, and adds two durations to `figures`: the time until the node serves requests, and the time until it
+/// is ready.
 fn add_start(figures: &mut Figures, network: &mut Testnet, index: usize, name: &str) {
     let start = Instant::now();
     network.start_node(index);

@@ -1,4 +1,4 @@
-//! Copies the source of the consensus crate and patches every mutant of the table into the copy.
+//! Copies the source of the consensus crate and applies every mutant in `src/table` to the copy.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -7,7 +7,7 @@ use std::{env, fs};
 #[path = "src/patch.rs"]
 mod patch;
 #[path = "src/table/mod.rs"]
-#[allow(dead_code, reason = "the library uses the rest")]
+#[allow(dead_code, reason = "some items are used only by the library")]
 mod table;
 
 fn main() {
@@ -41,7 +41,7 @@ fn main() {
     }
 }
 
-/// Gives the copy its own module `quorum`, so that mutants can patch it.
+/// Gives the copied crate its own `quorum` module, so that mutants can patch that module too.
 fn add_quorum(path: &Path, files: &mut BTreeMap<String, String>) {
     println!("cargo::rerun-if-changed={}", path.display());
     let quorum = fs::read_to_string(path).expect("reading quorum.rs");
@@ -53,7 +53,7 @@ fn add_quorum(path: &Path, files: &mut BTreeMap<String, String>) {
 /// Reads all source files below `folder`, keyed by their path relative to `root`, with `/` as separator.
 fn read(root: &Path, folder: &Path, files: &mut BTreeMap<String, String>) {
     for entry in fs::read_dir(folder).expect("listing the consensus crate's source files") {
-        let path = entry.expect("readable").path();
+        let path = entry.expect("reading a directory entry").path();
         if path.is_dir() {
             read(root, &path, files);
         } else if path.extension().is_some_and(|extension| extension == "rs") {

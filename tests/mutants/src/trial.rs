@@ -13,9 +13,9 @@ use crate::twins;
 pub enum Sign {
     /// The oracle reports a violation.
     Violation,
-    /// The chain forks, in a scenario beyond the fault bounds.
+    /// The chain forks, in a scenario that exceeds the fault bounds.
     Fork,
-    /// The chain forks and no node halts, in a scenario beyond the fault bounds.
+    /// The chain forks and no node halts, in a scenario that exceeds the fault bounds.
     NoHalt,
 }
 

@@ -20,9 +20,9 @@ macro_rules! say {
     };
 }
 
-/// The default limit of seeds for each attack.
+/// The default maximum number of seeds per attack.
 const SEEDS: u64 = 400;
-/// The number of seeds with which each attack is played against the unmutated crate.
+/// The number of seeds per attack in the control test, which uses the unmutated crate.
 const CONTROL_SEEDS: u64 = 12;
 /// The number of worker threads. The active mutant is a thread-local setting.
 const JOBS: usize = 2;

@@ -1,4 +1,4 @@
-//! Scenarios that expose a mutant are shrunk to short ones that expose it too.
+//! A scenario that exposes a mutant is shrunk to a shorter one that still exposes the mutant.
 
 use consensus::mutant;
 use mutants::sim::{Family, Scenario, Verbosity, run, shrink};

@@ -1,4 +1,4 @@
-//! Twins detects mutants too, using the same scenarios that the unmutated crate passes.
+//! Checks that the Twins scenarios, which the unmutated crate passes, also detect mutants.
 
 use mutants::trial::twins_against;
 
@@ -10,7 +10,7 @@ macro_rules! say {
     };
 }
 
-/// Scenarios for each mutant.
+/// The number of scenarios to run against each mutant.
 const SCENARIOS: u64 = 400;
 
 #[test]

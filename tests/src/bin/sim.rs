@@ -1,4 +1,4 @@
-//! The command line of the simulator: `sim run` plays many seeds, `sim replay` prints the events of one.
+//! The simulator's command line: `sim run` runs many seeds, and `sim replay` prints the events of a single seed.
 #![allow(clippy::print_stdout, reason = "prints reports")]
 
 use std::path::{Path, PathBuf};
@@ -44,8 +44,8 @@ enum Command {
         #[command(flatten)]
         family: FamilyArgs,
     },
-    /// Run the Twins scenarios: one of four validators runs as two processes, under every network partition in each of
-    /// the first four views
+    /// Run the Twins scenarios: one of four validators runs as two processes, and every network partition is tried in
+    /// each of the first four views
     Twins {
         /// Number of scenarios, at most 262,144; they are ordered so that a partial run is a fair sample
         #[arg(long, default_value_t = twins::SCENARIOS)]
@@ -85,22 +85,22 @@ impl FromStr for Subject {
     }
 }
 
-/// Restricts the scenarios. By default all are allowed.
+/// Options that restrict which scenarios are generated. By default there is no restriction.
 #[derive(Args, Debug)]
 struct FamilyArgs {
-    /// Short scenarios in which the committee changes, with faults aimed at the boundaries
+    /// Generate short scenarios in which the committee changes, with faults aimed at the epoch boundaries
     #[arg(long)]
     changes: bool,
     /// Sizes of the clusters, as in `4,4,4,4`
     #[arg(long, value_delimiter = ',')]
     shape: Option<Vec<usize>>,
-    /// Fault model: honest, m1, m2 or beyond
+    /// Fault model: honest, m1, m2, or beyond (exceeds the fault bounds)
     #[arg(long)]
     model: Option<String>,
     /// Number of faulty validators
     #[arg(long)]
     liars: Option<usize>,
-    /// Behaviours (characters) from which those of the faulty validators are chosen, as in `silent,late`
+    /// Behaviours (characters) that faulty validators may be given, as in `silent,late`
     #[arg(long, value_delimiter = ',')]
     casting: Option<Vec<String>>,
     /// Faults to exclude: losses, partitions, crashes, disks, clocks, restores, rollbacks, drills or all
@@ -211,7 +211,7 @@ fn main() -> Result<ExitCode> {
                 outcome.blocks, outcome.events, outcome.virtual_ms
             );
             println!(
-                "views to progress {:?}, must progress {}",
+                "views to progress {:?}, progress required {}",
                 outcome.views_to_progress, outcome.must_progress
             );
             println!("trace {:016x}", outcome.trace);

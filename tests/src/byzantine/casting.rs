@@ -40,13 +40,13 @@ pub enum Casting {
     WrongRoot,
     /// Builds blocks on parents that it must not use.
     ForkingLeader,
-    /// Replays old messages, and votes from other networks.
+    /// Replays old messages, as well as votes that were signed for other networks.
     Replayer,
     /// Sends too many messages.
     Flooder,
-    /// Sends messages in the name of others.
+    /// Impersonates other validators.
     Forger,
-    /// Gives false answers to the rollback guard of starting nodes.
+    /// Gives false answers to the rollback guard of nodes that are starting up.
     LiarAboutItsPast,
     /// Gives false answers to sync requests.
     LiarInSync,
@@ -73,7 +73,7 @@ impl Casting {
     ];
 
     /// The characters that fork the chain if there are more faulty validators than the fault bounds allow, or if
-    /// quorums are too small. All faulty validators in a run should play the same character.
+    /// quorums are too small. All faulty validators in a simulation should play the same character.
     pub const FORKING: [Self; 2] = [Self::LyingCluster, Self::SplitBrain];
 
     /// The character's name, as used in the simulator's reports and on its command line. Equals [`Character::name`].
@@ -101,8 +101,8 @@ impl Casting {
     }
 }
 
-/// Creates a character for one validator and one run. All faulty validators in a run get clones of the same random
-/// stream, from which they derive their shared plan, the `Plot`.
+/// Creates a character for one validator in one simulation. All faulty validators in a simulation get clones of the
+/// same random stream, from which they derive their shared plan, the `Plot`.
 pub fn cast(casting: Casting, plot: &Random) -> Box<dyn Character> {
     let plot = || Plot::new(plot);
     match casting {

@@ -33,11 +33,11 @@ impl DoubleVoter {
             }
             Statement::Finalize(candidate) => {
                 let view = candidate.view;
-                Some((Statement::Nullify { from_view: view, view }, "nullified what it finalized"))
+                Some((Statement::Nullify { from_view: view, view }, "voted NULLIFY as well as FINALIZE"))
             }
             Statement::Nullify { view, .. } => {
                 let proposed = self.proposals.of(view)?;
-                Some((Statement::Finalize(proposed), "finalized what it nullified"))
+                Some((Statement::Finalize(proposed), "voted FINALIZE as well as NULLIFY"))
             }
         }
     }
@@ -54,7 +54,7 @@ impl Twist for DoubleVoter {
             && from_view < view
         {
             let short = stage.vote(stage.own, Statement::Nullify { from_view: view, view });
-            stage.act("shortened a range");
+            stage.act("shortened a NULLIFY range");
             return say(stage, face, &Word::Say(*to, Message::Vote(short)));
         }
         let Word::Say(_, Message::Vote(vote)) = &word else { return say(stage, face, &word) };

@@ -44,8 +44,8 @@ impl Twist for EquivocatingLeader {
                 self.propose(stage, propose);
             }
             // Both halves already have this leader's votes, so the core's own vote goes only to the other faulty
-            // validators. It names one of the two blocks, and would reveal the equivocation to the half that received
-            // the other block.
+            // validators. That vote is for one of the two blocks, so it would reveal the equivocation to the half that
+            // received the other block.
             Word::Say(_, Message::Vote(vote))
                 if leads(vote.statement.view()) && vote.statement.kind() != VoteKind::Nullify =>
             {

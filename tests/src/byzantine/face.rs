@@ -20,7 +20,7 @@ const KEPT_HEIGHTS: u64 = 16;
 /// The number of final blocks kept to answer requests.
 const KEPT_DECIDED: usize = 32;
 
-/// A message that the core wants to send, or a request that it wants answered.
+/// An output of the core: a message to send, or a peer's request for the shell to answer.
 #[derive(Clone, Debug)]
 pub(super) enum Word {
     Say(Recipients, Message),
@@ -118,7 +118,7 @@ impl Face {
         Some(BlockRange { headers, bodies, certificate: Some(certificate.clone()) })
     }
 
-    /// Entries of a block, if it is still kept.
+    /// Returns the requested entries of a block, if the block is still kept.
     pub(super) fn entries(&self, block: BlockId, indices: &[u32]) -> Option<Entries> {
         let batches = execution::batches(self.bodies.get(&block)?)?;
         let wanted = |index: &u32| batches.get(usize::try_from(*index).ok()?).copied();
@@ -166,8 +166,8 @@ impl Face {
                 let body = execution::body(&execution::read_refs(&refs).unwrap_or_default());
                 self.learn(&header, &body);
                 inputs.push_back(Input::ProposalAssembled { block, body });
-                // Reject a boundary if no committee change is pending. Accepting it would stop the core from
-                // proposing.
+                // Treat a boundary block as invalid if no committee change is pending. Accepting the block would stop
+                // the core from proposing.
                 let valid = !header.is_boundary() || stage.handover.is_some();
                 inputs.push_back(Input::ProposalChecked { block, valid });
             }
@@ -208,8 +208,8 @@ impl Face {
 
     fn wall_ms(&self, now_ms: u64) -> u64 {
         match self.clock {
-            // The clock is always behind, so a proposal gets its parent's time plus one. Honest nodes accept that as
-            // long as new blocks keep coming.
+            // This clock always lags, so a proposal is dated 1 ms after its parent. Honest nodes accept that timestamp
+            // as long as new blocks keep coming.
             Clock::Behind => now_ms,
             Clock::Right => self.newest_ms.saturating_add(2).max(self.genesis_ms.saturating_add(now_ms)),
         }
@@ -221,7 +221,7 @@ fn born(stage: &Stage<'_>, head: &BlockHeader) -> (Core, Vec<Effect>) {
     let params = Params {
         committee: stage.committee.clone(),
         own: stage.own,
-        // Accept proposals with any future time.
+        // Accept proposals no matter how far in the future they are dated.
         timing: Timing { drift_ms: u64::MAX / 2, ..stage.timing },
         // The character sends votes that this core is unaware of. The rollback guard must not react to those votes.
         start: Start { previous: None, current, standing: Standing::Trusted },

@@ -16,7 +16,7 @@ use super::wrong_root::garbage;
 
 /// The maximum number of messages per tick. Each message goes to a single validator.
 const BURST: u64 = 12;
-/// The size of oversized refs. Only one message in a few dozen carries them.
+/// The size in bytes of an oversized `refs` field in a proposal. Only one message in a few dozen has such a field.
 const HUGE_REFS: usize = 32 * 1024;
 
 pub(super) struct Flooder {

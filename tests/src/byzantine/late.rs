@@ -1,6 +1,6 @@
-//! Sends correct messages late, with a different delay for each peer. Attacks the timers, by provoking views that some
-//! nodes give up on while others finalize them. V3 and V4 (SPEC 3.5) matter most in those views. Late votes must also
-//! not be counted twice.
+//! Sends correct messages late, with a different delay for each peer. Attacks the timers: the delays make some nodes
+//! give up on a view while others finalize it. Rules V3 and V4 (SPEC 3.5) matter most in that situation. Also checks
+//! that late votes are not counted twice.
 
 use std::collections::BTreeMap;
 

@@ -1,9 +1,9 @@
 //! Gives false answers to the rollback guard (SPEC 3.10). A node with lost vote history must not vote too early, and a
 //! node with complete history must not be kept from voting for ever.
 //!
-//! It answers GUARD_REQUESTs with marks (the highest view signed in) that are too high or too low, arbitrary standings,
-//! and old certificates and votes. A node that asks again gets a different answer. The liar's heartbeats contain false
-//! views, heights and times.
+//! It answers GUARD_REQUESTs with a mark (the highest view in which it claims to have signed) that is too high or too
+//! low, with a random guard state (`standing`), and with old certificates and votes. A node that asks again gets a
+//! different answer. The liar's heartbeats contain false views, heights and times.
 
 use std::collections::BTreeMap;
 
@@ -16,7 +16,8 @@ use super::Stage;
 use super::face::{Face, Word};
 use super::twist::{Twist, say};
 
-/// The first and last vote and guard request received from a validator. The first ones are the most misleading.
+/// The first and the last vote received from a validator, and likewise its guard requests. The oldest messages are the
+/// most misleading.
 #[derive(Clone, Copy, Debug, Default)]
 struct Seen {
     first_vote: Option<Vote>,

@@ -1,5 +1,5 @@
-//! Gives false answers to requests. Attacks catch-up (SPEC 3.11): a node executes nothing without a finalization, and
-//! after a bad answer it only has to repeat the request to the next peer.
+//! Gives false answers to requests. Attacks catch-up (SPEC 3.11): a node must execute nothing without a finalization,
+//! and a bad answer must cost it no more than a retry with the next peer.
 //!
 //! It ignores some requests and answers the rest as follows:
 //! - for blocks: wrong bodies, wrong heights, headers that do not form a chain, or invalid certificates
@@ -101,7 +101,7 @@ impl Twist for LiarInSync {
     }
 
     fn on_time(&mut self, stage: &mut Stage<'_>, face: &Face) {
-        // Send unsolicited answers: a node must cope with an answer that precedes its request or has none.
+        // Send unsolicited answers: a node must cope with an answer to a request that it has not sent, or not sent yet.
         let honest = stage.honest();
         if stage.random.once_in(VOLUNTEERS_ONCE_IN)
             && let Some(to) = stage.pick(&honest)
@@ -131,7 +131,7 @@ fn answer_run(stage: &mut Stage<'_>, face: &Face, to: ValidatorId, from_height: 
             if let Some(header) = run.headers.first_mut() {
                 header.time_ms = header.time_ms.wrapping_add(1);
             }
-            "answered with a run with an altered header"
+            "answered with a run that has an altered header"
         }
         4 => {
             run.certificate = run.certificate.and_then(|certificate| {
@@ -139,7 +139,7 @@ fn answer_run(stage: &mut Stage<'_>, face: &Face, to: ValidatorId, from_height: 
                 let signers: Vec<_> = certificate.signers().map(|signer| (signer, nothing)).collect();
                 paste(stage, certificate.certified(), signers)
             });
-            "answered with a run with a forged certificate"
+            "answered with a run that has a forged certificate"
         }
         5 => match face.run(from_height.saturating_sub(1)) {
             Some(earlier) => {

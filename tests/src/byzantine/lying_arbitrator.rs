@@ -16,8 +16,8 @@ use super::face::{Face, Word};
 use super::plot::Plot;
 use super::twist::{Twist, say};
 
-/// The offset of the section count in an encoded CERT message. The count follows the message's version and tag, and the
-/// certificate's version, epoch, kind, view, height and block.
+/// The offset of the section count in an encoded CERT message. (A section contains the signers from one cluster.) The
+/// count follows the message's version and tag, and the certificate's version, epoch, kind, view, height and block.
 const SECTION_COUNT_AT: usize = 2 + 1 + 8 + 1 + 8 + 8 + 64;
 
 pub(super) struct LyingArbitrator {
@@ -45,7 +45,7 @@ impl LyingArbitrator {
         let signers: Vec<ValidatorId> = votes.keys().copied().collect();
         if is_one_short(stage, &signers) {
             let certificate = paste(stage, certified, votes);
-            Self::show(stage, certificate, "certified with one signer too few");
+            Self::show(stage, certificate, "sent a certificate with one signer too few");
         } else if stage.committee.quorum().is_met_by(signers) {
             let Some(certificate) = paste(stage, certified, votes) else { return };
             let halves = self.plot.halves_of_view(stage, certified.view());
@@ -71,7 +71,7 @@ impl LyingArbitrator {
                     votes.entry(id).or_insert(vote);
                 }
                 let certificate = paste(stage, certified, votes);
-                Self::show(stage, certificate, "certified with forged signatures");
+                Self::show(stage, certificate, "sent a certificate with forged signatures");
             }
             1 => {
                 let foreign = everybody.into_iter().map(|(id, vote)| {
@@ -79,14 +79,14 @@ impl LyingArbitrator {
                     (id, vote)
                 });
                 let certificate = paste(stage, certified, own.into_iter().chain(foreign));
-                Self::show(stage, certificate, "certified with signers that do not exist");
+                Self::show(stage, certificate, "sent a certificate with nonexistent signers");
             }
             _ => {
                 let Some(certificate) = paste(stage, certified, own) else { return };
                 let bytes = doubled(Message::Certificate(certificate).encode());
                 let honest = stage.honest();
                 stage.send_bytes(&honest, &bytes);
-                stage.act("certified with every signer twice");
+                stage.act("sent a certificate that lists every signer twice");
             }
         }
     }
@@ -97,7 +97,7 @@ impl LyingArbitrator {
         let Some(other) = relabelled(heard) else { return };
         let votes = self.ballots.with_liars(stage, heard);
         let certificate = paste(stage, other, votes);
-        Self::show(stage, certificate, "certified with votes for another statement");
+        Self::show(stage, certificate, "sent a certificate with votes for another statement");
     }
 }
 
@@ -166,6 +166,6 @@ mod tests {
         assert_eq!(twice.len(), once.len() + 2 * section);
         assert_eq!(once[SECTION_COUNT_AT..SECTION_COUNT_AT + 2], [0, 2]);
         assert_eq!(twice[SECTION_COUNT_AT..SECTION_COUNT_AT + 2], [0, 4]);
-        assert!(Message::decode(twice).is_err(), "the decoder accepts duplicate signers");
+        assert!(Message::decode(twice).is_err(), "the decoder must refuse duplicate signers");
     }
 }

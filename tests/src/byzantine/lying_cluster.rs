@@ -40,7 +40,7 @@ impl LyingCluster {
             let vote = stage.vote(own, statement);
             stage.send(halves.half(half), &Message::Vote(vote));
         }
-        stage.act("finalized and nullified");
+        stage.act("voted both FINALIZE and NULLIFY");
     }
 }
 

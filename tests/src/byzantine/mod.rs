@@ -2,8 +2,9 @@
 //! that validator's key, receives its messages, and sends anything it likes. It cannot sign for honest validators, and
 //! it cannot read, delay or drop messages between others. Network faults are injected by the simulator itself.
 //!
-//! Most characters contain a *face*: an honest core whose outgoing messages the character changes. That keeps their
-//! messages relevant to the current view. Faulty validators that act together follow a common *plot*.
+//! Most characters contain a *face*: an honest core whose outgoing messages the character tampers with. The face keeps
+//! the character's messages relevant to the current view. Faulty validators that collude follow a shared plan, the
+//! *plot*.
 
 mod ambush;
 mod ballots;
@@ -51,7 +52,7 @@ pub struct Stage<'a> {
     pub genesis: &'a BlockHeader,
     /// The committee change that a leader may currently propose.
     pub handover: Option<Handover>,
-    /// The timing of honest nodes.
+    /// The timing parameters that honest nodes use.
     pub timing: Timing,
     /// The validator that the character replaces.
     pub own: ValidatorId,
@@ -62,12 +63,12 @@ pub struct Stage<'a> {
     pub random: &'a mut Random,
     /// Returns the signer of a faulty validator, and `None` for an honest one.
     pub signer: &'a dyn Fn(ValidatorId) -> Option<Box<dyn Signer>>,
-    /// Signs a statement as any validator, even an honest one, but for a committee of *another* network or epoch in
-    /// which that validator has the same key. Never called with this simulation's own committee.
+    /// Signs a statement as any validator, even an honest one. The signature is for a committee of *another* network or
+    /// epoch, where the validator has the same key. Never called with this simulation's own committee.
     pub elsewhere: &'a dyn Fn(ValidatorId, &Committee, &Statement) -> Signature,
     /// Encoded messages to send this turn, including those to other faulty validators.
     pub outbox: &'a mut Vec<(ValidatorId, Bytes)>,
-    /// The actions of this turn, by name, for statistics: "proposed twice", "nullified after finalizing", ...
+    /// Labels for the actions taken this turn, such as "proposed twice". They are counted for statistics.
     pub acts: &'a mut Vec<&'static str>,
 }
 

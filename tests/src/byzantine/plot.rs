@@ -48,8 +48,8 @@ impl Halves {
         self.0.iter().all(|half| members(half) >= least)
     }
 
-    /// Scores a split: 0 unless both halves can reach a quorum. Otherwise 1, plus 1 for each leader in whose cluster
-    /// both halves can form a cluster certificate.
+    /// Scores a split. The score is 0 if either half cannot reach a quorum. Otherwise it is 1, plus 1 for each leader
+    /// whose cluster can form a cluster certificate in both halves.
     fn worth(&self, stage: &Stage<'_>, leaders: &[ValidatorId]) -> usize {
         if !self.can_both_decide(stage) {
             return 0;
@@ -71,20 +71,21 @@ impl Plot {
         Self { seed: stream.clone().draw(), known: BTreeMap::new() }
     }
 
-    /// The random stream that all faulty validators share for one turn.
+    /// The random stream that all faulty validators share for `turn`, which is the number of a view or of a time
+    /// interval.
     pub(super) fn stream(&self, turn: u64) -> Random {
         Random::new(self.seed ^ turn.wrapping_mul(0x9e37_79b9_7f4a_7c15))
     }
 
     /// The halves for a view. The split may be even, uneven or along cluster boundaries. If possible, it is chosen so
-    /// that the faulty validators can complete a quorum with either half for a block of the view's leader.
+    /// that each half, together with the faulty validators, can certify a block proposed by the view's leader.
     pub(super) fn halves_of_view(&mut self, stage: &Stage<'_>, view: u64) -> Halves {
         let leader = stage.committee.leader(view);
         self.halves(stage, view, &[leader])
     }
 
-    /// The halves for a turn. They are chosen to maximise the number of faulty leaders for which both halves can form a
-    /// cluster certificate.
+    /// The halves for the time interval numbered `turn`. They are chosen so that, for as many faulty leaders as
+    /// possible, both halves can form a cluster certificate in the leader's cluster.
     pub(super) fn halves_of_turn(&mut self, stage: &Stage<'_>, turn: u64) -> Halves {
         self.halves(stage, turn, stage.liars)
     }

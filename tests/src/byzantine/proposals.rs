@@ -15,7 +15,8 @@ const KEPT_PER_VIEW: usize = 4;
 pub(super) struct Proposals(BTreeMap<u64, Vec<Propose>>);
 
 impl Proposals {
-    /// Adds a proposal, unless it is already known or its view is at the limit. Returns whether it was added.
+    /// Adds a proposal, unless it is already known or its view already has the maximum number of proposals. Returns
+    /// whether it was added.
     pub(super) fn note(&mut self, propose: &Propose) -> bool {
         let seen = self.0.entry(propose.header.view).or_default();
         let is_new = seen.len() < KEPT_PER_VIEW && !seen.iter().any(|known| known.header == propose.header);
@@ -43,8 +44,7 @@ impl Proposals {
         self.0.values().flatten()
     }
 
-    /// A different block for the same view as `candidate`: one that was proposed if there is any, otherwise a made-up
-    /// one.
+    /// Returns another block for the same view as `candidate`. If no other block was proposed, makes one up.
     pub(super) fn other_than(&self, candidate: Candidate) -> Candidate {
         let seen = self.0.get(&candidate.view).into_iter().flatten().map(Propose::candidate);
         let made_up = || {

@@ -20,8 +20,8 @@ const REPEATS: u64 = 6;
 pub(super) struct Replayer {
     heard: Vec<Bytes>,
     proposals: Proposals,
-    /// Other committees with the same validators: one of another network, one of another epoch, and one with renamed
-    /// clusters.
+    /// Other committees with the same validators: one from another network, one from another epoch, and one with
+    /// renamed clusters.
     elsewhere: Vec<(Committee, &'static str)>,
 }
 
@@ -42,8 +42,8 @@ impl Replayer {
         }
     }
 
-    /// Sends votes from all validators for this block, singly or as a certificate. They are signed for another network,
-    /// epoch or committee.
+    /// Sends votes for this block from all validators, individually or as a certificate. The votes are signed for
+    /// another network, epoch or committee.
     fn show_elsewhere(&mut self, stage: &mut Stage<'_>, candidate: Candidate) {
         if self.elsewhere.is_empty() {
             self.elsewhere = committees(stage);

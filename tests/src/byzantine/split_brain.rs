@@ -1,9 +1,9 @@
 //! Shows a different history to each half of the honest nodes. This is the classic attack when quorums are too small or
 //! the fault bound is exceeded (SPEC 3.3 and Lemma 1).
 //!
-//! Each faulty validator runs two honest cores, its faces. Each face communicates with one half of the honest nodes and
-//! with the corresponding faces of the other faulty validators, and accepts certificates only from those peers. Each
-//! half thus sees the faulty validators behave like honest nodes that cannot hear the other half.
+//! Each faulty validator runs two honest cores, called its *faces*. Each face communicates with one half of the honest
+//! nodes and with the corresponding faces of the other faulty validators, and accepts certificates only from those
+//! peers. To each half, the faulty validators therefore look like honest nodes that cannot reach the other half.
 //!
 //! Honest nodes in different halves can still hear each other, so a face that leads a view uses an [`Ambush`]: it
 //! proposes one block to its own half and a rival block to the other half.
@@ -30,7 +30,7 @@ pub(super) struct SplitBrain {
     plot: Plot,
     faces: Option<[Face; 2]>,
     ambush: Option<Ambush>,
-    /// The highest view in which one face proposed on behalf of both.
+    /// The highest view in which one face proposed on behalf of both faces.
     proposed: u64,
 }
 
@@ -86,7 +86,7 @@ impl SplitBrain {
         }
     }
 
-    /// Proposes for both faces if they know the same parent. After a fork each face proposes for itself.
+    /// Proposes on behalf of both faces if both know the block's parent. After a fork, each face proposes separately.
     fn propose(&mut self, stage: &mut Stage<'_>, faces: &mut [Face; 2], face: usize, propose: &Propose) {
         let view = propose.header.view;
         let other = 1 - face;
@@ -114,7 +114,8 @@ impl SplitBrain {
         self.ambush = Some(ambush);
         let second = Message::Propose(Box::new(second));
         tell_accomplices(stage, other, Recipients::Others, &second);
-        // The other face's output can be discarded, because the faulty leader of this view sends the votes for it.
+        // The other face's output can be discarded, because this view's faulty leader sends the votes on that face's
+        // behalf.
         faces[other].hear(stage, stage.own, second);
     }
 }

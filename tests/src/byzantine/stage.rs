@@ -1,4 +1,4 @@
-//! Helpers shared by all characters: choosing recipients, and signing every kind of message.
+//! Helpers shared by all characters (Byzantine strategies) for choosing recipients and signing every kind of message.
 
 use bytes::Bytes;
 use consensus::message::{GuardAnswer, GuardRequest, Heartbeat};
@@ -10,7 +10,7 @@ use ledger_types::{Hash, Signature, ValidatorId};
 
 use super::Stage;
 
-/// The offset of the kind byte in the bytes that are signed. It follows the prefix `FBFT1`.
+/// The offset of the kind byte within the signed bytes. The kind byte follows the prefix `FBFT1`.
 const KIND_AT: usize = 5;
 /// The kind bytes of the signed messages other than votes (SPEC 3.4).
 const PROPOSE_KIND: u8 = 4;
@@ -18,7 +18,7 @@ const REQUEST_KIND: u8 = 5;
 const HEARTBEAT_KIND: u8 = 6;
 const GUARD_REQUEST_KIND: u8 = 7;
 const GUARD_ANSWER_KIND: u8 = 8;
-/// The length of version and tag, which precede the fields of an encoded message.
+/// The combined length of the version and the tag, which precede the fields of an encoded message.
 const FRAME: usize = 2;
 /// The length of an encoded validator id.
 const PLACE: usize = 4;
@@ -111,7 +111,7 @@ impl Stage<'_> {
         request
     }
 
-    /// The hash that identifies a guard request in its answers.
+    /// The hash by which a guard answer refers to its request.
     pub(super) fn question(&self, request: &GuardRequest) -> Hash {
         let mut bytes = self.signed_bytes(GUARD_REQUEST_KIND);
         bytes.extend(&unsigned(&Message::GuardRequest(*request))[FRAME..]);
@@ -132,8 +132,8 @@ impl Stage<'_> {
         self.sign(signer, &bytes)
     }
 
-    /// The prefix that the signed bytes of all messages share. It is cut from the signed bytes of a vote, so that it
-    /// stays correct under mutation tests in which signatures cover fewer fields.
+    /// The prefix that the signed bytes of all messages share. It is extracted from a vote's signed bytes rather than
+    /// hard-coded, so it stays correct when a mutation test removes fields from the signed bytes.
     fn signed_bytes(&self, kind: u8) -> Vec<u8> {
         let statement = Statement::Nullify { from_view: 0, view: 0 };
         let mut fields = Encoder::new();

@@ -1,6 +1,6 @@
-//! Runs the characters in a small simulation with short delays and no other faults, where honest nodes are bare
-//! cores. Every character must act, nothing may panic, and forks must appear where they are expected. The full
-//! simulator is in `sim`.
+//! Runs the characters (Byzantine strategies) in a small simulation that has short delays and no other faults. Each
+//! honest node is just a consensus core, without a shell. Every character must act, nothing may panic, and forks must
+//! occur in the scenarios that expect them. The full simulator is in `sim`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -21,7 +21,8 @@ use crate::sim::mixing;
 
 const SECONDS: u64 = 1_000;
 
-/// A toy signer: the signature is a hash keyed by the public key. Anyone could forge it, but the characters never do.
+/// A toy signer: the signature is a hash keyed by the public key. Anyone could forge such a signature, but the
+/// characters never try.
 #[derive(Clone)]
 struct Toy(VoteKey);
 
@@ -108,7 +109,7 @@ impl Theatre {
         theatre
     }
 
-    /// Plays one turn of a validator. Returns its result and the messages sent.
+    /// Runs `play` as one turn of a validator. Returns the result of `play` and the messages sent.
     fn turn<T>(
         &mut self,
         own: ValidatorId,
@@ -152,7 +153,7 @@ impl Theatre {
             (Player::Liar(liar), None) => liar.on_tick(stage),
             (Player::Honest(face), Some((from, bytes))) => {
                 let Ok(message) = Message::decode(bytes.clone()) else { return };
-                // Unlike the core of a faulty validator, this one checks signatures.
+                // Honest nodes verify signatures, whereas faulty validators skip this step.
                 let Ok(message) = message.verify(stage.committee, &Looks) else { return };
                 let words = face.hear(stage, *from, message.message().clone());
                 words.iter().for_each(|word| say(stage, face, word));
@@ -220,7 +221,7 @@ fn every_character_acts_and_one_of_four_neither_stops_nor_forks_the_chain() {
             theatre.run(3 * SECONDS);
             println!("{:20} seed {seed}: height {:4} {:?}", casting.name(), theatre.height(), theatre.acts);
             assert!(!theatre.has_forked(), "{casting:?} forked seed {seed}");
-            // Honest nodes here do not validate blocks, so their progress against `WrongRoot` means nothing.
+            // Honest nodes in this simulation do not validate blocks, so the progress check is skipped for `WrongRoot`.
             let is_measured = casting != Casting::WrongRoot;
             assert!(
                 !is_measured || theatre.height() >= 5,

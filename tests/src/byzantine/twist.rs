@@ -1,4 +1,5 @@
-//! Characters that follow the chain and change what an honest core sends.
+//! Characters (Byzantine strategies) that run an honest core to follow the chain, but tamper with its outgoing
+//! messages.
 
 use bytes::Bytes;
 use consensus::Message;
@@ -7,7 +8,7 @@ use ledger_types::ValidatorId;
 use super::face::{Clock, Face, Word};
 use super::{Character, Stage};
 
-/// Changes the messages of an honest core.
+/// Tampers with the outgoing messages of an honest core.
 pub(super) trait Twist {
     fn name(&self) -> &'static str;
 

@@ -1,9 +1,10 @@
-//! Proposes invalid blocks. Attacks V2 (SPEC 3.5): honest nodes check every root, height, time and entry before they
-//! vote.
+//! Proposes invalid blocks. This tests rule V2 (SPEC 3.5), which requires honest nodes to check every root, height,
+//! time and entry before they vote.
 //!
 //! Each proposal is validly signed and has one defect, though some nodes may receive the correct block instead. In a
-//! second variant the block is valid, but some nodes receive wrong refs and must fetch its entries from other nodes
-//! once it is certified. Requests for entries are answered with garbage.
+//! second variant, the block is valid but some nodes receive wrong refs (what a proposal carries in place of the
+//! block's entries). Once the block is certified, those nodes must fetch its entries from other nodes. This validator
+//! answers requests for entries with garbage.
 
 use bytes::Bytes;
 use consensus::message::Entries;
@@ -54,8 +55,8 @@ impl WrongRoot {
         let is_one_block = wrong.header == right.header;
         let candidate = wrong.candidate();
         let wrong = Message::Propose(Box::new(wrong));
-        // If one half receives the correct proposal, its block may become certified. The other half must then obtain
-        // that block even though the leader sent it a wrong proposal.
+        // If one half of the honest nodes receives the correct proposal, its block may become certified. The other
+        // half, which received a wrong proposal, must then fetch the certified block.
         if is_one_block || stage.random.once_in(4) {
             stage.send(halves.half(0), &Message::Propose(Box::new(right.clone())));
             stage.send(halves.half(1), &wrong);
@@ -124,7 +125,7 @@ pub(super) fn answer_with_garbage(stage: &mut Stage<'_>, to: ValidatorId, block:
     stage.act("answered with garbage entries");
 }
 
-/// Random bytes, with a random length less than `below`.
+/// Returns random bytes. Their count is random and less than `below`.
 pub(super) fn garbage(stage: &mut Stage<'_>, below: u64) -> Bytes {
     let length = stage.random.below(0..below);
     (0..length).map(|_| stage.random.draw().to_be_bytes()[0]).collect::<Vec<u8>>().into()

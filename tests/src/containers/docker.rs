@@ -49,13 +49,14 @@ pub(super) fn compose(project: &str, files: &[PathBuf]) -> Command {
     command
 }
 
-/// The commands that list and remove each kind of Docker object. Containers come first, because they use the others.
+/// The commands that list and remove each kind of Docker object. Containers come first, because networks and volumes
+/// cannot be removed while a container uses them.
 const KINDS: [[&[&str]; 2]; 3] = [
     [&["ps", "--all", "--quiet"], &["rm", "--force", "--volumes"]],
     [&["network", "ls", "--quiet"], &["network", "rm"]],
     [&["volume", "ls", "--quiet"], &["volume", "rm"]],
 ];
-/// The label with which Compose marks the objects of a project.
+/// The label that Compose puts on every object of a project.
 const PROJECT: &str = "com.docker.compose.project";
 
 /// Removes all containers, networks and volumes of a project.

@@ -1,5 +1,6 @@
-//! The Docker image for tests. It is built from `docker/Dockerfile` with the binary that all tests run, plus that
-//! binary's shared libraries. A static binary would require a second build of all crates.
+//! The Docker image for tests. It is built from `docker/Dockerfile` and contains the same `dgt` binary that the other
+//! tests use, plus the binary's shared libraries. Using a static binary instead would require a second build of all
+//! crates.
 
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::path::{Path, PathBuf};
@@ -13,9 +14,10 @@ use crate::{node, workspace};
 /// Two images with the same program, to test upgrades.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Release {
-    /// The image with which networks start.
+    /// The image that a network runs initially.
     This,
-    /// The image to which networks are upgraded. It has the same binary, but Docker treats it as a different image.
+    /// The image that a network runs after an upgrade. It has the same binary, but Docker treats it as a different
+    /// image.
     Next,
 }
 
@@ -35,11 +37,11 @@ fn build() -> [String; 2] {
     let root = context.path().join("root");
     let program = root.join("usr/local/bin/dgt");
     copy(binary::dgt(), &program);
-    // Debug information is three quarters of the binary.
+    // Debug information makes up three quarters of the binary's size.
     run(Command::new("strip").arg("--strip-debug").arg(&program)).ok();
     libraries(binary::dgt()).iter().for_each(|library| copy(library, &within(&root, library)));
     std::fs::create_dir(context.path().join("volume")).expect("creating a folder");
-    // Derive the tag from the target folder, so that each checkout on this machine has its own images.
+    // Derive the tag from the path of Cargo's target folder, so that each checkout on this machine has its own images.
     let mut place = DefaultHasher::new();
     workspace::target_dir().hash(&mut place);
     ["this", "next"].map(|release| {

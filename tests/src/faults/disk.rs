@@ -1,9 +1,9 @@
 //! Simulates what a disk may contain after a power loss.
 //!
-//! Synced data always survives. Of the data written to a file since its last sync, any part may survive: whole writes,
-//! pages or single sectors, in any combination. A write through a descriptor with `O_DSYNC` is durable by itself, but
+//! Synced data always survives. Data written to a file since its last sync may survive in part: any combination of
+//! whole writes, pages or single sectors. A write to a descriptor opened with `O_DSYNC` is durable without a sync, but
 //! does not make other writes durable. A file that grew may have its old length, its new length (padded with zeros), or
-//! any length in between. A rename is durable once its folder is synced.
+//! any length in between. A rename is durable once the file's folder is synced.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -49,11 +49,11 @@ impl Image {
 #[derive(Clone, Debug)]
 pub struct Disk {
     files: BTreeMap<Place, Image>,
-    /// The LMDB files that have been renamed to their final name, each with whether that rename is durable.
+    /// The LMDB files that have been renamed to their final names. The value is true if the rename is durable.
     names: BTreeMap<FileName, bool>,
     /// The synced content of `vote-generation`.
     generation: Vec<u8>,
-    /// The new content of `vote-generation`, while the rename that installs it is not yet durable.
+    /// The new content of `vote-generation`, if the file has been replaced by a rename that is not yet durable.
     renamed: Option<Vec<u8>>,
 }
 
@@ -76,8 +76,8 @@ pub enum Kept {
 }
 
 impl Kept {
-    /// Chooses what survives a crash. `number` counts the trials for one crash point: nothing survives in trial 0,
-    /// everything in trial 1, and random pieces in later trials.
+    /// Chooses what survives a crash. `number` is the index of the trial at this crash point. Nothing survives in trial
+    /// 0, everything in trial 1, and random pieces in later trials.
     pub fn choose(number: usize, random: &mut Random) -> Self {
         match number {
             0 => Self::Nothing,

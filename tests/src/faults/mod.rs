@@ -1,9 +1,9 @@
-//! Disk faults and power losses for a real `dgt` process.
+//! Injects disk faults into a real `dgt` process, and simulates power losses.
 //!
-//! The preloaded library `shim.c` intercepts the process's file operations. It makes the operations named by [`Rule`]s
-//! fail, and records everything written to the node's files ([`recording`]). From such a recording, [`disk`] derives
-//! what a disk may contain after a power loss at any moment, and [`outcome`] checks whether a node can recover from
-//! it.
+//! The preloaded library `shim.c` intercepts the process's file operations. It fails any operation that matches a
+//! [`Rule`], and records everything written to the node's files ([`recording`]). From a recording, [`disk`] derives
+//! what the disk may contain after a power loss at any moment. [`outcome`] then checks whether a node can recover from
+//! that disk state.
 
 pub mod disk;
 pub mod mount;
@@ -30,8 +30,8 @@ pub enum Operation {
     Map,
     /// A write that becomes durable with a later sync.
     Write,
-    /// A write through a descriptor with `O_DSYNC`, which returns once the data is on disk. LMDB commits a transaction
-    /// by writing its meta page this way.
+    /// A write-through: a write to a descriptor opened with `O_DSYNC`, which returns once the data is on disk. LMDB
+    /// commits a transaction by writing its meta page this way.
     Through,
     /// `fdatasync` or `fsync`.
     Sync,
@@ -109,7 +109,7 @@ impl fmt::Display for Rule {
     }
 }
 
-/// The faults of one node's disk. They can change while the node runs.
+/// The faults injected into one node's disk. They can be changed while the node runs.
 pub struct Faults {
     rules: PathBuf,
 }
@@ -167,7 +167,7 @@ fn shim() -> &'static Path {
             .arg(&new)
             .arg(source);
         run(&mut cc).ok();
-        // Replace the library by a rename, because another process may be using the old one.
+        // Replace the library with an atomic rename, because another process may be using the old one.
         std::fs::rename(&new, &library).expect("renaming the new shim library");
         library
     })

@@ -17,7 +17,8 @@ impl Mount {
         Self::over(folder, &["-t", "tmpfs", "-o", "size=96m", "dgt-test"])
     }
 
-    /// A read-only view of another folder. Returns `None` and prints a notice if the system does not allow mounting.
+    /// Mounts a read-only view of `source` at `folder`. Returns `None` and prints a notice if the system does not allow
+    /// mounting.
     pub fn read_only(source: &Path, folder: &Path) -> Option<Self> {
         let mount = Self::over(folder, &["--bind", source.to_str()?])?;
         run(Command::new("mount").args(["-o", "remount,ro,bind"]).arg(folder)).ok();
@@ -31,7 +32,7 @@ impl Mount {
         if mounted.code == Some(0) {
             return Some(Self(folder.to_owned()));
         }
-        // In a container, even root may lack the permission to mount.
+        // In a Docker container, even root may lack the permission to mount.
         let is_refused =
             ["permission denied", "must be superuser"].iter().any(|words| mounted.stderr.contains(words));
         assert!(!rustix::process::geteuid().is_root() || is_refused, "{mounted:?}");
@@ -58,8 +59,8 @@ impl Mount {
 
     /// Removes the file that fills the disk.
     pub fn make_room(&self) {
-        // Truncate first. A process that another test is spawning may still have the file open, and then removing it
-        // would not free the space.
+        // Truncate the file first. A child process that another test is spawning may have inherited its descriptor. In
+        // that case, removing the file would not free the space.
         File::create(self.filler()).expect("truncating the filler file");
         std::fs::remove_file(self.filler()).expect("removing the filler file");
     }

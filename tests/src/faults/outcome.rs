@@ -15,7 +15,7 @@ use ledger::{GenesisBlock, Ledger, OpenOptions};
 use ledger_types::certificate::{Certified, VoteKind};
 use ledger_types::{BatchId, Block, BlockId};
 
-/// Large enough for the data of any test.
+/// An LMDB map size that is large enough for any test.
 const MAP_BYTES: usize = 1 << 30;
 
 /// The genesis and committee of a node's network, which are needed to verify the node's files.
@@ -42,9 +42,9 @@ impl Network {
         GenesisBlock { lineage, cfg_hash: *cfg_hash, time_ms: *time_ms, batches }
     }
 
-    /// Checks a data folder after a power loss. The folder must open without manual repair, and must contain all votes
-    /// and every batch that was reported as committed. Any final blocks missing from the block store must commit
-    /// successfully, and the chain must verify. Returns the resulting height.
+    /// Checks a data folder after a power loss. The folder must open without manual repair. It must contain all votes,
+    /// and every batch that was reported as committed. Any final blocks that are missing from the block store must
+    /// commit successfully, and the chain must pass verification. Returns the resulting height.
     ///
     /// # Errors
     /// Returns a description of the first problem found.
@@ -103,7 +103,7 @@ fn votes(ledger: &Ledger, generation: &[u8]) -> Result<Vec<Record>, String> {
         Record::Incarnation(incarnation) => Some(*incarnation),
         _ => None,
     });
-    // Reuse the recorded store id, so that these copies pass as the original files of the machine that lost power.
+    // Reuse the recorded store id, so that the check treats these copied files as the originals.
     let store_id = stored.map_or([0; 8], |life| std::array::from_fn(|index| life.nonce[8 + index]));
     let host = Host { file: Some(file), store_id, random: [0; 8], has_peers: true, epoch: 0 };
     match Start::new(stored, true, &host).standing {
@@ -149,7 +149,7 @@ fn finish(ledger: &Ledger, records: &[Record]) -> Result<(), String> {
     Ok(())
 }
 
-/// Checks certificates with the rules of consensus.
+/// Verifies certificates according to the consensus rules.
 struct Certificates(Committee);
 
 impl CertificateCheck for Certificates {

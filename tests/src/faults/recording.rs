@@ -1,16 +1,16 @@
-//! Reads the recordings of `shim.c`: all writes and syncs of a node's files, in order.
+//! Reads the recordings made by `shim.c`. A recording lists all writes and syncs of a node's files, in order.
 
 use std::path::Path;
 
 use ledger::store::{FileKind, FileName};
 use serde_json::Value;
 
-/// The file or folder of a recorded event.
+/// The file or folder that a recorded event affects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Place {
     /// An LMDB file, under its final or its temporary name.
     File(FileName),
-    /// The new `vote-generation`, under its temporary name.
+    /// The new `vote-generation` file, under its temporary name.
     Generation,
     /// The `keys` folder.
     Keys,
@@ -90,7 +90,7 @@ pub fn read(path: &Path) -> Vec<Event> {
 fn committed(answer: &[u8]) -> Vec<String> {
     let body = answer.iter().position(|byte| *byte == b'{').expect("a JSON body");
     let mut documents = serde_json::Deserializer::from_slice(&answer[body..]).into_iter::<Value>();
-    let answer = documents.next().expect("a JSON document").expect("the response is in a single record");
+    let answer = documents.next().expect("a JSON document").expect("the record has the whole response");
     let statuses = answer["data"].as_array().expect("a list of statuses").iter();
     let committed = statuses.filter(|status| status["status"] == "COMMITTED");
     committed.map(|status| status["id"].as_str().expect("an id").to_owned()).collect()

@@ -47,7 +47,8 @@ pub fn container_payload(input: &[u8]) -> bool {
     true
 }
 
-/// Checks that every stored row is encoded canonically, fits the schema and is at the address of its key.
+/// Checks that every stored row is encoded canonically, fits the schema, and is stored at the address derived from its
+/// key.
 fn check_container(state: &MemoryContext, name: &Identifier) {
     let stored = &state.state()[&name.address()];
     let slot = DefinitionSlot::decode(stored).expect("a stored definition is valid");

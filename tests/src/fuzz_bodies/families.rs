@@ -54,8 +54,8 @@ pub fn settings_proposals(input: &[u8]) -> bool {
     std::str::from_utf8(input).is_ok_and(|text| settings::decode_candidates(text).is_ok())
 }
 
-/// The input is a setting in the form `key=value`. Tests deriving its address, validating its value, and decoding the
-/// value from state.
+/// The input is a setting in the form `key=value`. Derives the setting's address, validates the value, and also decodes
+/// the value as if it had been read from state.
 pub fn setting_value(input: &[u8]) -> bool {
     let Some((key, value)) = std::str::from_utf8(input).ok().and_then(|text| text.split_once('=')) else {
         return false;

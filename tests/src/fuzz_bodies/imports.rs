@@ -5,7 +5,7 @@ use std::io::Cursor;
 use import::{CsvOptions, CsvTable, GridDbTable, TimeOptions};
 use txfamilies::container::{Column, ColumnType, Row, TableSchema, Value};
 
-/// Writing the parsed rows back as CSV and parsing them again must yield the same rows.
+/// Parses the input as CSV. Writing the parsed rows back as CSV and parsing them again must yield the same rows.
 pub fn csv_file(input: &[u8]) -> bool {
     let columns = ColumnType::ALL.map(|kind| Column::new(kind.name().parse().expect("a valid name"), kind));
     let schema =

@@ -8,7 +8,8 @@ const INPUT_BYTES: usize = 64 * 1024;
 const EDGES: [u64; 10] =
     [0, 1, 0x7f, 0x80, 0xff, 0xffff, 0x7fff_ffff, 0xffff_ffff, 0x7fff_ffff_ffff_ffff, u64::MAX];
 
-/// Applies one to four random mutations to an input. Some of them copy bytes from `others`, which must not be empty.
+/// Applies one to four random mutations to an input. Some mutations copy bytes from the inputs in `others`, so `others`
+/// must not be empty.
 pub fn mutate(input: &mut Vec<u8>, others: &[Vec<u8>], random: &mut Random) {
     for _ in 0..random.below(1..5) {
         mutate_once(input, others, random);
@@ -34,7 +35,7 @@ fn mutate_once(input: &mut Vec<u8>, others: &[Vec<u8>], random: &mut Random) {
         3 => input.truncate(at),
         4 => drop(input.drain(range)),
         5 => {
-            // Repeats a part, to create deep nesting and long lists.
+            // Repeats a slice of the input, to create deep nesting and long lists.
             let part = input[range.start..range.end.min(range.start + 64)].to_vec();
             let part = part.repeat((number % 300) as usize);
             input.splice(at..at, part);

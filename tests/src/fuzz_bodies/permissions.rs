@@ -13,7 +13,7 @@ use txfamilies::{MemoryContext, UnsignedTransaction, describe, identity, registr
 use super::families::{accepted_or_refused, transaction};
 use crate::load::key;
 
-/// A state under protocol 2 with a policy and a certificate, both named "a".
+/// A state that uses protocol version 2 and contains a policy named "a" and a certificate owned by "a".
 static STATE: LazyLock<MemoryContext> = LazyLock::new(|| {
     let signer = key(Curve::Ed25519, "fuzz").public_key().to_string();
     let mut state = MemoryContext::new(0);

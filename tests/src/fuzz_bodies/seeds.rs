@@ -193,7 +193,7 @@ pub(super) fn receipt() -> Vec<Vec<u8>> {
     vec![empty.encode(), full.encode()]
 }
 
-/// A payload for each verb, and one whose CBOR map has an extra key and a different key order.
+/// One payload for each verb, plus a payload whose CBOR map has an extra key and a different key order.
 pub(super) fn intkey_payload() -> Vec<Vec<u8>> {
     let payload = |verb, name: &str, value| intkey::Payload { verb, name: name.to_owned(), value }.encode();
     vec![
@@ -259,7 +259,7 @@ pub(super) fn settings_proposals() -> Vec<Vec<u8>> {
     [vec![], vec![candidate]].map(|candidates| encode(candidates).into_bytes()).into()
 }
 
-/// One setting for each kind of validation.
+/// One setting for each kind of validation rule.
 pub(super) fn setting_value() -> Vec<Vec<u8>> {
     let keys = ["alice", "bob"].map(|name| key(Curve::Ed25519, name).public_key().to_string()).join(",");
     let families = r#"[{"family":"sawtooth_settings","version":"1.0","namespaces":["000000"]}]"#;
@@ -293,7 +293,8 @@ pub(super) fn state_node_key() -> Vec<Vec<u8>> {
     update(40).records().map(|(key, _)| key).take(8).chain([deep]).collect()
 }
 
-/// Inclusion proofs, and exclusion proofs of both kinds: the position is empty, or another leaf occupies it.
+/// Inclusion proofs and both kinds of exclusion proof (the address's position in the tree is either empty or occupied
+/// by another leaf).
 pub(super) fn state_proof() -> Vec<Vec<u8>> {
     let prove = |values, address: u8| {
         let nodes: BTreeMap<Vec<u8>, Bytes> = update(values).records().collect();

@@ -6,8 +6,8 @@ use ledger_types::proto::client as proto;
 use ledger_types::{Batch, Transaction, TransactionId};
 use prost::Message as _;
 
-/// The input is a list of batches. Tests its structure, round trips through the stored and protobuf encodings, and
-/// signature verification.
+/// The input is a list of batches. Parses each batch, checks that it survives a round trip through the stored encoding
+/// and through protobuf, and runs signature verification on it.
 pub fn batch_list(input: &[u8]) -> bool {
     let Ok(list) = proto::BatchList::decode(Bytes::copy_from_slice(input)) else { return false };
     let batches: Result<Vec<Batch>, _> = list.batches.into_iter().map(Batch::from_proto).collect();

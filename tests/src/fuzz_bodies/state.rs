@@ -11,7 +11,7 @@ use super::has_one_encoding;
 /// The state version at which the fuzzed tree node is read.
 const VERSION: u64 = 7;
 
-/// A state proof. Verifying it against an unrelated root must fail.
+/// Decodes the input as a state proof. Verifying the proof against an unrelated root must fail.
 pub fn state_proof(input: &[u8]) -> bool {
     let proof = StateProof::decode(Bytes::copy_from_slice(input)).ok();
     has_one_encoding(input, proof, |proof| {
@@ -31,7 +31,8 @@ pub fn state_node(input: &[u8]) -> bool {
     let source = Everywhere(input);
     let changes =
         BTreeMap::from([(Address([1; 35]), Some(Bytes::from_static(b"value"))), (Address::ZERO, None)]);
-    // The hashes of child nodes do not match, so these calls end early with an error.
+    // A child node never matches the hash stored in its parent, so these calls fail early instead of descending
+    // forever.
     let _ = tree::prove(&source, VERSION, &Address::ZERO);
     let _ = tree::update(&source, VERSION + 1, &changes);
     match tree::root(&source, VERSION) {

@@ -9,8 +9,8 @@ use ledger_types::{
     Address, AddressPrefix, BatchId, BlockId, Hash, NetworkId, PublicKey, Signature, TransactionId, VoteKey,
 };
 
-/// A query for the SQL rewriter, or a list of columns. When the input is quoted as a string literal, the rewriter must
-/// leave it unchanged.
+/// Parses the input as a query for the SQL rewriter and as a list of columns. Also quotes the input as a string
+/// literal, which the rewriter must leave unchanged.
 pub fn sql_text(input: &[u8]) -> bool {
     let Ok(text) = std::str::from_utf8(input) else { return false };
     let literal = format!("SELECT '{}'", text.replace('\'', "''").replace('\0', ""));
@@ -18,7 +18,7 @@ pub fn sql_text(input: &[u8]) -> bool {
     [query::rewrite(text).is_ok(), query::parse_columns(text).is_ok()].contains(&true)
 }
 
-/// The text forms of addresses, prefixes, ids, keys and signatures. The input is parsed as each of these types.
+/// Parses the input as each type of address, prefix, id, key and signature.
 pub fn ids(input: &[u8]) -> bool {
     let Ok(text) = std::str::from_utf8(input) else { return false };
     let accepted = [

@@ -28,7 +28,7 @@ static STATE: LazyLock<MemoryContext> = LazyLock::new(|| {
     ] {
         let proposal = transaction("sawtooth_settings", &settings::propose(key, value, "").payload);
         state.apply(&registry(), &proposal).expect("the initial settings are valid");
-        state.begin_block().expect("a known protocol");
+        state.begin_block().expect("the protocol version is supported");
     }
     state
 });
@@ -42,7 +42,7 @@ pub fn topology_payload(input: &[u8]) -> bool {
     true
 }
 
-/// The value of a proposal for `dgt.topology`.
+/// Fuzzes the value of a settings proposal for `dgt.topology`.
 pub fn topology_change(input: &[u8]) -> bool {
     let Ok(text) = std::str::from_utf8(input) else { return false };
     let Ok(change) = TopologyChange::parse(text) else { return false };
@@ -57,7 +57,7 @@ pub fn topology_change(input: &[u8]) -> bool {
 fn check_state(state: &MemoryContext) {
     let stored = &state.state()[&setting::address(setting::TOPOLOGY)];
     let membership = Membership::decode(stored).expect("the state must stay readable");
-    assert_eq!(membership.prospects().count(), membership.agreed.len(), "a pending change cannot be applied");
+    assert_eq!(membership.prospects().count(), membership.agreed.len(), "pending changes must stay valid");
 }
 
 pub(super) fn valid_payloads() -> Vec<Vec<u8>> {

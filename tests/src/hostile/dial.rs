@@ -21,8 +21,8 @@ const LONGEST_LINE: usize = 127;
 /// An encrypted connection without a multiplexer.
 pub type Secured = noise::Output<Compat<TcpStream>>;
 
-/// Maps a number to a loopback address. It avoids network addresses, broadcast addresses and 127.0.0.1, which the
-/// honest nodes use.
+/// Maps a number to a loopback address. The result is never a network address, a broadcast address, or the honest
+/// nodes' address (127.0.0.1).
 pub fn source(number: u64) -> Ipv4Addr {
     let [.., third, last] = (number % 60_000).to_be_bytes();
     Ipv4Addr::new(127, 1, third, last.clamp(1, 254))
@@ -61,7 +61,7 @@ pub async fn propose<S: AsyncRead + AsyncWrite + Unpin>(stream: &mut S, name: &s
 /// Accepts any protocol that the other side proposes, and returns its name.
 ///
 /// # Errors
-/// If the other side breaks the negotiation protocol or closes the connection.
+/// If the other side violates the negotiation protocol or closes the connection.
 pub async fn accept<S: AsyncRead + AsyncWrite + Unpin>(stream: &mut S) -> io::Result<String> {
     read_line(stream).await?;
     stream.write_all(&line(MULTISTREAM)).await?;
@@ -72,7 +72,7 @@ pub async fn accept<S: AsyncRead + AsyncWrite + Unpin>(stream: &mut S) -> io::Re
     Ok(name)
 }
 
-/// The bytes that propose a protocol.
+/// Encodes the negotiation lines that propose a protocol.
 pub fn proposal(name: &str) -> Vec<u8> {
     [line(MULTISTREAM), line(name)].concat()
 }

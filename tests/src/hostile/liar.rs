@@ -1,4 +1,4 @@
-//! A faulty validator. It has the validator's keys, keeps links to all other nodes, and runs the simulator's
+//! A faulty validator. It uses a real validator's keys, keeps links to all other nodes, and runs the simulator's
 //! Byzantine strategies (implementations of `Character`).
 
 use std::io;
@@ -27,7 +27,7 @@ use crate::testnet::Testnet;
 
 /// The source address of the faulty validator's connections. Honest nodes use the same one.
 pub const HOME: Ipv4Addr = Ipv4Addr::LOCALHOST;
-/// How often a strategy acts without being triggered by a message.
+/// The interval between calls to a strategy's `on_tick`.
 const TICK: Duration = Duration::from_millis(20);
 /// How often a keep-alive is sent.
 const LIFE: Duration = Duration::from_secs(1);
@@ -35,7 +35,7 @@ const LIFE: Duration = Duration::from_secs(1);
 const RETRY: Duration = Duration::from_millis(50);
 /// The capacity of the inbound message queue and of each outbound one.
 const WAITING: usize = 4_096;
-/// The maximum store size for the temporary ledger that creates block 0.
+/// The LMDB map size of the temporary ledger that creates block 0.
 const MAP_BYTES: usize = 1 << 28;
 
 /// A node under attack.
@@ -106,7 +106,7 @@ impl Liar {
         }
     }
 
-    /// Opens a link and its three streams. The node accepts this process as the validator.
+    /// Opens a link and its three streams. The node treats this process as the impersonated validator.
     ///
     /// # Errors
     /// If the node refuses the link.
@@ -133,7 +133,7 @@ impl Liar {
         let signer = |of: ValidatorId| (of == self.own).then(|| self.signer());
         let elsewhere = |of: ValidatorId, committee: &Committee, statement: &Statement| match of == self.own {
             true => self.vote_key.sign(&committee.statement_bytes(statement)),
-            // This process has only its own key, so it cannot supply what an honest node signed in another network.
+            // This process has only its own key, so it cannot produce an honest node's signature for another network.
             false => Signature::ZERO,
         };
         let mut turn = Turn::default();
@@ -181,8 +181,8 @@ impl Liar {
         words.into_iter().find(is_heartbeat).expect("useless messages include a heartbeat")
     }
 
-    /// Runs a strategy against all nodes indefinitely. `acts` counts the actions that the strategy reports and also
-    /// every message sent, because some strategies rarely report an action.
+    /// Runs a strategy against all nodes indefinitely. `acts` counts the actions that the strategy reports. It also
+    /// counts every message sent, because some strategies rarely report an action.
     pub async fn play(self: Arc<Self>, casting: Casting, acts: Acts) {
         let (tell, told) = sync_channel(WAITING);
         let mut carriers = JoinSet::new();

@@ -1,4 +1,5 @@
-//! A link to a node, built like a real peer's: libp2p's Yamux, three streams in each direction, and framed messages.
+//! A link to a node that works like a real peer's link. It uses libp2p's Yamux, three streams in each direction, and
+//! framed messages.
 
 use std::collections::VecDeque;
 use std::future::poll_fn;
@@ -26,9 +27,9 @@ pub const CONSENSUS: &str = "/dgt/consensus/1";
 /// The protocol name of the stream for entries and block ranges.
 pub const BLOCKS: &str = "/dgt/blocks/1";
 pub const BATCHES: &str = "/dgt/batches/1";
-/// The reply that tells a process it has been accepted.
+/// The handshake reply that tells a peer that its process has been accepted.
 const WELCOME: u8 = 1;
-/// The capacity of the queue of received frames. Further frames are dropped.
+/// The capacity of the queue of received frames. Frames are dropped while the queue is full.
 const HEARD: usize = 4_096;
 /// The size limit of a frame.
 const FRAME_BYTES: usize = consensus::message::MESSAGE_BYTES;

@@ -29,16 +29,16 @@ const PATIENCE: Duration = Duration::from_secs(5);
 const PAUSE: Duration = Duration::from_millis(20);
 /// The number of streams that are left half open at a time.
 const HALF_OPEN: usize = 200;
-/// The number of different useless messages.
+/// The number of distinct useless messages (valid but irrelevant) to generate.
 const USELESS: usize = 2_000;
 /// The number of batches in a frame.
 const BATCHES_PER_FRAME: u64 = 100;
-/// The number of frames of new batches that are sent over one link. The network must eventually commit every valid
-/// batch.
+/// The number of frames of new batches to send over one link. It is small because the network must eventually commit
+/// every valid batch.
 const FRAMES: u64 = 4;
-/// How many times each of these frames is sent.
+/// How many times each frame of batches is sent.
 const COPIES: usize = 20;
-/// The size of the `Entries` messages that are sent without a request.
+/// The size of an unsolicited `Entries` message.
 const LARGE: usize = 8 << 20;
 /// The number of pings in one write.
 const PINGS: u32 = 200;
@@ -57,7 +57,8 @@ const SECOND: u32 = 3;
 pub enum Member {
     /// Sends only heartbeats and keep-alives. This is the harmless control case.
     Passive,
-    /// Opens streams and negotiates no protocol, an unknown one, or the same one again.
+    /// Opens streams, and on each one either leaves the negotiation incomplete, proposes an unknown protocol, or
+    /// proposes a protocol that is already in use.
     OpensStreams,
     /// Sends frames that are too long, arrive byte by byte, or contain garbage.
     BreaksFrames,
@@ -183,7 +184,7 @@ impl Attacker {
             _ => say(&mut ways.batches, &[0xff; 1_000]).await?,
         }
         ways.blocks.flush().await?;
-        // Keeps the connection open until the caller's timeout expires.
+        // Keep the connection open until the caller's timeout expires.
         std::future::pending().await
     }
 
@@ -214,7 +215,8 @@ impl Attacker {
                 self.acts.add();
             }
         }
-        // Corrupt the last byte. It belongs to a payload, which then does not match the hash in its signed header.
+        // Corrupt the last byte, which is part of a payload. That payload no longer matches the hash in its signed
+        // header.
         let mut wrong = frame.to_vec();
         if let Some(last) = wrong.last_mut() {
             *last ^= 1;

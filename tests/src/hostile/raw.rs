@@ -23,10 +23,10 @@ const HEAD: usize = 12;
 /// The initial window of a stream: how many bytes may be sent before the receiver extends it.
 pub const CREDIT: u32 = 256 << 10;
 
-/// The writing half of a connection whose Yamux frames are built without the library.
+/// The write half of a connection. Its Yamux frames are built by hand, without the library.
 pub struct Raw(WriteHalf<Compat<Secured>>);
 
-/// The reading half.
+/// The read half of a connection.
 pub struct Ears(ReadHalf<Compat<Secured>>);
 
 /// A frame received from the node.

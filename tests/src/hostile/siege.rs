@@ -1,4 +1,4 @@
-//! Measures commit latency and the nodes' resource usage while a network under light load is attacked.
+//! Attacks a lightly loaded network, and measures commit latency and the nodes' resource usage during the attack.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -19,7 +19,7 @@ use crate::testnet::Testnet;
 
 /// The interval between resource samples. Also the pause before a refused batch is resubmitted.
 const LOOK_EVERY: Duration = Duration::from_millis(20);
-/// The default length of each phase. `DGT_ATTACK_SECONDS` overrides it.
+/// The default duration of each measurement phase (the baseline or an attack). `DGT_ATTACK_SECONDS` overrides it.
 const SECONDS: u64 = 2;
 
 pub struct Siege {
@@ -112,7 +112,7 @@ impl Held {
     }
 }
 
-/// The length of a phase.
+/// The duration of a measurement phase (the baseline or an attack).
 pub fn phase() -> Duration {
     let text = std::env::var("DGT_ATTACK_SECONDS").ok();
     Duration::from_secs(
@@ -125,7 +125,7 @@ impl Siege {
     /// `company` runs in the background during that measurement.
     pub fn of(network: Testnet, company: impl Future<Output = ()> + Send + 'static) -> Self {
         let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build();
-        let runtime = runtime.expect("a runtime");
+        let runtime = runtime.expect("creating the Tokio runtime");
         let honest = network.running();
         let peace = Latency::default();
         let memory = BTreeMap::new();

@@ -23,7 +23,7 @@ const HELD: usize = 64;
 /// The timeout for one action.
 const PATIENCE: Duration = Duration::from_secs(2);
 
-/// The attacks of a stranger. Each is repeated continuously.
+/// The attacks that an outsider can make. Each is repeated continuously.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stranger {
     /// Connects and disconnects.
@@ -37,7 +37,7 @@ pub enum Stranger {
 }
 
 impl Stranger {
-    /// Attacks these nodes, with a new source address for each connection.
+    /// Attacks the given nodes, using a new source address for each connection.
     pub async fn attack(self, doors: Vec<Door>, network: NetworkId, acts: Acts) {
         let next = Arc::new(AtomicU64::new(0));
         let mut all = JoinSet::new();

@@ -19,7 +19,7 @@ use super::workload::{Prepared, Workload};
 const WINDOW: usize = 16;
 /// The number of accounts per chunk. The next chunk is signed while the current one is being committed.
 const SIGNED_AHEAD: u32 = 50_000;
-/// A timeout that no run reaches.
+/// A timeout that is long enough never to expire.
 const A_WEEK: Duration = Duration::from_secs(7 * 24 * 3_600);
 
 /// Creates accounts for later runs that use `--accounts-of`. The batches are signed in chunks, so that even millions of

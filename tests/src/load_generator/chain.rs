@@ -7,7 +7,7 @@ use ledger_types::{BlockId, TransactionId};
 
 use super::node::{Block, Node};
 
-/// The blocks of a run, newest first.
+/// The transaction counts of each block committed during a run, newest block first.
 pub(super) struct Walk(Vec<Counted>);
 
 struct Counted {
@@ -55,7 +55,8 @@ pub(super) async fn walk(
     }
 }
 
-/// Counts a block's transactions. Those found in `own` are removed from it, so a duplicate would count as foreign.
+/// Counts a block's transactions. Each transaction found in `own` is removed from that set, so a duplicate counts as
+/// foreign.
 fn count(block: &Block, own: &mut BTreeSet<TransactionId>) -> Counted {
     let mut counted = Counted { id: block.id, own: 0, foreign: 0 };
     for id in block.batches.iter().flat_map(|batch| &batch.header.transaction_ids) {

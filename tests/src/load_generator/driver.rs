@@ -54,7 +54,7 @@ pub(super) struct Driver {
     next: usize,
     in_flight: JoinSet<Result<Carried>>,
     carried: Vec<Carried>,
-    /// The furthest that any batch fell behind schedule in an open-loop run.
+    /// The longest time by which a batch was posted late in an open-loop run.
     lag: Duration,
 }
 
@@ -197,7 +197,7 @@ impl Driver {
         &self.carried
     }
 
-    /// The furthest that any batch fell behind schedule in an open-loop run.
+    /// The longest time by which a batch was posted late in an open-loop run.
     pub(super) fn lag(&self) -> Duration {
         self.lag
     }

@@ -2,9 +2,9 @@
 //!
 //! - All batches are signed before the measurement starts (`workload`). During the measurement, the generator only
 //!   posts bytes over persistent connections.
-//! - A *closed window* keeps a fixed number of batches in flight and measures peak throughput. An *open loop* posts at
-//!   a fixed rate, regardless of the responses, and measures the latency at that rate. Latency is measured from the
-//!   time a batch was due, so it includes any time that a slow node makes the batch wait in the generator (`driver`).
+//! - A *closed loop* keeps a fixed number of batches in flight and measures peak throughput. An *open loop* posts at a
+//!   fixed rate, regardless of the responses, and measures the latency at that rate. Latency is measured from the time
+//!   a batch was due, so it includes any time that the batch waits in the generator because a node is slow (`driver`).
 //! - Batches are sent to the nodes round-robin. A batch counts as committed when **every** node has reported COMMITTED
 //!   (`observer`).
 //! - Throughput is computed from the chain, not from responses. The generator records the head at the start and at the

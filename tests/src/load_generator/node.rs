@@ -1,4 +1,4 @@
-//! A REST client for one node that supports hundreds of concurrent requests.
+//! A REST client for one node. The client supports hundreds of concurrent requests.
 
 use std::sync::Arc;
 
@@ -15,7 +15,8 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use tokio::sync::Semaphore;
 
-/// The number of concurrent requests that post batches. Each needs a connection, and a node accepts a limited number.
+/// The maximum number of concurrent requests that post batches. Each needs its own connection, and a node limits the
+/// number of connections.
 const POSTS: usize = 192;
 /// How long a node may delay a status response while batches are pending.
 const WAIT_SECONDS: u32 = 10;
@@ -151,7 +152,7 @@ impl Node {
     /// Requests the status of batches. The node responds once none of them is pending, or after [`WAIT_SECONDS`].
     ///
     /// # Errors
-    /// If the node does not respond, or if the response lists different batches.
+    /// If the node does not respond, or if the response does not list the requested batches.
     pub(super) async fn statuses(&self, ids: &[BatchId]) -> Result<Vec<Status>> {
         #[derive(Deserialize)]
         struct Statuses {
@@ -172,7 +173,7 @@ impl Node {
         struct Listed {
             head: BlockId,
         }
-        // No state exists at this address, so the response contains only the head.
+        // No state exists at this address, so the response lists no entries but still reports the head.
         let nothing = format!("/state?limit=1&address={}", "f".repeat(70));
         Ok(self.get::<Listed>(&nothing).await?.head)
     }

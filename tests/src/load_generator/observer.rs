@@ -1,4 +1,4 @@
-//! Waits for one node to decide many batches, using few status requests.
+//! Waits until one node reports batches as committed or rejected. Many batches can share one status request.
 //!
 //! Each request includes all batches added since the previous request, and the node responds once none of them is
 //! pending. Under light load each batch has its own request; under heavy load one request covers the batches of a
@@ -47,7 +47,7 @@ impl Observer {
         Self(sender)
     }
 
-    /// Starts to wait for the node's decision on a batch.
+    /// Starts watching a batch. Returns a handle for awaiting the node's decision.
     pub(super) fn ask(&self, id: BatchId) -> Answer {
         let (reply, answer) = oneshot::channel();
         // If the observer has ended, this drops `reply`, and the receiver gets an error.

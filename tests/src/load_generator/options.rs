@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 /// The default number of batches in flight.
 const WINDOW: u32 = 64;
-/// By default, a closed-window run pre-signs this many transactions for each second of its duration.
+/// By default, a closed-loop run pre-signs this many transactions for each second of its duration.
 const SUPPLY_PER_SECOND: u64 = 6_000;
 
 /// Post signed batches to nodes and measure what they commit
@@ -17,7 +17,7 @@ pub struct Options {
     /// URL of a node's REST interface; repeat the option to send batches to several nodes round-robin
     #[arg(long = "url", value_name = "URL", default_value = "http://127.0.0.1:8108")]
     pub urls: Vec<String>,
-    /// Closed window: keep this many batches in flight [default: 64]
+    /// Closed loop: keep this many batches in flight [default: 64]
     #[arg(long, value_name = "BATCHES", conflicts_with = "rate",
           value_parser = clap::value_parser!(u32).range(1..=100_000))]
     pub window: Option<u32>,
@@ -44,8 +44,8 @@ pub struct Options {
     #[arg(long, value_name = "N", default_value_t = 1_000,
           value_parser = clap::value_parser!(u32).range(1..=99_999_999))]
     pub accounts: u32,
-    /// Reuse the accounts of the earlier run that had this seed. That run must have created at least --accounts
-    /// accounts and, for bgt, used the same curve
+    /// Reuse the accounts of the earlier run that had this seed. That run must have created at least as many accounts
+    /// as --accounts specifies. For bgt, it must also have used the same curve
     #[arg(long, value_name = "SEED")]
     pub accounts_of: Option<u64>,
     /// Percentage of transactions that change a single hot account
@@ -57,10 +57,10 @@ pub struct Options {
           value_parser = clap::value_parser!(u32).range(1..=PAYLOAD_BYTES as i64))]
     pub payload_bytes: Option<u32>,
     /// Transactions to sign in advance; the run ends when they are used up [default: enough for --rate, or 6000 per
-    /// second with a closed window]
+    /// second in a closed loop]
     #[arg(long, value_name = "N")]
     pub transactions: Option<u64>,
-    /// Determines keys, accounts and random choices; each seed works only once per chain [default: random]
+    /// Seed for keys, accounts and random choices; each seed works only once per chain [default: random]
     #[arg(long, value_name = "NUMBER")]
     pub seed: Option<u64>,
     /// Print the report as JSON
@@ -88,7 +88,7 @@ impl Options {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum CurveName {
-    /// The default of `dgt`
+    /// The default curve of `dgt`
     Ed25519,
     /// The curve of existing Sawtooth clients
     Secp256k1,

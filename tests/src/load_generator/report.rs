@@ -14,7 +14,7 @@ pub struct Report {
     pub seed: u64,
     /// The measured part of the run.
     pub measured: Measured,
-    /// The run from its first batch to its last decision.
+    /// Totals for the whole run, including account creation and warm-up.
     pub whole_run: WholeRun,
     /// The resources used by the generator.
     pub generator: Generator,
@@ -31,8 +31,9 @@ pub struct Measured {
     pub posted_bytes_per_transaction: f64,
     pub blocks: u64,
     pub blocks_per_second: f64,
-    /// The time from posting a batch (in an open loop, from its due time) until the last node reports COMMITTED. Covers
-    /// the committed batches that were due during the measurement. `None` if there were none.
+    /// The time from posting a batch until the last node reports it as COMMITTED. In an open loop, the time is measured
+    /// from when the batch was due. Only committed batches that were due during the measurement are included. `None` if
+    /// there were no such batches.
     pub latency: Option<Latency>,
     /// How many times a busy node refused a batch.
     pub refusals: u64,
@@ -58,7 +59,7 @@ pub struct Latency {
     pub max_ms: f64,
 }
 
-/// Transaction counts from the first batch to the last decision, including account creation and warm-up.
+/// Transaction counts for the whole run, including account creation and warm-up.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WholeRun {
     pub posted: u64,
@@ -66,7 +67,7 @@ pub struct WholeRun {
     pub committed: u64,
     /// Transactions of rejected batches.
     pub rejected: u64,
-    /// Transactions of batches without a decision.
+    /// Transactions whose batches were still undecided when the run ended.
     pub undecided: u64,
     /// Other clients' transactions in the same blocks.
     pub foreign: u64,
@@ -82,7 +83,7 @@ pub struct Generator {
     pub cpu_seconds: f64,
     /// CPU time per committed transaction.
     pub cpu_us_per_transaction: f64,
-    /// The furthest that any batch fell behind schedule in an open-loop run.
+    /// The longest time by which a batch was posted late in an open-loop run.
     pub lag_ms_max: f64,
     /// The time spent signing all batches before the run.
     pub signing_seconds: f64,
@@ -104,7 +105,7 @@ impl Display for Report {
         let Self { options, measured, whole_run, generator, .. } = self;
         let pace = match options.rate {
             Some(rate) => format!("open loop at {rate} tx/s"),
-            None => format!("closed window of {} batches", options.window()),
+            None => format!("closed loop with {} batches in flight", options.window()),
         };
         let curve = ledger_types::signature::Curve::from(options.curve);
         writeln!(f, "{pace}, batches of {}, {curve}, {} node(s)", options.batch_size, options.urls.len())?;

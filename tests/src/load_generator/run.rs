@@ -1,4 +1,5 @@
-//! A whole run: sign, create accounts, warm up, measure, drain, count.
+//! Performs a load run: signs the batches, creates the accounts, warms up, measures, waits for the batches in flight,
+//! and counts the committed transactions.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -18,10 +19,10 @@ use super::progress::{Counters, Progress};
 use super::report::{Ended, Generator, Latency, Measured, Report, WholeRun};
 use super::workload::{Prepared, Workload};
 
-/// How long to wait for the decisions on the last batches.
+/// How long to wait for the last batches to be committed or rejected.
 pub(super) const PATIENCE: Duration = Duration::from_secs(60);
 
-/// A sample taken at one moment: the head, the generator's CPU time, and the result of the caller's `look` function.
+/// A sample of the chain's head, the generator's CPU time, and the result of the caller's `look` callback.
 struct Mark<S> {
     at: Instant,
     head: BlockId,
@@ -31,7 +32,7 @@ struct Mark<S> {
 
 /// The samples taken at the start and at the end of the measurement.
 struct Span<S> {
-    /// When the first batch of the measurement was due.
+    /// The time at which the first measured batch was due to be posted.
     begin: Instant,
     from: Mark<S>,
     to: Mark<S>,
@@ -182,7 +183,7 @@ fn whole_run(walk: &Walk, driver: &Driver, posted: u64, accounts: u64) -> Result
     let is_possible = (answered..=answered + undecided).contains(&count.own);
     ensure!(
         is_possible,
-        "{answered} transactions were answered COMMITTED, but the chain has {} since this run began \
+        "the nodes reported {answered} transactions as COMMITTED, but the chain has {} from this run \
          (each seed works only once per chain)",
         count.own
     );

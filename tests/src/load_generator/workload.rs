@@ -13,8 +13,8 @@ use super::options::{FamilyName, Options};
 use crate::load::key;
 use crate::random::Random;
 
-/// The number of keys that own the accounts and take turns signing. With many keys, a node gains nothing by caching the
-/// last signer.
+/// The number of signing keys. Account ownership is divided among them. There are many keys so that a node gains
+/// nothing by caching the last signer.
 const SIGNERS: u32 = 64;
 /// Batches that create accounts are as large as allowed, so that setup is fast.
 const ACCOUNTS_PER_BATCH: u32 = TRANSACTIONS_PER_BATCH as u32;
@@ -38,10 +38,10 @@ pub(super) struct Workload {
     batch_size: u32,
     hot_share: u8,
     payload_bytes: usize,
-    /// Determines the random choices.
+    /// The seed for random choices.
     seed: u64,
-    /// Determines the accounts' names and keys. Equals `seed` unless the accounts were created by an earlier run, in
-    /// which case it is that run's seed.
+    /// The seed for the accounts' names and keys. If this run reuses the accounts of an earlier run, this is the
+    /// earlier run's seed. Otherwise it equals `seed`.
     accounts_seed: u64,
 }
 
@@ -61,11 +61,11 @@ impl Workload {
         }
     }
 
-    /// Signs the batches that create these accounts.
+    /// Signs the batches that create the given accounts.
     pub(super) fn sign_accounts(&self, accounts: Range<u32>) -> Vec<Prepared> {
         let count = (accounts.end - accounts.start).div_ceil(ACCOUNTS_PER_BATCH);
         in_parallel(count.into(), |batch| {
-            let batches = u32::try_from(batch).expect("invariant: the index is below a u32 count");
+            let batches = u32::try_from(batch).expect("invariant: the batch index fits in u32");
             let first = accounts.start + batches * ACCOUNTS_PER_BATCH;
             let accounts = first..accounts.end.min(first + ACCOUNTS_PER_BATCH);
             let openings: Vec<_> = accounts.map(|account| (account, self.opening(account))).collect();
@@ -73,7 +73,7 @@ impl Workload {
         })
     }
 
-    /// Signs batches that change accounts.
+    /// Signs batches that update existing accounts.
     pub(super) fn sign_changes(&self, batches: u64) -> Vec<Prepared> {
         in_parallel(batches, |batch| {
             let mut random = Random::new(self.seed ^ batch.wrapping_mul(0x9e37_79b9_7f4a_7c15));

@@ -59,8 +59,8 @@ pub(super) struct BlockMaker {
 
 impl BlockMaker {
     pub(super) fn new(changes: &Changes, blocks: u64) -> Self {
-        // An id is a signature, and the signing nonce determines its first half. Use enough nonces to spread the new
-        // ids over all index pages.
+        // An id is a signature, and the signing nonce determines the signature's first half. Use enough nonces to
+        // spread the new ids over all index pages.
         let signer = CheapSigner::new((blocks * TRANSACTIONS_PER_BLOCK / 8).min(1 << 21) as usize);
         let transaction = inc(NAME, 0);
         let header = proto::TransactionHeader {

@@ -49,7 +49,8 @@ impl ChainFiles {
             transaction_ids: Table::default(),
             content_hashes: Table::default(),
         };
-        // Clear the file and rewrite both blocks, because their index records would prevent appending in key order.
+        // Clear the block file and rewrite both blocks. The existing index records would prevent appending in key
+        // order.
         let mut writer = files.block.write()?;
         writer.clear()?;
         writer.commit()?;
@@ -128,7 +129,7 @@ impl ChainFiles {
     }
 
     fn complete_pair(&mut self, format: u32) -> Result<(), StoreError> {
-        // A node delays the other index records, but writes block ids immediately. So write all block ids now.
+        // A node writes the block id index immediately and defers only the other indexes, so write all block ids now.
         self.block_ids.write_due(&self.block, u64::MAX)?;
         self.batch_ids.write_due(&self.block, self.head.height)?;
         self.transaction_ids.write_due(&self.block, self.head.height)?;
@@ -152,8 +153,8 @@ impl ChainFiles {
     }
 }
 
-/// The index records of one table that are not yet written. Each maps an id of `ID` bytes to its position in the chain,
-/// truncated to `VALUE` bytes.
+/// The unwritten index records of one table. Each record maps an id of `ID` bytes to a position in the chain. The
+/// position is truncated to `VALUE` bytes when it is written.
 #[derive(Default)]
 struct Table<const TAG: u8, const ID: usize, const VALUE: usize>(Vec<([u8; ID], [u8; 16])>);
 

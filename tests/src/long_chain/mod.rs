@@ -1,7 +1,7 @@
 //! Builds long chains far faster than a node can, by writing the files directly in the format of `ledger/FORMAT.md`.
 //!
 //! Every transaction adds 0 to the same intkey entry, so all blocks have the same state root and nothing needs to be
-//! executed. The blocks have no finalizations. Otherwise the files are the same as a node would write.
+//! executed. The blocks have no finalizations. In all other respects, the files match those that a node would write.
 
 mod contents;
 mod files;
@@ -57,7 +57,8 @@ pub fn generate(home: &Home, blocks: u64, pairs: u64, spill: Option<&Path>) -> R
     Ok(sample)
 }
 
-/// Block contents do not depend on the parent, so worker threads generate them in parallel while this thread writes.
+/// Generates and writes the blocks. A block's contents do not depend on its parent, so worker threads generate them in
+/// parallel while this thread writes.
 fn write_blocks(
     mut files: ChainFiles,
     maker: &BlockMaker,

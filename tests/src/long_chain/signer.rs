@@ -23,7 +23,7 @@ impl CheapSigner {
         }
     }
 
-    /// `number` selects the nonce.
+    /// Signs a message. `number` selects the nonce.
     pub(super) fn sign(&self, number: u64, message: &[u8]) -> [u8; 64] {
         let index = number % self.commitments.len() as u64;
         let commitment = &self.commitments[index as usize];

@@ -31,11 +31,11 @@ pub struct Calibration {
 #[derive(Clone, Copy, Debug)]
 struct Verifying {
     curve: Curve,
-    /// With the third-party crypto crates called directly, on one core.
+    /// The rate on one core when the third-party crypto crates are called directly.
     one_core: f64,
-    /// With the third-party crypto crates called directly, on all cores together.
+    /// The combined rate on all cores when the third-party crypto crates are called directly.
     all_cores: f64,
-    /// With the node's own code for verifying a batch's signatures, on one core.
+    /// The rate on one core with the node's own code for verifying a batch's signatures.
     ours: f64,
 }
 
@@ -53,7 +53,8 @@ pub fn calibrate() -> Calibration {
 }
 
 impl Calibration {
-    /// Measures the verification speed of both curves, and the speed of the disk that holds the temporary folder.
+    /// Measures the signature verification rate for both curves, and the speed of the disk that holds the temporary
+    /// folder.
     ///
     /// # Panics
     /// If the disk cannot be written.
@@ -110,7 +111,7 @@ impl Verifying {
         let key = key(curve, "calibration");
         let public = key.public_key();
         let signature = key.sign(&message);
-        // The size of a typical batch.
+        // A typical batch has about 100 signatures.
         let claims = [SignedMessage { key: &public, message: &message, signature }; 100];
         let ours = per_second(SPAN, || verify_all(claims).expect("valid signatures")) * claims.len() as f64;
         let crates: &(dyn Fn() + Sync) = match &public {
@@ -169,8 +170,8 @@ pub fn ceiling(verifications: f64, nodes: usize, batch_size: u32) -> f64 {
     verifications / signatures / nodes as f64
 }
 
-/// An upper bound for the throughput, used to sign enough transactions in advance. It holds even if the machine was
-/// busy when the ceiling was measured.
+/// An upper bound on throughput, which determines how many transactions to sign in advance. The bound is valid even if
+/// `ceiling` was measured on a busy machine.
 pub fn at_most(ceiling: f64, nodes: usize, batch_size: u32) -> f64 {
     /// The number of verifications per second on two otherwise idle cores.
     const QUIET: f64 = 40_000.0;

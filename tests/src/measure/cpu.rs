@@ -19,11 +19,12 @@ impl CpuTimes {
     /// # Panics
     /// If the process does not exist.
     pub fn of(pid: i32) -> Self {
-        let process = std::fs::read_to_string(format!("/proc/{pid}/stat")).expect("a running process");
+        let process =
+            std::fs::read_to_string(format!("/proc/{pid}/stat")).expect("reading the process's stat file");
         let mut times = Self { total: name_and_seconds(&process).1, threads: BTreeMap::new() };
-        for task in std::fs::read_dir(format!("/proc/{pid}/task")).expect("a running process") {
+        for task in std::fs::read_dir(format!("/proc/{pid}/task")).expect("listing the process's threads") {
             let path = task.expect("a thread").path().join("stat");
-            // A thread may end in the meantime.
+            // The thread may have exited since the directory was listed.
             let Ok(stat) = std::fs::read_to_string(path) else { continue };
             let (name, seconds) = name_and_seconds(&stat);
             *times.threads.entry(name.to_owned()).or_default() += seconds;
@@ -49,7 +50,7 @@ impl CpuTimes {
     pub fn since(mut self, before: &Self) -> Self {
         self.total -= before.total;
         for (name, seconds) in &mut self.threads {
-            // The sum for a name can decrease when some of its threads have ended.
+            // The total for a name can decrease if threads with that name have exited.
             *seconds = (*seconds - before.threads.get(name).copied().unwrap_or(0.0)).max(0.0);
         }
         self

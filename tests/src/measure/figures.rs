@@ -1,4 +1,4 @@
-//! Figures of several runs: medians with their spread, as text and as JSON.
+//! Summarises the measured figures of several runs as medians and ranges, in text or JSON.
 
 use std::collections::BTreeMap;
 use std::fmt::{self, Display, Formatter};
@@ -30,12 +30,12 @@ impl Spread {
     }
 }
 
-/// The figures of one run. They are kept in output order, and their names include the unit.
+/// The figures of one run, in output order. Each figure's name includes its unit.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Figures(Vec<(String, f64)>);
 
 impl Figures {
-    /// Adds a figure. The name must be new.
+    /// Adds a figure. The name must not be in use yet.
     pub fn add(&mut self, name: impl Into<String>, value: f64) {
         self.0.push((name.into(), value));
     }
@@ -56,7 +56,7 @@ impl<const N: usize> From<[(&str, f64); N]> for Figures {
     }
 }
 
-/// The figures of several runs of the same kind: one line of the file given with `--json`.
+/// Summarises several runs of the same kind. Each summary is one line in the `--json` output file.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Summary {
     /// Describes what was measured and how.
@@ -84,13 +84,13 @@ impl Summary {
         Self { setting, figures, order }
     }
 
-    /// The figures in output order, excluding the components of other figures (named `NAME/PART`).
+    /// The top-level figures, in output order. Components (figures named `NAME/PART`) are excluded.
     pub fn whole(&self) -> impl Iterator<Item = (&str, &Spread)> {
         let names = self.order.iter().filter(|name| !name.contains('/'));
         names.filter_map(|name| Some((name.as_str(), self.figures.get(name)?)))
     }
 
-    /// The components of other figures, each as (`NAME`, `PART`, values).
+    /// The components (figures named `NAME/PART`), each as (`NAME`, `PART`, values).
     fn parts(&self) -> impl Iterator<Item = (&str, &str, &Spread)> {
         self.figures.iter().filter_map(|(name, spread)| {
             let (whole, part) = name.split_once('/')?;
@@ -105,7 +105,7 @@ impl Summary {
     }
 }
 
-/// Prints one line per figure, followed by one line for each figure's components (`NAME/PART`).
+/// Prints one line per top-level figure. Then prints the components (`NAME/PART`), one line per `NAME`.
 impl Display for Summary {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         for (name, spread) in self.whole() {

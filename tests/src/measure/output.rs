@@ -1,4 +1,4 @@
-//! The arguments of the benchmarks and the output of their figures.
+//! Reads the benchmarks' arguments and prints their results.
 #![allow(clippy::print_stdout, reason = "prints figures")]
 
 use std::fs::File;

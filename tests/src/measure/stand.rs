@@ -1,7 +1,7 @@
-//! A network for measurements that can be reset to the same initial state.
+//! A benchmark network that can be reset to the same initial state before each run.
 //!
-//! Its accounts are created once. Then it is stopped, and its keys and data are copied. Each run starts from that copy,
-//! so all runs begin with a chain and files of the same size.
+//! The accounts are created once. Then the network is stopped, and its keys and data are copied. Each run starts from
+//! that copy, so the chain and the files always have the same initial size.
 #![allow(clippy::print_stdout, reason = "prints figures")]
 
 use std::fmt::{self, Display, Formatter};
@@ -86,8 +86,8 @@ impl Stand {
         &mut self.network
     }
 
-    /// The number of transactions on the chain, excluding block 0: those that created accounts, and those of the runs
-    /// since the last reset.
+    /// The number of transactions on the chain, excluding block 0. This counts the transactions that created the
+    /// accounts, plus those committed since the last reset.
     pub fn transactions(&self) -> u64 {
         self.transactions
     }
@@ -106,7 +106,7 @@ impl Stand {
         println!("  {accounts} accounts, created in {seconds:.1} s, {rate:.0} /s");
     }
 
-    /// Stops the network and copies it as the initial state for [`Self::begin`].
+    /// Stops the network and saves a copy of it, which [`Self::begin`] restores.
     pub fn lay_aside(&mut self) {
         self.network.stop_all();
         let aside = self.aside();
@@ -139,8 +139,9 @@ impl Stand {
         Options::parse_from(["load"].into_iter().chain(urls).chain(words.split_whitespace()))
     }
 
-    /// Runs the load generator against the network. `words` are arguments for `load`; environment variables set the
-    /// duration. A closed-loop run (no `--rate`) signs `per_second` transactions in advance for each second of the run.
+    /// Runs the load generator against the network. `words` are command-line arguments for `load`. Environment
+    /// variables set the duration. For a closed-loop run (no `--rate`), transactions are signed in advance:
+    /// `per_second` for each second of the run.
     ///
     /// # Panics
     /// If a batch is rejected or stays undecided, or if a node fails.
@@ -168,7 +169,7 @@ impl Stand {
         assert_eq!(unclear, (0, 0, 0), "{report}");
         if report.measured.ended_by == Ended::Supply {
             println!(
-                "  cut short after {:.1} s: all signed transactions were posted",
+                "  cut short after {:.1} s: ran out of pre-signed transactions",
                 report.measured.seconds
             );
         }
@@ -182,8 +183,8 @@ impl Stand {
     }
 }
 
-/// The number of transactions to sign for a closed-loop run: enough for those committed during the run plus those in
-/// flight at its end, capped by the memory limit.
+/// The number of transactions to sign in advance for a closed-loop run. It covers those committed during the run and
+/// those still in flight at the end, but is capped by the memory limit.
 fn supply(options: &Options, per_second: f64) -> u64 {
     let in_flight = f64::from(options.window.unwrap_or(1)) * f64::from(options.batch_size);
     let needed = per_second * f64::from(options.warm_up + options.seconds) + in_flight;
@@ -230,7 +231,7 @@ fn figures(report: &Report, used: &Usage, nodes: usize) -> Figures {
     figures
 }
 
-/// Sets the number of state versions to keep in the network files. The network must not have been started yet.
+/// Writes `keep_versions` into every `network.toml`. The network must not have been started yet.
 fn keep(network: &Testnet, versions: u64) {
     let homes = (0..network.len()).map(|index| network.home(index).path().join("etc/network.toml"));
     for path in homes.chain([network.path().join("network.toml")]) {
@@ -241,7 +242,7 @@ fn keep(network: &Testnet, versions: u64) {
 }
 
 fn runtime() -> Runtime {
-    Runtime::new().expect("a runtime")
+    Runtime::new().expect("creating the Tokio runtime")
 }
 
 fn copy_folder(from: &Path, to: &Path) {

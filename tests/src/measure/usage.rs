@@ -1,4 +1,4 @@
-//! Measures the resources that the nodes of a network have used.
+//! Measures the resource usage of a network's nodes.
 
 use std::os::linux::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
@@ -15,7 +15,7 @@ pub struct Gauge {
     pids: Vec<i32>,
     files: Vec<PathBuf>,
     clients: Vec<Client>,
-    /// The path of the kernel's statistics file for the disk that holds the nodes' data. It may not exist.
+    /// The path of the kernel's statistics file for the disk that holds the nodes' data. The file may not exist.
     disk: PathBuf,
 }
 
@@ -23,8 +23,8 @@ pub struct Gauge {
 #[derive(Clone, Debug)]
 pub struct Usage {
     pub cpu: CpuTimes,
-    /// Bytes of the page cache that the nodes modified (`write_bytes` of `/proc/PID/io`). A kernel that caches a file
-    /// in large folios counts a whole folio for each modified page.
+    /// Bytes of the page cache that the nodes modified (`write_bytes` in `/proc/PID/io`). If the kernel caches a file
+    /// in large folios, modifying one page counts as modifying the whole folio.
     pub dirtied: f64,
     /// Bytes written to the disk by all processes. 0 if the files are not on a disk.
     pub written: f64,
@@ -90,7 +90,7 @@ fn metrics(client: &Client) -> String {
     client.try_get("/metrics").unwrap_or_else(|error| panic!("/metrics: {error}")).text
 }
 
-/// The sum of a metric over its labels. 0 if it is missing, as in a network of one node.
+/// Sums a metric over all its labels. Returns 0 if the metric is missing, as happens in a single-node network.
 fn metric(text: &str, name: &str) -> f64 {
     let values =
         text.lines().filter_map(|line| line.strip_prefix(name)?.rsplit(' ').next()?.parse::<f64>().ok());

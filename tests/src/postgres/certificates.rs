@@ -13,7 +13,7 @@ pub struct Certificate {
 }
 
 impl Certificate {
-    /// Creates a self-signed certificate, which can also issue others. `path` has no extension.
+    /// Creates a self-signed certificate that can also act as a CA. `path` must have no file extension.
     pub fn self_signed(path: &Path, common_name: &str) -> Self {
         let (made, mut request) = Self::request(path, common_name);
         run(request.args(["-x509", "-out"]).arg(&made.file)).ok();

@@ -13,7 +13,7 @@ use crate::binary::run;
 /// user.
 const SYSTEM_USER: &str = "postgres";
 
-/// A command that runs as the server's user, and gets SIGQUIT when the thread that spawned it ends.
+/// Builds a command that runs as the server's user. The process receives SIGQUIT when the thread that spawned it ends.
 pub(super) fn server_command(program: &Path) -> Command {
     let mut command = Command::new("setpriv");
     if geteuid().is_root() {
@@ -58,8 +58,9 @@ impl Postmaster {
 
     /// Kills the postmaster and its children. They are killed one by one, because each has its own process group.
     pub(super) fn kill(mut self) {
-        // Suspend the postmaster first, so that it can neither respawn its children nor reap them and free their ids.
-        kill_process(self.pid, Signal::STOP).expect("stopping the server");
+        // Suspend the postmaster first. Otherwise it could respawn its children, or reap them and free their process
+        // ids for reuse.
+        kill_process(self.pid, Signal::STOP).expect("suspending the postmaster");
         for child in children(self.pid) {
             let _ = kill_process(child, Signal::KILL);
         }

@@ -49,8 +49,8 @@ impl Shell {
         }
     }
 
-    /// Injects the fault, if any, that is planned for this step of the transition out of `epoch`. Returns whether the
-    /// process has stopped.
+    /// Injects any fault that is planned right after `step` of the transition from `epoch` to the next. Returns whether
+    /// the process has stopped.
     pub(super) fn crashes_after(&mut self, common: &mut Common, epoch: u64, step: Step) -> bool {
         if self.process != Process::Crossing || common.late_batch.is_some() {
             return false;

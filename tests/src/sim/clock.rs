@@ -15,7 +15,7 @@ pub struct ClockPlan {
     pub rate_ppm: i64,
     /// The wall clock's error at the beginning.
     pub skew_ms: i64,
-    /// Jumps of the wall clock. Each is a pair of the time of the jump and the clock's error afterwards.
+    /// Jumps of the wall clock, as pairs of (time of the jump, clock error after the jump).
     pub jumps: Vec<(u64, i64)>,
 }
 

@@ -27,12 +27,12 @@ pub(super) struct Progress {
     pub(super) at_ms: u64,
 }
 
-/// An epoch that has begun. Its committee uses the current network id, which changes with each rollback.
+/// An epoch that has begun. Its committee is bound to the current network id. (Each rollback changes that id.)
 pub(super) struct Era {
     pub(super) committee: Arc<Committee>,
     /// Genesis, or the boundary that ended the previous epoch.
     pub(super) first: BlockHeader,
-    /// The block on which the epoch's voting builds: `first`, or the origin after a rollback.
+    /// The block that the epoch's first proposal builds on: `first`, or the origin after a rollback.
     pub(super) base: BlockHeader,
     /// The planned change that ends the epoch.
     pub(super) handover: Option<Handover>,
@@ -53,7 +53,7 @@ pub(super) struct Common {
     pub(super) aimed: Vec<BoundaryFault>,
     /// The honest nodes whose process is running, one bit per node.
     pub(super) running: u64,
-    /// The view from which the liveness check counts views without progress.
+    /// The view at which the liveness check began waiting for progress.
     pub(super) waits_from: u64,
     pub(super) verifier: Arc<dyn Verifier>,
     pub(super) genesis: Arc<Committed>,
@@ -66,7 +66,7 @@ pub(super) struct Common {
     pub(super) recorder: Recorder,
     /// The nodes that are faulty now, one bit per node.
     pub(super) lying: u64,
-    /// The first batch submitted after the faults ended. `None` until they end.
+    /// The first batch submitted after the faults ended. `None` until the faults end.
     pub(super) late_batch: Option<u64>,
     pub(super) progress: Option<Progress>,
 }
@@ -133,8 +133,8 @@ impl Common {
         self.await_progress();
     }
 
-    /// Restarts the liveness check. It counts from the highest view ever entered, rather than from the nodes' current
-    /// views, because a node may be down right now.
+    /// Restarts the liveness check. Views are counted from the highest view ever entered. The nodes' current views
+    /// would not do, because a node may be down right now.
     pub(super) fn await_progress(&mut self) {
         (self.progress, self.waits_from) = (None, self.oracle.entered());
     }
@@ -172,8 +172,9 @@ impl Common {
         Now { monotonic_ms: clock.monotonic_ms(self.now_ms), wall_ms: clock.wall_ms(self.now_ms) }
     }
 
-    /// The oldest block time that any honest node may accept now (SPEC 3.5, V2). Returns `None` except in a backdating
-    /// drill, because in other scenarios clocks can jump and long delays can make a node distrust its clock.
+    /// The oldest block timestamp that any honest node may accept now (SPEC 3.5, V2). Returns `None` except in a
+    /// backdating drill. Other scenarios have no such limit, because clocks can jump and long delays can make a node
+    /// distrust its clock.
     pub(super) fn oldest_block_ms(&self) -> Option<u64> {
         const TRANSIT_MS: u64 = 10_000;
         if self.scenario.drill != Some(Drill::Backdating) {

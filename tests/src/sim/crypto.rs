@@ -1,6 +1,6 @@
-//! Keys and signatures. Some seeds use real ed25519; all others use a fast keyed hash of the same size as a signature.
-//! The hash key is public, but nothing is forged, because simulated validators sign only through the signers they are
-//! given.
+//! Keys and signatures. A few scenarios use real ed25519. The rest use a fast keyed hash of the same size as a
+//! signature. The hash key is public, but forgery cannot occur, because simulated validators sign only through the
+//! signers they are given.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -72,7 +72,7 @@ impl Verifier for SimulatedVerifier {
     }
 }
 
-/// Caches valid signatures. Otherwise every simulated node would verify the same ones again.
+/// Caches valid signatures, so that the simulated nodes do not each verify the same signature again.
 #[derive(Debug, Default)]
 struct RememberingVerifier(Mutex<BTreeMap<Signature, (VoteKey, Vec<u8>)>>);
 

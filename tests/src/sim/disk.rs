@@ -115,15 +115,16 @@ impl VoteStore for Store {
 /// old.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Return {
-    /// On the same machine, where the current `vote-generation` shows that the copy is old.
+    /// Restored on the same machine, where the current `vote-generation` shows that the copy is old.
     BesideItsKeys,
-    /// On a new machine with the keys, but without `vote-generation`.
+    /// Restored on a new machine that has the keys but not `vote-generation`.
     Elsewhere,
-    /// As a snapshot of the whole machine, including `vote-generation`. The node cannot detect this at startup.
+    /// Restored as a snapshot of the whole machine, including `vote-generation`. The node cannot detect this at
+    /// startup.
     Snapshot,
-    /// Only the vote store, on the same machine.
+    /// Only the vote store is restored, on the same machine.
     VotesOnly,
-    /// Only the block store.
+    /// Only the block store is restored.
     BlocksOnly,
 }
 
@@ -179,7 +180,7 @@ impl Disk {
         lost
     }
 
-    /// Copies all files. The copy includes the unsynced blocks, and counts them as synced.
+    /// Copies all files. Blocks that are not synced yet are included, and count as synced in the copy.
     pub(super) fn copy(&self) -> Self {
         Self { synced: self.chain.len(), ..self.clone() }
     }
@@ -216,13 +217,13 @@ impl Disk {
         self.head().header.next_epoch()
     }
 
-    /// The epoch that the node is certain to reach again after a power loss.
+    /// The epoch according to the synced blocks alone. A power loss cannot put the node in an earlier one.
     pub(super) fn durable_epoch(&self) -> u64 {
         self.chain[self.synced - 1].header.next_epoch()
     }
 
-    /// Looks up the finalization that proves the block at `height` final. Returns the height of the block that it
-    /// certifies, along with the finalization.
+    /// Looks up the finalization that proves the block at `height` final. It may certify a descendant, so the height of
+    /// the certified block is returned with it.
     fn finalization(&self, height: u64) -> Option<(u64, Certificate)> {
         let Record::FinalizedAt { certificate, .. } = self.store.record(RecordKey::FinalizedAt { height })?
         else {
@@ -237,8 +238,8 @@ impl Disk {
         Some(self.finalization(boundary.header.height)?.1)
     }
 
-    /// The committed blocks from `from_height` up to the block that proves them final. That last block either has a
-    /// finalization or is the origin.
+    /// Returns a run of committed blocks that starts at `from_height`. The last block proves the others final: it
+    /// either has a finalization or is the origin.
     pub(super) fn run(&self, from_height: u64, origin: u64) -> Option<BlockRange> {
         let (last, certificate) =
             self.finalization(from_height).filter(|(last, _)| self.at(*last).is_some()).unzip();

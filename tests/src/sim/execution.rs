@@ -1,6 +1,6 @@
-//! The simulated ledger. A batch is a number, an entry is that number with a checksum, a body is a list of entries, and
-//! each state root hashes the parent's state root and the body. Honest nodes, faulty validators and the oracle share
-//! these pure functions.
+//! The simulated ledger. A batch is a number, an entry is that number with a checksum, and a body is a list of entries.
+//! Each state root is a hash of the parent's state root and the body. Honest nodes, faulty validators and the oracle
+//! share these pure functions.
 
 use bytes::Bytes;
 use consensus::Committee;
@@ -10,14 +10,14 @@ use super::mixing;
 
 /// An entry consists of the batch's number and its checksum, 8 bytes each.
 pub const ENTRY_BYTES: usize = 16;
-/// A block with more batches is invalid.
+/// The maximum number of batches in a valid block.
 pub const BLOCK_BATCHES: usize = 4;
 
 /// The batch that changes the committee of epoch `e` has the number `FIRST_CHANGE + e`. Client batches have far lower
 /// numbers.
 pub const FIRST_CHANGE: u64 = 1 << 40;
 
-/// A change of the committee. The block that contains its batch is a boundary.
+/// A committee change. The block that contains `batch` is a boundary.
 #[derive(Clone, Copy, Debug)]
 pub struct Handover {
     pub batch: u64,
@@ -55,7 +55,7 @@ pub fn refs(batches: &[u64]) -> Bytes {
     batches.iter().flat_map(|batch| batch.to_be_bytes()).collect::<Vec<u8>>().into()
 }
 
-/// Decodes refs. Returns `None` if they are malformed or too many.
+/// Decodes refs. Returns `None` if they are malformed or if there are too many.
 pub fn read_refs(refs: &[u8]) -> Option<Vec<u64>> {
     let number = |bytes: &[u8]| Some(u64::from_be_bytes(bytes.try_into().ok()?));
     let batches: Vec<u64> = refs.chunks(8).map(number).collect::<Option<_>>()?;
@@ -79,8 +79,8 @@ pub struct Order {
     pub time_ms: u64,
 }
 
-/// Builds a block for a committee, even if the parent is the boundary that ended the committee's epoch. Rejecting a
-/// block with such a parent is left to the core.
+/// Builds a block for a committee. Does not check whether the parent already ended the committee's epoch: the core must
+/// reject such a block.
 pub fn build(
     committee: &Committee,
     handover: Option<Handover>,

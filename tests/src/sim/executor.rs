@@ -26,7 +26,7 @@ pub(super) enum Task {
 }
 
 impl Shell {
-    /// Queues a task for the execution thread. The core may have moved on by the time that it runs.
+    /// Queues a task for the execution thread. By the time the task runs, the core may no longer need its result.
     pub(super) fn order(&mut self, common: &mut Common, task: Task) {
         self.tasks.push_back(task);
         if self.tasks.len() == 1 {

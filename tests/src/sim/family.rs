@@ -65,7 +65,7 @@ pub struct Family {
     /// Fixed sequences of faults in an idle network: see [`super::Drill`].
     pub drills: Share,
     pub signatures: Option<Signatures>,
-    /// Draws short scenarios in which the committee changes, instead of long ones with a fixed committee.
+    /// Whether to draw short scenarios with committee changes instead of long ones with a fixed committee.
     pub changes: bool,
 }
 
@@ -229,7 +229,7 @@ impl Scenario {
     }
 }
 
-/// Draws how long faults last. Large networks get less time because they are slow to simulate.
+/// Draws the length of the faulty phase. It is shorter in large networks, because they are slow to simulate.
 fn draw_duration(size: usize, random: &mut Random) -> u64 {
     random.below(match size {
         0..12 => 4_000..20_000,

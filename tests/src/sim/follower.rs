@@ -10,7 +10,7 @@ use super::disk::Disk;
 use super::shell::Shell;
 
 impl Shell {
-    /// Copies blocks from another node, stopping at the next boundary at the latest.
+    /// Copies blocks from another node, up to and including the next boundary.
     pub(super) fn follow(&mut self, common: &mut Common, from: usize, source: &Disk) {
         let had_core = self.core.take().is_some();
         while self.disk.epoch() == self.epoch
@@ -44,8 +44,8 @@ impl Shell {
         }
     }
 
-    /// Raises the vote store's floor to match the copied blocks, so that a core started later finds no sign of lost
-    /// votes (E5).
+    /// Raises the vote store's floor to match the copied blocks. Otherwise a core that starts later would conclude that
+    /// votes were lost (E5).
     fn raise_floor(&mut self, run: &BlockRange, origin: u64) {
         let Some(last) = run.headers.last() else { return };
         // A finalization from before a rollback serves only to prove old blocks. Do not store it as a
@@ -63,8 +63,8 @@ impl Shell {
         }
     }
 
-    /// Marks the vote store as trusted. This is safe because the READY that this process sent is committed, so no
-    /// earlier process of the node can have voted in the coming epoch (E5).
+    /// Marks the vote store as trusted. This is safe because this process's READY has been committed, so the node
+    /// cannot have voted in the coming epoch before this process started (E5).
     fn trust_store(&mut self, common: &mut Common) {
         let host = self.host(common);
         match begin(&mut self.disk.store, &host, Operator::Trusts) {

@@ -1,4 +1,5 @@
-//! A faulty validator: one of the characters of [`crate::byzantine`], with the key and connections of a node.
+//! A faulty validator. It uses a node's key and connections to play a character (a kind of faulty behaviour) from
+//! [`crate::byzantine`].
 
 use std::collections::BTreeMap;
 

@@ -53,8 +53,8 @@ impl Shell {
             Trouble::BitFlips => {
                 self.stop(common, None, mishap.down_ms);
                 // Sync the block store first, so that the flipped bit cannot destroy the only copy of a committed
-                // block. The real block store is synced at every commit; the simulated one lags only to exercise
-                // recovery.
+                // block. A real node syncs its block store at every commit. The simulation delays that sync only to
+                // exercise recovery.
                 self.disk.sync_chain();
                 self.lose_power(common);
                 self.is_restored = true;
@@ -88,9 +88,9 @@ impl Shell {
             common.recorder.count("fault: files of an earlier epoch restored");
         }
         self.disk.restore(copy, to);
-        // The operator must start the node as restored if the node would mistake the old vote store for the current one
-        // (SPEC 3.14). That happens when `vote-generation` is missing, and either the store contains only an
-        // incarnation or the node had no peers when the copy was made.
+        // The operator must declare the node restored if the node would otherwise mistake the old vote store for the
+        // current one (SPEC 3.14). That happens when `vote-generation` is missing, and either the store contains only
+        // an incarnation or the node had no peers when the copy was made.
         let looks_new = self.disk.store.live() <= 1 || !self.has_peers(common);
         if common.scenario.has_changes() && self.disk.file.is_none() && looks_new {
             self.operator = Operator::Restored;
@@ -118,7 +118,7 @@ impl Shell {
         if self.core.is_some() {
             common.recorder.tell(|| {
                 let why = failure.map_or(String::new(), |failure| format!(" ({failure:?})"));
-                format!("{} stops{why}, keeps {written} and loses {lost} unsynced writes", self.place)
+                format!("{} stops{why}; unsynced writes: {written} kept, {lost} lost", self.place)
             });
         }
         if lost > 0 {
@@ -220,10 +220,12 @@ impl Shell {
             self.disk.has_new_damage = false;
         }
         if start.standing == Standing::Observer && !self.disk.has_new_damage {
-            common.oracle.violate(format!("{} starts as an observer but has no new damage", self.place));
+            common
+                .oracle
+                .violate(format!("{} starts as an observer, but its store has no new damage", self.place));
         }
-        // A crash between the two writes leaves `vote-generation` one incarnation behind the vote store. The node has
-        // not yet signed anything in the new incarnation.
+        // A crash here leaves `vote-generation` one incarnation behind the vote store. The node has not yet signed
+        // anything in the new incarnation.
         if self.crashes_after(common, self.epoch, Step::StoreBegun) {
             return None;
         }

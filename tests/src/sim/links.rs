@@ -11,7 +11,7 @@ use super::names;
 use super::roster::has;
 use super::shell::Shell;
 
-/// How long a node buffers a frame of the next epoch.
+/// How long a node buffers a frame that arrives early for the next epoch.
 const EARLY_MS: u64 = 500;
 
 impl Shell {
@@ -100,8 +100,8 @@ impl Shell {
         }
     }
 
-    /// Drops an invalid frame. A real node would ban the sender, so an invalid frame from an honest node is a
-    /// violation, unless the scenario exceeds the fault bounds.
+    /// Drops an invalid frame. A real node would ban the sender. If the sender is honest and the scenario is within the
+    /// fault bounds, this is a violation.
     pub(super) fn refuse(
         &self,
         common: &mut Common,

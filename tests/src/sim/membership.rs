@@ -44,7 +44,7 @@ pub struct BoundaryFault {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum Moment {
-    /// The change enters the pools.
+    /// Enough nodes are READY, and the change enters the pools.
     Ready,
     /// A boundary was proposed.
     Proposed,
@@ -130,8 +130,8 @@ impl Scenario {
         self.mishaps.iter().map(|mishap| (mishap.node, mishap.trouble)).chain(aimed)
     }
 
-    /// The number of epochs, counted from the first, in which the network must make progress. A later committee with
-    /// too many dead nodes does not end the count, because the READY rule must keep that committee from taking over.
+    /// The number of leading epochs in which the network must make progress. The count continues past a later committee
+    /// that has too many dead nodes, because the READY rule must prevent that committee from taking over.
     pub(super) fn live_epochs(&self) -> usize {
         let is_live = |(epoch, roster): &(usize, &Roster)| {
             let arithmetic = roster.arithmetic();
@@ -140,7 +140,7 @@ impl Scenario {
         if self.is_safe() { self.rosters().iter().enumerate().take_while(is_live).count() } else { 0 }
     }
 
-    /// The number of changes, counted from the first, for which enough nodes are certain to become READY.
+    /// The number of leading changes that are certain to have enough READY nodes.
     pub(super) fn due_changes(&self) -> usize {
         let is_due = |pair: &&[Roster]| {
             let newcomers = pair[1].nodes() & !pair[0].nodes();

@@ -4,8 +4,8 @@
 //! plays the scenario; the same seed always gives the same run. An oracle that shares no code with the consensus crate
 //! checks every message and every committed block. [`shrink`] finds a short scenario with the same violation.
 //!
-//! The cores, the message codec, verification, records and startup from a vote store are production code. The network,
-//! disks, clocks, executor and clients are simulated.
+//! The simulation runs production code for the cores, the message codec, verification, records, and startup from a vote
+//! store. The network, disks, clocks, executor and clients are simulated.
 
 mod boundary;
 mod clock;

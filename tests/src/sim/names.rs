@@ -6,7 +6,7 @@ use ledger_types::certificate::Statement;
 
 use super::record::Recorder;
 
-/// The counter for a message that an honest node sends.
+/// The name of the counter to increment when an honest node sends `message`.
 pub(super) fn sent(message: &Message) -> &'static str {
     match message {
         Message::Propose(_) => "sent: PROPOSE",

@@ -1,4 +1,4 @@
-//! The simulated network. It loses, delays and duplicates messages, and partitions nodes, as the scenario specifies.
+//! The simulated network. Depending on the scenario, it drops, delays and duplicates messages, and creates partitions.
 
 use serde::{Deserialize, Serialize};
 

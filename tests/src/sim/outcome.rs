@@ -10,8 +10,8 @@ pub struct Violation {
 }
 
 impl Violation {
-    /// Identifies the violated invariant: the message without names and numbers, which differ from run to
-    /// run.
+    /// Identifies the violated invariant. Returns the message with node names and numbers removed, because they differ
+    /// from run to run.
     pub fn kind(&self) -> String {
         let words =
             self.text.split_whitespace().filter(|word| !word.contains(|it: char| it.is_ascii_digit()));
@@ -37,10 +37,10 @@ pub struct Outcome {
     pub halted: u64,
     /// Whether the scenario requires progress after the faults end.
     pub must_progress: bool,
-    /// The number of views from the end of the faults to the first block that contains a batch submitted after they
-    /// ended.
+    /// The number of views from the end of the faults to the first block that contains a late batch. A batch is late if
+    /// it was submitted after the faults ended.
     pub views_to_progress: Option<u64>,
-    /// Milliseconds from the end of the faults until a node first commits a batch submitted after they ended.
+    /// Milliseconds from the end of the faults until any node commits a late batch.
     pub progress_ms: Option<u64>,
     pub counters: Counters,
     pub acts: Acts,

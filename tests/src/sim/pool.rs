@@ -1,4 +1,4 @@
-//! The batches and executed blocks that a node can propose, assemble and serve.
+//! A node's batches and executed blocks, which it uses to build, assemble and serve proposals.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -83,7 +83,7 @@ impl Pool {
         let free = self.pending.keys().filter(|batch| !taken.contains(batch));
         let mut batches: Vec<u64> = free.copied().collect();
         // Batches are proposed in numeric order, and a committee change has the highest number. If the backlog is long,
-        // move the change to the front, or later batches would keep overtaking it.
+        // move the change to the front. Otherwise new batches would keep overtaking it.
         if batches.len() > LONG_BACKLOG {
             batches.sort_by_key(|batch| *batch < execution::FIRST_CHANGE);
         }
@@ -119,7 +119,7 @@ impl Pool {
         Assembled::Whole(body)
     }
 
-    /// Executes a block and returns whether the results match its header, or `None` if its parent is unknown.
+    /// Executes a block and returns whether the results match its header. Returns `None` if its parent is unknown.
     pub(super) fn execute(
         &mut self,
         era: &Era,

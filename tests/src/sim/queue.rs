@@ -37,9 +37,9 @@ pub(super) enum Event {
     Resubmit,
     /// All faults end.
     Heal,
-    /// Nodes without a seat copy blocks, and nodes declare themselves READY.
+    /// The periodic poll, in which nodes without a seat copy blocks and nodes may declare themselves READY.
     Poll,
-    /// A fault that is timed to hit a boundary occurs.
+    /// A fault occurs that was timed to coincide with a boundary.
     Harm(Harm),
 }
 

@@ -21,7 +21,7 @@ impl Seat {
         Self { node, rotations: 0 }
     }
 
-    /// The index of the vote key. It is unique to the node, because there are at most 64 nodes.
+    /// The index of this seat's vote key. No two nodes share an index, because there are at most 64 nodes.
     pub(super) fn key(self) -> usize {
         self.node + 64 * usize::from(self.rotations)
     }
@@ -62,7 +62,7 @@ impl Roster {
         self.seats().fold(0, |set, (_, seat)| set | 1 << seat.node)
     }
 
-    /// The places of the nodes in `set` that are validators.
+    /// The places of the nodes in `set`. Nodes outside this committee are skipped.
     pub(super) fn places_of(&self, set: u64) -> Vec<ValidatorId> {
         self.seats().filter(|(_, seat)| has(set, seat.node)).map(|(place, _)| place).collect()
     }
@@ -93,7 +93,7 @@ impl Roster {
     }
 }
 
-/// Whether a set with one bit per node contains a node.
+/// Whether the bit for `node` is set in `set`.
 pub(super) fn has(set: u64, node: usize) -> bool {
     set >> node & 1 == 1
 }

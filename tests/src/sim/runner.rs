@@ -1,4 +1,4 @@
-//! Plays many seeds on several threads. Each world runs on one thread.
+//! Simulates many seeds in parallel. Each simulation runs on a single thread.
 
 use std::ops::Range;
 use std::sync::atomic::{AtomicU64, Ordering};

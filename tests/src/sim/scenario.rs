@@ -18,8 +18,8 @@ pub enum Model {
     Honest,
     /// At most `f(N)` of all `N` nodes are faulty, in any clusters.
     M1,
-    /// At most `f(C)` of the `C` clusters are wholly faulty. In each other cluster, at most `f(n)` of its `n` nodes
-    /// are.
+    /// At most `f(C)` of the `C` clusters are entirely faulty. Every other cluster has at most `f(n)` faulty nodes,
+    /// where `n` is its size.
     M2,
     /// More faulty validators than M1 and M2 allow. Forks are expected.
     Beyond,
@@ -39,8 +39,8 @@ impl Model {
     }
 }
 
-/// A fixed sequence of faults in an idle network that has no other faults. Its outcome is predictable, so the checks
-/// are stricter than in other scenarios.
+/// A fixed sequence of faults in an otherwise healthy, idle network. The outcome is predictable, so the checks are
+/// stricter than in other scenarios.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Drill {
     /// All nodes are restored from backups, one after the other.
@@ -48,7 +48,8 @@ pub enum Drill {
     /// A machine is rolled back to a snapshot taken several restarts ago, and recovers. Later it restarts while another
     /// node is down.
     Rollback,
-    /// A record is damaged, and the operator starts the node as restored. Later the node restarts normally.
+    /// A record is damaged, so the operator restarts the node and declares it restored. Later the node restarts
+    /// normally.
     Damage,
     /// A validator becomes faulty after a long pause. As leader, it backdates its block to 1 ms after the parent's
     /// time.
@@ -74,7 +75,7 @@ impl Drill {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Role {
-    /// The index of the node, counted over all clusters.
+    /// The node's index in the whole network, not within its cluster.
     pub node: usize,
     pub casting: Casting,
     /// When the node becomes faulty. It is honest until then.
@@ -103,8 +104,8 @@ pub enum Trouble {
     NoRoom,
     /// The next sync fails, and its data may or may not be written. The process stops.
     SyncFails,
-    /// A bit of a stored record flips, then the machine loses power. On startup the node detects the damage, and signs
-    /// nothing until its operator restarts it as restored.
+    /// One bit flips in a stored record, then the machine loses power. On startup the node detects the damage. It signs
+    /// nothing until its operator restarts it and declares it restored.
     BitFlips,
     /// The node's files are copied while it runs.
     Copied,
@@ -150,7 +151,7 @@ pub struct Load {
     pub batches: u64,
     /// The longest time between two batches.
     pub every_ms: u64,
-    /// The share of nodes that get a batch directly from the client, per mille.
+    /// The share of nodes that receive each batch directly from the client, per mille.
     pub reach_permille: u64,
     /// Whether pools forward batches to each other. If not, some nodes must request missing entries.
     pub is_gossiped: bool,
@@ -205,8 +206,8 @@ impl Scenario {
     /// The nodes that are faulty at any time, including those whose machine is rolled back, one bit per node.
     pub fn liars(&self) -> u64 {
         let rolled_back = self.mishaps.iter().filter(|it| it.trouble == Trouble::MachineRolledBack);
-        // A rolled-back node does not count as faulty in a drill. Every peer has seen the incarnations that the
-        // rollback erased, so the node learns of the rollback before it signs anything.
+        // In a drill, a rolled-back node does not count as faulty, because it learns of the rollback before it signs
+        // anything: every peer has seen the incarnations that the rollback erased.
         let rolled_back = rolled_back.filter(|_| self.drill.is_none());
         let nodes = self.cast.iter().map(|role| role.node).chain(rolled_back.map(|it| it.node));
         nodes.fold(0, |set, node| set | 1 << node)
@@ -225,7 +226,7 @@ impl Scenario {
                     | Trouble::BlocksRestored
             )
         };
-        // In a drill all restored nodes vote again.
+        // In a drill, every restored node resumes voting, so none counts as absent.
         let lost = self.troubles().filter(is_lost).filter(|_| self.drill.is_none());
         let set = lost.fold(0, |set, (node, _)| set | 1u64 << node);
         let limit = i64::try_from(self.timing.drift_ms / 2).unwrap_or(i64::MAX);

@@ -1,4 +1,5 @@
-//! An honest node: a core and the shell that performs its effects on simulated files, pool and executor.
+//! An honest node: a core and its shell. The shell performs the core's effects using a simulated disk, pool and
+//! executor.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex};
@@ -39,7 +40,7 @@ pub(super) enum Process {
     /// Stopped permanently.
     Off,
     Down,
-    /// Between the commit of a boundary and the next epoch. The links and the pool are kept.
+    /// The node has committed a boundary and has not yet begun the next epoch. Its links and pool are kept.
     Crossing,
     Running,
 }
@@ -48,7 +49,7 @@ pub(super) struct Shell {
     pub(super) process: Process,
     /// The epoch that the process is in.
     pub(super) epoch: u64,
-    /// Frames of the next epoch, with their arrival time and sender.
+    /// Frames that arrived early for the next epoch, each with its arrival time and sender.
     pub(super) early: Vec<(u64, usize, Bytes)>,
     /// When each lagging node was last sent a boundary's finalization.
     pub(super) answered_ms: BTreeMap<usize, u64>,
@@ -60,7 +61,7 @@ pub(super) struct Shell {
     pub(super) pool: Pool,
     /// `None` while the node is down or has no seat.
     pub(super) core: Option<Core>,
-    /// Incremented at every start and stop, so that events planned for an earlier process are ignored.
+    /// Incremented at every start and stop, so that events scheduled before a restart are ignored after it.
     pub(super) life: u64,
     /// The highest view entered since the last start.
     pub(super) view: u64,
@@ -75,14 +76,14 @@ pub(super) struct Shell {
     /// Tasks of the execution thread; the first one is running.
     pub(super) tasks: VecDeque<Task>,
     pub(super) random: Random,
-    /// Whether the oracle checks this node. A machine that was rolled back undetected counts as faulty and is not
-    /// checked.
+    /// Whether the oracle checks this node. After an undetectable machine rollback, the node counts as faulty and is no
+    /// longer checked.
     pub(super) is_watched: bool,
     pub(super) has_halted: bool,
     pub(super) failure: Option<Failure>,
-    /// The operator's decision for the next start.
+    /// What the operator will declare about the vote store at the next start.
     pub(super) operator: Operator,
-    /// Whether older or damaged files were put in place since the last start.
+    /// Whether the node's files were damaged or replaced by older ones since the last start.
     pub(super) is_restored: bool,
     pub(super) copy: Option<Disk>,
 }
@@ -169,8 +170,8 @@ impl Shell {
         if !self.is_watched || signed.is_empty() {
             return;
         }
-        // Include unsynced writes. A record that restricts signing, such as the guard, need not be durable yet, as long
-        // as it is written before the record of the signed message.
+        // Pass the unsynced writes to the oracle too. A record that restricts signing, such as the guard record, need
+        // not be durable yet. It only has to be written before the record of the signed message.
         let writes: Vec<&Change> =
             self.in_flight.iter().chain(&self.unsynced).flat_map(|(_, changes)| changes).collect();
         for bytes in &signed {
@@ -304,8 +305,8 @@ impl Shell {
         self.check_size(common);
     }
 
-    /// Checks that the vote store stays bounded: a few live records for each view since the last final one, and a few
-    /// for each block that is not durable yet.
+    /// Checks that the vote store stays bounded. It may keep a few live records per view since the last finalized view,
+    /// and a few per block that is not durable yet.
     fn check_size(&self, common: &mut Common) {
         let Some(status) = self.core.as_ref().map(Core::status) else { return };
         // Skip the check while writes are in flight, because they may delete records. Also skip it if the fault bounds
@@ -313,7 +314,7 @@ impl Shell {
         if !self.in_flight.is_empty() || common.scenario.model == Model::Beyond {
             return;
         }
-        // A node that is catching up to a later epoch keeps that epoch's records.
+        // Skip a node that is catching up to a later epoch, because it also keeps that epoch's records.
         if status.duty == Duty::Follows {
             return;
         }
@@ -322,7 +323,7 @@ impl Shell {
         let most = 20 + common.places.len() as u64 + 8 * views + 4 * blocks;
         let live = self.disk.store.live();
         if live > most {
-            common.oracle.violate(format!("{} keeps {live} records, more than {most}", self.place));
+            common.oracle.violate(format!("{} keeps {live} records, but the limit is {most}", self.place));
         }
     }
 

@@ -17,7 +17,7 @@ const OTHER_SEEDS: u64 = 3;
 /// A list in a scenario that can be shortened: one function returns its length, the other removes a range of items.
 type List = (fn(&Scenario) -> usize, fn(&mut Scenario, Range<usize>));
 
-/// The lists to shorten. Those that reduce the network's size most come first, because small networks run faster.
+/// The lists to shorten. Small networks run faster, so the lists that affect the network's size most come first.
 const LISTS: [List; 8] = [
     (|it| it.membership.changes.len(), |it, range| it.membership.changes.truncate(range.start.max(1))),
     (|it| it.membership.faults.len(), |it, range| drop(it.membership.faults.drain(range))),

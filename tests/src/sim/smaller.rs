@@ -1,4 +1,4 @@
-//! Removes parts of a scenario, and updates the references to them.
+//! Removes parts of a scenario while keeping the rest consistent.
 
 use std::ops::Range;
 
@@ -13,8 +13,7 @@ impl Scenario {
         self.network.begin_ms = self.network.begin_ms.min(end_ms);
         self.network.cuts.retain(|cut| cut.begin_ms < end_ms);
         self.cast.retain(|role| role.begin_ms < end_ms);
-        // Move later clock jumps to `end_ms` instead of dropping them: they include the corrections made when faults
-        // end.
+        // Keep later clock jumps, but move them to `end_ms`. Some of them reset the clock when the faults end.
         for (at_ms, _) in self.clocks.iter_mut().flat_map(|clock| &mut clock.jumps) {
             *at_ms = end_ms.min(*at_ms);
         }

@@ -20,11 +20,12 @@ pub struct Summary {
     pub sums: BTreeMap<String, u64>,
     /// Histograms, keyed by the name of the measurement.
     pub distributions: BTreeMap<String, BTreeMap<u64, u64>>,
-    /// The violation of each seed that had one.
+    /// The violation message of each failing seed.
     pub violations: BTreeMap<u64, String>,
     /// Some of the seeds that committed too few blocks to count as a meaningful test.
     pub not_run: Vec<u64>,
-    /// The largest number of views that any run needed to make progress after the faults ended, and that run's seed.
+    /// The largest number of views that any run needed to resume progress after the faults ended, paired with that
+    /// run's seed.
     pub slowest: (u64, u64),
 }
 
@@ -89,8 +90,8 @@ impl Summary {
         self.not_run.truncate(NAMED);
     }
 
-    /// Shrinks the scenarios of the first few seeds that violated an invariant. `family` must be the one from which
-    /// those scenarios were drawn.
+    /// Shrinks the scenarios of the first few failing seeds. `family` must be the family that generated those
+    /// scenarios.
     pub fn shrink(&self, family: &Family) -> impl Iterator<Item = Shrunk> {
         let first = self.violations.keys().take(SHRUNK);
         first.filter_map(|seed| shrink(&Scenario::draw(*seed, family)))
@@ -121,7 +122,7 @@ pub fn shape_name(shape: &[usize]) -> String {
     }
 }
 
-/// The quantile of a histogram: the smallest value such that at least `permille` in 1,000 samples are at or below it.
+/// A quantile of a histogram: the smallest value that is greater than or equal to `permille`/1,000 of the samples.
 fn quantile(values: &BTreeMap<u64, u64>, permille: u64) -> u64 {
     let all: u64 = values.values().sum();
     let wanted = (all * permille).div_ceil(1_000).max(1);

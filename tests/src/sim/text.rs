@@ -1,4 +1,4 @@
-//! Serializes scenarios, so that they can be replayed even if a code change makes their seed yield another scenario.
+//! Serializes scenarios, so that a scenario can be replayed even after a code change alters what its seed generates.
 
 use std::str::FromStr;
 
@@ -28,9 +28,10 @@ impl Scenario {
             return Err(format!("more faulty validators than {} allows", self.model.name()));
         }
         if self.drill.is_some() && !self.suits_drill() {
-            return Err("a drill needs at most 8 nodes, and a quorum while any one of them is down".into());
+            return Err("a drill needs at most 8 nodes, and must keep a quorum if any one is down".into());
         }
-        // If files are copied while the node runs, the node cannot detect at startup that the copy is old.
+        // If a node's files were copied while it ran and are later restored, it cannot detect at startup that they are
+        // old.
         let is_hot = |node| self.mishaps.iter().any(|it| it.node == node && it.trouble == Trouble::Copied);
         if (0..size).any(|node| is_hot(node) && self.liars() >> node & 1 == 0) {
             return Err("a running honest node's files may be copied only for a machine rollback".into());

@@ -98,7 +98,7 @@ impl Scenario {
                             named(to)
                         )
                     }
-                    Harm::Rollback { offset } => format!("rollback to the boundary's height {offset:+}"),
+                    Harm::Rollback { offset } => format!("rollback to {offset:+} blocks from the boundary"),
                 };
                 events.push((*at_ms, format!("  {delay_ms} ms after {moment:?}: {harm}")));
             }
@@ -113,7 +113,7 @@ fn share(permille: u64) -> String {
 
 fn load(load: &Load) -> String {
     let Load { batches, every_ms, reach_permille, is_gossiped } = load;
-    let forwarded = if *is_gossiped { "" } else { ", which do not forward them" };
+    let forwarded = if *is_gossiped { "" } else { "; nodes do not forward batches" };
     format!(
         "{batches} batches, up to {every_ms} ms apart, each to {reach_permille} of 1,000 nodes{forwarded}"
     )
@@ -123,7 +123,9 @@ fn slowness(slowness: &Slowness) -> String {
     let Slowness { sync_ms, slow_permille, slow_sync_ms, execution_ms, chain_sync_ms } = slowness;
     let slow = match slow_permille {
         0 => String::new(),
-        _ => format!("; {slow_permille} in 1,000 vote syncs and executions take up to {slow_sync_ms} ms"),
+        _ => {
+            format!("; {slow_permille} in 1,000 executions and vote store syncs take up to {slow_sync_ms} ms")
+        }
     };
     format!(
         "votes are synced within {sync_ms} ms; blocks are executed within {execution_ms} ms and synced within \
@@ -156,7 +158,7 @@ fn happens(mishap: &Mishap) -> String {
         Trouble::Killed => format!("is killed, down for {down_ms} ms"),
         Trouble::PowerLost => format!("loses power, down for {down_ms} ms"),
         Trouble::NoRoom => "finds its disk full at its next write".into(),
-        Trouble::SyncFails => "fails at its next sync".into(),
+        Trouble::SyncFails => "hits an I/O error at its next sync".into(),
         Trouble::BitFlips => format!("suffers a bit flip in a record and loses power, down for {down_ms} ms"),
         Trouble::Copied => "has its files copied while it runs".into(),
         Trouble::CopiedAtRest => format!("is stopped and has its files copied, down for {down_ms} ms"),

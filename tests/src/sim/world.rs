@@ -17,7 +17,7 @@ use crate::random::Random;
 
 /// After the faults end, a new block must be committed within this many views.
 const VIEWS_TO_PROGRESS: u64 = 20;
-/// The time limit for committing a new block after the faults end. The same limit then applies for the block to reach
+/// The time limit for committing a new block after the faults end. The block then has the same amount of time to reach
 /// every live node.
 const PATIENCE_MS: u64 = 400_000;
 /// How long a run continues after the faults end when progress is not required.
@@ -187,7 +187,7 @@ impl World {
         }
     }
 
-    /// Replaces an honest node by a faulty one.
+    /// Replaces an honest node with a faulty one.
     fn turn(&mut self, index: usize) {
         let role = self.common.scenario.cast[index].clone();
         self.common.recorder.tell(|| format!("node {} becomes faulty: {:?}", role.node, role.casting));
@@ -204,7 +204,7 @@ impl World {
     /// operator.
     fn check_recovery(&mut self) {
         let scenario = &self.common.scenario;
-        // A shrunk scenario may end too soon after its last fault.
+        // Shrinking a scenario may leave too little time to recover from its last fault. Skip the check in that case.
         let had_time = scenario.mishaps.iter().all(|it| it.at_ms + Drill::RECOVERY_MS <= scenario.heal_ms);
         if !had_time || !matches!(scenario.drill, Some(Drill::Rollback | Drill::Damage)) {
             return;
@@ -388,7 +388,7 @@ impl World {
     }
 }
 
-/// Returns the node if it is honest and its process has not stopped or restarted since the event was planned.
+/// Returns the node's shell if the node is honest and has not stopped or restarted since the event was scheduled.
 fn living(actors: &mut [Actor], node: usize, life: u64) -> Option<&mut Shell> {
     match &mut actors[node] {
         Actor::Honest(shell) if shell.life == life => Some(shell),

@@ -1,5 +1,5 @@
-//! Builds signed batches that change a test network's committee. If a node dies, it is safe to post a batch again, but
-//! not to repeat a `dgt` command.
+//! Builds signed batches that change a test network's committee. Tests use these instead of `dgt` commands, because a
+//! batch can safely be posted again if a node dies, whereas a command cannot safely be repeated.
 
 use std::path::Path;
 
@@ -15,7 +15,8 @@ use crate::load::key;
 use crate::node::Home;
 
 impl Testnet {
-    /// Starts a new node that follows node 0, and returns the step that admits it. Clusters are numbered from 0.
+    /// Starts a new node that follows node 0, and returns the change step that adds it to the committee. Clusters are
+    /// numbered from 0.
     pub fn start_newcomer(&mut self, cluster: u16) -> ChangeStep {
         let index = self.len();
         let node = u16::try_from(self.cluster(cluster).len()).expect("the cluster size fits in u16");
@@ -25,7 +26,7 @@ impl Testnet {
         let [api, admin, address] = [0, 1, 2].map(|offset| format!("127.0.0.1:{}", port + offset));
         let source = self.client(0).url();
         let etc = home.path().join("etc");
-        std::fs::create_dir_all(&etc).expect("creating etc");
+        std::fs::create_dir_all(&etc).expect("creating the etc folder");
         std::fs::copy(self.path().join("network.toml"), etc.join("network.toml"))
             .expect("copying the network file");
         let text = format!(
@@ -55,7 +56,7 @@ impl Testnet {
         )
     }
 
-    /// Creates a node's next vote key, and returns the batch that rotates to it.
+    /// Creates a node's next vote key, and returns a batch that switches the node to that key.
     pub fn rotation(&self, index: usize) -> proto::Batch {
         let old = read_key(&self.home(index).path().join("keys/vote"));
         let new = self.make_key(index, "vote.next");
@@ -70,7 +71,7 @@ impl Testnet {
     fn make_key(&self, index: usize, name: &str) -> PrivateKey {
         let key = key(Curve::Ed25519, &format!("test key {name} of node {index}"));
         let folder = self.home(index).path().join("keys");
-        std::fs::create_dir_all(&folder).expect("creating keys");
+        std::fs::create_dir_all(&folder).expect("creating the keys folder");
         for (extension, text) in
             [("priv", HEXLOWER.encode(key.secret_bytes())), ("pub", key.public_key().to_string())]
         {

@@ -33,7 +33,7 @@ pub(crate) struct Spoken {
 }
 
 impl Spoken {
-    /// Records a message of this process.
+    /// Records a message sent by this process.
     ///
     /// # Errors
     /// When the message contradicts an earlier one.

@@ -1,16 +1,17 @@
 //! Tests Byzantine behaviour without scripted attacks, using the Twins method from DiemBFT's test suite (Bano et al.,
-//! 2020). One of four validators, the twin, runs as two processes with the same key and separate state. The network
-//! decides which of the two each peer hears. Together, two honest processes with one key can send everything that an
-//! equivocating validator could: two proposals in a view, two votes, or votes on both sides of a partition.
+//! 2020). One of four validators, the twin, runs as two processes with the same key and separate state. Network
+//! partitions determine which of the two processes each peer can reach. Both run honest code, but together they can
+//! send everything that an equivocating validator could: two proposals in a view, two votes, or votes on both sides of
+//! a partition.
 //!
 //! A scenario fixes the twin's position in the leader order (4 choices). For each of views 1 to 4, it also splits the
 //! five processes into at most two groups (16 choices). That gives 4 * 16^4 = 262,144 scenarios. Every validator leads
 //! one of these views.
 //!
-//! - PROPOSEs and votes for view `v` are delivered only within the groups of `v`; those addressed to the other group
-//!   are lost. A certificate is delivered within the groups of its own view or of its sender's current view, so that
-//!   nodes can enter a view late. Requests and responses are delivered within the groups of the sender's current view.
-//!   Views after view 4 have no groups.
+//! - PROPOSEs and votes for view `v` are delivered only within a group of that view; those sent to the other group
+//!   are lost. A certificate is delivered within a group of its own view or of its sender's current view, so that
+//!   nodes can enter a view late. Requests and responses are delivered within a group of the sender's current view.
+//!   The network is not partitioned after view 4.
 //! - Messages arrive without delay, in the order in which they were sent. When no message is in transit, time advances
 //!   to the earliest deadline of any process. Only building a block takes time.
 //! - If no group has a quorum, no node can leave the view. So when all timers have expired without progress, the
@@ -21,7 +22,7 @@
 //! All five processes must agree on one history at all times, and none of them may contradict itself or halt. Within 20
 //! views after the partitions heal, a new block must be final at all three honest processes.
 //!
-//! All splits are run, including those that are symmetric to each other.
+//! Splits that are symmetric to each other are not pruned; all of them are run.
 
 mod checks;
 mod network;

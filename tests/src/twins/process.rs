@@ -1,4 +1,4 @@
-//! A simulated process: a core, and a shell in which disk I/O and execution take no time.
+//! A simulated process. It consists of a consensus core and a shell whose disk I/O and block execution take no time.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -22,7 +22,8 @@ const TIMING: Timing = Timing { delta_ms: 50, delta_max_ms: 50, execution_ms: 15
 /// How long building a block takes. Lagging processes can catch up during this time.
 const BUILD_MS: u64 = TIMING.execution_ms;
 
-/// A signer whose signatures contain only its key. Twins equivocate, but never forge signatures.
+/// A fake signer that uses its public key as the signature. This suffices because twins equivocate but never forge
+/// signatures.
 pub(crate) struct NameSigner(pub(crate) VoteKey);
 
 impl Signer for NameSigner {
@@ -75,8 +76,8 @@ impl Process {
     ) -> (Self, Vec<Act>) {
         let key = *committee.vote_key(place).expect("invariant: the validator is in the committee");
         let nonce = [u8::try_from(number).expect("invariant: process numbers fit in u8"); 16];
-        // A faulty validator ignores the rollback guard (SPEC 3.10). So the process votes immediately, and does not
-        // stop when it sees its twin's signatures.
+        // A faulty validator would ignore the rollback guard (SPEC 3.10), so start the process as trusted. It then
+        // votes immediately, and does not stop when it sees its twin's signatures.
         let start =
             Start { previous: None, current: Incarnation { counter: 1, nonce }, standing: Standing::Trusted };
         let params = Params { committee, own: place, timing: TIMING, start };
@@ -199,8 +200,8 @@ impl Process {
         self.answers.push_back(Input::ProposalChecked { block, valid });
     }
 
-    /// Returns the committed blocks from `from_height` up to the block whose finalization proves the first of them
-    /// final.
+    /// Returns a run of committed blocks that starts at `from_height`. The run ends at the block named in the first
+    /// block's certificate.
     fn run_from(&self, from_height: u64) -> Option<BlockRange> {
         let first = usize::try_from(from_height.checked_sub(1)?).ok()?;
         let certificate = self.chain.get(first)?.2.clone();

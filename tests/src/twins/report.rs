@@ -27,7 +27,7 @@ pub struct Report {
     pub violations: u64,
     /// The lowest-numbered scenario that had a violation, and a description of the violation.
     pub first_violation: Option<(u64, String)>,
-    /// Totals of all scenarios without a violation.
+    /// Totals over the scenarios that had no violation.
     pub counts: Counts,
 }
 
@@ -61,7 +61,7 @@ impl std::fmt::Display for Report {
         let Counts { delivered, withheld, blocks, early_commits } = self.counts;
         writeln!(f, "{} of {} scenarios", self.scenarios, super::SCENARIOS)?;
         writeln!(f, "{blocks} final blocks, {early_commits} commits before the partitions healed")?;
-        writeln!(f, "{delivered} messages delivered, {withheld} lost between groups")?;
+        writeln!(f, "{delivered} messages delivered, {withheld} dropped by partitions")?;
         write!(f, "{} violations", self.violations)?;
         match &self.first_violation {
             Some((number, reason)) => write!(f, "; the first is in scenario {number}: {reason}"),

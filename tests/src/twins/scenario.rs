@@ -1,9 +1,10 @@
-//! The enumeration of scenarios: which validator runs twice, and which processes hear each other in each view.
+//! Enumerates the scenarios. Each specifies which validator runs twice, and which processes can communicate in each
+//! view.
 
-/// One process per validator, plus a second one for the twin.
+/// The number of processes: one per validator, plus a second one for the twin.
 pub(crate) const PROCESSES: usize = 5;
 pub(crate) const VALIDATORS: usize = 4;
-/// The number of views in which the network is partitioned. Each validator leads one.
+/// The number of views in which the network is partitioned. Each validator leads one of these views.
 pub(crate) const ROUNDS: u64 = 4;
 /// The number of bits that encode a split of five processes into at most two groups.
 const GROUP_BITS: u32 = 4;
@@ -39,7 +40,7 @@ impl Scenario {
         self.validator(process) == self.twin
     }
 
-    /// Whether two processes hear each other in a view. After the last partitioned view, all do.
+    /// Whether two processes can communicate in a view. Always true after the last partitioned view.
     pub(crate) fn are_joined(&self, view: u64, one: usize, other: usize) -> bool {
         self.side(view, one) == self.side(view, other)
     }

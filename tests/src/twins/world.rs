@@ -36,7 +36,7 @@ pub(crate) struct World<'a> {
     /// Messages in transit, oldest first.
     wire: VecDeque<Sent>,
     now_ms: u64,
-    /// When a process last entered a view or committed.
+    /// The last time that any process entered a view or committed a block.
     moved_ms: u64,
     /// NULLIFYs and nullifications for views up to and including this one reach all processes, despite the partitions.
     released: u64,
@@ -85,7 +85,8 @@ impl<'a> World<'a> {
         }
     }
 
-    /// Runs the partitioned views, until a process leaves the last of them or the scenario is stuck.
+    /// Runs the views in which the network is partitioned. Returns when a process leaves the last such view, or when
+    /// the scenario is stuck.
     fn run_rounds(&mut self) {
         while self.violation.is_none() && self.highest_view() <= ROUNDS {
             if self.step() {
@@ -138,7 +139,8 @@ impl<'a> World<'a> {
         true
     }
 
-    /// Advances time to the next deadline. A deadline always exists, because a batch stays pending.
+    /// Advances time to the next deadline. There is always a deadline, because every process always has a pending
+    /// batch.
     fn wait(&mut self) {
         let deadlines: Vec<Option<u64>> = self.processes.iter().map(Process::deadline).collect();
         let Some(next) = deadlines.iter().flatten().min().copied() else {
@@ -179,7 +181,8 @@ impl<'a> World<'a> {
         let place = self.processes[from].place;
         let is_answer = to != Recipients::Others;
         if !is_answer {
-            // Check only broadcasts for contradictions: a response may relay a message that the sender's twin signed.
+            // Check only broadcasts for contradictions. A response may relay a message that was signed by the other
+            // process with the same key.
             self.processes[from].spoken.say(place, &message)?;
         }
         let is_meant = |process: &Process| match to {

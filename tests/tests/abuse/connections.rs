@@ -1,4 +1,4 @@
-//! Many connections at once, and clients that keep theirs open as long as they can.
+//! Many simultaneous connections, and clients that hold a connection open for as long as they can.
 
 use std::io;
 use std::net::SocketAddr;
@@ -19,7 +19,8 @@ use crate::wire::{post, request};
 const CROWD: usize = 10_000;
 /// An allowance for files that other tests in this process have open.
 const OTHER_FILES: u64 = 1_000;
-/// Timeout for one client of a crowd. When the kernel's accept queue is full, clients retry with exponential backoff.
+/// The timeout for each client. It is long because clients back off exponentially when the kernel's accept queue is
+/// full.
 const PATIENCE: Duration = Duration::from_secs(100);
 
 static TURN: Mutex<()> = Mutex::new(());
@@ -192,7 +193,7 @@ fn slow_clients_are_disconnected() {
         for sloth in Sloth::ALL.into_iter().cycle().take(Sloth::ALL.len() * OF_EACH) {
             sloths.spawn(timeout(PATIENCE, sloth.linger(address)));
         }
-        // One honest client waits behind twice as many slow clients as there are connection slots.
+        // One honest client must be served even though there are twice as many slow clients as connection slots.
         let turn = timeout(PATIENCE, visit(address, Arc::new(Barrier::new(1)))).await;
         assert_eq!(turn.expect("the honest client timed out").unwrap(), "200");
         while let Some(ended) = sloths.join_next().await {

@@ -23,7 +23,7 @@ pub(crate) fn transaction(
     proto::Transaction { header: header.into(), header_signature, payload: signed.payload }
 }
 
-/// A batch with one transaction, whose header is changed before signing.
+/// Builds a batch with one transaction. `change` is applied to the transaction's header before it is signed.
 pub(crate) fn with_header(
     key: &PrivateKey,
     change: impl FnOnce(&mut proto::TransactionHeader),
@@ -41,7 +41,7 @@ pub(crate) fn with_transaction(
     batch_of(key, vec![transaction])
 }
 
-/// A batch whose own header is changed before signing.
+/// Builds a batch. `change` is applied to the batch header before it is signed.
 pub(crate) fn with_batch_header(
     key: &PrivateKey,
     transactions: &[UnsignedTransaction],

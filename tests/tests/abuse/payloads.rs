@@ -12,7 +12,7 @@ use crate::victim::Victim;
 /// A nesting depth that overflows the stack of a naive recursive parser.
 const DEEP: usize = 500_000;
 
-/// Invalid CBOR payloads, some well-formed and some malformed.
+/// Invalid payloads for the CBOR-based families. Some are well-formed CBOR, and some are malformed.
 fn cbor() -> Vec<Vec<u8>> {
     // The start of the map {"Verb": "set", "Name": "x", "Value": ...}. Each case appends its own value.
     let fields = |count: u8| [&[0xa0 | count], &b"\x64Verb\x63set\x64Name\x61x\x65Value"[..]].concat();

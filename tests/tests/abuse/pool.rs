@@ -1,4 +1,4 @@
-//! A pool full of batches whose dependencies never commit.
+//! Fills the pool with batches whose dependencies are never committed.
 
 use ledger_types::limits::{PAYLOAD_BYTES, POOL_BYTES, POOL_WAITING_BATCHES};
 use ledger_types::proto::client as proto;

@@ -50,7 +50,7 @@ fn waiting_clients_do_not_delay_others() {
         };
         waiting.spawn_on(task, runtime.handle());
     }
-    // Other clients are served meanwhile, although every block wakes all waiting requests.
+    // Other clients must still be served, even though each new block wakes all the long polls.
     for number in 0..20 {
         let batch = sign_batch(&key(Curve::Ed25519, "bob"), &[set(&format!("beside {number}"), 1)]);
         victim.client().commit(&batch);
@@ -72,7 +72,7 @@ fn waiting_clients_do_not_delay_others() {
     eprintln!("long polls that ended when the node stopped: {answers:?}");
 }
 
-/// A client's WebSocket text frame, masked with zeros.
+/// Builds a client-to-server WebSocket text frame with an all-zero mask.
 fn frame(text: &str) -> Vec<u8> {
     let length = u16::try_from(text.len()).unwrap().to_be_bytes();
     [&[0x81, 0x80 | 126, length[0], length[1], 0, 0, 0, 0], text.as_bytes()].concat()
@@ -124,7 +124,7 @@ fn subscribers_that_never_read_are_replaced_by_others() {
     let wide = sign_batch(&key(Curve::Ed25519, "bob"), &wide);
     victim.client().commit(&wide);
     victim.keep(&wide);
-    // Repeatedly request the deltas of a block with many changes.
+    // Each subscriber repeatedly requests the state deltas of this large block.
     let deltas = json!({"action": "get_block_deltas", "block_id": victim.client().head().id, "address_prefixes": [""]});
     let deltas = Arc::new(frame(&deltas.to_string()).repeat(TIMES));
     let address = victim.address();
@@ -146,7 +146,7 @@ fn subscribers_that_never_read_are_replaced_by_others() {
     while readers.len() < SUBSCRIBERS {
         assert!(
             Instant::now() < give_up,
-            "{} subscribers never read and are still connected",
+            "{} stalled subscribers were not disconnected",
             SUBSCRIBERS - readers.len()
         );
         victim.commit_one();

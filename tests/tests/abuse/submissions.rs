@@ -98,9 +98,9 @@ fn a_transaction_takes_effect_once_under_any_valid_signature() {
         let again = signed_again(&bob, &first);
         let twice = batch_of(&bob, vec![again.clone(), first.clone()]);
         let batches = [first.clone(), again].map(|transaction| batch_of(&bob, vec![transaction]));
-        // First submit both signed copies of the transaction in one batch. Then submit them in two separate batches.
-        // Even rounds post the two batches as one list, so that they share a block; odd rounds post them one after the
-        // other.
+        // First submit both signed copies of the transaction in one batch. Then submit them in two separate batches. In
+        // even-numbered iterations, post the two batches in one list, so that they share a block. In odd-numbered
+        // iterations, post them one after the other.
         assert_eq!(victim.submit(std::slice::from_ref(&twice)).status, 202);
         assert!(is_duplicate(&victim.outcomes(&[twice])[0]));
         if number % 2 == 0 {
@@ -143,7 +143,7 @@ fn garbage_is_refused_with_a_specific_error() {
         vec![0xff; 1 << 20],
         vec![0; 1 << 20],
         [0x0a, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x7f].to_vec(),
-        // Millions of empty batches, then millions of empty transactions.
+        // A list with millions of empty batches, and a batch with millions of empty transactions.
         [0x0a, 0x00].repeat(4 << 20),
         [vec![0x0a, 0x80, 0x80, 0x80, 0x04], [0x1a, 0x00].repeat(4 << 20)].concat(),
     ];
@@ -160,8 +160,8 @@ fn garbage_is_refused_with_a_specific_error() {
         let replies = exchange(victim.address(), &post("/batches", "application/octet-stream", &input));
         victim.count(&replies);
         assert!(replies.len() == 1, "{replies:?}");
-        // A list with a flipped bit may be accepted: the bit may be in an unsigned field, or it may turn a batch into
-        // an unknown protobuf field.
+        // A list with a flipped bit may still be accepted: the bit may be in a field that no signature covers, or the
+        // flip may turn a batch into an unknown protobuf field.
         let is_known = replies[0].status == 202 && input.len() == good.len();
         assert!(is_known || is_refusal(&replies[0].kind()), "{replies:?}");
     }

@@ -14,12 +14,12 @@ use txfamilies::sign_batch;
 
 use crate::wire::Reply;
 
-/// The cap on peak memory: half of the 1 GiB for which the default limits are designed. The peak is read from `VmHWM`,
-/// because sampling anonymous memory could miss it. `VmHWM` also counts the executable and the resident pages of the
-/// stores, which are small here.
+/// The cap on peak memory. The default limits are designed for 1 GiB, and the cap is half of that. The peak is read
+/// from `VmHWM`, because sampling anonymous memory could miss a spike. `VmHWM` also counts the executable and the
+/// stores' resident pages, but the stores are small in these tests.
 pub(crate) const MEMORY_CAP: u64 = 512 << 20;
 
-/// A node with committed batches that must survive the abuse.
+/// The node under test. Its committed batches must survive the abuse.
 pub(crate) struct Victim {
     node: Node,
     _home: Home,
@@ -75,7 +75,9 @@ impl Victim {
 
     pub(crate) fn address(&self) -> SocketAddr {
         let url = self.client().url();
-        url.strip_prefix("http://").and_then(|address| address.parse().ok()).expect("an address in the URL")
+        url.strip_prefix("http://")
+            .and_then(|address| address.parse().ok())
+            .expect("the URL contains a socket address")
     }
 
     /// Posts the batches as one list and adds the response to the counts.

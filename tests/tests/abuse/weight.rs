@@ -25,7 +25,7 @@ use crate::wire::{post, request};
 /// Timeout of each step.
 const PATIENCE: Duration = Duration::from_secs(180);
 
-/// A valid batch almost as large as a block: its payloads have large values under keys that the family ignores.
+/// Builds a valid batch that almost fills a block. Its payloads are padded with a large field that the family ignores.
 fn large_batch(number: usize) -> proto::Batch {
     let filler = PAYLOAD_BYTES - 1_000;
     let transactions = (0..7).map(|index| {
@@ -42,7 +42,7 @@ fn large_batch(number: usize) -> proto::Batch {
     sign_batch(&key(Curve::Ed25519, "bob"), &transactions.collect::<Vec<_>>())
 }
 
-/// Starts a node whose first page of `/batches` is as large as a page can be.
+/// Starts a node and commits enough data for the first page of `/batches` to reach the page size limit.
 fn victim_with_large_pages(settings: &[&str]) -> Victim {
     let mut victim = Victim::start(settings);
     for number in 0..2 {
@@ -81,7 +81,7 @@ fn the_largest_bodies_share_a_bounded_memory() {
     let answers = send_at_once(victim.address(), CLIENTS, body);
     assert_eq!(answers.of("400/35"), CLIENTS, "{answers:?}");
     victim.add(&answers);
-    victim.survived("the largest bodies at once");
+    victim.survived("concurrent bodies of maximum size");
     victim.stop();
 }
 
@@ -109,15 +109,15 @@ fn the_largest_pages_are_served_or_answered_with_503() {
     assert_eq!(answers.of("200") + answers.of("503/105"), CLIENTS, "{answers:?}");
     assert!(answers.of("200") > 0, "{answers:?}");
     victim.add(&answers);
-    victim.survived("the largest pages at once");
+    victim.survived("concurrent pages of maximum size");
     victim.stop();
 }
 
 #[test]
 fn unread_answers_use_bounded_memory() {
     const READERS: usize = 100;
-    /// The number of responses to wait for. If the node kept this many pages in memory, it would exceed `CAP`, even
-    /// after subtracting the bytes that the kernel buffers.
+    /// The number of responses to wait for. Keeping this many pages in memory would push the node over `CAP`, even
+    /// though the kernel buffers part of each page.
     const ANSWERED: usize = 70;
     /// The cap on memory. It is far above what the node should need: two pages under construction, plus its budget for
     /// finished responses.

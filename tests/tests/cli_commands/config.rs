@@ -135,7 +135,7 @@ fn the_log_level_flag_is_applied() {
 #[test]
 fn the_log_level_can_be_changed_at_runtime() {
     let home = Home::new();
-    // Pick a free port. It is likely to stay free, because no other process binds to this specific number.
+    // Let the OS pick a free port. Another process is unlikely to take it before the node binds it.
     let free = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string();
     let node = Start::new(&home).arg("--log-level").arg("error").arg("--admin").arg(&free).serve();
     let agent: ureq::Agent = ureq::Agent::config_builder().http_status_as_error(false).build().into();

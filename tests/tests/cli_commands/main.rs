@@ -1,4 +1,5 @@
-//! Runs `dgt` commands as a user would from a shell: those that query a node, verify its responses or manage settings.
+//! Tests the `dgt` commands that query a node, verify its responses or manage settings. Runs them as a user would from
+//! a shell.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 mod batches;

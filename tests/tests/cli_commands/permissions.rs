@@ -1,4 +1,5 @@
-//! Tests `dgt identity`, recorded requests from `sawtooth identity`, and the errors that denied clients receive.
+//! Tests `dgt identity` and the errors that denied clients receive. Also replays requests that were recorded from
+//! `sawtooth identity`.
 
 use data_encoding::HEXLOWER;
 use ledger_types::proto::client as proto;
@@ -38,7 +39,8 @@ impl Operator {
         self.shell(&format!("dgt proposal create sawtooth.identity.allowed_keys={key}")).ok();
     }
 
-    /// Replays the recorded requests. Afterwards only the key "teller" is a transactor.
+    /// Replays the recorded `sawtooth identity` requests. Afterwards, the `transactor` role permits only the key
+    /// "teller".
     fn replay_sawtooth(&self) {
         self.allow(&test_key("officer").public_key().to_string());
         recorded_batches().iter().for_each(|batch| self.node.client().commit(batch));
@@ -59,7 +61,7 @@ fn recorded_batches() -> [proto::Batch; 4] {
     let batches = vectors["requests"].as_array().unwrap().iter().flat_map(|request| {
         let body = HEXLOWER.decode(request["body_hex"].as_str().unwrap().as_bytes()).unwrap();
         let list = proto::BatchList::decode(&body[..]).unwrap();
-        assert_eq!(list.encode_to_vec(), body, "a replay must post the same bytes");
+        assert_eq!(list.encode_to_vec(), body, "re-encoding must reproduce the recorded bytes");
         list.batches
     });
     batches.collect::<Vec<_>>().try_into().unwrap()

@@ -107,7 +107,7 @@ fn the_audit_example_shows_who_paid_whom() {
         "kind: receipt",
         "valid: true",
     ] {
-        assert!(printed.lines().any(|printed| printed == line), "{line} is missing in {printed}");
+        assert!(printed.lines().any(|printed| printed == line), "{line} is missing from {printed}");
     }
     let changed = ["bgt: anna has 93", "bgt: boris has 12"];
     assert!(changed.iter().all(|change| printed.contains(change)), "{printed}");
@@ -137,13 +137,13 @@ fn one_file_and_the_network_id_prove_a_transaction() {
 
     let refusal = check(&bundle, &[]).failed(1);
     assert!(refusal.contains("specify the network that you trust"), "{refusal}");
-    // Unlike the bundle, the REST response does not contain the network file.
+    // `dgt transaction proof` includes the network file in its output, but the REST response does not.
     let bare = site.client().get(&format!("/transactions/{transaction}/proof")).to_string();
     let refusal = check(&bare, &["--network-id", &id]).failed(1);
     assert!(refusal.contains("specify one with --network FILE"), "{refusal}");
     let refusal = check(&bundle, &["--network-id", &"0".repeat(64)]).failed(1);
     assert!(refusal.contains(&format!("belongs to network {id}")), "{refusal}");
-    // Changing a key in the network file changes the network id.
+    // Replacing a vote key in the bundled network file changes the network id, so verification fails.
     let key = std::fs::read_to_string(site.home.path().join("keys/vote.pub")).unwrap();
     let forged = bundle.replace(key.trim(), &"ab".repeat(32));
     assert_ne!(forged, bundle);

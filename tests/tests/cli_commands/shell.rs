@@ -1,4 +1,4 @@
-//! The interface to shells and supervisors: exit codes, pipes, completions, man pages.
+//! How `dgt` works with shells and process supervisors: exit codes, pipes, completions and man pages.
 
 use std::io::{BufRead as _, BufReader};
 use std::net::TcpListener;
@@ -34,7 +34,7 @@ fn healthcheck_is_not_fooled_by_another_node_on_the_same_port() {
     std::fs::copy(running.path().join("etc/dgt.toml"), stopped.path().join("etc/dgt.toml")).unwrap();
     let refusal = stopped.dgt(["healthcheck", "--home", stopped.path().to_str().unwrap()]).failed(1);
     assert!(refusal.contains("no node is running in"), "{refusal}");
-    // Without a node folder, the address comes from the settings alone.
+    // Without a node folder, `healthcheck` takes the node's address from the settings alone.
     let elsewhere = Home::new();
     let settings = running.path().join("etc/dgt.toml");
     let healthy = run(elsewhere.command().arg("healthcheck").env("DGT_CONFIG", settings)).ok();
@@ -99,7 +99,7 @@ fn a_refused_write_is_reported_with_its_reason() {
         network.home(0).dgt(["bgt", "set", "alice", "1", "--url", network.client(0).url()]).failed(1);
     let reason = network.client(0).try_get("/readyz").unwrap().json();
     let reason =
-        reason["error"]["message"].as_str().unwrap().strip_prefix("The node accepts no batches now: ");
+        reason["error"]["message"].as_str().unwrap().strip_prefix("The node is not accepting batches: ");
     assert!(refusal.ends_with(&format!("error: {}\n", reason.unwrap())), "{refusal}: {reason:?}");
 }
 
@@ -157,7 +157,7 @@ fn a_closed_pipe_ends_a_command_without_an_error() {
         let words = String::from_utf8_lossy(&ended.stderr);
         assert!(ended.status.success() && words.is_empty(), "{format}: {:?} {words}", ended.status);
     }
-    // Any other write error fails the command, even if the output is short.
+    // Any write error other than a closed pipe makes the command fail, even if the output is short.
     if let Ok(full) = std::fs::File::options().write(true).open("/dev/full") {
         let mut command = site.home.command();
         command.args(["version"]).stdout(Stdio::from(full));

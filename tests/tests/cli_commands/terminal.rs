@@ -48,7 +48,7 @@ fn a_terminal_shows_one_line_for_each_of_the_newest_items() {
         assert_eq!(asked.iter().position(|line| line.starts_with("more items: ")).unwrap(), end - 18);
     }
     assert!(lines(&site, "transaction list -l 1")[1].ends_with("  intkey: set a-0 to 0"));
-    // Machine-readable formats are the same in a terminal as elsewhere.
+    // Machine-readable output is the same in a terminal as in a pipe.
     let csv = lines(&site, "block list -F csv").join("\n");
     assert_eq!(csv, site.ok(&["block", "list", "-F", "csv"]).trim_end());
 }

@@ -19,7 +19,7 @@ fn rows_expire_at_the_same_height_everywhere_and_only_they_are_swept() {
     wait_until(expires_ms);
     users.iter().for_each(|user| assert_eq!(user.query("SELECT count(*) FROM pings"), "2"));
 
-    // The rejected sweep is recorded in a new block, which advances the head's timestamp past the expiry time.
+    // This sweep is rejected, but it still creates a block. That moves the head's timestamp past the expiry time.
     user.refused(&format!("sweep pings {young}"), "has not expired");
     assert_eq!(network.wait_same_head().height, before.height + 1);
     for user in &users {

@@ -23,7 +23,8 @@ fn an_import_survives_kills_and_a_second_one_changes_nothing() {
     ));
     let import = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
 
-    // Kill all nodes, so that the pending batches are lost. Node 0, to which the import connects first, stays down.
+    // Kill all nodes, so that the pending batches are lost. Leave node 0 down, so that the import must switch to its
+    // fallback node.
     wait_for_row(&network, 0);
     network.kill_all();
     (1..4).for_each(|node| network.start_node(node));

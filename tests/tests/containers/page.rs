@@ -12,8 +12,8 @@ fn every_recipe_prints_what_the_page_says() {
     packages::require("rsync", "rsync");
     let page = std::fs::read_to_string(workspace::root().join("docs/containers.md")).unwrap();
     let mut blocks = page.split("```").skip(1).step_by(2).map(|block| block.split_once('\n').unwrap());
-    // The first block starts a network and is not run. The harness creates the same network on free ports instead, and
-    // stops it even if the test fails.
+    // Skip the first code block, which starts a network. Instead, the harness creates the same network on free ports,
+    // and stops it even if the test fails.
     assert_eq!(
         blocks.next().unwrap().1,
         "dgt testnet create --clusters 1 --nodes 4 --out net\ndgt testnet up net\n"

@@ -1,4 +1,4 @@
-//! Containers over REST: rows, their proofs, and the node's own sweeps.
+//! Containers over REST: reading rows, proving rows, and automatic sweeping by the node.
 
 mod proofs;
 mod reading;

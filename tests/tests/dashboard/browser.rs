@@ -185,7 +185,8 @@ impl Browser {
         self.chromium.call("Emulation.setDeviceMetricsOverride", &metrics);
     }
 
-    /// Checks contrast, width and accessible names, and saves three screenshots: phone (390 px wide), dark and light.
+    /// Checks text contrast, page width and accessible names. Saves three screenshots: phone size (390 px wide), dark
+    /// theme and light theme.
     pub(crate) fn screenshots(&mut self, name: &str) {
         let folder = workspace::root().join("target/screenshots");
         std::fs::create_dir_all(&folder).unwrap();

@@ -1,5 +1,5 @@
-//! Tests the page with the event stream of 64 validators at 10,000 tx/s, and measures the CPU and memory cost of a tab.
-//! The stream is built from a real node's responses, scaled up to 4 clusters of 16.
+//! Tests the dashboard with a simulated event stream from 64 validators at 10,000 tx/s, and measures the CPU and memory
+//! cost of a tab. The stream is built from a real node's responses, scaled up to 4 clusters of 16.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -127,7 +127,7 @@ fn with_64_validators_the_page_stays_small() {
     let nodes = |browser: &mut Browser| {
         browser.chromium.call("Memory.getDOMCounters", &json!({}))["nodes"].as_u64().unwrap()
     };
-    // The heap grows at first, while the browser compiles the page's code.
+    // Warm up first, because the heap grows while the browser compiles the page's code.
     let ((before, _), nodes_before) = (network.run(&mut browser, 2_000), nodes(&mut browser));
     let (after, elements) = network.run(&mut browser, 10_000);
     println!(
@@ -146,18 +146,19 @@ fn with_64_validators_the_page_stays_small() {
     let mut status = with(&network.status(), &troubles);
     status["links"][0]["clock_offset_ms"] = json!(-4_200);
     status["links"][2]["final_height"] = json!("5");
-    // Override `/status` too. If the screenshots took a long time, the page has abandoned the idle event stream and is
-    // polling instead.
+    // Override `/status` too. If the screenshots took a long time, the page will have given up on the idle event stream
+    // and switched to polling.
     network.proxy.answer("/status", Reply::Json(json!({"data": {"node": status}})));
     network.proxy.send("status", &json!({"node": status}));
-    browser.see("at block 9,000,000 of 10,012,000, 1,690 blocks a second. Time left: 10 min.");
+    browser.see("at block 9,000,000 of 10,012,000, 1,690 blocks per second. Time left: 10 min.");
     browser
         .until("/has a fault.*32 MiB.*Byzantine: c1-3.*clock is off on c1-2.*-4.2 sec/.test(probe.text())");
     browser.see("Lagging: c1-4.");
     browser.screenshots("network-catching-up-with-faults");
 }
 
-/// Calls `step` once per tick. Returns the factor that converts the CPU seconds used meanwhile to percent of a core.
+/// Calls `step` once per tick. Returns the factor that converts CPU seconds spent during this call to a percentage of
+/// one core.
 fn paced(mut step: impl FnMut(u32)) -> f64 {
     let began = Instant::now();
     for tick in 1..=TICKS_MEASURED {
@@ -167,8 +168,8 @@ fn paced(mut step: impl FnMut(u32)) -> f64 {
     100.0 / began.elapsed().as_secs_f64()
 }
 
-/// Returns two CPU figures, in percent of a core: for the tab's process, and for all of Chromium. Chromium renders
-/// without a GPU in these tests.
+/// Measures the CPU use of the tab's process and of Chromium as a whole, each as a percentage of one core. Chromium
+/// renders without a GPU in these tests.
 fn tab_percent(browser: &mut Browser, step: impl FnMut(u32)) -> [f64; 2] {
     let mut seconds = || {
         let info = browser.chromium.call_browser("SystemInfo.getProcessInfo", &json!({}));
@@ -185,8 +186,8 @@ fn tab_percent(browser: &mut Browser, step: impl FnMut(u32)) -> [f64; 2] {
     [0, 1].map(|at| factor * (after[at] - before[at]))
 }
 
-/// The CPU use of a node, in percent of a core, while one batch is submitted per tick and clients simulate `tabs` open
-/// tabs.
+/// Measures a node's CPU use as a percentage of one core. Meanwhile, submits one batch per tick and simulates the
+/// requests of `tabs` open dashboard tabs.
 fn node_percent(network: &Testnet, tabs: u32) -> f64 {
     let client = network.client(0);
     for _ in 0..tabs {

@@ -11,8 +11,8 @@ use tests::testnet::{PATIENCE, wait};
 use tests::{packages, workspace};
 use tokio_tungstenite::tungstenite::{self, WebSocket};
 
-/// The only host name that the browser can resolve. It maps to the loopback address. Unlike `localhost`, it is not a
-/// secure context, so the page behaves as if loaded over plain HTTP from another machine.
+/// The only host name that the browser can resolve. It maps to the loopback address. Unlike `localhost`, this name does
+/// not give the page a secure context, so the page behaves as if loaded over plain HTTP from another machine.
 pub(crate) const HOST: &str = "node.test";
 
 pub(crate) struct Chromium {
@@ -62,7 +62,7 @@ impl Chromium {
         );
         let (address, path) = wait("Chromium's port", || {
             let text = std::fs::read_to_string(folder.path().join("DevToolsActivePort")).unwrap_or_default();
-            let (port, path) = text.split_once('\n').ok_or("not written yet")?;
+            let (port, path) = text.split_once('\n').ok_or("the port file is not written yet")?;
             Ok((format!("127.0.0.1:{port}"), path.to_owned()))
         });
         let stream = TcpStream::connect(&address).unwrap();

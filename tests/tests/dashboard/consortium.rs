@@ -1,5 +1,5 @@
-//! Tests the dashboard on a network of 2 clusters of 4 nodes. The test looks up the answers to ten user questions,
-//! visits every page, and watches nodes fail.
+//! Tests the dashboard on a network of 2 clusters with 4 nodes each. The test uses the dashboard to answer ten user
+//! questions, visits every page, and checks how node failures are shown.
 
 use std::time::Instant;
 

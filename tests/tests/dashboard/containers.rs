@@ -1,4 +1,4 @@
-//! Containers and their rows.
+//! Tests how the dashboard shows containers and their rows.
 
 use txfamilies::container::ColumnType::{self, Double, Long, Timestamp};
 use txfamilies::container::{Column, Identifier, Payload, Row, TableOptions, TableSchema, Value, Verb};
@@ -14,7 +14,7 @@ fn commit(lone: &Lone, name: &str, verbs: impl IntoIterator<Item = Verb>) {
     lone.node.client().commit(&signed(&transactions.collect::<Vec<_>>()));
 }
 
-/// The first column is the key.
+/// Builds a `Create` command whose first column is the primary key.
 fn create<N: AsRef<str>>(columns: impl IntoIterator<Item = (N, ColumnType)>, keep_ms: Option<u64>) -> Verb {
     let columns: Vec<_> =
         columns.into_iter().map(|(name, kind)| Column::new(name.as_ref().parse().unwrap(), kind)).collect();

@@ -1,4 +1,4 @@
-//! The page across changes of the committee and a rollback.
+//! Tests the dashboard after a committee change and after a rollback.
 
 use tests::load::set;
 use tests::testnet::Testnet;

@@ -1,4 +1,4 @@
-//! Checks the dashboard's source files: size limits, type checking and unit tests.
+//! Checks the size limits of the dashboard's source files, type-checks them and runs their unit tests.
 
 use std::io::Write as _;
 use std::path::{Path, PathBuf};

@@ -40,7 +40,7 @@ impl Lone {
         genesis(&self.home, &self.home.path().join("etc/network.toml"))
     }
 
-    /// Runs a command that prints a list, and returns the column `name`.
+    /// Runs a `dgt` command that prints a table, and returns the values in the column `name`.
     fn column(&self, line: &str, name: &str) -> Value {
         let rows: Vec<Value> = serde_json::from_str(&self.dgt(&format!("{line} -F json")).ok()).unwrap();
         rows.iter().map(|row| row[name].clone()).collect()

@@ -1,4 +1,5 @@
-//! The dashboard in a real Chromium. Screenshots of every page and state go to `target/screenshots`.
+//! Tests the dashboard in a real Chromium browser. Screenshots of every page in each of its states are saved in
+//! `target/screenshots`.
 #![allow(
     clippy::unwrap_used,
     clippy::panic,

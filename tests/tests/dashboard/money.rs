@@ -1,4 +1,4 @@
-//! The coin, its accounts and their payments.
+//! Tests how the dashboard shows the coin, its accounts and their payments.
 
 use crate::lone::Lone;
 

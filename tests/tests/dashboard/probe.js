@@ -1,4 +1,4 @@
-// Runs in the tab beside the dashboard, and observes it for the tests.
+// Helpers that the tests inject into the dashboard's browser tab to observe the page.
 
 globalThis.probe = {
   /** The visible text, or an empty string while any part of the page is loading. */

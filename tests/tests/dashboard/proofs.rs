@@ -1,4 +1,4 @@
-//! Compares the dashboard's verdicts on proofs with the verdicts of the `dgt` commands.
+//! Checks that the dashboard accepts exactly the same proofs as `dgt verify-proof` and `dgt verify-certificate`.
 
 use std::io::Write as _;
 use std::path::Path;
@@ -34,13 +34,15 @@ pub(crate) fn compare(browser: &mut Browser, client: &Client, network_file: &Pat
         assert!(at >= count || by_page[at], "{}", proof.text);
     }
     let invalid = by_page.iter().filter(|is_valid| !**is_valid).count();
-    // Some changed proofs stay valid, because the change hit a field that is not proven, such as the block's number.
+    // Some changed proofs stay valid, because the changed byte is in a field that the proof does not cover, such as the
+    // block number.
     assert!(invalid > count / 2, "only {invalid} changed proofs are invalid");
     println!("the verdicts agree on {count} proofs and their changed copies; {invalid} copies are invalid");
 }
 
-/// Yields the REST paths of proofs: first for all certificates, transactions and receipts, then for present and absent
-/// state values at all heights. Block 0 is left out, because `dgt` would re-execute it for each proof.
+/// Yields the REST paths of proofs. First come the proofs of all blocks, transactions and receipts. State proofs
+/// follow, for both existing and absent values at every height. Block 0 is left out, because `dgt` would re-execute it
+/// for each proof.
 fn paths(client: &Client) -> impl Iterator<Item = String> {
     let id = |item: &Value| item["header_signature"].as_str().unwrap().to_owned();
     let items = |list: &Value| list.as_array().unwrap().clone();
@@ -75,8 +77,8 @@ impl Proof {
         Self { command, text: json!({"data": client.get(path)["data"]}).to_string() }
     }
 
-    /// Returns a copy with one byte changed to a hex digit, so that most changes get past the JSON, hex and base64
-    /// decoders.
+    /// Returns a copy with one byte changed. The new byte is a hex digit, so that most copies still decode as JSON, hex
+    /// and base64.
     fn changed(&self, random: &mut Random) -> Self {
         let mut bytes = self.text.clone().into_bytes();
         let at = random.index(bytes.len());
@@ -95,7 +97,7 @@ impl Proof {
     }
 }
 
-/// Gives the page files to check: a proof saved from another node, then two invalid files.
+/// Opens three files on the dashboard's check page: a valid proof saved from another node, then two invalid files.
 pub(crate) fn check_files(browser: &mut Browser, other: &Client, sample: &Sample) {
     let mut proof = other.get(&format!("/transactions/{}/proof", sample.payment));
     proof["receipt"] = other.get(&format!("/receipts/{}/proof", sample.payment))["data"].take();

@@ -16,7 +16,7 @@ pub(crate) struct Sample {
     pub(crate) payment_height: u64,
     /// The id of a batch with 60 transactions.
     pub(crate) large_batch: String,
-    /// The id of a rejected batch, and the reason.
+    /// The id of a rejected batch, and its rejection message.
     pub(crate) rejected: (String, String),
 }
 

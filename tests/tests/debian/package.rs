@@ -1,4 +1,4 @@
-//! The Debian package, built from the binary under test.
+//! Tests the Debian package, which is built from the binary under test.
 
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};

@@ -39,8 +39,8 @@ fn dgt_accepts_the_command_of_the_unit() {
     let command = unit.lines().find_map(|line| line.strip_prefix("ExecStart=")).unwrap();
     let words: Vec<&str> = command.split(' ').collect();
     assert_eq!(words[0], INSTALLED);
-    // `--help` validates the arguments without starting a node: `dgt` refuses unknown arguments before it shows the
-    // help.
+    // Append `--help` to validate the arguments without starting a node. This works because `dgt` refuses unknown
+    // arguments before it shows the help.
     let home = Home::new();
     let arguments = |words: &[&str]| home.dgt(words[1..].iter().chain(&["--help"]));
     assert!(arguments(&words).ok().contains("Run a node"));

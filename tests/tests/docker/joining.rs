@@ -1,4 +1,4 @@
-//! Runs the recipe "Adding and removing nodes" of docs/docker.md under load.
+//! Runs the recipe "Adding and removing nodes" from docs/docker.md under load.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -62,7 +62,7 @@ fn a_fifth_node_joins_and_another_leaves_without_a_failed_write() {
         drop(over);
         writer.join().unwrap()
     });
-    eprintln!("{written} batches written during the changes");
+    eprintln!("{written} batches written during the committee changes");
     assert!(written > 0);
     // Stop one more node, so that the quorum needs the fifth node's vote.
     network.docker("stop", 2);

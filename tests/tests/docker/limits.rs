@@ -1,4 +1,5 @@
-//! Tests a Docker container's privileges, a full volume, and the refusal of a node from another network.
+//! Tests which privileges a Docker container has, how a node handles a full volume, and that a node from another
+//! network is refused.
 
 use std::fs::File;
 
@@ -66,7 +67,8 @@ fn a_node_with_a_full_volume_recovers_when_space_is_freed() {
         return;
     }
     let mut network = Containers::create(1, 4);
-    // One node's volume is a small tmpfs. A second container keeps it mounted, since unmounting discards its content.
+    // Make one node's volume a small tmpfs. A second Docker container keeps the tmpfs mounted, since unmounting it
+    // would discard its contents.
     network.project_mut().change(&format!(
         "services:\n  keeper:\n    image: ${{DGT_IMAGE}}\n    environment: {{DGT_HOME: /tmp/keeper}}\n    tmpfs: [/tmp]\n    \
          volumes: [\"c1-4:/keep\"]\n  create:\n    depends_on: {{keeper: {{condition: service_started}}}}\nvolumes:\n  c1-4:\n    \
@@ -87,7 +89,7 @@ fn a_node_with_a_full_volume_recovers_when_space_is_freed() {
         network.commit(0, &new_batch(), 0..3);
         match network.status(3)["fault"].as_str() {
             Some(fault) if fault.contains("must stay free") => Ok(()),
-            fault => Err(format!("its fault is {fault:?}")),
+            fault => Err(format!("the node's reported fault is {fault:?}")),
         }
     });
     let refused = network.client(3).try_submit(&[new_batch()]).unwrap();

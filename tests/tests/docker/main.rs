@@ -1,5 +1,5 @@
-//! Runs networks in Docker containers to test injected faults, the image's guarantees and operator tasks. Without
-//! Docker the tests are skipped with a visible message.
+//! Runs networks in Docker containers to test fault tolerance, the image's guarantees and the tasks of an operator. If
+//! Docker is unavailable, the tests are skipped with a visible message.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 #![allow(clippy::print_stderr, reason = "a long run reports its results")]
 

@@ -1,4 +1,5 @@
-//! Two members each run their own cluster's Compose file, as described in docs/docker.md.
+//! Tests a network of two members. Each member runs its own cluster from a Compose file, as described in
+//! docs/docker.md.
 
 use std::net::{IpAddr, Ipv4Addr, UdpSocket};
 use std::path::Path;
@@ -15,7 +16,7 @@ use tests::testnet::wait;
 
 use crate::{is_skipped, new_batch};
 
-/// Runs `dgt init` in a container and reads the public keys that it prints.
+/// Runs `dgt init` in a Docker container and reads the public keys that it prints.
 fn make_keys(project: &Project, node: &str) -> Validator {
     let printed = project.compose(&["run", "--rm", "-T", node, "init"]);
     let key = |label: &str| -> [u8; 32] {
@@ -38,7 +39,7 @@ fn write(folder: &Path, name: &str, text: &str) {
     std::fs::write(folder.join(name), text).unwrap();
 }
 
-/// The address of this machine, which stands in for both members' machines.
+/// Returns this machine's IP address. The test uses it as the host address of both members.
 fn this_machine() -> IpAddr {
     let socket = UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 0)).unwrap();
     // Connecting a UDP socket only selects a route and sends nothing. RFC 5737 reserves this address for documentation.

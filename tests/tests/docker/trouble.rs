@@ -1,4 +1,4 @@
-//! Injects faults into containers and their networks under load.
+//! Injects faults into Docker containers and their networks under load.
 
 use std::ops::Range;
 use std::time::{Duration, Instant};
@@ -18,8 +18,8 @@ const TROUBLE: Duration = Duration::from_secs(4);
 const FIRST: Range<usize> = 0..4;
 const SECOND: Range<usize> = 4..8;
 
-/// Isolates clusters and nodes, and kills, pauses, stops and replaces nodes, under load. No committed batch is lost, no
-/// validator votes twice, and all nodes end with the same files.
+/// Under load, isolates clusters and single nodes, then kills, pauses, stops and replaces nodes. Checks that no
+/// committed batch is lost, that no validator equivocates, and that all nodes end up with the same files.
 #[test]
 fn a_network_of_containers_survives_failures_of_nodes_and_links() {
     if is_skipped() {
@@ -35,8 +35,8 @@ fn a_network_of_containers_survives_failures_of_nodes_and_links() {
     crowd.submit_during(&mut random, || {
         let scene = Scene { network: &network, crowd: &crowd };
         scene.disturb("an isolated node", &[5], |node| cut(&network, node, &["c2", "backbone"]));
-        scene.disturb("a cluster without its network", &[], |_| cut_cluster(&network, "c2"));
-        scene.disturb("clusters without their backbone", &[], |_| cut_backbone(&network));
+        scene.disturb("a cluster's network is down", &[], |_| cut_cluster(&network, "c2"));
+        scene.disturb("a partition between the clusters", &[], |_| cut_backbone(&network));
         scene.disturb("a killed node", &[2], |node| {
             network.docker("kill", node);
             Box::new(move |network| network.docker("start", node))
@@ -76,12 +76,12 @@ struct Scene<'a> {
 }
 
 impl Scene<'_> {
-    /// Injects a fault for [`TROUBLE`]. Meanwhile, clients avoid the nodes in `away`. Once the fault is removed, a new
-    /// batch must commit on all nodes.
+    /// Injects a fault and removes it after [`TROUBLE`] has elapsed. In the meantime, clients avoid the nodes in
+    /// `away`. Once the fault is removed, a new batch must commit on all nodes.
     fn disturb(&self, what: &str, away: &[usize], begin: impl FnOnce(usize) -> Cure) {
         away.iter().for_each(|node| self.crowd.avoid(*node, true));
         let undo = begin(away.first().copied().unwrap_or_default());
-        // A fixed duration: there is no event to wait for.
+        // Sleep for a fixed time, because there is no event to wait for.
         std::thread::sleep(TROUBLE);
         undo(self.network);
         let ended = Instant::now();
@@ -107,7 +107,7 @@ impl Scene<'_> {
     }
 }
 
-/// Disconnects a node from networks.
+/// Disconnects a node from the given Docker networks.
 fn cut(network: &Containers, node: usize, networks: &'static [&'static str]) -> Cure {
     let project = network.project();
     networks.iter().for_each(|name| project.disconnect(network.name(node), name));
@@ -116,7 +116,7 @@ fn cut(network: &Containers, node: usize, networks: &'static [&'static str]) -> 
     })
 }
 
-/// Disconnects all nodes of the second cluster from a network.
+/// Disconnects all nodes of the second cluster from the Docker network `name`.
 fn cut_cluster(network: &Containers, name: &'static str) -> Cure {
     SECOND.for_each(|node| network.project().disconnect(network.name(node), name));
     Box::new(move |network| {
@@ -124,7 +124,8 @@ fn cut_cluster(network: &Containers, name: &'static str) -> Cure {
     })
 }
 
-/// Disconnects the second cluster from the backbone. Neither side has a quorum, so nothing commits.
+/// Disconnects the second cluster from the backbone, the Docker network that links the clusters. Neither side has a
+/// quorum, so nothing commits.
 fn cut_backbone(network: &Containers) -> Cure {
     let undo = cut_cluster(network, "backbone");
     wait("neither side can reach a quorum", || {

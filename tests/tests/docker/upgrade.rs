@@ -8,7 +8,7 @@ use tests::containers::{Containers, Release};
 
 use crate::{Over, is_skipped, new_batch};
 
-/// Nodes are upgraded one after the other. Clients that avoid the node being upgraded are never refused.
+/// Upgrades the nodes one at a time. No batch is refused as long as clients avoid the node being upgraded.
 #[test]
 fn no_batch_is_refused_during_a_rolling_upgrade() {
     if is_skipped() {
@@ -23,7 +23,7 @@ fn no_batch_is_refused_during_a_rolling_upgrade() {
             let mut written = Vec::new();
             while !is_over.load(Ordering::SeqCst) {
                 let number = written.len();
-                // The lock is held while a batch is written, so a node stops only between two batches.
+                // Hold the lock until the batch is committed, so that nodes are stopped only between batches.
                 let away = away.lock().unwrap();
                 let node =
                     (number..).map(|next| next % nodes.len()).find(|node| Some(*node) != *away).unwrap();

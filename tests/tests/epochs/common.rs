@@ -18,12 +18,12 @@ pub(crate) fn batch(name: &str) -> proto::Batch {
     sign_batch(&key(Curve::Ed25519, "alice"), &[set(name, 1)])
 }
 
-/// The batch that [`in_epoch_3`] commits in an epoch.
+/// The batch that [`in_epoch_3`] commits in the given epoch.
 pub(crate) fn batch_of_epoch(epoch: u64) -> proto::Batch {
     batch(&format!("epoch {epoch}"))
 }
 
-/// Starts a single-node network and commits a batch in each of epochs 0 to 3. Epoch 2 begins with a rotated vote key.
+/// Starts a single-node network and commits a batch in each of epochs 0 to 3. A vote key rotation starts epoch 2.
 pub(crate) fn in_epoch_3(home: &Home) -> Node {
     let node = home.start();
     let client = node.client();
@@ -51,14 +51,14 @@ pub(crate) fn propose(home: &Home, client: &Client, owner: &Path, setting: &str)
     run(home.command().args(words).arg(owner.join("keys/admin.priv"))).ok();
 }
 
-/// Ends the epoch by rotating the node's vote key to one derived from `name`.
+/// Ends the epoch by rotating the node's vote key. The new key is derived from `name`.
 pub(crate) fn rotate(home: &Home, client: &Client, name: &str) {
     let next = epoch(client) + 1;
     let keys = home.path().join("keys");
     let secret = HEXLOWER.decode(std::fs::read(keys.join("vote.priv")).unwrap().trim_ascii()).unwrap();
     let old = PrivateKey::from_bytes(Curve::Ed25519, secret.try_into().unwrap()).unwrap();
     let new = key(Curve::Ed25519, name);
-    // Write and rename, so that the running node never sees a partial file.
+    // Write to a temporary file and rename it, so that the running node never sees a partial file.
     std::fs::write(keys.join("new"), HEXLOWER.encode(new.secret_bytes())).unwrap();
     std::fs::rename(keys.join("new"), keys.join("vote.next.priv")).unwrap();
     let public = |key: &PrivateKey| key.public_key().to_string().parse::<VoteKey>().unwrap();
@@ -107,19 +107,19 @@ pub(crate) fn certificate(client: &Client, block: impl std::fmt::Display) -> Val
     client.get(&format!("/blocks/{block}/certificate"))
 }
 
-/// Starts a replica of the network to which `validator` belongs.
+/// Starts a replica in `home` that follows `source`. The network file is taken from `validator`.
 pub(crate) fn follow(home: &Home, validator: &Home, source: impl AsRef<std::ffi::OsStr>) -> Node {
     Start::new(home).arg("--network").arg(network_file(validator)).arg("--follow").arg(source).serve()
 }
 
 pub(crate) fn wait_same_head(replica: &Node, source: &Node) {
     let [replica, source] = [replica, source].map(Node::client);
-    wait("the replica has the head of its source", || {
+    wait("the replica catches up with its source", || {
         (replica.head() == source.head()).then_some(()).ok_or_else(|| replica.get("/status").to_string())
     });
 }
 
-/// Verifies stopped nodes, and compares their blocks, states and receipts.
+/// Runs `dgt verify` on each stopped node, and asserts that all have the same blocks, state and receipts.
 pub(crate) fn assert_equal(homes: &[&Home]) {
     for home in homes {
         on_folder(home, "verify").ok();

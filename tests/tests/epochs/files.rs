@@ -1,4 +1,4 @@
-//! The commands that read and write the files of a stopped node.
+//! Tests the commands that read and write a stopped node's files, on a chain with several epochs.
 
 use consensus::RecordKey;
 use ledger::store::{Durability, File, FileOptions};
@@ -48,7 +48,7 @@ fn exports_dumps_backups_and_rebuilds_keep_all_epochs() {
 /// Maps a record's value to its new value, or to `None` to delete the record.
 type Edit = fn(Vec<u8>) -> Option<Vec<u8>>;
 
-/// Changes a record, and gives it a valid checksum.
+/// Edits a record in the store file `name`, keeping the record's checksum valid.
 fn edit(home: &Home, name: &str, key: &[u8], change: Edit) {
     let options = FileOptions { durability: Durability::EveryCommit, map_bytes: 1 << 30, must_exist: true };
     let file = File::open(&home.file(name), options).unwrap();

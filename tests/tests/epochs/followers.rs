@@ -51,8 +51,8 @@ fn an_archive_continues_after_rollbacks_to_a_boundary_and_below_one() {
         on_folder(&home, &format!("rollback --to-height {height} --to-block {block}")).ok();
         node = home.start();
         node.client().commit(&batch("after"));
-        // A rollback to the third boundary's parent keeps the votes for the change that caused that boundary. The
-        // change therefore takes effect again without a new vote.
+        // The third boundary was caused by a committee change. Rolling back to that boundary's parent keeps the votes
+        // for the change, so it takes effect again without a new vote.
         if block == third.parent {
             wait_epoch(node.client(), 3);
         } else {

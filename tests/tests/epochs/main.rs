@@ -1,4 +1,4 @@
-//! Tests every feature that reads old blocks against chains whose committee has changed.
+//! Uses chains whose committee has changed to test every feature that reads old blocks.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 mod common;

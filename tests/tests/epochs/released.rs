@@ -1,4 +1,4 @@
-//! Compatibility of node folders with the released version, before and after the first boundary.
+//! Tests whether the released version of `dgt` can use a node's folder before and after the first epoch boundary.
 
 use tests::binary::{Ran, run};
 use tests::node::{Home, Start};

@@ -61,8 +61,8 @@ fn a_rollback_brings_removed_validators_back() {
     let removal = boundary(network.client(0), 2);
     network.stop_all();
 
-    // Only one validator remains, so a restore must print the advice for a single-node network, although the network
-    // file lists four.
+    // The network file lists four validators, but only one remains. A restore must therefore print the advice for a
+    // single-node network.
     on_folder(network.home(0), "backup create set").ok();
     network.start_node(0);
     network.stop(0);
@@ -88,8 +88,8 @@ fn a_rollback_brings_removed_validators_back() {
     assert_equal(&[0, 1, 2, 3].map(|index| network.home(index)));
 }
 
-/// Digests include the format version, which changes when a file is closed and when it contains a boundary. They must
-/// still be the same whether the chain is stored in one pair of files or several.
+/// A file's digest covers its format version, which changes when the file is closed or a boundary is stored in it. Even
+/// so, a chain must have the same digests whether it is stored in one pair of files or in several.
 #[test]
 fn closed_files_and_epochs_give_the_digests_of_a_single_file() {
     let numbered = Layout::PairPerMib.new_home();

@@ -24,7 +24,7 @@ use txfamilies::{Registry, UnsignedTransaction, intkey, registry};
 const MAP_BYTES: usize = 1 << 30;
 const TIME_MS: u64 = 1_700_000_000_000;
 
-/// The only address that the probe family uses.
+/// The address that all probe commands except `put` operate on.
 pub(crate) const PROBE_ADDRESS: &str =
     "f00d00aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa";
 
@@ -33,7 +33,7 @@ pub(crate) fn probe(command: &str) -> UnsignedTransaction {
     UnsignedTransaction::new("probe", "1.0", &[PROBE_ADDRESS.parse().unwrap()], command.into())
 }
 
-/// A transaction that stores any value at any address, which no real family permits.
+/// A probe transaction that stores `value` at an arbitrary address. No real family allows this.
 pub(crate) fn put(address: Address, value: &[u8]) -> UnsignedTransaction {
     UnsignedTransaction::new("probe", "1.0", &[address], [b"put", &address.0[..], value].concat())
 }
@@ -93,7 +93,7 @@ pub(crate) struct Chain {
 }
 
 impl Chain {
-    /// A chain with the genesis block of a network with one validator.
+    /// Creates a chain that contains only the genesis block of a single-validator network.
     pub(crate) fn new() -> Self {
         Self::of(&new_network())
     }
@@ -204,7 +204,7 @@ impl Chain {
         self.ledger().head()
     }
 
-    /// The header of the head.
+    /// The header of the head block.
     pub(crate) fn header(&self) -> BlockHeader {
         self.reader().header(self.head().height).unwrap().unwrap()
     }
@@ -221,7 +221,7 @@ impl Chain {
         self.reader().state(&address.parse().unwrap(), self.head().height).unwrap()
     }
 
-    /// Reads the value of an intkey name. No other name may be stored at the same address.
+    /// Reads the value of an intkey name. Assumes that no other name is stored at the same address.
     pub(crate) fn value(&self, name: &str) -> Option<u32> {
         let map = self.state(&intkey::address(name).to_string())?;
         // The value is a CBOR map, in shortest-form encoding, with one entry: the name and an unsigned integer.
@@ -237,8 +237,8 @@ impl Chain {
         })
     }
 
-    /// Returns the record digests of the block, state and receipt stores, which are equal on all nodes. Reopens the
-    /// chain.
+    /// Returns the digests of the records in the block, state and receipt stores. These digests are the same on all
+    /// nodes. Closes and reopens the chain.
     pub(crate) fn digests(&mut self) -> [FileDigest; 3] {
         self.close();
         let data = self.data();
@@ -248,7 +248,7 @@ impl Chain {
         digests
     }
 
-    /// Copies the current files. Reopens the chain.
+    /// Copies the chain's files to a temporary folder. Closes and reopens the chain.
     pub(crate) fn copy(&mut self) -> TempDir {
         self.close();
         let copy = TempDir::new().unwrap();

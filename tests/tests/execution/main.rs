@@ -1,4 +1,4 @@
-//! Execution through the ledger's public interface, with the real families and files.
+//! Tests execution through the ledger's public interface, with real transaction families and real files.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 mod boundaries;

@@ -51,7 +51,7 @@ fn chain_with(transactions: &[UnsignedTransaction]) -> Chain {
     chain
 }
 
-/// Builds a batch signed by `batcher`. Each transaction is paired with the name of its own signer.
+/// Builds a batch signed by `batcher`. `transactions` pairs each transaction with the name of the key that signs it.
 fn batch(batcher: &str, transactions: &[(&str, UnsignedTransaction)]) -> proto::Batch {
     let batcher = named(batcher);
     let signed =

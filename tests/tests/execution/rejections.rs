@@ -17,7 +17,7 @@ use crate::chain::{Chain, probe, put};
 
 const GOLDEN: &str = "tests/vectors/rejections.txt";
 
-/// The source code that defines the messages. [`NO_REJECTION`] lists the literals in it that are not rejections.
+/// The source code that defines the rejection messages. [`NO_REJECTION`] lists its other multi-word string literals.
 const SOURCES: [&str; 5] = [
     "txfamilies/src",
     "ledger/src/execute/batch.rs",
@@ -41,13 +41,13 @@ const NO_REJECTION: [&str; 9] = [
     "the family panicked",
     "state could not be read: ",
     " and can only be raised to ",
-    // Reported at admission, so never in a block.
+    // These errors are reported at admission, so they never appear in a block.
     "the public key is not a valid ",
     "the {0} signature does not verify",
     "PrivateKey(of ",
 ];
 
-/// Steps that trigger the rejections that require a buggy family, invalid state or a very long wait.
+/// Steps for the rejections that are hard to trigger: they need a buggy family, invalid state or a very long wait.
 fn more_steps() -> Vec<Step> {
     let admin = key(Curve::Ed25519, "admin");
     let alice = key(Curve::Ed25519, "alice");
@@ -111,7 +111,7 @@ fn rejections_under_the_first_rules_match_the_first_release() {
     assert!(actual == golden, "{GOLDEN} should be as follows (only add lines, never change them):\n{actual}");
 }
 
-/// Returns a source file's string literals that contain a space. Skips comments and unit tests.
+/// Returns every string literal in `source` that contains a space. Skips comments and unit tests.
 fn texts(source: &str) -> Vec<String> {
     let source = source.split("#[cfg(test)]").next().unwrap_or_default();
     let code =

@@ -1,5 +1,5 @@
-//! Tests a disk that reports I/O errors. After a failed sync the content of the disk is unknown, so the process stops.
-//! The files are consistent after a restart, since the node sent no response that depended on the failed sync.
+//! Tests how a node handles disk I/O errors. After a failed sync the contents of the disk are unknown, so the process
+//! stops. The files are consistent after a restart, since the node sent no response that depended on the failed sync.
 
 use tests::faults::{Action, Operation, Rule};
 use tests::lmdb::{BLOCK, CONSENSUS, FILES, MERKLE, RECEIPTS};

@@ -1,4 +1,4 @@
-//! Existing files in a bad state: outdated, half-written, locked or with wrong permissions.
+//! Tests starting a node whose files are outdated, half-written or locked, or have the wrong permissions.
 
 use std::ffi::OsString;
 use std::fs::Permissions;
@@ -41,8 +41,8 @@ fn stale_lock_files_do_not_prevent_a_start() {
     let first = batch("first");
     node.client().commit(&first);
     node.kill();
-    // A lock file only records the PID of the last holder; the lock itself is kept by the kernel. Write PID 1, which
-    // always exists.
+    // The kernel holds the actual lock; the lock file only records the PID of the last holder. Overwrite that PID with
+    // 1, which always belongs to a running process.
     for lock in ["data/node.lock", "keys/vote.lock"] {
         assert!(home.path().join(lock).exists(), "{lock}");
         std::fs::write(home.path().join(lock), "1\n").unwrap();
@@ -73,7 +73,7 @@ fn an_interrupted_first_start_can_be_repeated() {
         kill(RECEIPTS, Operation::Open, 0),
         kill(MERKLE, Operation::Write, 1),
         kill(MERKLE, Operation::Sync, 1),
-        // The third open is the first one at the file's final path.
+        // Kill the node when it first opens the block file under its final name. Two other opens come before that.
         kill(BLOCK, Operation::Open, 2),
     ];
     let count = cuts.len();
@@ -116,7 +116,7 @@ impl Nobody {
         nobody
     }
 
-    /// Changes the owner of a folder and its content to the user `nobody`.
+    /// Recursively changes the owner of `path` to the user `nobody`.
     fn own(&self, path: &Path) {
         if !rustix::process::geteuid().is_root() {
             return;
@@ -132,7 +132,8 @@ impl Nobody {
             true => format!("setpriv --reuid={0} --regid={0} --clear-groups", Self::ID),
             false => String::new(),
         };
-        // Drop the first argument and run the copy instead: `nobody` cannot read the program in the build folder.
+        // The first argument is the program in the build folder, which the user `nobody` cannot read. Drop that
+        // argument and run the copy instead.
         let script = format!("shift; exec {become_nobody} \"$0\" \"$@\"");
         let words = ["sh".into(), "-c".into(), OsString::from(script), self.program.clone().into_os_string()];
         Start::under(home, &words)

@@ -38,7 +38,7 @@ fn batch(name: &str) -> proto::Batch {
     sign_batch(&key(Curve::Ed25519, "alice"), &[set(name, 1)])
 }
 
-/// A node that runs under the fault-injection shim, and the batches that it has reported as committed.
+/// Runs a node under the fault-injection shim, and tracks the batches that the node has reported as committed.
 struct Rig {
     home: Home,
     faults: Faults,

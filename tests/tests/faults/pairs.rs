@@ -35,17 +35,17 @@ fn interrupt((file, operation, skip): Step, action: Action, check: impl Fn(Node,
 #[test]
 fn a_kill_at_any_step_of_beginning_a_pair_loses_nothing() {
     for step in [
-        // While the new block file is empty, after its records are written, and after it is renamed.
+        // Kill the node while the new block file is empty, after its records are written, and after it is renamed.
         (NEXT_BLOCK, Write, 0),
         (NEXT_BLOCK, Sync, 1),
         ("data", Sync, 0),
-        // While the old block file is being marked as closed, and afterwards.
+        // Kill it while the old block file is being marked as closed, and just after that.
         (BLOCK, Through, 0),
         (NEXT_RECEIPTS, Open, 0),
-        // While the new receipts file is incomplete, and just before the old one is marked as closed.
+        // Kill it while the new receipts file is incomplete, and just before the old one is marked as closed.
         (NEXT_RECEIPTS, Sync, 0),
         (RECEIPTS, Write, 0),
-        // While the new pair's first block is being written, and while that block's receipts are being written.
+        // Kill it while it writes the new pair's first block, and while it writes that block's receipts.
         (NEXT_BLOCK, Through, 1),
         (NEXT_RECEIPTS, Sync, 2),
     ] {

@@ -76,8 +76,8 @@ fn check_full_disk(layout: Layout) {
     node.client().commit(&first);
     let committed = [first.header_signature];
     if layout == Layout::PairPerMib {
-        // Wait for the filters, which are written in the background through temporary files. If such a file were
-        // removed after the disk is filled, the disk would have free space again.
+        // Wait until the closed pair's filter files have been written. This happens in the background and uses
+        // temporary files. Removing a temporary file after the test has filled the disk would free up space.
         let is_stored = |name| home.file(name).exists().then_some(()).ok_or(format!("no {name}"));
         wait("the closed pair has its filters", || {
             ["block-01.filter", "txn-receipts-01.filter"].into_iter().try_for_each(is_stored)
@@ -161,8 +161,8 @@ fn memory_maps_grow_repeatedly_under_load() {
 fn map_gib_1_limits_each_file_to_1_gib() {
     const GIB: usize = 1 << 30;
     let (home, _) = stopped::node();
-    // Fill the block file to 2 MiB short of 1 GiB with records that are never read. Its map stays below 1 GiB, so the
-    // node must still grow it to the limit.
+    // Pad the block file with records that are never read, until it is 2 MiB short of 1 GiB. Keep its map smaller than
+    // 1 GiB, so that the node has to grow the map to the limit.
     let fillers: Vec<_> = (0..16u8).map(|number| [0xf0, number]).collect();
     let change = |map_bytes, change: &dyn Fn(&mut Writer<'_>, &[u8])| {
         let options = FileOptions { durability: Durability::OnlySync, map_bytes, must_exist: true };
@@ -180,7 +180,7 @@ fn map_gib_1_limits_each_file_to_1_gib() {
     let node = Start::new(&home).arg("--map-gib").arg("1").serve();
     let first = batch("first");
     node.client().commit(&first);
-    // Far more batches than fit into the remaining space.
+    // Submit batches until one is refused. 2,000 is far more than fit into the remaining space.
     let mut answers = load().take(2_000).map(|batch| node.client().try_submit(&[batch]).unwrap());
     assert!(answers.any(|answer| answer.status == 503 && answer.text.contains("map")));
     assert_eq!(map_sizes_without_vote_store(node.client()).into_iter().fold(0.0, f64::max), GIB as f64);
@@ -205,7 +205,7 @@ fn map_sizes_without_vote_store(client: &Client) -> Vec<f64> {
     lines.map(|line| line.rsplit(' ').next().unwrap().parse().unwrap()).collect()
 }
 
-/// An endless series of batches that each set 50 new names.
+/// An endless series of batches, each of which sets 50 new intkey names.
 fn load() -> impl Iterator<Item = proto::Batch> {
     let signer = key(Curve::Ed25519, "alice");
     (0..).map(move |number: u32| {

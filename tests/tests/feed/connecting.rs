@@ -30,9 +30,10 @@ const ACCESS_RULES: &str = "
     host      all all        all trust";
 
 struct Servers {
-    /// Includes the PostgreSQL server `main`, which listens at `$MAIN` and `$SOCKETS` and uses TLS and `ACCESS_RULES`.
+    /// Its PostgreSQL server is called `main` in the cases. That server listens on the port `$MAIN` and on a socket in
+    /// `$SOCKETS`, and uses TLS and `ACCESS_RULES`.
     site: Site,
-    /// The server in `PGHOST` and `PGPORT`. It has no TLS and trusts everyone.
+    /// The server that `PGHOST` and `PGPORT` point to. It has no TLS and requires no password.
     spare: Postgres,
     /// Listens on the port `$SILENT` and never responds.
     silent: TcpListener,
@@ -108,7 +109,8 @@ impl Servers {
         feed
     }
 
-    /// Runs a case with psql and with the feed. Returns `None` if both behave as expected, or else a report.
+    /// Runs a case with psql and with the feed. Returns `None` if both behave as expected, and otherwise describes what
+    /// each did.
     fn deviation(&self, expected: &str, script: &str) -> Option<String> {
         let (psql, psql_logins) =
             self.run(Command::new(program("psql")).args(["-Xwc", r"\conninfo"]), script);
@@ -159,7 +161,7 @@ fn the_feed_connects_wherever_psql_does() {
     assert_contains(&output, &format!("consortium on localhost:{port} as feed, verify-full"));
 
     let error = servers.run(&servers.feed(), "connect 'host=127.0.0.1 dbname=nothing'").0.failed(1);
-    assert!(!error.contains("TLS"), "TLS was optional, so it must not be blamed: {error}");
+    assert!(!error.contains("TLS"), "the error must not mention TLS, which was optional: {error}");
 }
 
 #[test]
@@ -167,7 +169,7 @@ fn the_feed_trusts_the_servers_that_psql_trusts() {
     let mut servers = Servers::start();
     servers.check(&["TLS"]);
 
-    // Test `sslrootcert=system` with the feed alone, because psql 15 does not support it.
+    // Test `sslrootcert=system` only with the feed, because psql 15 does not support that setting.
     let system = |authority| {
         let script = format!(
             "SSL_CERT_FILE=$KEYS/{authority}.crt connect \"$TCP dbname={MIRROR} sslrootcert=system\""

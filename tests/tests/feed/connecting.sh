@@ -1,4 +1,4 @@
-# Functions and variables for connecting.cases. This script's arguments are the client command that `connect` runs.
+# Functions and variables for connecting.cases. The arguments to this script form the command that `connect` runs.
 set -e
 umask 077
 mkdir etc .postgresql
@@ -13,7 +13,7 @@ ESCAPED='test\:pass\\word'
 
 connect() { "${client[@]}" "$@"; }
 
-# write FILE LINE...
+# `write FILE LINE...` writes the given lines to FILE.
 write() { printf '%s\n' "${@:2}" >"$1"; }
 
 # `revoke NAME` adds the certificate NAME.crt to the user's revocation list.

@@ -1,4 +1,4 @@
-//! Tests the mirror's `ledger` schema, and which databases and sources a feed accepts.
+//! Tests the mirror's `ledger` schema, and the checks that a feed performs on its database and its source.
 
 use tests::binary::run;
 use tests::client::Outcome;
@@ -53,8 +53,8 @@ fn databases_and_sources_are_checked() {
     site.commit(&[create("t", "k LONG"), put("t", &[&[7]])]);
     let before = digest(postgres, MIRROR);
 
-    // Install the schema by hand, as an administrator would. A feed with an unprivileged role then fills it from an
-    // archive.
+    // Install the schema by hand, as an administrator would. Then fill the mirror from an archive, running the feed
+    // under an unprivileged role.
     site.sql("CREATE ROLE feed LOGIN; CREATE DATABASE lean OWNER feed");
     postgres.psql("lean", &format!("SET ROLE feed; {}", site.home.dgt(["feed", "--sql"]).ok()));
     site.home.dgt(["archive", "files", "--home=c1/dgt1", "--from", site.client.url()]).ok();

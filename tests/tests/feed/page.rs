@@ -10,7 +10,7 @@ use tests::workspace;
 
 use crate::site::{assert_contains, digest};
 
-/// Returns the `language` code blocks in the section whose heading starts with `heading`.
+/// Finds the section whose heading starts with `heading`, and returns its code blocks that are tagged `language`.
 fn blocks<const N: usize>(heading: &str, language: &str) -> [String; N] {
     let page = std::fs::read_to_string(workspace::root().join("docs/postgresql.md")).unwrap();
     let section = page.split("\n## ").find(|section| section.starts_with(heading)).unwrap();
@@ -72,8 +72,8 @@ fn four_members_follow_the_page() {
         feed.await_output("in step");
         feed
     });
-    // Three members opt in now, and one of them adds a constraint that refuses a row. The fourth opts in only after the
-    // rows have been sent.
+    // Three members opt in now, and one of them adds a constraint that one of the rows will violate. The fourth member
+    // opts in only after the rows have been sent.
     for member in &members[..3] {
         member.sql(&opt_in);
     }
@@ -90,7 +90,8 @@ fn four_members_follow_the_page() {
     let height = members[1].sql("SELECT max(height) FROM ledger.journal");
     assert_contains(&members[1].sql(&outbox), &format!("8.5417}}|{height}|"));
     assert_eq!(members[2].sql("SELECT fields[2] FROM ledger.refused"), "Lisboa");
-    // Retry the comparison: on a busy machine empty blocks may follow, and one mirror may get them before the other.
+    // Retry the comparison. On a busy machine the chain may still grow by empty blocks, which can reach one mirror
+    // before the other.
     network.wait("two members' mirrors are equal", || {
         let [first, last] = [0, 3].map(|index| digest(postgres, &members[index].name));
         (first == last).then_some(()).ok_or(format!("{first}\n{last}"))

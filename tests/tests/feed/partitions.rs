@@ -57,7 +57,7 @@ fn put(keys: &str, values: &[&str]) -> UnsignedTransaction {
     act(CONTAINER, Verb::Put(rows(keys, values)))
 }
 
-/// Starts a site whose mirror has a row for each of [`KEYS`], and a feed that connects without superuser rights.
+/// Starts a site and a feed that connects without superuser rights. The mirror has one row for each key in [`KEYS`].
 fn start() -> (Site, Feed) {
     let site = Site::start();
     site.sql("CREATE USER feed; GRANT CREATE ON DATABASE mirror TO feed");
@@ -232,7 +232,7 @@ fn the_feed_fills_partitions_on_another_disk_and_another_server() {
     assert_eq!(site.sql(location), disk.to_str().unwrap());
     let older = site.postgres.dump(MIRROR);
 
-    // The column is added in a transaction that has already written to the other server.
+    // `add` creates a column in a transaction that has already written to the second server.
     let delete = act(CONTAINER, Verb::Delete(rows("KeyK Keyx", &[])));
     commit(
         &site,
@@ -247,8 +247,8 @@ fn the_feed_fills_partitions_on_another_disk_and_another_server() {
     let expected = "KeyP|old|\nKeyQ|new|\nKeya|c|d\nKeyy|a|b\nKeyz|c|d";
     assert_eq!(select(), expected);
 
-    // Restoring the older dump puts the second server ahead of the mirror, as if a crash had occurred between the two
-    // servers' commits.
+    // Restoring the older dump puts the second server ahead of the mirror. This simulates a crash after the second
+    // server has committed but before the mirror has.
     site.postgres.restore(MIRROR, &older);
     await_in_step(&site);
     assert_eq!(select(), expected);

@@ -51,8 +51,8 @@ fn names_and_sizes_do_not_stop_the_feed() {
     site.sql(
         "CREATE SCHEMA auth; CREATE TABLE auth.users (k bigint); CREATE TABLE containers.mine (k bigint)",
     );
-    // PostgreSQL names a table's array type by truncating the table's name. With this many long names that differ only
-    // at the end, it runs out of distinct type names.
+    // PostgreSQL creates an array type for each table, and derives the type's name by truncating the table's name. With
+    // this many long table names that differ only at the end, it runs out of distinct type names.
     let long = (0..100).map(|number| format!("{}{number:02}", "x".repeat(61)));
     let names =
         ["t_pkey", "dropped_1_2", "table_1", "auth.users", "pg_class", "text", "mine"].map(String::from);
@@ -72,8 +72,8 @@ fn names_and_sizes_do_not_stop_the_feed() {
     site.sync();
     assert_eq!(site.sql("SELECT k, note FROM containers.t"), "1|2");
 
-    // When a container is dropped, the feed renames its table. Create a table with the new name first, so that the
-    // rename fails. Then drop the container's table by hand, as the member would.
+    // When a container is dropped, the feed renames its table. Make that rename fail by first creating a table with the
+    // target name. Then drop the container's table by hand, as the member would.
     site.sql("CREATE TABLE containers._dropped_4_0 ()");
     site.commit(&[act("t", Verb::Drop)]);
     site.sql("DROP TABLE containers.t");

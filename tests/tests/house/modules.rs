@@ -73,7 +73,7 @@ impl Modules {
         self.0.values()
     }
 
-    /// Each import from another file of the crate: the importing file, and the file that defines what it imports.
+    /// Lists the imports between the crate's files, as pairs of (importing file, file that defines the imported item).
     pub(crate) fn imports(&self) -> impl Iterator<Item = (&Path, &Path)> {
         let imports = self.0.iter().flat_map(|(path, module)| {
             let uses = module.uses.iter().filter(|import| !import.is_reexport);

@@ -15,7 +15,8 @@ use txfamilies::sign_batch;
 pub(crate) const ADMIN: &str = "--key net/keys/admin.priv";
 pub(crate) const SECOND_ADMIN: &str = "--key second.priv";
 
-/// Builds a `dgt` command that runs in the network's parent folder. Without `--url`, it queries the first running node.
+/// Builds a `dgt` command that runs in the parent of the network's folder. Unless `line` contains `--url`, the command
+/// talks to the first running node.
 pub(crate) fn command(network: &Testnet, line: &str) -> Command {
     let mut command = network.home(0).command();
     command.env("DGT_API_URL", network.client(network.running()[0]).url());
@@ -81,7 +82,7 @@ pub(crate) fn require_two_votes(network: &Testnet) {
 pub(crate) struct Newcomer {
     pub(crate) home: Home,
     pub(crate) address: String,
-    /// Its `dgt join` command.
+    /// The `dgt join` command for this machine.
     pub(crate) join: String,
 }
 

@@ -12,9 +12,9 @@ use crate::common::{
     wait_for_words,
 };
 
-/// Makes the leader equivocate: it proposes a block, then a copy of the node proposes a different block in the same
-/// view. Two nodes are paused meanwhile, so that the view cannot end. Returns the indices of the leader, now stopped,
-/// and of the node that saw both proposals.
+/// Makes the leader equivocate: it proposes a block, then a copy of the leader proposes a different block in the same
+/// view. Two other nodes are paused meanwhile, so that the view cannot end. Returns two node indices: the leader, which
+/// is now stopped, and the node that saw both proposals.
 fn run_the_leader_twice(network: &mut Testnet) -> (usize, usize) {
     let twin = network.home(0).beside("twin");
     let mut attempts = 0;

@@ -6,7 +6,7 @@ use tests::testnet::Testnet;
 use crate::common::{ADMIN, Newcomer, assert_says, batch, dgt, suggested, wait_all_vote_in, wait_votes_in};
 use crate::page::recipe;
 
-/// Adds three nodes to a network of one.
+/// Grows a single-node network to four nodes.
 fn grow(network: &Testnet) -> [(Node, Newcomer); 3] {
     let nodes = [2, 3, 4].map(|number| {
         let newcomer = Newcomer::new(network, &format!("c1-{number}"), &format!("node{number}"));

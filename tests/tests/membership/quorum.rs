@@ -1,4 +1,4 @@
-//! Tests for counting the quorum by nodes instead of by clusters, and for appointing delegates.
+//! Tests the quorum rule that counts nodes instead of clusters, and the appointment of delegates.
 
 use tests::node::Home;
 use tests::testnet::Testnet;

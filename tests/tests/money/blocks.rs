@@ -99,7 +99,7 @@ impl Chain {
         (chain, payers)
     }
 
-    /// Commits a block, and returns the messages of its rejections.
+    /// Commits a block with these batches, and returns the error message of each rejected batch.
     fn commit(&mut self, batches: &[proto::Batch]) -> Vec<String> {
         let head = self.ledger.head();
         let pending = batches.iter().map(|batch| PendingBatch {

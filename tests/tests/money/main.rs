@@ -1,4 +1,5 @@
-//! Tests the `dec` family in blocks, on a node and in a network. Its rules are tested in isolation in `txfamilies`.
+//! Tests the `dec` family at three levels: in blocks, on a node and in a network. The family's rules are tested in
+//! isolation in `txfamilies`.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 mod blocks;

@@ -13,10 +13,10 @@ use crate::vectors::{list, text};
 const PAGE: &str = include_str!("../../../docs/money.md");
 const COIN: &str = include_str!("../../../node/src/cli/dec/coin.toml");
 const PAYMENTS: usize = 10_000;
-/// A node of the second cluster.
+/// The index of a node in the second cluster.
 const FAR: usize = 6;
 
-/// Runs a shell command against one node, in the parent of the network's folder.
+/// Runs a shell command against one node. The working directory is the parent of the network's folder.
 fn shell(net: &Testnet, node: usize, line: &str) -> Ran {
     let path = format!("{}:{}", binary::dgt().parent().unwrap().display(), std::env::var("PATH").unwrap());
     let mut shell = net.home(0).at_home("sh");
@@ -44,7 +44,7 @@ fn follow(net: &Testnet, transcript: &str) {
     }
 }
 
-/// The commands that docs/money.md lists without an example.
+/// An extra transcript that covers the commands for which docs/money.md has no example.
 const OTHER_COMMANDS: &str = "
 $ dgt dec hold second alice.pub 1 --until 1d --key bob.priv; dgt dec refund second --payer bob.pub --key alice.priv
 $ dgt dec hold third alice.pub 1 --until 1d --key bob.priv; dgt dec account show bob.pub

@@ -19,7 +19,7 @@ use crate::vectors::{self, Step, VECTORS, check_balances, list, private_key, ste
 /// The spend period (the minimum time between two payments) of the accounts in the test vectors.
 const PERIOD_MS: u64 = 2_000;
 
-/// The step's batch, with the times in its payload moved to the present.
+/// Signs the step's batch after shifting the times in its payload to the present.
 fn signed_now(step: &Step) -> proto::Batch {
     let transaction = step.unsigned();
     let mut payload = transaction.payload.to_vec();

@@ -17,7 +17,7 @@ use tests::testnet::Testnet;
 use tests::workspace;
 use txfamilies::sign_batch;
 
-/// The labels and metrics that Prometheus itself adds. They identify a sample's source and show whether the node
+/// The labels and metrics that Prometheus itself adds. The labels identify the scraped node, and `up` shows whether it
 /// responded.
 const ADDED_LABELS: [&str; 2] = ["instance", "job"];
 const ADDED_METRICS: [&str; 1] = ["up"];
@@ -50,7 +50,7 @@ fn dashboard() -> Vec<Asked> {
         assert_eq!(
             targets.is_empty(),
             panel["type"] == "row",
-            "{title}: rows must have no query, and all other panels at least one"
+            "{title}: a row must have no queries, and any other panel must have at least one"
         );
         if panel["type"] != "row" {
             assert!(!panel["description"].as_str().unwrap().is_empty(), "{title} has no description");
@@ -75,7 +75,7 @@ fn dashboard() -> Vec<Asked> {
     asked
 }
 
-/// Reads the alerts' names and expressions, each of which is on a line of its own.
+/// Reads the name and expression of each alert. Each name and each expression must be on a single line.
 fn alerts() -> Vec<Asked> {
     let text = monitoring("alerts.yml");
     let value = |line: &str, key: &str| line.trim().strip_prefix(key).map(str::to_owned);
@@ -90,8 +90,8 @@ fn alerts() -> Vec<Asked> {
     names.iter().zip(&expressions).map(|(name, expression)| Asked::read(name.clone(), expression)).collect()
 }
 
-/// Checks that the node exports every metric in the query, with the labels that the query uses and the label values
-/// that it matches with `=`.
+/// Checks that the node exports every metric and label that the query uses. For an `=` matcher, the label's value must
+/// also occur in a sample.
 fn check(asked: &Asked, scrape: &Scrape) -> Result<(), String> {
     let place = &asked.place;
     let has_label = |label: &str, metric: &str| {
@@ -147,7 +147,7 @@ fn dashboard_and_alerts_match_the_metrics_of_a_node() {
     let mut network = Testnet::start(1, 4);
     let wallets = key(Curve::Ed25519, "alice");
     network.commit(0, &sign_batch(&wallets, &[set("a", 1), set("b", 1)]));
-    // The wallet does not exist, so the batch is rejected.
+    // The intkey entry `nobody` does not exist, so the batch is rejected.
     let rejected = sign_batch(&wallets, &[dec("nobody", 1)]);
     network.client(0).decide(&rejected);
     let before = network.wait("both batches are counted", || {
@@ -188,8 +188,8 @@ fn dashboard_and_alerts_match_the_metrics_of_a_node() {
         };
         assert!(sum("count") > 0.0 && sum("sum") > 0.0, "{stage}");
     }
-    // Only the `finalize` stage can be compared with the total time to finality. Unlike that total, the `notarize`
-    // stage also counts blocks that are not final yet.
+    // The `finalize` stage cannot take longer than the total time to finality. The `notarize` stage is not checked,
+    // because its sum includes blocks that are not final yet.
     for scrape in &all {
         let finalize = scrape.sum("dgt_stage_duration_seconds_sum", &[("stage", "finalize")]);
         let whole = scrape.sum("dgt_finality_seconds_sum", &[]);

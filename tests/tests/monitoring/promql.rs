@@ -1,5 +1,4 @@
-//! A parser for PromQL, just complete enough to find the metrics and labels of a query, and a reader for scraped
-//! metrics.
+//! A minimal PromQL parser that finds the metrics and labels in a query. Also parses scraped metrics.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -80,7 +79,7 @@ pub(crate) fn parse(expression: &str) -> Result<Query, String> {
     }
 }
 
-/// Whether `by (...)` or `without (...)` follows, which makes the preceding name an aggregation.
+/// Whether the token at `at` is `by` or `without`. If so, the name before it is an aggregation operator.
 fn is_aggregation(tokens: &[Token], at: usize) -> bool {
     matches!(tokens.get(at), Some(Token::Name(name)) if name == "by" || name == "without")
 }
@@ -179,7 +178,7 @@ impl Scrape {
         self.0.iter().filter(move |sample| sample.name == name && has(sample))
     }
 
-    /// The sum of the samples with these labels. There must be at least one.
+    /// Sums the samples with this name and these labels. Panics if there are none.
     pub(crate) fn sum(&self, name: &str, labels: &[(&str, &str)]) -> f64 {
         assert!(self.samples(name, labels).next().is_some(), "no sample of {name} with {labels:?}");
         self.samples(name, labels).map(|sample| sample.value).sum()

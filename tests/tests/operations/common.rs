@@ -60,7 +60,7 @@ impl Site {
         names(&folder).iter().map(|name| std::fs::read_to_string(folder.join(name)).unwrap()).collect()
     }
 
-    /// Waits for a line of the audit log with these fields.
+    /// Waits until the audit log contains a line with these fields.
     pub(crate) fn audited(&self, fields: &Value) -> Value {
         let matches =
             |line: &Value| fields.as_object().unwrap().iter().all(|(key, value)| line[key] == *value);

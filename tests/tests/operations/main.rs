@@ -1,4 +1,4 @@
-//! The admin port: roles, the audit log, and backups of running nodes and of numbered files.
+//! Tests the admin port: roles, the audit log, and backups of running nodes and of ledgers with several pairs of files.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 mod audit;

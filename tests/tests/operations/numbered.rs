@@ -1,4 +1,4 @@
-//! Backups of a ledger with closed pairs of files.
+//! Backups of a ledger whose older pairs of files are closed.
 
 use std::fs;
 use std::os::unix::fs::MetadataExt as _;
@@ -51,7 +51,7 @@ fn the_second_backup_of_ten_closed_pairs_writes_only_what_is_new_and_each_set_re
     assert_eq!(head_line(&restore(&set_in(&home, "second"), &other).ok()), head_line(&second));
     home.dgt(["backup", "delete", "c1/dgt1/backup/second"]).ok();
     assert_eq!(head_line(&restore(&home.scratch("moved"), &home).ok()), head_line(&first));
-    assert!(names(&home.data()).iter().all(|name| !name.contains("-12")), "the later pair must be gone");
+    assert!(names(&home.data()).iter().all(|name| !name.contains("-12")), "the restore must remove pair 12");
     stopped::fill(&Start::new(&home).arg("--trust-vote-store").serve(), "restored");
 }
 

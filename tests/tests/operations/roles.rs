@@ -6,7 +6,7 @@ use tests::client::Answer;
 use crate::common::{Site, assert_says, names, on_folder, set_in};
 
 const ROLES: [&str; 3] = ["view", "backup", "admin"];
-/// Every protected route, the lowest role that may use it, and a valid body.
+/// Each entry is a protected route, the least privileged role that may use it, and a valid request body.
 const ROUTES: &[(&str, &str, &str)] = &[
     ("GET /log", "view", ""),
     ("HEAD /log", "view", ""),

@@ -16,15 +16,15 @@ use crate::shim;
 const STOPPING: Duration = Duration::from_secs(20);
 const SLOWNESS: Duration = Duration::from_secs(40);
 
-/// Starts a node with the shim. `variables` select the thread that panics when [`trigger_panic`] is called, and
-/// optionally a thread that hangs.
+/// Starts a node with the shim. `variables` name the thread that will panic when [`trigger_panic`] is called. They may
+/// also name a thread that will hang.
 fn start(home: &Home, variables: &[(&str, &str)]) -> Node {
     let trigger = home.scratch("trigger");
     let trigger = [("SHIM_TRIGGER", trigger.to_str().unwrap())];
     Start::under(home, &shim::with(home, &[variables, &trigger].concat())).serve()
 }
 
-/// Triggers the fault and submits batches until the node stops answering. Returns its exit code and output.
+/// Triggers the panic and submits batches until the node stops responding. Returns the node's exit code and output.
 fn trigger_panic(home: &Home, node: Node) -> Ran {
     std::fs::write(home.scratch("trigger"), "").unwrap();
     let batch = |number| sign_batch(&key(Curve::Ed25519, "alice"), &[set(&format!("b{number}"), 1)]);
@@ -68,7 +68,7 @@ fn a_panic_during_verification_affects_only_that_batch() {
             503 => panics += 1,
             other => panic!("{other}"),
         }
-        // Stop after one panic in each thread.
+        // Stop once every verification thread has panicked.
         if panics == std::thread::available_parallelism().unwrap().get() {
             break;
         }

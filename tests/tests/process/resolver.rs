@@ -1,4 +1,4 @@
-//! A node stops at once even while the system is still resolving its peers' names.
+//! A node stops promptly, even while DNS lookups for its peers are still in progress.
 
 use std::time::{Duration, Instant};
 

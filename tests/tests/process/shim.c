@@ -18,8 +18,8 @@ static int is_meant(const char *variable) {
 }
 
 // Hangs in the thread named by SHIM_HANGS. Fails once in the thread named by SHIM_PANICS, which makes Rust's clock
-// functions panic. The call that fails is number SHIM_CALL (default 1), counted from when the file SHIM_TRIGGER
-// appears.
+// functions panic. SHIM_CALL selects which call fails (default: the first). Calls are counted only after the file named
+// by SHIM_TRIGGER appears.
 int clock_gettime(clockid_t clock, struct timespec *time) {
     static __thread int calls;
     const char *call = getenv("SHIM_CALL"), *trigger = getenv("SHIM_TRIGGER");

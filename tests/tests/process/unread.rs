@@ -45,9 +45,9 @@ impl Unread {
     /// Fills the node's log queue, and checks that the node commits a batch both before and after.
     fn check_progress(&self) {
         let commit = |name| self.client.commit(&sign_batch(&key(Curve::Ed25519, "alice"), &[set(name, 1)]));
-        wait("the node answers", || self.client.try_get("/healthz").map_err(|error| error.to_string()));
+        wait("the node responds", || self.client.try_get("/healthz").map_err(|error| error.to_string()));
         commit("before");
-        // Each change of the log level writes a long line.
+        // Each change to the log level makes the node log a long line.
         let level = format!("debug,{}=info", "x".repeat(1_000));
         (0..REQUESTS).for_each(|_| _ = ureq::put(&self.admin).send(&level).unwrap());
         commit("after");
@@ -105,7 +105,8 @@ fn a_node_reports_how_many_log_lines_a_slow_reader_missed() {
     node.client.commit(&sign_batch(&key(Curve::Ed25519, "alice"), &[set("read", 1)]));
     node.stop();
     let text = read.join().unwrap();
-    let (_, report) = text.split_once("log lines were dropped").expect("no line reports the dropped lines");
+    let (_, report) =
+        text.split_once("log lines were dropped").expect("the log does not report the dropped lines");
     let count = report.split_once("lines=").unwrap().1.split_whitespace().next().unwrap();
     assert!(count.parse::<u64>().unwrap() > 0, "{count}");
     assert!(report.contains("SIGTERM: stopping"), "logging did not resume");

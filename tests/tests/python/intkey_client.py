@@ -1,4 +1,4 @@
-"""Tests a node with a new ledger as an intkey client, using the unmodified Sawtooth SDK.
+"""Tests a node through the unmodified Sawtooth SDK, acting as an intkey client. The node's ledger must be new.
 
 Usage: intkey_client.py URL
 
@@ -133,9 +133,9 @@ def encoded(state):
 
 
 class Ledger(unittest.TestCase):
-    """The setup commits three one-batch blocks and one with a rejection. A test that adds blocks checks only its own.
+    """The setup commits four blocks: three with one valid batch each, and one with a rejected batch.
 
-    A network may also commit empty blocks in between, to finalize their parents when no batches are pending.
+    A test that adds blocks checks only its own. An idle network may insert empty blocks to finalize their parents.
     """
 
     maxDiff = None
@@ -471,7 +471,7 @@ class Ledger(unittest.TestCase):
         peers = self.get("/peers")
         self.assertEqual(peers, {"data": peers["data"], "link": f"{URL}/peers"})
         self.assertTrue(all(peer.startswith("tcp://") for peer in peers["data"]), peers)
-        # A single node has no peers; in a network all nodes are linked.
+        # A standalone node has no peers. In a network, every node is linked to all the others.
         self.assertEqual(status["data"]["peers"], [{"endpoint": peer} for peer in peers["data"]])
 
     # Errors and response format

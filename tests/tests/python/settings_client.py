@@ -25,7 +25,7 @@ def address(key):
 
 
 def field(number, data):
-    """Encodes a protobuf field of bytes. The SDK lacks the messages of the settings family."""
+    """Encodes a length-delimited protobuf field. The SDK has no protobuf classes for the settings family."""
     length, varint = len(data), b""
     while length > 127:
         varint += bytes([length & 127 | 128])

@@ -12,7 +12,7 @@ pub(crate) fn batch(name: &str) -> proto::Batch {
     sign_batch(&key(Curve::Ed25519, "alice"), &[set(name, 1)])
 }
 
-/// Builds the start command for a replica of the network to which `validator` belongs.
+/// Builds the command that starts a replica in the same network as `validator`.
 pub(crate) fn follow(home: &Home, validator: &Home, sources: &str) -> Start {
     Start::new(home)
         .arg("--network")
@@ -22,7 +22,7 @@ pub(crate) fn follow(home: &Home, validator: &Home, sources: &str) -> Start {
 }
 
 pub(crate) fn wait_same_head(replica: &Client, source: &Client) {
-    wait("the replica has the head of its source", || {
+    wait("the replica reaches its source's head", || {
         if replica.head() == source.head() { Ok(()) } else { Err(replica.get("/status").to_string()) }
     });
 }

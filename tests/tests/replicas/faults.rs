@@ -1,4 +1,4 @@
-//! Replicas that face killed processes, truncated responses and forked chains.
+//! Tests how replicas cope with killed processes, truncated responses and forked chains.
 
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};

@@ -1,4 +1,4 @@
-//! Replicas and archives, as real processes.
+//! Tests replicas and archives by running them as real processes.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 mod common;

@@ -1,5 +1,5 @@
-# Creates bin/ssh, an ssh wrapper that ignores the host name and runs commands in the current folder. The wrapper talks
-# to its own sshd through a pipe, so no port is opened.
+# Creates bin/ssh, an ssh wrapper that ignores the host name and runs the remote command locally, in the current folder.
+# The wrapper talks to its own sshd through a pipe, so no port is opened.
 set -eu
 [ "$(id -u)" != 0 ] || mkdir -p /run/sshd
 ssh-keygen -q -t ed25519 -N '' -f test-key

@@ -1,4 +1,5 @@
-//! The rules of bgt. The original family let anybody move any balance, but this one requires the owner's signature.
+//! The rules of the bgt family. The original implementation let anyone transfer from any wallet; this one requires the
+//! owner's signature.
 
 use ledger_types::family::{ApplyError, Context, FamilyDescription, TransactionFamily};
 use ledger_types::proto::families::BgtTokenInfo;
@@ -36,8 +37,8 @@ impl TransactionFamily for Bgt {
             Verb::Dec => change(context, &payload.name, "dec", Some(signer), |balance| {
                 decreased("dec", balance, payload.value)
             }),
-            // The sender's wallet is written before the receiver's is read. So no special case is needed if both are
-            // the same wallet, or if they share an address.
+            // Write the sender's wallet before reading the receiver's. This also gives the right result if they are the
+            // same wallet or share an address.
             Verb::Trans { to } => {
                 change(context, &payload.name, "trans", Some(signer), |balance| {
                     decreased("trans", balance, payload.value)

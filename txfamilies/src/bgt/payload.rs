@@ -1,4 +1,4 @@
-//! The payload: a CBOR map {Name, To, Value, Verb}. Only `trans` has `To`.
+//! The payload: a CBOR map with the keys `Name`, `To`, `Value` and `Verb`. Only the verb `trans` uses `To`.
 
 use ledger_types::Protocol;
 use ledger_types::family::ApplyError;

@@ -1,8 +1,8 @@
 //! The address layout: namespace (3 bytes), hash of the name (8), `part` (1), `order` (8), hash of the key (15).
 //!
-//! In the address of a container's definition, `part` and all later bytes are 0. In the addresses of its rows, `part`
-//! is between 1 and 255. It advances each time a container of this name is dropped, so that scans need not skip the
-//! dropped rows. `order` is derived from the key's first column, so that rows sort by that column.
+//! In the address of a container's definition, `part` and all later bytes are 0. In the address of a row, `part` is
+//! between 1 and 255. Each time the container is dropped and created again, its rows use the next value of `part`, so
+//! scans need not skip the old rows. `order` is derived from the key's first column, so rows sort by that column.
 
 use ledger_types::hash::sha256;
 use ledger_types::{Address, AddressPrefix};
@@ -21,7 +21,7 @@ const PART: usize = 11;
 const ORDER: usize = 12;
 const KEY: usize = 20;
 
-/// The bytes of a row's address after the container's prefix.
+/// The part of a row's address that follows the container's prefix.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RowSuffix(pub [u8; Address::LEN - PART]);
 
@@ -96,8 +96,8 @@ pub fn is_definition_address(address: &Address) -> bool {
     address.0.starts_with(&NAMESPACE_BYTES) && address.0[PART] == 0
 }
 
-/// The lowest address past all rows of the container to which `address` belongs. A scan that starts at this address
-/// finds the next definition first, so containers can be listed without reading their rows.
+/// The first address after all rows of the container that `address` belongs to. The first entry at or after this
+/// address is the next container's definition, so containers can be listed without reading their rows.
 pub fn next_definition_address(address: &Address) -> Option<Address> {
     let name = u64::from_be_bytes(std::array::from_fn(|index| address.0[NAME + index]));
     let mut next = *address;

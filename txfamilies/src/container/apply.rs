@@ -1,7 +1,7 @@
 //! Validates and executes each verb.
 //!
-//! Every row that a transaction refers to is written or deleted, even if that does not change the state. As a result,
-//! the limit on a block's state changes also limits how many rows the block can read.
+//! A transaction writes or deletes every row that it refers to, even when doing so leaves the state unchanged. As a
+//! result, the limit on a block's state changes also limits how many rows the block can read.
 
 use std::collections::BTreeSet;
 
@@ -69,8 +69,8 @@ struct ContainerAccess<'a> {
 #[derive(PartialEq)]
 enum Privilege {
     Owner,
-    /// Admins are exempt from the insert-only restrictions, so that nobody can create a table that is impossible to
-    /// remove.
+    /// Admins are exempt from the insert-only restrictions. Otherwise anyone could create a container that can never be
+    /// removed.
     Admin,
 }
 
@@ -150,7 +150,8 @@ impl ContainerAccess<'_> {
         self.set(name.address(), &DefinitionSlot::Dropped { name, drops: drops + 1 }.encode())
     }
 
-    /// The client lists the rows to remove, because searching for them here would have to skip every row ever deleted.
+    /// Deletes the listed rows. The client must supply the list, because a scan for them during execution would have to
+    /// skip over every row ever deleted.
     fn sweep(&mut self, rows: &[RowSuffix]) -> Result<(), ApplyError> {
         let slot = self.slot()?.ok_or_else(|| self.unknown())?;
         for (number, suffix) in (1..).zip(rows) {
@@ -167,7 +168,7 @@ impl ContainerAccess<'_> {
         Ok(())
     }
 
-    /// Returns the address for a key, and the row with that key if there is one.
+    /// Returns the address of the row with this key, and the row itself if it exists.
     fn find(
         &mut self,
         definition: &Definition,

@@ -13,9 +13,9 @@ use super::value::Row;
 pub enum ContainerChange {
     /// The whole definition after `create` or `alter`.
     Defined(Box<Definition>),
-    /// Whole rows as they are stored, with distinct keys, in the order of their addresses.
+    /// The rows that were written, in stored form and in address order. Their keys are distinct.
     Put(Identifier, Vec<Row>),
-    /// The deleted keys. Some may not have had a row.
+    /// The keys passed to `delete`, including any that matched no row.
     Deleted(Identifier, Vec<Row>),
     Dropped(Identifier),
 }
@@ -28,8 +28,8 @@ impl ContainerChange {
         }
     }
 
-    /// Returns `None` for other families, and for a sweep, which changes nothing that readers see. Never fails for a
-    /// committed transaction and its receipt.
+    /// Derives the change from a committed transaction and its receipt; for such input it never fails. Returns `None`
+    /// if the transaction belongs to another family, or if it is a sweep, which has no visible effect.
     pub fn of(transaction: &Transaction, receipt: &Receipt) -> Result<Option<Self>, String> {
         if transaction.header.family_name != FAMILY || transaction.header.family_version != VERSION {
             return Ok(None);

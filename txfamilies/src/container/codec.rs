@@ -12,8 +12,8 @@ use super::value::{Row, Value, quoted};
 use crate::cbor::{CborReader, Item};
 use crate::cbor_writer::encode;
 
-/// Reads CBOR values of expected types. Its errors become part of a rejection, so they never include a library's error
-/// message.
+/// Reads CBOR values of expected types. Its errors are hashed into blocks as part of rejections, so they must not
+/// include error messages from a library.
 pub(super) struct TypedReader<'a>(CborReader<'a>);
 
 fn expected<E>(what: &'static str) -> impl FnOnce(E) -> String {
@@ -34,7 +34,7 @@ impl<'a> TypedReader<'a> {
         }
     }
 
-    /// Calls `read_value` for each key of a map, and returns the keys.
+    /// Reads a map, calling `read_value` to read each key's value. Returns the keys.
     pub(super) fn map(
         &mut self,
         mut read_value: impl FnMut(&mut Self, &str) -> Result<(), String>,
@@ -131,7 +131,7 @@ impl<'a> TypedReader<'a> {
         let half = u32::from(u16::from_be_bytes(*bytes));
         let magnitude = match (half >> 10 & 0x1f, half & 0x3ff) {
             (0, 0) => 0,
-            // A subnormal number is its fraction times 2^-24.
+            // The value of a subnormal number is `fraction` * 2^-24.
             (0, fraction) => (fraction as f32).to_bits() - (24 << 23),
             (0x1f, fraction) => 0xff << 23 | fraction << 13,
             (exponent, fraction) => (exponent + 127 - 15) << 23 | fraction << 13,

@@ -13,7 +13,7 @@ use super::value::{Value, quoted};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Definition {
     pub name: Identifier,
-    /// The transaction that created the container.
+    /// The container's id, which is the id of the transaction that created it.
     pub id: TransactionId,
     /// The time of the block in which the container was created.
     pub created_ms: u64,
@@ -22,14 +22,14 @@ pub struct Definition {
     pub owner: PublicKey,
     pub schema: TableSchema,
     pub options: TableOptions,
-    /// The value of `expiry_limit` at the time when `keep_ms` was last changed. It prevents expired rows from
-    /// reappearing if `keep_ms` is raised or removed.
+    /// The expiry cutoff (see `expiry_limit`) that was in force when `keep_ms` was last changed. It prevents expired
+    /// rows from reappearing if `keep_ms` is raised or removed.
     pub expired_until: Option<i64>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TableOptions {
-    /// The age at which rows expire. Only a time series can have one.
+    /// The retention period: rows expire at this age. Only a time series can have a retention period.
     pub keep_ms: Option<u64>,
     pub insert_only: bool,
     pub writers: Writers,
@@ -61,7 +61,7 @@ impl Default for Writers {
 }
 
 impl Writers {
-    /// Parses public keys, or `*` for anyone.
+    /// Parses a list of public keys. The entry `*` allows anyone to write.
     pub fn parse(texts: &[impl AsRef<str>]) -> Result<Self, String> {
         let keys = texts.iter().map(AsRef::as_ref).filter(|text| *text != "*").map(public_key);
         let keys = keys.collect::<Result<_, _>>()?;

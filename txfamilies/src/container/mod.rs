@@ -1,10 +1,10 @@
-//! container 1.0: tables with typed columns. Each row is a value in the state, so rows are ordered, provable and
-//! readable at older heights like any other value.
+//! The container family, version 1.0: tables with typed columns. Each row is a value in the state. Like any other
+//! value, it can be scanned in address order, proved, and read at older heights.
 //!
 //! - Clients build a [`Payload`], and can check their rows first with [`TableSchema::check_row`].
-//! - Readers of the state decode the [`DefinitionSlot`] at [`Identifier::address`], then use its [`Definition`] to find
-//!   and decode rows.
-//! - Copies in other databases apply the [`ContainerChange`] of each committed transaction.
+//! - To read a container from the state, decode the [`DefinitionSlot`] at [`Identifier::address`], then use its
+//!   [`Definition`] to find and decode rows.
+//! - To maintain a copy in another database, apply the [`ContainerChange`] of each committed transaction.
 
 mod address;
 mod apply;

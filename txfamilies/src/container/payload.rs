@@ -17,13 +17,15 @@ use crate::client::UnsignedTransaction;
 pub const FAMILY: &str = "container";
 pub const VERSION: &str = "1.0";
 
-/// A command for one container. `of` and `until_ms` protect against replay. Anyone can post a rejected batch again,
-/// much later or on another network. Without these fields, the replayed batch could overwrite newer rows.
+/// A command for one container.
+///
+/// The fields `of` and `until_ms` protect against replay. Anyone can post a rejected batch again, much later or on
+/// another network. Without these fields, the replayed batch could overwrite newer rows.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Payload {
     pub name: Identifier,
     pub verb: Verb,
-    /// The id that the container must have. `create` and `sweep` do not take this field.
+    /// The expected id of the container. The verbs `create` and `sweep` do not take this field.
     pub of: Option<TransactionId>,
     /// The last block time at which the transaction is valid.
     pub until_ms: Option<u64>,
@@ -37,11 +39,11 @@ pub enum Verb {
     Delete(Vec<Row>),
     Alter(Alteration),
     Drop,
-    /// Removes expired rows, and rows of dropped containers, from the state.
+    /// Removes rows from the state that have expired or that belong to a dropped container.
     Sweep(Vec<RowSuffix>),
 }
 
-/// Changes to a definition, applied in field order. Fields that are `None` change nothing.
+/// Changes to a container's definition, applied in the order of the fields below. `None` means no change.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Alteration {
     /// Pairs of old and new column names. All renames happen at once, so two columns can swap names.
@@ -49,7 +51,7 @@ pub struct Alteration {
     pub add: Vec<Column>,
     /// The complete list of indexed columns.
     pub index: Option<Vec<Identifier>>,
-    /// `Some(None)` keeps rows forever.
+    /// The new retention period. `Some(None)` means that rows are kept forever.
     pub keep_ms: Option<Option<u64>>,
     pub writers: Option<Writers>,
     pub owner: Option<PublicKey>,
@@ -134,7 +136,7 @@ impl Alteration {
     }
 }
 
-/// The fields of all verbs. They are collected before they are interpreted, because the verb may come last in the map.
+/// The fields of every verb. All fields are read before any is interpreted, because `Verb` may be the map's last key.
 #[derive(Default)]
 struct PayloadFields {
     verb: Option<String>,

@@ -8,7 +8,7 @@ use super::identifier::Identifier;
 use super::limits::{COLUMNS, INDEXED_COLUMNS, KEY_BYTES, KEY_COLUMNS, ROW_BYTES};
 use super::value::{ColumnType, Row, Value};
 
-/// Every table in PostgreSQL already has these columns.
+/// The names of the system columns that every PostgreSQL table has.
 const RESERVED_COLUMNS: [&str; 6] = ["xmin", "xmax", "cmin", "cmax", "ctid", "tableoid"];
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -79,7 +79,7 @@ impl TableSchema {
         &self.columns
     }
 
-    /// The positions of the key's columns, in the key's order. There is at least one.
+    /// The positions of the key's columns, in key order. The slice is never empty.
     pub fn key(&self) -> &[usize] {
         &self.key
     }
@@ -101,7 +101,7 @@ impl TableSchema {
         if self.is_time_series() { "TIME_SERIES" } else { "COLLECTION" }
     }
 
-    /// The time of a row, if this is a time series.
+    /// The row's timestamp, or `None` if the container is not a time series.
     pub fn time_of(&self, row: &[Value]) -> Option<i64> {
         match row.get(self.key[0]) {
             Some(Value::Integer(ms)) if self.is_time_series() => Some(*ms),

@@ -1,6 +1,6 @@
-//! The values in the state: a definition is a CBOR map, and a row is an array. Both record how many times a container
-//! with this name has been dropped. If a row's count differs from the definition's, the row belongs to a dropped
-//! container and is treated as absent even before it is swept.
+//! How containers are encoded in state: a definition is a CBOR map, and a row is a CBOR array. Both include a drop
+//! count: how many times a container with this name has been dropped. If a row's count differs from the definition's,
+//! the row belongs to a dropped container and is treated as absent, even before a sweep deletes it.
 
 use super::codec::{TypedReader, encode_row, signed};
 use super::definition::{Definition, public_key};
@@ -15,8 +15,8 @@ use crate::cbor_writer::{encode, map, merged};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DefinitionSlot {
     Live(Box<Definition>),
-    /// A tombstone. It keeps the name, which a sweep needs in order to address the remaining rows. `drops` includes
-    /// this drop.
+    /// The tombstone of a dropped container. It keeps the name, because a sweep needs it to compute the addresses of
+    /// the remaining rows. The count `drops` includes this drop.
     Dropped {
         name: Identifier,
         drops: u64,
@@ -31,7 +31,8 @@ impl DefinitionSlot {
         }
     }
 
-    /// The definition, unless it was dropped or belongs to another name with the same address.
+    /// Returns the definition, or `None` if the container was dropped or another container's name maps to the same
+    /// address.
     pub fn definition_of(self, name: &Identifier) -> Option<Definition> {
         match self {
             Self::Live(definition) if definition.name == *name => Some(*definition),
@@ -39,7 +40,7 @@ impl DefinitionSlot {
         }
     }
 
-    /// Whether a row under this slot's prefix is visible to readers. Invisible rows can be swept.
+    /// Whether a row of this slot's container is visible to readers. A sweep may delete rows that are not visible.
     pub fn holds(&self, row: &StoredRow, block_time_ms: u64) -> bool {
         matches!(self, Self::Live(definition) if definition.holds(row, block_time_ms))
     }

@@ -19,8 +19,8 @@ pub fn format(ms: i64) -> String {
     format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}.{milli:03}Z")
 }
 
-/// Parses `YYYY-MM-DD[(T| )HH:MM[:SS[.fff]][Z|±HH[:MM]]]`. Without a zone, the time is UTC. A fraction finer than a
-/// millisecond is invalid.
+/// Parses `YYYY-MM-DD[(T| )HH:MM[:SS[.fff]][Z|±HH[:MM]]]`. The time zone defaults to UTC. Digits after the milliseconds
+/// must be zero.
 pub fn parse(text: &str) -> Option<i64> {
     let rest = &mut text.as_bytes();
     let mut ms = date(rest)? * DAY_MS;

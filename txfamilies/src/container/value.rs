@@ -11,7 +11,7 @@ use data_encoding::{HEXLOWER, HEXLOWER_PERMISSIVE};
 
 use super::timestamp;
 
-/// The values of a row in column order, or of a key in key order. Missing trailing values are NULL.
+/// The values of a row in column order, or the values of a key in key-column order. Missing trailing values are NULL.
 pub type Row = Vec<Value>;
 
 #[derive(Clone, Debug, PartialEq)]
@@ -27,7 +27,7 @@ pub enum Value {
 }
 
 impl Value {
-    /// The number of bytes that the value counts towards [`KEY_BYTES`](super::limits::KEY_BYTES).
+    /// The value's size in bytes, as counted against the [`KEY_BYTES`](super::limits::KEY_BYTES) limit.
     pub(super) fn size(&self) -> usize {
         match self {
             Self::Text(text) => text.len(),
@@ -36,8 +36,8 @@ impl Value {
         }
     }
 
-    /// Describes the value for a rejection message. Floats are not printed, because their formatting depends on the
-    /// library.
+    /// Describes the value for a rejection message. Floats are not printed, because their formatting can differ between
+    /// library versions.
     pub(super) fn describe(&self) -> String {
         match self {
             Self::Null => "NULL".to_owned(),
@@ -118,7 +118,7 @@ impl ColumnType {
         !matches!(self, Self::Bool | Self::Float | Self::Double | Self::Blob)
     }
 
-    /// Converts a value to the form in which this type stores it. Nothing is rounded. Every type accepts NULL.
+    /// Converts a value to this type's stored form, or fails if it does not fit exactly. Every type accepts NULL.
     pub fn accept(self, value: Value) -> Result<Value, String> {
         let fits = match (self, &value) {
             (_, Value::Null)

@@ -47,7 +47,8 @@ impl RecordGroup {
         prefix(self.address("", ""), GROUP_END)
     }
 
-    /// The address prefix of the group's records in one scope: an account's holds or holdings, or a token's items.
+    /// The address prefix of the group's records in one scope. The scope is an account (for holds and holdings) or a
+    /// token (for items).
     pub fn prefix_within(self, scope: &impl ToString) -> AddressPrefix {
         prefix(self.address(&scope.to_string(), ""), SCOPE_END)
     }
@@ -66,7 +67,9 @@ impl RecordGroup {
 }
 
 fn prefix(address: Address, bytes: usize) -> AddressPrefix {
-    address.to_string()[..2 * bytes].parse().expect("invariant: whole bytes of an address are a prefix")
+    address.to_string()[..2 * bytes]
+        .parse()
+        .expect("invariant: an address's leading bytes are a valid prefix")
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]

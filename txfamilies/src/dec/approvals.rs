@@ -9,7 +9,7 @@ use super::names::{AccountId, Label};
 use super::violation::{Violation, require};
 
 pub(super) const DAY_MS: u64 = 86_400_000;
-/// How long approvals and votes stay valid, and how long it takes until a transfer id can be reused.
+/// The lifetime of approvals and votes. It is also the delay before a transfer id can be reused.
 pub(super) const WEEK_MS: u64 = 7 * DAY_MS;
 /// The maximum validity period of a command.
 pub(super) const MAX_VALID_MS: u64 = DAY_MS;
@@ -37,9 +37,9 @@ impl Signers {
     }
 }
 
-/// The current signers and their terms of office. Appointments are numbered, and a term is identified by the
-/// appointment that started it. An approval counts only during the term in which it was given, so reappointing a key
-/// does not revive its old approvals.
+/// The current signers and their terms of office. Appointments are numbered, and each term is identified by the number
+/// of the appointment that started it. An approval counts only during the term in which it was given, so removing a key
+/// and appointing it again does not revive its old approvals.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Board {
     pub needed: usize,
@@ -73,7 +73,7 @@ impl Tally {
     }
 }
 
-/// The signer of a command, with the command's transaction and timestamps.
+/// The signer of a command, with the transaction's id, the command's timestamp and the block's time.
 #[derive(Clone, Copy)]
 pub(super) struct Approver {
     pub(super) signer: AccountId,
@@ -94,10 +94,10 @@ pub(super) fn digest(content: &impl BorshSerialize) -> [u8; 32] {
 pub struct PendingCommand {
     pub(super) digest: [u8; 32],
     begun_by: AccountId,
-    /// The transaction of the first approval. Its payload contains the command.
+    /// The id of the transaction that carried the first approval. Its payload contains the command.
     pub transaction: [u8; 64],
     pub lapses_ms: u64,
-    /// The signers who have approved, each with the term of office in which they did so.
+    /// Maps each signer who has approved to the signer's term of office at that time.
     pub approved_by: BTreeMap<AccountId, u64>,
 }
 
@@ -117,8 +117,8 @@ impl PendingCommand {
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Approvals {
     pub pending: BTreeMap<Label, PendingCommand>,
-    /// When each used transfer id can be reused. Ids are stored as short hashes, because every payment rewrites the
-    /// map.
+    /// Maps each used transfer id to the time when it becomes reusable. Ids are stored as short hashes to keep the map
+    /// small, because every payment rewrites it.
     used: BTreeMap<[u8; 12], u64>,
     /// The timestamp of each signer's latest `cancel`. One timestamp applies to all transfer ids, so repeated
     /// cancellations take no extra space and need no limit.
@@ -126,8 +126,8 @@ pub struct Approvals {
 }
 
 impl Approvals {
-    /// Counts an approval. If that completes the tally, the transfer id is marked as used and the caller must execute
-    /// the command.
+    /// Records an approval. If the command now has enough approvals, its transfer id is marked as used and the caller
+    /// must execute it.
     pub(super) fn approve(
         &mut self,
         board: &Board,
@@ -156,9 +156,10 @@ impl Approvals {
         Ok(tally)
     }
 
-    /// Withdraws an approval. Also voids any approval that the signer signed earlier but that has not been counted,
-    /// because anyone could replay a rejected approval. If the payer needs only one approval, marks the transfer id as
-    /// used instead.
+    /// Withdraws the signer's approval for the command with this transfer id. Also voids the signer's earlier approvals
+    /// that have not been recorded, because anyone could replay a rejected approval.
+    ///
+    /// If the payer needs only one approval, this method just marks the transfer id as used.
     pub(super) fn cancel(&mut self, board: &Board, by: &Approver, tid: &Label) -> Result<(), Violation> {
         self.admit(board, by)?;
         self.check_unused(tid, by)?;

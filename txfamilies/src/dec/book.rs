@@ -119,7 +119,8 @@ impl<'a> Book<'a> {
                 unread.insert(BookSlot { record, is_changed: false })
             }
         };
-        // An address contains only 88 bits of the scope's hash, so an attacker could find two names that collide.
+        // Check the name, because addresses can collide: an address contains only 88 bits of the scope's hash, few
+        // enough for an attacker to find a collision.
         require!(slot.record.as_ref().is_none_or(|record| record.name() == *name), Unreadable);
         Ok(slot)
     }

@@ -24,7 +24,7 @@ pub enum Command {
         to: AccountId,
         amount: Decimal,
     },
-    /// Withdraws an issuer's approval of the payload's transfer id.
+    /// Withdraws an issuer's approval of a payout. The payload's transfer id identifies the payout.
     CancelPayout,
     Faucet {
         to: AccountId,
@@ -46,7 +46,7 @@ pub enum Command {
     },
     /// An owner's approval of an action by the account.
     Order(Order),
-    /// Withdraws an owner's approval of the payload's transfer id.
+    /// Withdraws an owner's approval of an order. The payload's transfer id identifies the order.
     Cancel,
 }
 
@@ -97,8 +97,8 @@ pub enum Order {
         to: AccountId,
         quantity: Quantity,
     },
-    /// The rules ignore `price`. It only records the seller's asking price for both parties to an
-    /// [`Offer`](super::Offer).
+    /// Transfers tokens. The rules ignore `price`, which only tells the parties to an [`Offer`](super::Offer) the
+    /// seller's asking price.
     TokenTransfer {
         token: TokenId,
         to: AccountId,
@@ -155,7 +155,7 @@ pub struct Charter {
     pub foundation_share: Decimal,
     /// The minting pool's share of the total, in percent.
     pub minting_share: Decimal,
-    /// How many times coins may be burnt.
+    /// The maximum number of burn operations.
     pub burns: u64,
     pub admin: AccountId,
     /// The signers who approve payouts from the pools.
@@ -180,7 +180,7 @@ pub struct CoinDetails {
     pub fee: Option<Decimal>,
     pub tips: BTreeMap<Label, Decimal>,
     pub mint_param: BTreeMap<Label, Decimal>,
-    /// The issuers' public keys, for those issuers that the `Emission` command listed by key rather than by account id.
+    /// The public keys of the issuers that the `Emission` command specified by key instead of by account id.
     pub issuer_keys: BTreeMap<AccountId, String>,
 }
 
@@ -192,7 +192,7 @@ pub struct Appointment {
     pub signers: Option<Signers>,
 }
 
-/// A change of an account's options. Fields that are `None` stay unchanged.
+/// An update to an account's options. Fields that are `None` stay unchanged.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize)]
 pub struct AccountOptions {
     pub limit: Option<Decimal>,
@@ -200,7 +200,7 @@ pub struct AccountOptions {
     pub is_on: Option<bool>,
 }
 
-/// Coins that are issued, but not yet paid to an account.
+/// A reserve of coins that have been issued but not yet paid to an account.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize)]
 pub enum CoinPool {
     Foundation,
@@ -236,7 +236,7 @@ impl FromStr for CoinPool {
 pub struct Listing {
     pub name: Label,
     pub price: Decimal,
-    /// Further fields, such as `url` and `target_info`.
+    /// Additional text fields, such as `url` and `target_info`.
     pub texts: BTreeMap<Label, String>,
 }
 
@@ -269,7 +269,7 @@ pub enum TokenKind {
     Fungible {
         decimals: u8,
     },
-    /// Each unit is an item with a name.
+    /// A non-fungible token: each unit is a named item.
     Unique,
 }
 

@@ -1,5 +1,5 @@
-//! Exact decimal numbers. Commands carry amounts in this form, because the size of a unit is stored in state and is
-//! unknown while decoding. The rules convert amounts to whole units before doing arithmetic.
+//! Exact decimal numbers. Commands carry amounts in this form because the decoder does not know the size of a unit,
+//! which is stored in state. The rules convert amounts to whole units before doing arithmetic.
 
 use std::fmt;
 use std::str::FromStr;
@@ -8,11 +8,11 @@ use borsh::{BorshDeserialize, BorshSerialize};
 
 use super::violation::{Violation, require};
 
-/// The largest amount. The sum of two amounts always fits a `u64`.
+/// The largest amount. The sum of two amounts always fits in a `u64`.
 pub(super) const MAX_UNITS: u64 = i64::MAX as u64;
 /// Any decimal number with at most this many significant digits survives conversion to a double and back.
 const DOUBLE_DIGITS: usize = 15;
-/// Enough for the decimal text of any double.
+/// The maximum length of a number's text. It is long enough for any double in decimal notation.
 const TEXT_BYTES: usize = 400;
 
 /// The number `digits` / 10^`scale`, with the smallest possible scale.
@@ -20,7 +20,8 @@ const TEXT_BYTES: usize = 400;
 pub struct Decimal {
     digits: u64,
     scale: u16,
-    /// Whether the number was decoded from a double and has so many digits that it may differ from what the user typed.
+    /// Whether the number may have been rounded: it was decoded from a double and has more than `DOUBLE_DIGITS`
+    /// significant digits.
     is_imprecise: bool,
 }
 
@@ -49,7 +50,7 @@ impl Decimal {
         self.units(decimals)
     }
 
-    /// The number of whole units of 10^-`decimals`, or `None` if it is too large.
+    /// Converts the number to units of 10^-`decimals`, rounding down. Returns `None` if the result is too large.
     pub(super) fn truncated(self, decimals: u8) -> Option<u64> {
         let factor = 10_u64.checked_pow(self.scale.abs_diff(decimals.into()).into());
         let units = match self.scale <= decimals.into() {

@@ -10,9 +10,9 @@ use super::names::AccountId;
 pub const APPROVAL_EVENT: &str = "dec/approval";
 const BALANCE_EVENT: &str = "dec/balance";
 
-/// A change to an account's balance. A transaction emits at most one per account. The changes form a linked list, so
-/// the history needs no index: the account's record points to the latest transaction, and each change points to the
-/// previous one.
+/// A change to an account's balance. A transaction emits at most one such event per account. An account's history needs
+/// no index, because the events form a linked list: the account's record points to the latest transaction, and each
+/// event points to the previous transaction.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BalanceChange {
     pub account: AccountId,
@@ -28,7 +28,7 @@ pub struct BalanceChange {
 }
 
 impl BalanceChange {
-    /// The change that a transaction made to an account.
+    /// Finds the change to `account`'s balance among the events of a receipt.
     pub fn find(receipt: &Receipt, account: AccountId) -> Option<Self> {
         receipt.events.iter().filter_map(Self::of).find(|change| change.account == account)
     }

@@ -15,8 +15,8 @@ use super::payload::Payload;
 use super::rules::CLOCK_SKEW_MS;
 use crate::client::UnsignedTransaction;
 
-/// The maximum age of an offer. A transfer id can be reused after a week; this limit is far shorter, so an old offer
-/// cannot be paid twice.
+/// The maximum age of an offer. It is far shorter than the week after which a transfer id can be reused, so an old
+/// offer cannot be paid twice.
 const OLDEST_MS: u64 = 3_600_000;
 
 /// A seller's signed transfer of tokens, with the price.
@@ -32,8 +32,8 @@ pub struct Offer {
 }
 
 impl Offer {
-    /// Parses a seller's transfer as an offer, and checks that it is safe to pay for. The error says what is wrong with
-    /// the transfer.
+    /// Parses a seller's transfer as an offer, and checks that the buyer can safely pay for it. The error says what is
+    /// wrong with the transfer.
     pub fn read(transfer: Transaction, network: NetworkId, now_ms: u64) -> Result<Self, &'static str> {
         let (payload, seller) = part(&transfer)?;
         let Command::Order(Order::TokenTransfer { token, to: buyer, quantity, price: Some(price) }) =
@@ -61,7 +61,7 @@ impl Offer {
         self.payment_payload().transaction(self.buyer).after(self.transfer.id.to_string())
     }
 
-    /// The last time at which the seller can post the payment.
+    /// The deadline for the seller to post the payment.
     pub fn payment_expires_ms(&self) -> u64 {
         self.payment_payload().expires_ms()
     }
@@ -96,7 +96,7 @@ impl Offer {
     }
 }
 
-/// Validates the transfer or the payment, and returns its payload and acting account.
+/// Runs the checks common to the transfer and the payment. Returns the transaction's payload and acting account.
 fn part(transaction: &Transaction) -> Result<(Payload, AccountId), &'static str> {
     // A transaction's id is its signature. Without this check, the seller could copy the signature of another
     // transaction onto the transfer, and that other transaction would satisfy the payment's dependency.

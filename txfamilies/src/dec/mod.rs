@@ -1,12 +1,12 @@
-//! dec 1.0: a network's money. The family provides a single coin that is issued once, accounts with one or more owners,
-//! holds (escrow), things for sale, and the members' tokens. It is compatible with the original DGT's `dec` command,
-//! which these modules call the legacy client.
+//! The dec family, version 1.0, implements a network's money. It provides a single coin that is issued once, accounts
+//! with one or more owners, holds (escrow), things for sale, and tokens that members issue. It is compatible with the
+//! original DGT's `dec` command, which these modules call the legacy client.
 //!
 //! A transaction passes through these modules:
 //! - `payload` decodes a [`Command`] and checks that it is well-formed.
-//! - `rules` decides who may act, and executes the command in a `book`, a draft of the changes.
-//! - `book` checks that the draft neither creates nor loses coins or tokens, and writes it to state.
-//! - `stored` encodes each record (see `records`), together with a copy that `legacy` derives for the legacy client.
+//! - `rules` checks that the signer is authorized, and executes the command, buffering its changes in a `Book`.
+//! - `book` checks that the changes neither create nor lose coins or tokens, and writes them to state.
+//! - `stored` encodes each record (see `records`), along with a copy in the legacy client's format (see `legacy`).
 
 mod address;
 mod approvals;

@@ -1,4 +1,4 @@
-//! The names of accounts, tokens and other things.
+//! Identifiers: account ids, token ids and user-chosen labels.
 
 use std::fmt;
 use std::str::FromStr;
@@ -23,7 +23,7 @@ impl AccountId {
         Self::of_text(&key.to_string())
     }
 
-    /// The id of the target (a thing for sale) that `creator` creates under `name`.
+    /// Derives the id of a target (a thing for sale) from its creator's key and its name.
     pub fn of_target(creator: &PublicKey, name: &Label) -> Self {
         Self::of_text(&format!("{creator}.{}", name.as_str()))
     }
@@ -65,7 +65,7 @@ impl fmt::Debug for AccountId {
     }
 }
 
-/// A name or transfer id that a user chooses: 1 to 64 bytes.
+/// A user-chosen name or transfer id, 1 to 64 bytes long.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
 pub struct Label(String);
 

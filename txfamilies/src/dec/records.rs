@@ -12,7 +12,7 @@ use super::command::{Charter, CoinPool, Invoice, Listing, TokenKind};
 use super::decimal::Decimal;
 use super::names::{AccountId, Label, TokenId};
 
-/// The content of one variant of [`DecRecord`].
+/// A record type, such as [`Account`]. Each is wrapped by one variant of [`DecRecord`].
 pub trait RecordKind: Clone + Into<DecRecord> {
     fn of(record: &DecRecord) -> Option<&Self>;
 }
@@ -66,7 +66,7 @@ pub struct Coin {
     pub signers: Board,
     pub issued_ms: u64,
     pub total: u64,
-    /// Each pool's balance at the emission, in the order of [`CoinPool::ALL`].
+    /// Each pool's balance when the coin was issued, in the order of [`CoinPool::ALL`].
     pub shares: [u64; 3],
     /// Each pool's current balance.
     pub pools: [u64; 3],
@@ -86,7 +86,7 @@ impl Coin {
     }
 }
 
-/// Each voter's latest vote on an emission or appointment.
+/// Each voter's latest vote on issuing the coin or on appointing its admin, issuers or signers.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct CoinVotes(pub BTreeMap<AccountId, PendingCommand>);
 
@@ -102,8 +102,8 @@ pub struct PayoutApprovals {
 pub struct Account {
     pub id: AccountId,
     pub balance: u64,
-    /// This field and `bounds` are copied from the coin's record. The legacy client's `opts` transaction does not
-    /// declare that record's address as an input, so it cannot read the originals.
+    /// The coin's number of decimal places. This field and `bounds` are copies from the coin's record, which the legacy
+    /// client's `opts` transaction does not declare as an input and therefore cannot read.
     pub decimals: u8,
     pub owners: Owners,
     pub limits: SpendLimits,
@@ -111,8 +111,8 @@ pub struct Account {
     pub bounds: SpendLimits,
     pub is_on: bool,
     pub is_frozen: bool,
-    /// Whether the account has been opened, explicitly or by its first command. Until then, its key can choose the
-    /// owners.
+    /// Whether the account has been opened, either explicitly or by its first command. Until then, the holder of the
+    /// account's key can choose its owners.
     pub is_opened: bool,
     pub created_ms: u64,
     pub last_payment_ms: Option<u64>,
@@ -153,7 +153,7 @@ impl Account {
         Decimal::of(units, self.decimals)
     }
 
-    /// The signers who approve the account's orders. `coin` is called only for the consortium's account.
+    /// The signers who approve the account's orders. The closure `coin` is called only for the consortium's account.
     pub fn signers<E>(&self, coin: impl FnOnce() -> Result<Coin, E>) -> Result<Board, E> {
         Ok(match &self.owners {
             Owners::Key => Board::of(&Signers::only(self.id)),
@@ -168,7 +168,7 @@ pub enum Owners {
     /// The key from which the account's id is derived.
     Key,
     Several(Signers),
-    /// The coin's current signers.
+    /// The signers that the coin's record currently lists.
     Consortium,
 }
 
@@ -199,7 +199,7 @@ pub struct Alias {
     pub created_ms: u64,
 }
 
-/// A thing that can be sold.
+/// A thing for sale.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Target {
     pub id: AccountId,

@@ -11,8 +11,8 @@ use super::violation::Violation;
 use crate::cbor::{Item, read_state};
 use crate::cbor_writer::{encode, map};
 
-/// The legacy client's message, plus the field `record`. The other fields are derived from `record` and never read
-/// back.
+/// The protobuf message that the legacy client expects, with an extra field, `record`. The other fields are derived
+/// from `record` when encoding, and ignored when decoding.
 #[derive(Message)]
 struct DecTokenInfo {
     #[prost(string, tag = "1")]

@@ -31,7 +31,7 @@ impl Supply {
         self.accounts + self.holds + self.pools + self.burnt == self.total
     }
 
-    /// A token whose holdings differ from its supply.
+    /// Returns a token whose holdings do not add up to its supply, if there is one.
     pub fn unbalanced_token(&self) -> Option<&TokenId> {
         self.excess.iter().find(|(_, excess)| **excess != 0).map(|(token, _)| token)
     }

@@ -1,5 +1,5 @@
-//! One-line descriptions of commands and records. Owners read an order's description before they approve it, so it must
-//! mention everything that the order will do.
+//! One-line descriptions of commands and records. An account's owners read the description of an order before they
+//! approve it, so the description must mention everything that the order will do.
 
 use std::fmt::{self, Display, Formatter};
 

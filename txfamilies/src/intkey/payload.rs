@@ -11,7 +11,7 @@ use crate::named_value;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verb {
-    /// Create a name with a value.
+    /// Store the initial value for a new name.
     Set,
     Inc,
     Dec,

@@ -25,9 +25,9 @@ pub const OPEN_PROPOSALS_BYTES: usize = 256 * 1024;
 /// The result of a vote.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Outcome {
-    /// The number of keys that accept has reached the threshold.
+    /// The accepting votes have reached the threshold.
     Accepted,
-    /// The number of keys that reject has reached the threshold, or all keys have voted without a decision.
+    /// The rejecting votes have reached the threshold, or all keys have voted without a decision.
     Closed,
     /// More votes are needed.
     Open,

@@ -11,7 +11,7 @@ use crate::topology;
 pub(super) struct Electorate {
     /// The authorized public keys in hex, as the setting lists them.
     pub(super) keys: Vec<String>,
-    /// The number of accepting votes that applies a proposal. The same number of rejecting votes closes it.
+    /// The number of votes needed to accept a proposal, or to reject it.
     pub(super) threshold: usize,
 }
 

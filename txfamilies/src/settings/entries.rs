@@ -17,8 +17,8 @@ pub(super) fn write(context: &mut dyn Context, key: &str, value: &str) -> Result
     let mut entries = vec![(key, value.to_owned())];
     let protocol = context.protocol();
     if key == setting::PROTOCOL && protocol >= Protocol::V2 {
-        // Also store the previous protocol number. Without it, `Protocol::read` would ignore the new number as an
-        // unvalidated value stored under protocol 1.
+        // Also store the previous protocol number, to show that the new number was validated. Otherwise
+        // `Protocol::read` would ignore the new number, because protocol 1 allowed any value to be stored.
         entries.push((setting::PROTOCOL_BEFORE, protocol.to_string()));
     }
     let address = setting::address(key);

@@ -50,7 +50,7 @@ impl Payload {
     }
 }
 
-/// The id of the proposal that [`propose`] makes from the same arguments.
+/// The id of the proposal that [`propose`] creates from the same arguments.
 pub fn proposal_id(key: &str, value: &str, nonce: &str) -> String {
     HEXLOWER.encode(sha256(&[&proposal(key, value, nonce)]).as_bytes())
 }

@@ -15,15 +15,15 @@ pub const AUTHORIZED_KEYS_MAX: usize = 100;
 /// The maximum length of a setting's key.
 pub const KEY_BYTES: usize = 256;
 
-/// Settings that can be set only at genesis. Under protocol 2 and later, members can still modify the topology, but by
-/// proposing a change rather than a new value.
+/// Settings that can be set only at genesis. Under protocol 2 and later, members can still modify the topology: they
+/// propose a `TopologyChange` instead of a new value.
 pub(super) const FIXED_AT_GENESIS: [&str; 3] = [setting::TOPOLOGY, ALGORITHM_NAME, ALGORITHM_VERSION];
 
 /// The upper bound of the batches-per-block setting.
 const BATCHES: u64 = 100_000;
 
-/// The integer settings with their valid ranges. Any ordinary settings transaction still fits in the smallest allowed
-/// block. The lower bound of `delta_max_ms` keeps that setting above the latency of a slow network.
+/// The integer settings and their valid ranges. The minimum block size is large enough for any ordinary settings
+/// transaction. The minimum of `delta_max_ms` is higher than the latency of a slow network.
 const RANGES: [(&str, RangeInclusive<u64>); 6] = [
     (setting::MAX_BATCHES_PER_BLOCK, 1..=BATCHES),
     (setting::BLOCK_MAX_BYTES, 64 * 1024..=limits::BLOCK_BYTES as u64),

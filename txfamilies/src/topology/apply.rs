@@ -80,8 +80,8 @@ fn update(
     let before = membership.committee.clone();
     let dropped = change(&mut membership).map_err(ApplyError::Invalid)?;
     if membership.committee != before {
-        // Allow only one committee change per block. A change is validated against the committee that it replaces, so
-        // that committee must be the one that votes on this block.
+        // Allow only one committee change per block. A change is validated against the committee that it replaces,
+        // which must therefore be the committee that votes on this block.
         let voting: Option<Topology> =
             context.setting(setting::TOPOLOGY)?.and_then(|json| serde_json::from_str(&json).ok());
         if voting != Some(before) {

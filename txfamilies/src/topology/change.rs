@@ -53,7 +53,7 @@ pub enum ChangeStep {
     Quorum {
         by: QuorumRule,
     },
-    /// Cancels the agreed change that is waiting for this validator, without altering the committee.
+    /// Cancels any waiting change that concerns this validator. The committee stays the same.
     Withdraw {
         name: String,
     },
@@ -63,8 +63,8 @@ fn is_delegate_by_default() -> bool {
     true
 }
 
-/// Whether the JSON uses the documented form rather than one of serde's alternative encodings. Serde also reads an
-/// array as a struct, so `[[...], true]` would set `force` although the text shown to voters never mentions it.
+/// Whether the JSON uses the documented form rather than one of serde's alternative encodings. Serde can also
+/// deserialize a struct from an array, so `[[...], true]` would set `force` without voters ever seeing that word.
 fn has_documented_form(json: &str) -> bool {
     let is_step =
         |step: &Value| step.as_object().is_some_and(|fields| !fields.values().any(Value::is_object));

@@ -16,12 +16,12 @@ use super::endpoint::check_endpoint;
 pub const AGREED_CHANGES: usize = 16;
 /// The maximum lifetime of a node's declaration of readiness.
 pub const READY_MS: u64 = 600_000;
-/// The minimum interval between two key rotations of a validator. Rotations are rate-limited because each ends an epoch
-/// without a vote.
+/// The minimum interval between two key rotations of a validator. Rotations are rate-limited because each one ends the
+/// epoch and needs no approval from the members.
 pub const ROTATION_INTERVAL_MS: u64 = 600_000;
 
-// Keys of the extra entries that are stored at the address of `dgt.topology`. Only this module can write these entries:
-// a settings vote on one of the keys would write to the key's own address instead.
+// The keys of the extra entries that are stored at the address of `dgt.topology`. Only this module can write these
+// entries. A settings proposal cannot overwrite them, because each of these keys hashes to a different address.
 const AGREED: &str = "dgt.topology.agreed";
 const ADDRESSES: &str = setting::TOPOLOGY_ADDRESSES;
 const ROTATED: &str = "dgt.topology.rotated";

@@ -30,8 +30,8 @@ pub enum Declaration {
 }
 
 impl Declaration {
-    /// The message that a node signs with its new vote key, to prove that it holds the key and that the key replaces
-    /// `old` in this network.
+    /// The message that a node signs with its new vote key. The signature proves that the node holds the new key, and
+    /// is valid only for replacing `old` in this network.
     pub fn rotation_bytes(network_id: NetworkId, old: VoteKey) -> Vec<u8> {
         [b"dgt-rotate".as_slice(), &network_id.0, &old.0].concat()
     }

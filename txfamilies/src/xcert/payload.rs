@@ -10,7 +10,7 @@ use crate::cbor::{Item, read_payload, read_tree};
 use crate::client::UnsignedTransaction;
 use crate::named_value::required;
 
-/// The maximum size of a payload's value. This bounds the memory needed to decode an envelope.
+/// The maximum size of the `Value` field. This bounds the memory that [`Payload::certificate`] needs to decode it.
 const VALUE_BYTES: usize = 64 * 1024;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -81,7 +81,7 @@ impl Payload {
         open_envelope(&self.value).unwrap_or_else(|| self.value.clone())
     }
 
-    /// A transaction with this payload, and the owner's address as input and output.
+    /// Builds a transaction with this payload. It declares the owner's address as both input and output.
     pub fn transaction(&self) -> UnsignedTransaction {
         UnsignedTransaction::new("xcert", "1.0", &[address(&self.owner)], self.encode())
     }

@@ -117,7 +117,8 @@ pub(super) fn encode(games: &Games) -> Bytes {
             format!("{name},{},{},{},{}", game.board, game.state.as_str(), game.player1, game.player2)
         })
         .collect();
-    // Sorting the texts differs from sorting by name, because a name may contain characters that sort before the comma.
+    // The map's order (by name) can differ from the order of the encoded games, because a name may contain characters
+    // that sort before the comma.
     texts.sort();
     texts.join("|").into()
 }

@@ -9,7 +9,7 @@ use crate::client::UnsignedTransaction;
 pub enum Action {
     Create,
     Take {
-        /// 1 to 9, row by row.
+        /// The space to mark. Spaces are numbered 1 to 9, row by row.
         space: u8,
     },
     Delete,
@@ -32,7 +32,7 @@ impl Payload {
         .into_bytes()
     }
 
-    /// Decodes a payload. The space is ignored unless the action is `take`. Errors have Sawtooth's messages.
+    /// Decodes a payload. The `space` field is ignored unless the action is `take`. Errors have Sawtooth's messages.
     pub fn decode(bytes: &[u8]) -> Result<Self, ApplyError> {
         let malformed = || ApplyError::invalid("Invalid payload serialization");
         let text = std::str::from_utf8(bytes).map_err(|_| malformed())?;
@@ -61,7 +61,7 @@ impl Payload {
         Ok(Self { name: name.to_owned(), action })
     }
 
-    /// A transaction with this payload, and the game's address as input and output.
+    /// Builds a transaction with this payload. It declares the game's address as both input and output.
     pub fn transaction(&self) -> UnsignedTransaction {
         UnsignedTransaction::new("xo", "1.0", &[address(&self.name)], self.encode())
     }

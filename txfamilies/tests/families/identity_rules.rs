@@ -1,4 +1,4 @@
-//! Policies and roles in state.
+//! Tests how the identity family stores policies and roles, and who may change them.
 
 use ledger_types::identity::ALLOWED_KEYS;
 use ledger_types::proto::families::RoleList;

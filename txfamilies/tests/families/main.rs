@@ -1,4 +1,4 @@
-//! Tests the families with known answers, invalid payloads and simple reference models.
+//! Tests the transaction families, using known-answer vectors, invalid payloads and simple reference models.
 
 mod container;
 mod dec;
@@ -23,7 +23,7 @@ pub(crate) fn key(number: u8) -> PrivateKey {
     PrivateKey::from_bytes(Curve::Ed25519, [number; 32]).expect("any 32 bytes are an ed25519 key")
 }
 
-/// The hex public key of [`key`].
+/// The public half of [`key`], in hex.
 pub(crate) fn public(number: u8) -> String {
     key(number).public_key().to_string()
 }

@@ -1,4 +1,4 @@
-//! How the families' rules depend on the protocol that a network has voted for.
+//! Tests the rules that depend on the network's protocol version.
 
 use ledger_types::setting::{AUTHORIZED_KEYS, PROTOCOL, TRANSACTION_FAMILIES, address, value_of};
 use ledger_types::{Protocol, UnknownProtocol};
@@ -67,7 +67,7 @@ fn a_restriction_of_families_can_be_lifted_from_protocol_2_on() {
     apply(&mut context, 1, &lift).unwrap();
 }
 
-/// Re-encodes the payload's CBOR map with indefinite length, as the Jackson library encodes maps.
+/// Re-encodes the payload as an indefinite-length CBOR map, which is the form that the Jackson library writes.
 fn with_indefinite_length(transaction: UnsignedTransaction) -> UnsignedTransaction {
     let payload = [&[0xbf], &transaction.payload[1..], &[0xff]].concat();
     UnsignedTransaction { payload: payload.into(), ..transaction }

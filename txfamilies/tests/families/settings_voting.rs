@@ -1,5 +1,5 @@
-//! Compares the settings family with a simple model. Random keys propose and vote, and the authorized keys and the
-//! threshold change along the way.
+//! Compares the settings family with a simple model, using random proposals and votes. Some proposals change the
+//! authorized keys or the threshold.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! Certificates in state.
+//! Tests how the xcert family stores certificates, and who may replace them.
 
 use data_encoding::HEXLOWER;
 use ledger_types::hash::sha512;

@@ -1,4 +1,4 @@
-//! The rules and messages of xo.
+//! Tests the rules and error messages of the xo family.
 
 use txfamilies::xo::{Action, Payload, address};
 use txfamilies::{MemoryContext, UnsignedTransaction};
@@ -16,9 +16,9 @@ fn stored(context: &MemoryContext) -> String {
 /// Starts a game in which players 1 and 2 alternately take the given spaces.
 fn play(spaces: &[u8]) -> MemoryContext {
     let mut context = MemoryContext::new(0);
-    run(&mut context, 1, Action::Create).expect("a new game");
+    run(&mut context, 1, Action::Create).expect("the game can be created");
     for (space, player) in spaces.iter().zip([1, 2].into_iter().cycle()) {
-        run(&mut context, player, Action::Take { space: *space }).expect("a free space");
+        run(&mut context, player, Action::Take { space: *space }).expect("the space is free");
     }
     context
 }

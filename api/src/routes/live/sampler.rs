@@ -17,18 +17,18 @@ use crate::routes::status::NodeStatusShape;
 use crate::routes::views::{ViewShape, milliseconds};
 use crate::shared::{ApiContext, ApiState};
 
-/// The interval of `blocks` events.
+/// The interval between `blocks` events.
 const TICK: Duration = Duration::from_millis(250);
-/// The interval of `status` and `view` events, in ticks.
+/// The interval between `status` and `view` events, in ticks.
 const SECOND: u64 = 4;
 /// An unchanged status is repeated after this many ticks, so that listeners can tell a quiet node from a dead one.
 const KEEP_ALIVE: u64 = 5 * SECOND;
-/// The number of blocks in an event.
+/// The maximum number of blocks in a `blocks` event.
 const BLOCKS: usize = 10;
 /// The delay between the end of a view and its `view` event, which allows late votes to be included.
 const LATE_VOTES: Duration = Duration::from_millis(100);
-/// A view that has not ended is reported this long after its proposal. Counting from the proposal excludes the last
-/// view of an idle network, which has no proposal and never ends.
+/// If a view has not ended this long after its proposal, it is reported anyway. The last view of an idle network never
+/// ends either, but it has no proposal, so it is not reported.
 const STUCK: Duration = Duration::from_secs(2);
 /// Clock offsets of peers are compared at this granularity, because smaller changes are noise.
 const CLOCK_STEP_MS: i64 = 100;

@@ -20,7 +20,7 @@ export const containers = {
   startAt: 'Start at key',
   ascending: 'Lowest key first',
   descending: 'Highest key first',
-  someColumns: 'The first {0} of {1} columns. Downloads have all of them.',
+  someColumns: 'The first {0} of {1} columns. Downloads include every column.',
   dropped: 'dropped',
   storedRow: 'stored row',
   oneRow: '1 row',

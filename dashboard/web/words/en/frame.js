@@ -79,7 +79,7 @@ export const frame = {
   oldest: 'Show the state after block {0}',
   retry: 'Try again',
   unreachable: 'The node is unreachable.',
-  notLive: 'The node answers, but live updates do not arrive.',
+  notLive: 'The node responds, but live updates are not arriving.',
   lastHeard: 'What you see is at least {0} old. ',
   retryIn: 'Next attempt in {0}. ',
   shortcuts: 'Keyboard shortcuts',

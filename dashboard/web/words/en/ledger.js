@@ -34,7 +34,7 @@ export const ledger = {
   },
   namespaces: 'Namespaces',
   afterBlock: 'After block ',
-  noValues: 'There are no values here. Transactions create them; this one opens a wallet:',
+  noValues: 'There are no values here. To create one, open a wallet:',
   rules: 'Who votes on a change',
   needed: 'A change needs',
   threshold: '{0} of {1} votes',
@@ -49,7 +49,7 @@ export const ledger = {
   pruned: 'The history ends here: the state before block {0} is no longer kept.',
   match: 'Match',
   searchHelp: [
-    'Search for a height, an id or at least its first 8 characters, an address, a public key, a validator, or an exact name.',
+    'Search for a height, an id (8 characters suffice), an address, a public key, a validator, or an exact name.',
     'A transaction that is pending or was rejected is found only by the id of its batch.',
   ],
 };
@@ -102,7 +102,7 @@ export const settingMeanings = new Map([
   ['dgt.consensus.delta_max_ms', 'The largest estimate of the network delay'],
   ['dgt.dec.faucet', 'How many coins anyone can take from the sale pool at once'],
   ['dgt.protocol', 'The version of the rules by which blocks are executed'],
-  ['dgt.state.keep_versions', 'How many states stay readable'],
+  ['dgt.state.keep_versions', 'How many state versions stay readable'],
   ['dgt.topology', 'The committee: clusters, validators and their keys'],
   ['sawtooth.consensus.algorithm.name', 'The consensus algorithm'],
   ['sawtooth.consensus.algorithm.version', 'The version of the consensus algorithm'],

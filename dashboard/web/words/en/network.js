@@ -8,7 +8,7 @@ export const network = {
   ],
   cannotDecide: 'No quorum: writes are refused, reads still work.',
   heard: '{0} of {1} validators are reachable; {2} must vote.',
-  clusterQuorum: 'Clusters need their own quorum, too: {0} has {1} and needs {2}.',
+  clusterQuorum: 'Clusters also need their own quorum: {0} has {1} up and needs {2}.',
   shortCluster: 'Cluster {0} has {1} validators up and needs {2}. In all, {3} of {4} validators are reachable.',
   replica: 'REPLICA',
   follows: 'This copy of the chain is at most {0} behind.',
@@ -29,7 +29,7 @@ export const network = {
   leaving: 'Leaving:',
   change: 'Pending committee change:',
   catchingUp: 'Catching up:',
-  progress: 'at block {0} of {1}, {2} blocks a second. Time left: {3}.',
+  progress: 'at block {0} of {1}, {2} blocks per second. Time left: {3}.',
   offenders: [
     'Byzantine: {0}.',
     'There is proof of conflicting signatures. Contact the member, or vote to remove the validator.',
@@ -45,7 +45,7 @@ export const network = {
   p99: 'p99 {0}',
   pool: 'Waiting',
   batches: 'batches',
-  lag: 'This node lags',
+  lag: 'This node’s lag',
   blocks: 'blocks',
   agreement: 'How the nodes agree',
   newestBlocks: 'Newest blocks',
@@ -59,12 +59,12 @@ export const network = {
   byzantine: 'Byzantine',
   columns:
     'Behind: lag in blocks, reported once a second; up to {0} is normal. Clock: offset from this node’s clock; up to {1} either way is normal.',
-  missed: ' Missed: in how many of the last {0} views it did not vote.',
+  missed: ' Missed: views in which it did not vote, out of the last {0}.',
   noOffenders: 'No validator is known to be Byzantine.',
 };
 
 export const rings = {
-  picture: 'The votes of one view, as the list beside it describes them',
+  picture: 'A diagram of one view’s votes, described in the adjacent list',
   caption: 'View {0} in slow motion. A view is one attempt to decide a block; validators take turns as its leader.',
   block: 'Block',
   view: 'View',
@@ -84,5 +84,5 @@ export const rings = {
   earlier: '← Earlier',
   replay: 'Replay',
   later: 'Later →',
-  speed: 'Time to play a view',
+  speed: 'Playback time per view',
 };

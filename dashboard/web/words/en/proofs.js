@@ -2,7 +2,7 @@
 
 export const checks = {
   block: 'Let your browser verify that this block is final.',
-  transaction: 'Let your browser verify that this transaction is final, and what it changed.',
+  transaction: 'Let your browser verify this transaction’s finality and state changes.',
   batch: 'Let your browser verify that this batch is final.',
   value: 'Let your browser verify this value.',
   balance: 'Let your browser verify this balance.',
@@ -18,7 +18,7 @@ export const checks = {
   signedBy: 'Signed by',
   elsewhere: 'Verify it without this node',
   caveat:
-    'A page cannot vouch for the node that serves it. Check that node’s proofs on a node that you trust, or with dgt.',
+    'A page cannot vouch for the node that serves it. Check its proofs with dgt, or on another node that you trust.',
   save: 'Download the proof',
   trust: 'Your network file',
   trustHelp: 'Run this on your own copy of the network file, and paste the output. It stays in this browser.',

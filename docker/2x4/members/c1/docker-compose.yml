@@ -1,7 +1,7 @@
 # The nodes of cluster c1, for its member's machine. This folder must contain:
-# - .env with the machine of each other cluster, in lines such as C2_HOST=node.example
+# - .env with the host name of every other cluster, in lines such as C2_HOST=node.example
 # - network/network.toml, the network file that all members agreed on
-# `docker-compose run --rm c1-1 init` creates the keys of a node; run it for each one.
+# `docker-compose run --rm c1-1 init` creates a node's keys; run it once for each node.
 
 x-container: &container
   image: ${DGT_IMAGE:-dgt:0.1.0}

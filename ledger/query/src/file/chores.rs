@@ -16,9 +16,10 @@ use super::table::{RowTable, delete_some};
 use super::update::{BYTES_PER_ROW, FileUpdate, weight};
 use crate::catalog::CatalogEntry;
 
-/// How many rows are read from the state at once. At the maximum row size, they take 16 MiB.
+/// How many rows are read from the state at once. This many rows of the maximum size take 16 MiB.
 const ROWS_IN_MEMORY: usize = 256;
-/// How often expired rows are deleted, in block time. Expired rows that await deletion are hidden from queries.
+/// The interval between deletions of expired rows, measured in block time. Until they are deleted, expired rows are
+/// hidden from queries.
 const EXPIRY_INTERVAL_MS: u64 = 60_000;
 
 impl FileUpdate<'_> {
@@ -48,7 +49,7 @@ impl FileUpdate<'_> {
         Ok(())
     }
 
-    /// Creates a table for the oldest container without one.
+    /// Creates a table for the oldest container that does not have one yet.
     fn admit(&self) -> Result<bool, FileError> {
         let Some(CatalogEntry { definition, .. }) = self.oldest_waiting()? else { return Ok(false) };
         if !self.has_room(1, definition.schema.columns().len())? {

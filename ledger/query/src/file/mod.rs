@@ -1,5 +1,5 @@
-//! Writes the SQL file. Each transaction applies whole blocks and stores the new position, so the file is always
-//! consistent at one height, both for readers and after a restart.
+//! Writes the SQL file. Each SQLite transaction applies whole blocks and records the last one applied. The file
+//! therefore always reflects a single block height, both for readers and after a restart.
 
 mod chores;
 mod error;
@@ -26,7 +26,8 @@ pub use update::TableLimits;
 
 pub const FILE_NAME: &str = "query.sqlite";
 
-/// "dgt" and a version. Raise the version when the tables or the collation change; the file is then rebuilt.
+/// Identifies the file's layout: "dgt" followed by a version byte. Increment the version when the tables or the
+/// collation change, so that existing files are rebuilt.
 const LAYOUT: i32 = i32::from_be_bytes(*b"dgt\x01");
 /// The free disk space that the SQL file must leave for the ledger.
 const FREE_BYTES: u64 = 8 * RESERVE_BYTES;
@@ -64,7 +65,7 @@ impl QueryFile {
         Ok(Self { db, folder: folder.to_owned(), reader, limits, position })
     }
 
-    /// Deletes the file, which must not be open for writing.
+    /// Deletes the SQL file. It must not be open for writing.
     pub fn remove(folder: &Path) -> io::Result<()> {
         ["", "-wal", "-shm", "-journal"].into_iter().try_for_each(|suffix| {
             match std::fs::remove_file(folder.join(format!("{FILE_NAME}{suffix}"))) {
@@ -87,8 +88,8 @@ impl QueryFile {
         self.position.height
     }
 
-    /// Applies some blocks and does a bounded amount of work on each pending maintenance task (see `chores`). Returns
-    /// whether there may be more to do.
+    /// Applies a bounded number of blocks, and does a bounded amount of work on each pending maintenance task (see
+    /// `chores`). Returns whether there may be more to do.
     pub fn step(&mut self) -> Result<bool, FileError> {
         check_room(&self.folder)?;
         if self.log_bytes()? > LOG_BYTES {

@@ -1,5 +1,5 @@
-//! The SQL statements for one container's table. They name tables and columns by number, never by a name that a user
-//! chose.
+//! The SQL statements for one container's table. They refer to tables and columns by number, never by a user-chosen
+//! name.
 
 use rusqlite::{Connection, Result};
 use txfamilies::container::{Definition, Row, timestamp};
@@ -65,13 +65,14 @@ impl<'a> RowTable<'a> {
         Ok(())
     }
 
-    /// Deletes at most `most` rows whose time is `limit` or earlier. Returns how many it deleted.
+    /// Deletes up to `most` rows whose timestamp is at or before `limit`. Returns the number of rows deleted.
     pub(super) fn delete_expired(&self, limit: i64, most: usize) -> Result<usize> {
         let condition = format!("c{} <= '{}'", self.definition.schema.key()[0], timestamp::format(limit));
         delete_some(self.db, self.number, &key_of(self.definition), &condition, most)
     }
 
-    /// Returns the row count, capped at `most`, and the total size in bytes of column `position` in the counted rows.
+    /// Scans up to `most` rows. Returns the number of rows scanned and the total size, in bytes, of their values in
+    /// column `position`.
     pub(super) fn measure(&self, position: usize, most: usize) -> Result<(usize, usize)> {
         let sizes = format!("SELECT octet_length(c{position}) AS bytes FROM _{} LIMIT {most}", self.number);
         let sql = format!("SELECT count(*), ifnull(sum(bytes), 0) FROM ({sizes})");

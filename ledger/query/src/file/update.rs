@@ -10,14 +10,14 @@ use super::error::FileError;
 use super::table::RowTable;
 use crate::catalog::{CatalogEntry, FilePosition};
 
-/// SQLite reparses its whole schema for each added column. If an update adds more columns than this, the tables are
-/// rebuilt instead.
+/// The maximum number of columns that one update adds to existing tables. Above this limit the tables are rebuilt
+/// instead, because SQLite reparses its whole schema for each added column.
 const ADDED_COLUMNS: usize = 8;
 
-/// Limits how long the work on one container can delay queries on the others.
+/// Limits that keep the work on one container from delaying queries on other containers for long.
 #[derive(Clone, Copy, Debug)]
 pub struct TableLimits {
-    /// The maximum number of tables. The oldest containers have priority.
+    /// The maximum number of tables. If there are more containers than this, the oldest ones get the tables.
     pub tables: usize,
     /// The maximum total number of columns across all tables.
     pub columns: usize,
@@ -50,7 +50,8 @@ pub(super) struct FileUpdate<'a> {
 }
 
 impl FileUpdate<'_> {
-    /// Applies whole blocks until the file reaches the ledger's head or `limits.portion` units of work are done.
+    /// Applies whole blocks until the SQL file has caught up with the ledger's head, or until `limits.portion` units of
+    /// work have been done.
     pub(super) fn apply_blocks(&mut self) -> Result<(), FileError> {
         let mut work = 0;
         while work < self.limits.portion
@@ -83,7 +84,7 @@ impl FileUpdate<'_> {
         Ok(changes.map(|change| weight(change.value.as_deref().unwrap_or_default())).sum())
     }
 
-    /// Returns those receipts of a block that change state in `namespace`. Most blocks change no container, and
+    /// Returns the receipts at `height` that change state in `namespace`. Most blocks do not touch any container, and
     /// checking the receipts is much cheaper than decoding the block.
     fn receipts_in(&self, namespace: &AddressPrefix, height: u64) -> Result<Vec<Receipt>, FileError> {
         let mut receipts = Vec::new();

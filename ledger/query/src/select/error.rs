@@ -4,7 +4,7 @@ use thiserror::Error;
 
 use crate::sqlite::{is_damage, message};
 
-pub(super) const ONLY_SELECT: &str = "only SELECT is allowed; rows are changed by signed transactions";
+pub(super) const ONLY_SELECT: &str = "only SELECT is allowed; to change rows, submit a signed transaction";
 
 #[derive(Clone, Debug, PartialEq, Eq, Error, Serialize, Deserialize)]
 pub enum SelectError {

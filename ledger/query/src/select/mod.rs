@@ -22,7 +22,8 @@ pub use error::SelectError;
 pub use result::{AnswerLimits, ResultSet};
 pub use rewrite::rewrite;
 
-/// Prefixes of the functions that load code, expose pointers or write to SQLite's log.
+/// Name prefixes of the SQL functions that queries may not call. These functions load code, expose pointers or write to
+/// SQLite's log.
 const DENIED_FUNCTIONS: [&str; 4] = ["load_extension", "fts", "rtree", "sqlite_log"];
 
 /// Limits the heap of all SQLite connections in this process.
@@ -64,7 +65,7 @@ pub fn select(
 }
 
 fn restrict(db: &mut Connection, limits: AnswerLimits) -> rusqlite::Result<()> {
-    // By default, SQLite treats a misspelled column name in double quotes as a string literal.
+    // Without this setting, SQLite would treat a misspelled column name in double quotes as a string literal.
     db.set_db_config(DbConfig::SQLITE_DBCONFIG_DQS_DML, false)?;
     db.set_db_config(DbConfig::SQLITE_DBCONFIG_DEFENSIVE, true)?;
     db.set_limit(Limit::SQLITE_LIMIT_LENGTH, limits.bytes.try_into().unwrap_or(i32::MAX))?;

@@ -11,7 +11,8 @@ use super::error::SelectError;
 use crate::catalog::FilePosition;
 use crate::sqlite::BOOL;
 
-/// A result that exceeds these limits is an error, because a truncated result could be mistaken for a complete one.
+/// Size limits for a query result. Exceeding one is an error, because a truncated result could be mistaken for a
+/// complete one.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct AnswerLimits {
     pub rows: usize,
@@ -23,7 +24,7 @@ pub struct AnswerLimits {
 pub struct ResultSet {
     pub columns: Vec<String>,
     pub rows: Vec<Vec<Json>>,
-    /// The last block whose changes the result includes.
+    /// The height of the last block that is reflected in the result.
     pub height: u64,
     pub head: BlockId,
 }
@@ -39,7 +40,7 @@ impl ResultSet {
             .map(|column| (column.name().to_owned(), column.decl_type() == Some(BOOL)))
             .unzip();
         let too_large = |limit: String| {
-            SelectError::Aborted(format!("the result has more than {limit}; add a LIMIT or a condition"))
+            SelectError::Aborted(format!("the result has more than {limit}; add a LIMIT or a WHERE clause"))
         };
         let mut cursor = statement.raw_query();
         let mut rows = Vec::new();

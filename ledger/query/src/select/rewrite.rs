@@ -1,4 +1,5 @@
-//! Translates GridDB's SQL extensions into SQLite's dialect. The restrictions on queries do not rely on this module.
+//! Translates GridDB's SQL extensions into SQLite's dialect. This module plays no part in restricting what a query may
+//! do.
 
 use crate::lexer::{Lexeme, split};
 
@@ -49,7 +50,7 @@ fn quote_table_names(lexemes: &[Lexeme<'_>], texts: &mut [String]) -> Result<(),
     Ok(())
 }
 
-/// Whether a FROM clause begins here, as opposed to `IS DISTINCT FROM`.
+/// Whether the lexeme at `index` begins a FROM clause. The FROM in `IS DISTINCT FROM` does not.
 fn is_from(lexemes: &[Lexeme<'_>], index: usize) -> bool {
     lexemes[index].is("FROM") && !lexemes[..index].last().is_some_and(|previous| previous.is("DISTINCT"))
 }

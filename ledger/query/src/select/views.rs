@@ -11,7 +11,7 @@ use crate::catalog::CatalogEntry;
 use crate::lexer::Lexeme;
 
 /// Creates a view for each container name in the query. Returns the containers that cannot be read yet, each with the
-/// reason. An unreadable container is not necessarily an error, because the query may use its name for a column.
+/// reason. These do not cause an error here, because the query may be using the same name for a column.
 pub(super) fn create(
     db: &Connection,
     query: &[Lexeme<'_>],
@@ -32,7 +32,9 @@ pub(super) fn create(
             Some(CatalogEntry { number: Some(_), percent, .. }) => {
                 format!("{name} is being copied to the SQL file: {percent} % done")
             }
-            Some(_) => format!("{name} is waiting for a table in the SQL file; older containers come first"),
+            Some(_) => {
+                format!("{name} is waiting for a table in the SQL file; older containers have priority")
+            }
         };
         unavailable.insert(name, reason);
     }
@@ -46,8 +48,8 @@ fn view(definition: &Definition, number: i64, block_time_ms: u64) -> String {
     let mut sql =
         format!("CREATE TEMP VIEW \"{}\" AS SELECT {} FROM _{number}", definition.name, columns.join(", "));
     if let Some(limit) = definition.expiry_limit(block_time_ms) {
-        // Use a collation that differs from the key's, so that the planner cannot use this bound for an index seek. It
-        // might otherwise prefer this bound to a tighter one in the user's query.
+        // Use a different collation from the key's, so that the planner cannot use the expiry condition for an index
+        // seek. Otherwise it might prefer this condition to a more selective one in the user's query.
         sql += &format!(
             " WHERE c{} > '{}' COLLATE BINARY",
             definition.schema.key()[0],

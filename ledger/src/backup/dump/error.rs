@@ -12,7 +12,7 @@ pub enum DumpError {
     Line { dump: String, line: u64, reason: String },
     #[error("{name}: {operation} failed: {source}")]
     Io { name: String, operation: &'static str, source: std::io::Error },
-    #[error("{}: already exists; --replace overwrites it with the dump", path.display())]
+    #[error("{}: already exists; use --replace to overwrite it with the dump", path.display())]
     Exists { path: PathBuf },
     #[error("{}: another process has it open", path.display())]
     Open { path: PathBuf },

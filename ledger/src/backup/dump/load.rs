@@ -11,7 +11,7 @@ use crate::store::{Durability, File, FileOptions, StoreError, Writer, is_open_so
 /// How many bytes of records are written in one transaction. The records stay in memory until the commit, so that the
 /// write can be retried with a larger map.
 const CHUNK_BYTES: usize = 8 << 20;
-/// The map size if the dump does not specify one. It is LMDB's default.
+/// The map size to use if the dump does not specify one. This is LMDB's default.
 const DEFAULT_MAP_BYTES: u64 = 1 << 20;
 const PAGE_BYTES: u64 = 4096;
 
@@ -26,8 +26,8 @@ pub enum Replace {
 pub struct LoadReport {
     pub records: u64,
     pub map_bytes: u64,
-    /// The map size in the dump's header, if it had to be adjusted: rounded up to whole pages, or grown to fit the
-    /// records.
+    /// The map size that the dump's header requested. Set only if the actual size differs, because it was rounded up to
+    /// whole pages or grown to fit the records.
     pub asked_map_bytes: Option<u64>,
 }
 
@@ -56,8 +56,8 @@ pub fn load<R: BufRead>(
     let mut file = open(map_bytes)?;
     let mut chunk = Chunk::default();
     while chunk.fill(&mut dump)? {
-        // The file records its map size, which can never shrink. So start with the size from the dump's header, and
-        // double it only when the map is full.
+        // LMDB stores the map size in the file, and the size can never shrink. To keep it small, start with the size
+        // from the dump's header and double it only when the map is full.
         while !chunk.append_to(&file)? {
             drop(file);
             map_bytes = map_bytes.saturating_mul(2);
@@ -109,7 +109,7 @@ struct Chunk {
 }
 
 impl Chunk {
-    /// Reads the next records of a dump. Returns `false` if there are none.
+    /// Replaces the chunk's contents with the next records of `dump`. Returns `false` if no records are left.
     fn fill<R: BufRead>(&mut self, dump: &mut DumpReader<R>) -> Result<bool, DumpError> {
         self.bytes.clear();
         self.lens.clear();

@@ -41,7 +41,7 @@ pub fn merge<R: BufRead>(
     Ok(dump.records())
 }
 
-/// Opens a file with its own map size or the dump's, whichever is larger.
+/// Opens `target` with the larger of two map sizes: the file's current one and the one in the dump's header.
 fn open(target: &Path, asked: Option<u64>) -> Result<File, DumpError> {
     let file = File::open(target, FileOptions::EXISTING)?;
     let asked = usize::try_from(asked.unwrap_or(0)).unwrap_or(usize::MAX) / 4096 * 4096;

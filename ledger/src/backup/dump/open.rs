@@ -9,10 +9,10 @@ use flate2::bufread::MultiGzDecoder;
 use super::{DumpError, DumpReader};
 
 const BUFFER_BYTES: usize = 1 << 20;
-/// The first bytes of a gzip file. An uncompressed dump cannot match them, because it starts with a letter.
+/// The first bytes of a gzip file. An uncompressed dump always starts with a letter, so it cannot be mistaken for gzip.
 const GZIP_MAGIC: &[u8] = &[0x1f, 0x8b];
 
-/// Opens a dump, compressed or not. Without a path, reads standard input.
+/// Opens a dump, which may be gzip-compressed. Reads standard input if `path` is `None`.
 pub fn open_dump(path: Option<&Path>) -> Result<DumpReader<Box<dyn BufRead>>, DumpError> {
     let name = path.map_or_else(|| "standard input".to_owned(), |path| path.display().to_string());
     let failed = |source| DumpError::Io { name: name.clone(), operation: "reading", source };

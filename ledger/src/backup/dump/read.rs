@@ -13,12 +13,12 @@ use crate::store::KeyValue;
 pub const MAX_VALUE_BYTES: usize = 256 << 20;
 /// The longest key that LMDB supports.
 const MAX_KEY_BYTES: usize = 511;
-/// Limits on the length and number of a dump's header lines.
+/// The maximum length of a header line, and the maximum number of header lines.
 const HEAD_LINE_BYTES: usize = 1024;
 const HEAD_LINES: usize = 32;
 
-/// Reads the records of a dump one by one. Hexadecimal digits may have either case; everything else must be as
-/// `mdb_dump -n` writes it.
+/// Reads the records of a dump one by one. Hexadecimal digits may be upper or lower case; everything else must be
+/// exactly as `mdb_dump -n` writes it.
 pub struct DumpReader<R> {
     lines: DumpLines<R>,
     map_bytes: Option<u64>,
@@ -104,7 +104,7 @@ impl DumpHeader {
             let line = lines.next(HEAD_LINE_BYTES, HEADER_END)?;
             let text = std::str::from_utf8(line).ok().map(str::to_owned);
             let Some((name, value)) = text.as_deref().and_then(|text| text.split_once('=')) else {
-                return Err(lines.error("the header of a dump must have lines NAME=VALUE"));
+                return Err(lines.error("the header of a dump must have lines of the form NAME=VALUE"));
             };
             if (name, value) == ("HEADER", "END") {
                 let missing =
@@ -127,7 +127,7 @@ impl DumpHeader {
         match (name, value) {
             ("format", "bytevalue") | ("type", "btree") => {}
             ("format", "print") => {
-                return Err("a dump made with -p cannot be loaded; dump without it".to_owned());
+                return Err("a dump made with -p cannot be loaded; dump again without -p".to_owned());
             }
             ("format" | "type", other) => return Err(format!("{name}={other} is not supported")),
             ("database", _) => {
@@ -175,8 +175,8 @@ struct DumpLines<R> {
 }
 
 impl<R: BufRead> DumpLines<R> {
-    /// The next line, without its line ending. `expected` describes the line for the error message if the dump ends
-    /// here.
+    /// Reads the next line, without its line ending. If the dump has no more lines, the error message uses `expected`
+    /// to say what is missing.
     fn next(&mut self, most_bytes: usize, expected: &str) -> Result<&[u8], DumpError> {
         self.line.clear();
         self.number += 1;

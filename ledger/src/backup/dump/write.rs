@@ -39,7 +39,7 @@ fn write_dump(
 }
 
 /// Like [`dump`], for a file that may be modified during the dump. Fails if a page or a record is damaged. If `replace`
-/// is `Some((key, value))`, the dump has `value` for that key instead of the stored value.
+/// is `Some((key, value))`, then `value` replaces the stored value of `key` in the dump.
 pub fn write_held_dump(
     file: &HeldFile<'_>,
     replace: Option<KeyValue<'_>>,

@@ -1,14 +1,14 @@
 //! Rolls the files of a stopped node back to a block that the members agreed on. Everything above that block is
 //! removed, and the network continues under a new id, so that all old votes are void.
 //!
-//! Each store changes in one transaction, which also writes the new network id into the store's meta record. The
+//! Each store is rolled back in one transaction, which also writes the new network id into the store's meta record. The
 //! network file is updated first and the block store last. If the process dies in between, the node refuses to start,
-//! because the block store is behind the network file. When the rollback is run again, the ids show which stores still
-//! need to be rolled back.
+//! because the block store is behind the network file. When the rollback is run again, the stores' network ids show
+//! which of them still need to be rolled back.
 //!
 //! If a store has several files, its transaction runs on the file that contains the agreed block and makes that file
-//! the newest one again. Once it commits, the later files are no longer part of the store, even if the process dies
-//! before removing them.
+//! the newest one again. Once the transaction commits, the later files are no longer part of the store, even if the
+//! process dies before removing them.
 
 mod blocks;
 mod receipts;
@@ -104,8 +104,8 @@ impl Rollbacks {
         self.head
     }
 
-    /// Returns what a rollback would remove, and writes nothing. Fails if the chain does not have the block, the state
-    /// at the block does not match its header, or a store belongs to another network.
+    /// Returns what a rollback would remove, and writes nothing. Fails if the chain does not contain the target block,
+    /// if the state after that block does not match the block's header, or if a store belongs to another network.
     pub fn check(&self, rollback: &Rollback) -> Result<Undone, LedgerError> {
         let Rollback { height, block } = *rollback;
         if height > self.head.height {
@@ -168,7 +168,7 @@ impl Rollbacks {
         self.receipts.remove_leftovers()?;
         blocks::truncate(&self.block, &head, &after)?;
         self.block.remove_leftovers()?;
-        // The state must match the block after the rollback, too.
+        // Check again that the state matches the block's header, now that the rollback is complete.
         state::check_root(&self.merkle, &to)
     }
 

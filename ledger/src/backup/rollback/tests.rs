@@ -69,7 +69,8 @@ fn records(folder: &Path, kind: FileKind) -> Records {
     records
 }
 
-/// All records of the chain, without network ids, rollbacks and votes.
+/// All block, state and receipt records, except for the meta records (which contain the network id) and the rollback
+/// records.
 fn chain(folder: &Path) -> Vec<Records> {
     let of = |kind| {
         let records = records(folder, kind).into_iter();

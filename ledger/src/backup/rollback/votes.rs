@@ -1,5 +1,5 @@
-//! Rolls back the vote store: deletes the votes, which are void under the new network id, and keeps the proofs of the
-//! remaining blocks.
+//! Rolls back the vote store. The votes are deleted, because they are void under the new network id. The proofs of the
+//! remaining blocks are kept.
 
 use ledger_types::BlockHeader;
 
@@ -7,7 +7,7 @@ use super::Votes;
 use crate::store::{ConsensusFile, RecordChange, StoreError, schema};
 
 /// Returns the records to delete and the initial records to write. Damaged records are deleted too: a damaged proof is
-/// useless, and a vote is void anyway.
+/// useless, and a damaged vote would be deleted anyway.
 pub(super) fn changes(
     file: &ConsensusFile,
     last: &BlockHeader,

@@ -31,7 +31,8 @@ impl StoredSet {
         let paths = entries.flatten().map(|entry| entry.path());
         let folders = paths.filter(|path| !path.is_symlink() && !Self::is_temporary(path));
         let mut sets: Vec<Self> = folders.flat_map(|folder| Self::open(&folder)).collect();
-        // The manifest's time has only whole seconds, so the modification time breaks ties.
+        // The timestamp in the manifest has a resolution of one second, so the manifest's modification time breaks
+        // ties.
         let modified =
             |set: &Self| Manifest::path(&set.folder).metadata().and_then(|file| file.modified()).ok();
         sets.sort_by_cached_key(|set| (set.manifest.time.clone(), modified(set)));
@@ -72,9 +73,9 @@ impl StoredSet {
         }
     }
 
-    /// Deletes this network's oldest sets in the same parent folder until `keep` remain, including this one. Returns
-    /// the deleted folders. Incomplete sets are not counted. Sets with more blocks than this one are kept, because they
-    /// may contain blocks that the node has lost.
+    /// Deletes the oldest of this network's sets in the same parent folder, until `keep` sets remain, counting this
+    /// one. Returns the deleted folders. Incomplete sets are not counted. Sets with more blocks than this one are never
+    /// deleted, because they may contain blocks that the node has lost.
     pub fn delete_older(&self, keep: NonZeroUsize) -> Result<Vec<PathBuf>, SetError> {
         let mut others = Self::beside(&self.folder)?;
         others.retain(|set| {

@@ -46,8 +46,8 @@ impl NewSet<'_> {
         SetWriter { new: self, draft, vote_record: None, progress }.write(files.hold()?)
     }
 
-    /// Backs up a ledger while it continues to commit blocks. If `vote_record` is `Some((key, value))`, the dump of the
-    /// vote store has `value` for that key instead of the stored value.
+    /// Backs up a ledger while it continues to commit blocks. If `vote_record` is `Some((key, value))`, then `value`
+    /// replaces the stored value of `key` in the dump of the vote store.
     pub fn of_running(
         &self,
         ledger: &Ledger,

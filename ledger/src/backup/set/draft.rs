@@ -45,7 +45,8 @@ impl SetDraft {
 
     /// Adds a hard link to a file of another set.
     pub(super) fn link(&mut self, set: &Path, name: &str) -> io::Result<()> {
-        // Resolve symbolic links first. A hard link to a symbolic link would leave this set dependent on the target.
+        // Resolve symbolic links first. Otherwise the new set would contain a symbolic link and depend on a file
+        // outside the set.
         let original = set.join(name).canonicalize()?;
         let bytes = original.metadata()?.len();
         fs::hard_link(original, self.path().join(name))?;

@@ -49,10 +49,10 @@ pub enum SetError {
         file: String,
         height: u64,
         found: Box<BlockId>,
-        /// What the block store has at that height.
+        /// The phrase that completes "the block store ...": either its block at that height, or where it ends.
         blocks: String,
     },
-    #[error("{}: the set belongs to network {found}, this node to {expected}", path.display())]
+    #[error("{}: the set belongs to network {found}, but this node belongs to {expected}", path.display())]
     OtherNetwork { path: PathBuf, found: NetworkId, expected: NetworkId },
     #[error("{}: already exists{advice}", path.display())]
     Exists {

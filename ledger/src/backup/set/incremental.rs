@@ -10,7 +10,7 @@ use super::manifest::{Increment, Manifest, SetRunFile};
 use super::progress::OnProgress;
 use crate::place::Head;
 
-/// An unfinished incremental set. The caller writes the runs, whose format this crate does not know.
+/// An unfinished incremental set. The caller writes the runs, because this crate does not know their format.
 pub struct IncrementalSet {
     draft: SetDraft,
     manifest: Manifest,

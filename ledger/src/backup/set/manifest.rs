@@ -16,8 +16,8 @@ pub(super) const FORMAT: &str = "dgt-backup-1";
 /// The size limit for a manifest, enough for 100,000 files.
 const MAX_BYTES: u64 = 16 << 20;
 
-/// Describes a backup set. Unknown fields are refused, so that an older program cannot restore only part of a set in a
-/// newer format.
+/// Describes a backup set. Unknown fields cause an error; otherwise an older program might silently restore only part
+/// of a set that has a newer format.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Manifest {
@@ -49,7 +49,7 @@ pub struct SetFile {
     pub records: u64,
     /// SHA-256 of the output of `mdb_dump -n FILE | sed '1,/HEADER=END/d'`.
     pub sha256: Hash,
-    /// The identity of a closed file. Files with the same identity have the same records.
+    /// For a closed file, a hash that identifies it. Files with the same hash have the same records.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub closed: Option<Hash>,
 }

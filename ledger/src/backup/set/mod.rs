@@ -1,5 +1,6 @@
 //! Backup sets. A set is a folder with dumps of a node's files, all taken at the same moment, and a manifest that
-//! describes them. An incremental set also contains later blocks, stored as files of runs.
+//! describes them. An incremental set also contains the blocks committed after the dumps, stored as runs in separate
+//! files.
 //!
 //! The dumps are in the format of `mdb_dump -n`, so the standard LMDB tools can load them, too. The manifest is written
 //! last, after the files have been read back from disk. Only then is the folder renamed to its final name, so a set is

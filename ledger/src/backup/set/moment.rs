@@ -19,7 +19,7 @@ pub(super) fn head_of(files: &Files) -> Result<Head, SetError> {
         let id = stored.and_then(|record| record.first_chunk().map(|id| BlockId(*id)));
         if id != Some(head.id) || head.height > blocks.height {
             let blocks = match id {
-                Some(id) => format!("has {id} there"),
+                Some(id) => format!("has block {id} at that height"),
                 None => format!("ends at {}", blocks.height),
             };
             let file = files.of(kind).name().to_owned();

@@ -41,7 +41,8 @@ pub struct Staged {
 }
 
 impl Restoring<'_> {
-    /// Checks the set and loads its dumps into a staging folder. The caller executes the runs of an incremental set.
+    /// Checks the set and loads its dumps into a staging folder. If the set is incremental, the caller must then replay
+    /// the blocks in its runs.
     ///
     /// # Errors
     /// After an error, the existing files are unchanged.
@@ -96,9 +97,9 @@ impl Staged {
         let first = FileName::first(FileKind::Block);
         let mut new = names_in(self.folder())?;
         new.sort_by_key(|name| (*name == first, name.kind != FileKind::Consensus));
-        // Remove the old block and receipts files. Do the same for the names of the new files: even if no old file has
-        // that name, its filter may still exist. Keep the state and vote stores until they are replaced, because an
-        // empty folder would be mistaken for that of a new node.
+        // Remove the old block and receipts files. Include the names of the new files too, because a stale id filter
+        // may exist under such a name even if the file does not. Keep the state and vote stores until they are
+        // replaced, because an empty data directory would look like a new node.
         let stale = [vec![first], names_in(&self.data)?, new.clone()].concat();
         for name in stale.iter().filter(|name| matches!(name.kind, FileKind::Block | FileKind::Receipts)) {
             name.remove_from(&self.data).map_err(SetError::io(&name.path_in(&self.data), "removing"))?;

@@ -7,8 +7,8 @@ use bytes::Bytes;
 use crate::place::Head;
 use crate::store::{File, Snapshot, StoreError, schema};
 
-/// Compares a file's records with the expected ones and counts them by table. At the end, the counts reveal records
-/// that should not exist.
+/// Compares a file's records with the expected ones and counts them by table. At the end, these counts are compared
+/// with the table sizes to detect extra records.
 pub(super) struct Audit<'a> {
     view: Snapshot<'a>,
     head: Option<Head>,
@@ -23,12 +23,12 @@ impl<'a> Audit<'a> {
         Ok(Self { view: file.read()?, head, seen })
     }
 
-    /// The file's own head; `None` if it has no records of any block.
+    /// The file's own head; `None` if no block has been written to the file.
     pub(super) fn head(&self) -> Option<Head> {
         self.head
     }
 
-    /// Whether the file should have the records of a height.
+    /// Whether the file's head is at or above `height`, so that the file should have the records for that height.
     pub(super) fn reaches(&self, height: u64) -> bool {
         self.head.is_some_and(|head| height <= head.height)
     }

@@ -50,8 +50,8 @@ impl<'a> BlockCheck<'a> {
             Block::decode(record.slice(64..)).map_err(|error| audit.damaged(name(), error.to_string()))?;
         self.check_header(height, &id, &block).map_err(|reason| audit.damaged(name(), reason))?;
         self.audits[index].count(key[0], 1);
-        // Each later file has a copy of the epoch records. Until it receives its first block, it also has a copy of the
-        // head record.
+        // Every later file has a copy of the epoch records. A file that has no blocks yet also has a copy of the
+        // previous file's head record.
         let audits = &mut self.audits[index..];
         let head = Head { height, id, state_root: block.header.state_root };
         audits.iter().try_for_each(|audit| audit.expect_head(&head))?;
@@ -88,19 +88,20 @@ impl<'a> BlockCheck<'a> {
         self.audits[self.store.index_at(height)]
             .expect(&key, &height.to_be_bytes(), || format!("height of block {id}"))?;
         for (place, batch) in BatchPlace::all(block) {
-            let name = || format!("place of batch {}", batch.id);
+            let name = || format!("position of batch {}", batch.id);
             self.expect_place(&batch.id, &place, name)?;
         }
         for (place, transaction) in TransactionPlace::all(block) {
-            let name = || format!("place of transaction {}", transaction.id);
+            let name = || format!("position of transaction {}", transaction.id);
             self.expect_place(&transaction.id, &place, name)?;
-            let name = || format!("content of transaction {}", transaction.id);
+            let name = || format!("content hash of transaction {}", transaction.id);
             self.expect_place(&transaction.content_hash(), &place, name)?;
         }
         Ok(())
     }
 
-    /// An index record must exist if and only if the chain has reached the height at which it is written.
+    /// Checks the index record of `id`. The record must exist if and only if the chain has reached the height at which
+    /// the record is due to be written.
     fn expect_place<I: Id>(
         &mut self,
         id: &I,
@@ -138,7 +139,7 @@ impl<'a> BlockCheck<'a> {
     }
 }
 
-/// Starts the audit of a file, and checks that the file records every rollback that led to its network id.
+/// Starts the audit of a file, and checks that the file contains a record of every rollback that led to its network id.
 fn audit_with_rollbacks<'a>(file: &'a File, lineage: &Lineage) -> Result<Audit<'a>, StoreError> {
     let mut audit = Audit::new(file)?;
     let network_id = schema::network_of(file, FileKind::Block)?;
@@ -149,8 +150,8 @@ fn audit_with_rollbacks<'a>(file: &'a File, lineage: &Lineage) -> Result<Audit<'
     Ok(audit)
 }
 
-/// Checks that no id is indexed in two files. Within one file, an id that was committed twice shows up as a wrong index
-/// record, but two files could each hold a correct record for it.
+/// Checks that no id is indexed in two files. If an id was committed twice within one file, its index record is wrong
+/// for one of the two occurrences. Across two files, however, each file could have a correct record.
 fn check_ids_are_unique(store: &NumberedStore) -> Result<(), StoreError> {
     if store.count() == 1 {
         return Ok(());

@@ -15,7 +15,8 @@ pub(super) struct EpochCheck {
 }
 
 impl EpochCheck {
-    /// Checks the next block (SPEC 3.16 E2). `audits` covers the file that contains the block, and all later files.
+    /// Checks the next block (SPEC 3.16 E2). `audits[0]` is the audit of the file that contains the block; the rest are
+    /// the audits of all later files.
     pub(super) fn check(&mut self, audits: &mut [Audit<'_>], header: &BlockHeader) -> Result<(), StoreError> {
         let rules = [
             (header.epoch == self.epochs.len() as u64, "the header belongs to another epoch"),

@@ -22,7 +22,7 @@ pub(in crate::backup) struct Files {
 }
 
 impl Files {
-    /// Opens all files. Without an expected lineage, the block store determines the network.
+    /// Opens all files. If `expected` is `None`, the network's lineage is read from the block store.
     pub(in crate::backup) fn open(
         lock: FileLock,
         directory: &Path,
@@ -79,7 +79,8 @@ pub(in crate::backup) fn check_presence(directory: &Path) -> Result<(), LedgerEr
     })
 }
 
-/// Checks the meta record of each store's newest file. `files` must be in the order of [`FileKind::ALL`].
+/// Returns the network's lineage, after checking it against the meta record of each store's newest file. `files` must
+/// be in the order of [`FileKind::ALL`].
 fn network_of(
     files: [&File; 4],
     first_blocks: &File,

@@ -14,7 +14,7 @@ pub struct Finalized {
     /// The height of the finalized block: either `height` itself, or a greater one if the certificate is for a
     /// descendant.
     pub block_height: u64,
-    /// The id of that block.
+    /// The id of the finalized block.
     pub block: BlockId,
 }
 
@@ -39,7 +39,7 @@ pub trait CertificateCheck {
     /// Checks an intact record. Returns the decoded record if it is a finalization, and `None` otherwise.
     ///
     /// # Errors
-    /// Returns the reason if the record is invalid or its certificate proves nothing.
+    /// Returns an error message if the record is invalid or its certificate fails verification.
     fn check(&self, key: &[u8], record: Bytes, chain: &CheckedChain) -> Result<Option<Finalized>, String>;
 }
 
@@ -48,11 +48,11 @@ pub trait CertificateCheck {
 pub(super) struct FinalityCheck {
     /// Finalizations of blocks that are in the block store.
     pub(super) committed: u64,
-    /// Finalizations of blocks above the head, which the node writes at its next start.
+    /// Finalizations of blocks above the head. The node commits these blocks at its next start.
     pub(super) ahead: u64,
 }
 
-/// Checks every record of the vote store. Without a [`CertificateCheck`], checks only the seals.
+/// Checks every record of the vote store. Without a [`CertificateCheck`], checks only the records' checksums (seals).
 pub(super) fn check(
     files: &Files,
     chain: &CheckedChain,
@@ -61,9 +61,10 @@ pub(super) fn check(
     let Files { consensus, committed, lineage } = files;
     let head = chain.height;
     let file = consensus.file();
-    // Anyone can append a boundary block whose new committee consists of their own keys. So a committee is trusted only
-    // if the previous committee finalized the boundary, or if the members agreed to roll back to the boundary or one of
-    // its descendants. The scan below visits finalizations in ascending order of height.
+    // Anyone with access to the files can append a boundary block whose new committee consists of their own keys. A
+    // committee is therefore trusted only if the previous committee finalized the boundary, or if the members agreed on
+    // a rollback to the boundary or to one of its descendants. The scan below visits finalizations in ascending order
+    // of height.
     let agreed = lineage.origin().map(|origin| origin.height).filter(|height| *height <= head);
     let mut unproven = chain.epochs.iter().skip_while(|epoch| Some(epoch.height) <= agreed).peekable();
     let mut finality = FinalityCheck::default();
@@ -95,7 +96,7 @@ pub(super) fn check(
             return Err(StoreError::damaged(file.name(), format!("finalization of height {height}"), reason));
         }
         match found.height {
-            0 => return Err(damaged("block 0 is not voted on".to_owned())),
+            0 => return Err(damaged("block 0 cannot be finalized".to_owned())),
             height if height <= head => finality.committed += 1,
             _ => finality.ahead += 1,
         }

@@ -7,17 +7,20 @@ use crate::chain::LedgerError;
 use crate::place::{BatchPlace, Head, TransactionPlace};
 use crate::store::{File, FileKind, StoreError, schema};
 
-/// Adds a hint to the error about a damaged file if the file looks merged.
+/// If the error reports a damaged file that appears to have been merged, appends a hint to the error.
 pub(super) fn explain(files: &Files, error: LedgerError) -> LedgerError {
     let LedgerError::Store(StoreError::Damaged { file, record, reason }) = error else { return error };
     let kind = FileKind::ALL.into_iter().find(|kind| files.of(*kind).name() == file);
     let is_merged = kind.is_some_and(|kind| has_more_than_its_head(files.of(kind), kind).unwrap_or(false));
-    let reason =
-        if is_merged { format!("{reason}, as after mdb_load into an existing file") } else { reason };
+    let reason = if is_merged {
+        format!("{reason}; mdb_load may have merged an older dump into this file")
+    } else {
+        reason
+    };
     StoreError::Damaged { file, record, reason }.into()
 }
 
-/// Whether a store has records of a height above its own head.
+/// Whether a store has records for a height above its own head.
 fn has_more_than_its_head(file: &File, kind: FileKind) -> Result<bool, StoreError> {
     let Some(above) = Head::of(file)?.and_then(|head| head.height.checked_add(1)) else { return Ok(false) };
     let first = match kind {

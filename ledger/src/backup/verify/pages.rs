@@ -1,4 +1,4 @@
-//! Checks the pages of all files and the seals of their records, before LMDB opens any of them.
+//! Checks the pages of all files and the checksums (seals) of their records, before LMDB opens any file.
 
 use std::path::Path;
 

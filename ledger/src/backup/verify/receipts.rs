@@ -21,7 +21,8 @@ pub(super) struct ReceiptCheck<'a> {
     head: Option<Head>,
     /// The audit of the receipts file that covers the current block.
     audit: Audit<'a>,
-    /// Batches whose stored rejection belongs to a block that has not been checked yet, with the height of that block.
+    /// Batches whose stored rejection comes from a later block that has not been checked yet. Each maps to the height
+    /// of that block.
     later: BTreeMap<BatchId, u64>,
 }
 
@@ -39,8 +40,8 @@ impl<'a> ReceiptCheck<'a> {
         self.head
     }
 
-    /// Checks the records of a block and returns the state changes in its receipts. Returns `None` above the store's
-    /// head.
+    /// Checks the records of a block and returns the state changes in its receipts. Returns `None` if the block is
+    /// above the store's head.
     pub(super) fn check(&mut self, head: &Head, block: &Block) -> Result<Option<BlockChanges>, StoreError> {
         if !self.audit.reaches(head.height) {
             return Ok(None);

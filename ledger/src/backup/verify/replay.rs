@@ -22,9 +22,9 @@ const BLOCKS_AT_ONCE: u64 = 256;
 /// layers. After a crash, the state store lags by at most a few dozen blocks.
 const MOST_LAYERS: usize = 1_000;
 
-/// Replays the blocks and returns the height reached. This is the head, unless the state store lags too far behind it.
-/// Blocks whose parent states are no longer kept are skipped. Calls `progress` with the number of blocks replayed and
-/// the total.
+/// Replays the blocks and returns the height reached. That height is the head's, unless the state store lags too far
+/// behind. Skips blocks whose parent state has been pruned. Calls `progress` with the number of blocks replayed and the
+/// total.
 pub(super) fn check(
     files: &Files,
     registry: Arc<dyn FamilyRegistry>,

@@ -22,17 +22,17 @@ pub struct VerifyOptions<'a> {
     pub directory: PathBuf,
     /// The genesis from which block 0 must have been created. If `None`, block 0 determines the network.
     pub genesis: Option<&'a GenesisBlock>,
-    /// Checks finalizations. Without it, only the seals of the vote store are checked.
+    /// The checker for finalizations. If `None`, only the checksums (seals) of the vote store's records are checked.
     pub certificates: Option<&'a dyn CertificateCheck>,
-    /// The transaction families, used to replay all blocks on all cores. Without them, nothing is executed.
+    /// The transaction families with which to replay all blocks, on all cores. If `None`, no block is replayed.
     pub registry: Option<Arc<dyn FamilyRegistry>>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum VerifyStep {
-    /// Checks the pages of the files and the seals of their records. Progress is in bytes.
+    /// Checks the pages of the files and the checksums (seals) of their records. Progress is in bytes.
     Pages,
-    /// Compares every record with what the blocks produce. Progress is in blocks.
+    /// Compares every record with the value derived from the blocks. Progress is in blocks.
     Records,
     /// Replays every block. Progress is in blocks.
     Execution,
@@ -50,13 +50,13 @@ pub struct Summary {
     pub batches: u64,
     /// Committed transactions.
     pub transactions: u64,
-    /// Rejections, repeated ones included.
+    /// The number of rejections. A batch that was rejected several times counts each time.
     pub rejections: u64,
     /// Addresses that have a value at the head of the state store.
     pub state_values: u64,
     /// The number of heights with a finalization (block 0 never has one). `None` if certificates were not checked.
     pub finalizations: Option<u64>,
-    /// The number of finalized blocks above the block store's head. The node writes them at its next start.
+    /// The number of finalized blocks above the block store's head. The node commits these blocks at its next start.
     pub finalized_ahead: u64,
     /// The height of the receipt store's head. If it is `None` or below the block store's head, the node replays the
     /// missing blocks at its next start.

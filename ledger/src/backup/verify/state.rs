@@ -22,7 +22,7 @@ pub(super) struct StateCheck<'a> {
     oldest: u64,
     /// The number of leaves in the tree of the previous block.
     leaves: u64,
-    /// The number of values found so far that are reachable from the oldest kept tree.
+    /// The number of values found so far that are reachable from the tree at `oldest`.
     old_values: u64,
 }
 
@@ -47,8 +47,8 @@ impl<'a> StateCheck<'a> {
         self.oldest
     }
 
-    /// Checks the records that a block wrote. If the state changes from the block's receipts are available (`changes`),
-    /// the records must match them too.
+    /// Checks the records that a block wrote. `changes` contains the state changes from the block's receipts, if they
+    /// are available. The records must then match those changes too.
     pub(super) fn check(&mut self, head: &Head, changes: Option<&BlockChanges>) -> Result<(), StoreError> {
         if !self.audit.reaches(head.height) {
             return Ok(());
@@ -96,7 +96,7 @@ impl<'a> StateCheck<'a> {
         Ok(values)
     }
 
-    /// Checks a height against the previous one.
+    /// Checks the state at `height` by comparing it with the state at the previous height.
     fn check_change(
         &mut self,
         height: u64,
@@ -148,8 +148,8 @@ impl<'a> StateCheck<'a> {
         Ok(())
     }
 
-    /// Checks the records that pruning left at `height`, which is at most `oldest`. At `oldest` itself, also checks the
-    /// whole tree.
+    /// Checks the records written at `height` that survived pruning. `height` must be at most `oldest`. If it equals
+    /// `oldest`, also checks the whole tree.
     fn check_old(
         &mut self,
         height: u64,
@@ -201,14 +201,14 @@ impl<'a> StateCheck<'a> {
             parts.push(part);
         }
         if stale.encode() != parts {
-            return Err(self.audit.damaged(name(0), "not split into the right parts"));
+            return Err(self.audit.damaged(name(0), "the list is not split into parts correctly"));
         }
         self.audit.count(schema::STATE_VERSION, parts.len() as u64);
         Ok(stale)
     }
 
-    /// Completes the check after the head block: the presence records must match the tree. Returns how many addresses
-    /// have a value.
+    /// Completes the check by comparing the presence records with the tree, and returns the number of addresses that
+    /// have a value. Call it after checking the head block.
     pub(super) fn finish(mut self) -> Result<u64, StoreError> {
         let Some(head) = self.audit.head() else { return self.audit.finish().map(|()| 0) };
         let mut old = 0;

@@ -1,5 +1,5 @@
-//! Random batches that conflict in every possible way: few addresses, prefixes of all lengths, duplicates and
-//! dependencies.
+//! Generates random batches that conflict in every possible way: through shared addresses, prefixes of all lengths,
+//! duplicates and dependencies.
 
 use std::sync::{Arc, LazyLock};
 
@@ -39,9 +39,9 @@ impl Random {
 /// A network setting that transactions of the workload read and change.
 const SETTING: &str = "load.setting";
 
-/// A test family whose payload is a list of 37-byte steps, each with an operation, an address and a number. The values
-/// it writes depend on everything it has read so far. A payload that begins with `v` instead sets one address to a
-/// value of any length.
+/// A test family whose payload is a list of 37-byte steps. Each step has an operation, an address and a number. The
+/// values that a transaction writes depend on everything it has read so far. A payload that begins with `v` is a
+/// special case: it sets one address to a value of any length.
 struct Steps;
 
 impl TransactionFamily for Steps {
@@ -103,7 +103,7 @@ struct Made {
     payload: Vec<u8>,
 }
 
-/// The number of addresses in a workload. The first [`HOT`] are used more often.
+/// The number of addresses in a workload. The first [`HOT`] addresses are used more often than the rest.
 const ADDRESSES: usize = 400;
 const HOT: usize = 8;
 
@@ -219,7 +219,8 @@ impl Load {
         match self.random.below(12) {
             0 => "abc".to_owned(),
             1 => self.fresh_id(),
-            // The id that the next transaction will have, so that a batch may depend on a later one.
+            // The next id to be generated after this transaction's id. It usually goes to the batch's next transaction,
+            // or to the batch itself.
             2 => id(self.count + 2),
             _ if self.made.is_empty() => self.fresh_id(),
             _ => self.an_earlier_one().id,

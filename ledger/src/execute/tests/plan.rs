@@ -1,4 +1,4 @@
-//! Compares the planner with the definition of a conflict, pair by pair.
+//! Checks the planner against a reference that tests every pair of batches for a conflict.
 
 use bytes::Bytes;
 use ledger_types::{AddressPrefix, Batch};
@@ -28,7 +28,7 @@ impl Said {
         }
     }
 
-    /// Whether the batches conflict by the literal definition.
+    /// Whether the two batches conflict. This is a direct implementation of the planner's definition of a conflict.
     fn conflicts_with(&self, other: &Self) -> bool {
         fn any<T>(a: &[T], b: &[T], meet: impl Fn(&T, &T) -> bool) -> bool {
             a.iter().any(|a| b.iter().any(|b| meet(a, b)))
@@ -113,8 +113,8 @@ fn the_number_of_joins_is_bounded_by_the_declarations() {
     let mut random = Random(7);
     let mut loads: Vec<Vec<Access>> = Vec::new();
     let access = |text: &str, is_output, batch| Access { prefix: text.parse().unwrap(), is_output, batch };
-    // Many batches read prefixes of one address, of every length. Then other batches write addresses that all these
-    // prefixes cover.
+    // Many batches read prefixes of the same address, with every prefix length represented. Other batches then write
+    // addresses that all these prefixes cover.
     let mut nested: Vec<Access> =
         (0..2_000).map(|batch| access(&"00".repeat(batch % 35), false, batch)).collect();
     nested.extend((0..256).map(|end| access(&format!("{}{end:02x}", "00".repeat(34)), true, 2_000 + end)));

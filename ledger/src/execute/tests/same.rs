@@ -1,4 +1,4 @@
-//! Executes workloads both sequentially and in parallel. At least 30% of their batches conflict.
+//! Checks that sequential and parallel execution give the same result. At least 30% of the test batches conflict.
 
 use std::sync::Arc;
 
@@ -19,13 +19,13 @@ use crate::execute::{
 use crate::roots;
 use crate::testing::{options, slot};
 
-/// The number of chains, and of blocks in each.
+/// The number of test chains, and the number of blocks per chain.
 const CHAINS: u64 = 8;
 const BLOCKS: u64 = 200;
 
 type Plan = fn(&[&Batch]) -> Vec<Group>;
 
-/// Always plans, even when it is not worthwhile.
+/// A planner that always groups the batches, even when planning is not worthwhile.
 fn planned(batches: &[&Batch]) -> Vec<Group> {
     Declared::of(batches).groups(batches.len())
 }
@@ -58,8 +58,8 @@ impl Case {
     }
 }
 
-/// Builds the blocks of a chain sequentially and passes each to `show` until it returns `false`. Some blocks are
-/// executed on uncommitted parents.
+/// Builds a chain with sequential execution and passes each block to `show`. Stops early if `show` returns `false`.
+/// Some blocks are executed on uncommitted parents.
 fn for_each_case(seed: u64, blocks: u64, mut show: impl FnMut(&Case) -> bool) {
     let folder = TempDir::new().unwrap();
     let mut options = options(folder.path());
@@ -130,7 +130,8 @@ fn proposal(case: &Case) -> Vec<ProposedEntry> {
     entries.collect()
 }
 
-/// Four invalid variants of the proposal: an extra candidate, a repeated entry, reversed order, and changed outcomes.
+/// Four invalid variants of the proposal: with an extra candidate, with a repeated entry, in reverse order, and with
+/// the first and last entries marked as valid.
 fn invalid_proposals(case: &Case) -> Vec<Vec<ProposedEntry>> {
     let valid = proposal(case);
     let mut invalid = vec![valid.clone(), valid.clone(), valid.clone(), valid.clone()];
@@ -147,7 +148,8 @@ fn invalid_proposals(case: &Case) -> Vec<Vec<ProposedEntry>> {
     invalid
 }
 
-/// A header that matches these entries, so that only execution detects the invalid proposal.
+/// Creates a header whose entries root matches `entries`, so that only execution can detect that the proposal is
+/// invalid.
 fn header_of(valid: &BlockHeader, entries: &[ProposedEntry]) -> BlockHeader {
     let entries: Vec<_> = entries.iter().map(ProposedEntry::as_proposed).collect();
     BlockHeader { entries_root: roots::of_entries(&entries), ..valid.clone() }
@@ -246,7 +248,7 @@ fn changes_a_block(plan: Plan) -> bool {
     })
 }
 
-/// Plans after `omit` has removed some of the declarations.
+/// Plans the batches after `omit` has removed some of their declarations.
 fn plan_of(batches: &[&Batch], omit: impl Fn(&mut Declared)) -> Vec<Group> {
     let mut declared = Declared::of(batches);
     omit(&mut declared);

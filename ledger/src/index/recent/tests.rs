@@ -15,7 +15,7 @@ use crate::store::{File, FileKind, FileOptions, StoreError, schema};
 use crate::testing::{commit, options, put, several};
 use crate::{Ledger, OpenOptions, Reader};
 
-/// High enough for every slice to be written at least twice.
+/// A chain height at which every slice of the index has been written at least twice.
 const HEIGHT: u64 = 170;
 
 /// A chain whose blocks were committed one by one. Index 0 is genesis.
@@ -59,7 +59,8 @@ impl Chain {
         records
     }
 
-    /// Looks up all ids of this chain in a ledger that contains only its first blocks, or all of them.
+    /// Checks the lookup of every id in this chain. `ledger` may contain only a prefix of the chain, in which case the
+    /// later ids must not be found.
     fn check_found(&self, ledger: &Ledger) {
         let reader = ledger.reader();
         let head = ledger.head().height;

@@ -24,9 +24,9 @@ use super::{TreeUpdate, presence as presences, tree as trees};
 type Changes = BTreeMap<Address, Option<Bytes>>;
 type Content = BTreeMap<Address, Bytes>;
 
-/// Test addresses in two namespaces. The key hashes of the last five share their first 16 bits with the first address's
-/// key hash. This produces branches whose only child is another branch, so that a deletion can collapse several levels
-/// at once.
+/// Test addresses in two namespaces. The first address and the last five have key hashes that start with the same 16
+/// bits. This produces branches whose only child is another branch, so that a deletion can collapse several levels at
+/// once.
 static ADDRESSES: LazyLock<Vec<Address>> = LazyLock::new(|| {
     let numbered = |n: u32| {
         let mut address = Address([if n.is_multiple_of(2) { 0x1c } else { 0x5b }; Address::LEN]);

@@ -17,7 +17,8 @@ fn prefix(bytes: &[u8]) -> AddressPrefix {
     hex.parse().unwrap()
 }
 
-/// Prefixes that match everything, a namespace, one address, and nothing.
+/// Test prefixes. They range from one that matches every address, through a namespace and a single address, to some
+/// that match nothing.
 fn prefixes() -> Vec<AddressPrefix> {
     let one = AddressPrefix::from(ADDRESSES[14]);
     vec![AddressPrefix::ALL, prefix(&[0x1c; 3]), prefix(&[0x5b; 31]), one, prefix(&[0]), prefix(&[0xff])]
@@ -146,7 +147,7 @@ fn the_lowest_and_the_highest_address_are_found() {
     }
 }
 
-/// Counts the seeks of a query.
+/// A cursor that counts its seeks.
 struct Counting<'a>(&'a BTreeMap<Vec<u8>, Bytes>, Cell<usize>);
 
 impl PresenceCursor for Counting<'_> {

@@ -153,7 +153,7 @@ fn an_empty_sibling_has_only_one_encoding() {
     let explicit = [&[1, 0, 1, 0x80][..], &EMPTY_ROOT.0].concat();
     assert!(StateProof::decode(explicit.into()).is_err());
     assert!(StateProof::decode(vec![1, 0, 1, 0x40].into()).is_err(), "nonzero padding bits must be invalid");
-    assert!(StateProof::decode(vec![1, 1, 1].into()).is_err(), "257 siblings");
+    assert!(StateProof::decode(vec![1, 1, 1].into()).is_err(), "a proof with 257 siblings must be invalid");
     assert!(StateProof::decode(vec![1, 0, 1, 0].into()).is_ok());
 }
 

@@ -1,4 +1,4 @@
-//! Caching the top of the tree does not change the result of an update, and never mutates a shared branch.
+//! Tests that caching the top of the tree does not change the result of an update, and never mutates a shared branch.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -57,7 +57,7 @@ proptest! {
                     held.push((kept, Branch::clone(branch)));
                 }
             }
-            // Simulate a restart: the top is empty and is filled by reads.
+            // Simulate a restart: the cache starts empty and is refilled by reads.
             if lost >> (version % 16) & 1 == 1 {
                 top = new_top();
             }

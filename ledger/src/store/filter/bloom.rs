@@ -1,5 +1,5 @@
-//! Split block Bloom filters as defined by Apache Parquet (parquet-format, `BloomFilter.md`): an id sets one bit in
-//! each of the eight words of one block.
+//! Split-block Bloom filters, as defined by Apache Parquet (parquet-format, `BloomFilter.md`). Each id maps to one
+//! block, and sets one bit in each of that block's eight words.
 
 use std::hash::{BuildHasher as _, RandomState};
 
@@ -8,7 +8,7 @@ use siphasher::sip::SipHasher13;
 pub(super) type BloomBlock = [u32; 8];
 pub(super) const BLOCK_BITS: usize = 256;
 
-/// The odd constants of the Parquet format, one for each word of a block.
+/// The salt constants from the Parquet format: one odd multiplier for each word of a block.
 const MULTIPLIERS: BloomBlock =
     [0x47b6_137b, 0x4497_4d91, 0x8824_ad5b, 0xa2b7_289d, 0x7054_95c7, 0x2df1_424b, 0x9efc_4947, 0x5c6b_fb31];
 
@@ -32,7 +32,7 @@ impl Default for FilterSeed {
     }
 }
 
-/// The position of an id in one filter.
+/// An id's hash under one filter's seed. It selects the block and the bits within the block.
 #[derive(Clone, Copy)]
 pub(super) struct BloomHash(u64);
 

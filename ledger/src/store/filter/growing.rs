@@ -4,14 +4,15 @@ use super::bloom::{BLOCK_BITS, BloomBlock, BloomHash, FilterSeed, Fingerprint};
 
 /// Bits per id, for a false positive rate of about 1 in 200.
 const BITS: usize = 12;
-/// The number of blocks in the first part (half a megabyte). Each further part has four times as many.
+/// The number of Bloom blocks in the filter's first part (half a megabyte). Each further part has four times as many as
+/// the one before.
 const FIRST_BLOCKS: usize = 1 << 14;
 /// The maximum number of blocks in a part (128 MiB). Once a part of this size is full, further ids are still added to
 /// it, which raises the false positive rate.
 const MOST_BLOCKS: usize = 1 << 22;
 
-/// A Bloom filter that grows by adding parts. It uses 1.5 bytes per id, four to five times as much just after growing,
-/// and never more than 171 MiB.
+/// A Bloom filter that grows by adding parts. It uses 1.5 bytes per id when full, and four to five times as much just
+/// after a part is added. It never uses more than 171 MiB.
 #[derive(Default)]
 pub(in crate::store) struct GrowingFilter {
     seed: FilterSeed,
@@ -47,7 +48,7 @@ impl GrowingFilter {
         }
     }
 
-    /// Never `false` for an id that was added.
+    /// Whether the id may have been added. There are no false negatives.
     pub(in crate::store) fn may_have(&self, id: Fingerprint) -> bool {
         let hash = BloomHash::of(id, self.seed);
         self.parts.iter().any(|part| hash.is_in(&part.blocks[hash.block_among(part.blocks.len())]))

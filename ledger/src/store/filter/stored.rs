@@ -1,8 +1,8 @@
 //! The filter of a closed file, stored beside it (`ledger/FORMAT.md`).
 //!
 //! A false negative would let a transaction be committed twice. To prevent this, the header identifies the file that
-//! the filter was built from, and each page has a seal: a checksum that also covers the header and the page's number. A
-//! page that cannot be read or does not match its seal is treated as containing every id.
+//! the filter was built from, and each page has a seal: a checksum over the page, its number and the header. A page
+//! that cannot be read or does not match its seal is treated as containing every id.
 
 use std::fs;
 use std::io::{self, Write as _};
@@ -49,7 +49,7 @@ impl FilterHeader {
         hasher.finalize().to_be_bytes()
     }
 
-    /// An id's hash, its page, and its block in the page.
+    /// Returns an id's hash, its page number, and the index of its Bloom block within the page.
     fn locate(&self, id: Fingerprint) -> (BloomHash, usize, usize) {
         let hash = BloomHash::of(id, self.seed);
         let block = hash.block_among(self.pages * PAGE_BLOCKS);
@@ -94,7 +94,7 @@ impl StoredFilter {
         self.is_damaged.load(Ordering::Relaxed)
     }
 
-    /// Never `false` for an id of the closed file.
+    /// Whether the closed file may contain the id. There are no false negatives.
     pub(in crate::store) fn may_have(&self, id: Fingerprint) -> bool {
         let (hash, page, block) = self.header.locate(id);
         self.with_page(page, |page| hash.is_in(&page[block])).unwrap_or(true)
@@ -136,7 +136,8 @@ impl StoredFilter {
     }
 }
 
-/// Writes a filter with bounded memory: each pass over all ids fills the next window of pages.
+/// Writes a filter with bounded memory. Only a window of pages is held in memory, so the caller makes one pass over all
+/// ids per window.
 pub(in crate::store) struct FilterWriter {
     file: TempFile,
     header: FilterHeader,

@@ -35,13 +35,13 @@ impl NumberedStore {
         found.map(|(index, _)| &self.get(index).file).collect()
     }
 
-    /// Loads the newest file's existing ids into its filter, and preloads the filters of the closed files. The newest
-    /// file may be written or closed meanwhile.
+    /// Loads the newest file's existing ids into its filter, and preloads the filters of the closed files. It is safe
+    /// to write to or close the newest file while this runs.
     pub(crate) fn load_ids(&self, go_on: &dyn Fn() -> bool) -> Result<(), StoreError> {
         let index = self.count() - 1;
         if matches!(self.ids.read()[index], FileIds::InMemory { older: None, .. }) {
-            // Fill a separate filter without holding the lock, because this thread may have a low priority and would
-            // stall other threads.
+            // Fill a separate filter without holding the lock. This thread may have a low priority, so holding the lock
+            // could stall other threads.
             let mut loaded = GrowingFilter::default();
             self.get(index).for_each_id(go_on, |key| loaded.add(Fingerprint::of(key)))?;
             if let FileIds::InMemory { older, .. } = &mut self.ids.write()[index] {
@@ -112,8 +112,8 @@ impl NumberedStore {
     }
 
     fn write_filter(&self, closed: &NumberedFile, go_on: &dyn Fn() -> bool) -> Result<(), StoreError> {
-        // Check the file while counting its ids. A filter built from a damaged file could lack ids, and would remain in
-        // use after the file is restored.
+        // Check the file for damage while counting its ids. A filter built from a damaged file could lack ids, and
+        // would remain in use even after the file is restored.
         let mut ids = 0;
         closed.file.hold()?.for_each_stored(|key, _| {
             ids += usize::from(self.kind.is_id(key));

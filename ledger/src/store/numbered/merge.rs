@@ -8,7 +8,7 @@ use crate::store::{File, KeyValue, StoreError};
 
 impl NumberedStore {
     /// Calls `visit` with each stored record whose key starts with `prefix`, in key order. If a key occurs in several
-    /// files, only the newest record is visited, and `shadowed` is called with the key for each of the older files.
+    /// files, only the newest record is visited, and `shadowed` is called once for each older file that has the key.
     pub(crate) fn for_each_merged(
         &self,
         prefix: &[u8],

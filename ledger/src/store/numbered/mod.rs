@@ -1,12 +1,13 @@
 //! The block store and the receipt store, each a series of numbered files.
 //!
 //! Each file contains the records written by a range of blocks. Only the newest file is written to; the others are
-//! closed. The store's content is the union of its files, and the newest record of a key wins. This is exactly what a
-//! single file would contain.
+//! closed. The store's content is the union of its files; if several files have the same key, the newest record wins.
+//! The content is therefore the same as if the store were a single file.
 //!
-//! Crash recovery follows one rule: **a store ends with its first file that is not marked as closed.** Starting the
-//! next file and rolling back into an earlier one are therefore atomic: each takes effect with the LMDB transaction
-//! that changes this mark. Any later files are leftovers, which readers ignore and the next start removes.
+//! Crash recovery follows one rule: **a store ends with its first file that is not marked as closed.** This makes it
+//! atomic to start the next file or to roll back into an earlier one: each takes effect with the LMDB transaction that
+//! sets or clears the closed mark. Any later files are leftovers. Readers ignore them, and they are removed at the next
+//! startup.
 
 mod ids;
 mod merge;
@@ -35,7 +36,7 @@ pub(crate) struct NumberedStore {
     /// while it is being closed, and closing it does not have to wait for them.
     slots: Vec<OnceLock<Box<NumberedFile>>>,
     count: AtomicUsize,
-    /// The filter of each file.
+    /// For each file, a filter that tells which ids it may contain.
     ids: RwLock<Vec<FileIds>>,
     leftovers: Vec<FileName>,
 }
@@ -103,9 +104,9 @@ impl NumberedFile {
         Head::of(&self.file)?.ok_or_else(|| StoreError::damaged(self.file.name(), "head", "missing"))
     }
 
-    /// A hash that identifies a closed file's contents. The file's height range, the chain and the network's rollbacks
-    /// determine these contents. The hash also covers the record count, to distinguish an incomplete copy from the
-    /// original.
+    /// A hash that identifies a closed file's contents. It covers the file's height range, the chain and the network's
+    /// rollbacks, which together determine the contents. It also covers the record count, to distinguish an incomplete
+    /// copy from the original.
     pub(crate) fn identity(&self) -> Result<Hash, StoreError> {
         let kind = self.name.kind;
         let network_id = schema::network_of(&self.file, kind)?;

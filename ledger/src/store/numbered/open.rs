@@ -44,7 +44,8 @@ impl NumberedStore {
         Ok(receipts)
     }
 
-    /// `last_height` returns the last height of a missing file, if the other files reveal it.
+    /// Opens the files of one store. If a file is missing, `last_height` is called for the error message: it returns
+    /// the missing file's last height, if that can be inferred from the other files.
     fn open(
         directory: &Path,
         kind: FileKind,
@@ -120,8 +121,8 @@ impl NumberedStore {
         Err(StoreError::Mismatch { name: self.last().name, other: name, reason })
     }
 
-    /// Whether a file contains only the records that it inherited on creation, and is not ahead of the store's newest
-    /// file.
+    /// Whether a file is unused: it contains only the records that it inherited on creation, and its head is no higher
+    /// than that of the store's newest file.
     fn is_unused(&self, file: &File) -> Result<bool, StoreError> {
         let height = |file| Ok::<_, StoreError>(Head::of(file)?.map(|head| head.height));
         let view = file.read()?;
@@ -152,8 +153,8 @@ impl NumberedStore {
     }
 }
 
-/// Opens a file with `open`, unless it is closed and has a successor. In that case it is opened read-only and without a
-/// lock.
+/// Opens a file. A closed file that has a successor is opened read-only and without a lock. Any other file is opened
+/// with `open`.
 fn open_file(path: &Path, has_successor: bool, open: OpenNewest<'_>) -> Result<File, StoreError> {
     if has_successor {
         let file = open_closed(path)?;

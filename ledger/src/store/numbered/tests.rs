@@ -12,7 +12,7 @@ use crate::{Ledger, LedgerError, OpenOptions};
 
 /// A file size limit that fits about 15 blocks.
 const SMALL: u64 = 96 << 10;
-/// A file size limit that gives each block a pair of its own.
+/// A file size limit so small that each block gets its own pair of files.
 const TINY: u64 = 1;
 
 fn open(folder: &Path, file_bytes: u64) -> Result<Ledger, LedgerError> {

@@ -46,7 +46,7 @@ impl NumberedStore {
         let height = last.head()?.height;
         last.file.sync()?;
         let file = create_successor(&last.file, &name.path_in(&self.directory))?;
-        // Until the closed mark is durable, recovery treats the new file as a leftover and removes it.
+        // Until the old file's closed mark is durable, recovery treats the new file as a leftover and removes it.
         schema::mark_closed(&last.file)?;
         last.file.sync()?;
         last.file.retire();
@@ -80,7 +80,8 @@ impl NumberedStore {
         self.remove_leftovers()
     }
 
-    /// Removes the files past the end of the store, and the filter of a file that is no longer closed.
+    /// Removes the leftover files past the end of the store. Also removes the newest file's stored filter, which exists
+    /// if that file was closed and then reopened.
     pub(crate) fn remove_leftovers(&mut self) -> Result<(), StoreError> {
         while let Some(name) = self.leftovers.pop() {
             name.remove_from(&self.directory).map_err(StoreError::io(name, "removing"))?;
@@ -93,8 +94,8 @@ impl NumberedStore {
 /// Creates the next file, with the records that it inherits from `previous`. The file has a temporary name until it is
 /// durable.
 fn create_successor(previous: &File, path: &Path) -> Result<File, StoreError> {
-    // Check for space first: LMDB maps its new lock file, and writing to that map on a full disk would kill the
-    // process.
+    // Check for free space first. LMDB memory-maps the new lock file, and writing to that mapping on a full disk would
+    // kill the process.
     free_space::check(previous)?;
     let failed = || StoreError::io(path.display(), "creating");
     let unfinished = TempFile::create(path, 0o600).map_err(failed())?;

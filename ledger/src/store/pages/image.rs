@@ -85,7 +85,9 @@ impl<'a> Image<'a> {
         }
         let page = RawPage::new(self.bytes(number, number * self.page_size as u64, self.page_size)?);
         if page.number() != number {
-            return Err(self.damaged(number, format!("its header says page {}", page.number())));
+            return Err(
+                self.damaged(number, format!("its header has the wrong page number, {}", page.number()))
+            );
         }
         Ok(page)
     }
@@ -107,8 +109,8 @@ pub(super) struct Used {
 
 impl Used {
     pub(super) fn new(image: &Image<'_>, last_page: u64, meta_page: u64) -> Result<Self, StoreError> {
-        // Free pages may be past the end of the file. Each takes 8 bytes in the free list, so the file's size limits
-        // their number.
+        // Check that `last_page` is plausible. Free pages may be past the end of the file, but each takes 8 bytes in
+        // the free list, so the file's size limits how many there can be.
         let most = image.pages().saturating_add(image.bytes / 8);
         if last_page < META_PAGES - 1 || last_page > most {
             return Err(
@@ -134,7 +136,11 @@ impl Used {
         let word = usize::try_from(page / 64).ok().and_then(|at| self.words.get_mut(at));
         match word {
             Some(word) if *word & bit == 0 => *word |= bit,
-            _ => return Err(image.damaged(page, format!("it is used twice, once by page {from}"))),
+            _ => {
+                return Err(
+                    image.damaged(page, format!("it is referenced twice, the second time by page {from}"))
+                );
+            }
         }
         Ok(())
     }

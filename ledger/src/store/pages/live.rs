@@ -8,8 +8,8 @@ use super::{PageCount, Pages, check_seals};
 use crate::store::env::PageHold;
 use crate::store::{File, FileStats, StoreError};
 
-/// A consistent view of a file, for long reads. Unlike a snapshot, it does not use the memory map, so the map can grow
-/// meanwhile. Freed pages are not reused while the view exists.
+/// A consistent view of a file, for long reads. Unlike a snapshot, it does not use the memory map, so it does not stop
+/// the map from growing. Freed pages are not reused while the view exists.
 pub struct HeldFile<'a> {
     file: &'a File,
     state: FileState,

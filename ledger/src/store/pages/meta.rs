@@ -1,4 +1,4 @@
-//! The two meta pages. Transaction N writes page N modulo 2, so one of them is always intact.
+//! The two meta pages. Transaction N writes meta page `N % 2`, so the other one stays intact during the write.
 
 use super::image::Image;
 use super::page::{HEADER, META_PAGES, RawPage, word16, word32, word64};
@@ -14,8 +14,8 @@ const NO_PAGE: u64 = u64::MAX;
 const BYTES: usize = 152;
 /// The page sizes that LMDB supports.
 const PAGE_SIZES: std::ops::RangeInclusive<u32> = 512..=0x8000;
-/// The flags of the free list: it has integer keys. LMDB also stores the environment's MDB_NOSUBDIR flag in the same
-/// field.
+/// The expected flags of the free list: only the flag for integer keys. LMDB also stores the environment's
+/// `MDB_NOSUBDIR` flag in the same field.
 const FREE_FLAGS: u16 = 0x08;
 const NO_SUB_DIR: u16 = 0x4000;
 
@@ -89,7 +89,7 @@ fn parse(page: &RawPage, page_size: u32) -> Result<Meta, &'static str> {
         (word64(bytes, 24) == 0, "it requests a fixed map address"),
         (word32(bytes, 40) == page_size, "the meta pages have different page sizes"),
         (free_flags & !NO_SUB_DIR == FREE_FLAGS, "the free list has invalid flags"),
-        (word32(bytes, 88) == 0 && record_flags == 0, "the main database has flags"),
+        (word32(bytes, 88) == 0 && record_flags == 0, "the main database has unexpected flags"),
         (word64(bytes, 32) / u64::from(page_size) > last_page, "the map is too small to hold all pages"),
     ];
     if let Some((_, reason)) = rules.iter().find(|(holds, _)| !holds) {

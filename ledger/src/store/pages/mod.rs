@@ -70,7 +70,8 @@ pub fn check_structure(path: &Path) -> Result<PageCount, StoreError> {
 pub(super) fn check_length(path: &Path) -> Result<(), StoreError> {
     let (name, file) = open(path)?;
     let pages = Pages::of(&name, &file, None)?;
-    // Pages past the end of the file are harmless if they are all free, which only the full check can tell.
+    // The file may be shorter than its meta page says, provided that all missing pages are free. Only the full check
+    // can confirm this.
     if pages.snapshot.meta.last_page >= pages.image.pages() {
         pages.walk(&mut |_, _, _| Ok(()))?;
     }
@@ -147,8 +148,8 @@ impl<'a> Pages<'a> {
     }
 }
 
-/// Returns a visitor that checks seals. The visitor checks nothing in a file with an unsupported format version, since
-/// opening such a file fails anyway.
+/// Returns a visitor that checks seals. If the file has an unsupported format version, the visitor checks nothing,
+/// since opening the file will fail anyway.
 fn check_seals(name: &str) -> impl FnMut(u64, &[u8], &[u8]) -> Result<(), StoreError> + use<> {
     let name = name.to_owned();
     let mut is_sealed = false;
@@ -163,12 +164,12 @@ fn check_seals(name: &str) -> impl FnMut(u64, &[u8], &[u8]) -> Result<(), StoreE
     }
 }
 
-/// The free list of one state. It maps a transaction to the pages that the transaction freed.
+/// The free list of one state of the file. It maps each transaction to the pages that it freed.
 struct FreeList<'a> {
     image: &'a Image<'a>,
     /// The last transaction that freed a page.
     newest: Option<u64>,
-    /// For each free page: the number of the page that lists it, then its own number.
+    /// One pair per free page: the number of the free-list page that lists it, and the number of the free page itself.
     pages: Vec<(u64, u64)>,
 }
 
@@ -179,7 +180,7 @@ impl FreeList<'_> {
             value.chunks_exact(8).map(|word| u64::from_le_bytes(word.try_into().unwrap_or_default()));
         let count = words.next().and_then(|count| usize::try_from(count).ok());
         let Some(count) = count.filter(|count| *count <= words.len()) else {
-            return Err(self.image.damaged(page, "an entry of the free list is longer than its record"));
+            return Err(self.image.damaged(page, "a free-list record is too short for its page count"));
         };
         let mut above = u64::MAX;
         for number in words.take(count) {
@@ -192,9 +193,9 @@ impl FreeList<'_> {
         Ok(())
     }
 
-    /// Checks that `transaction` is the newest one in the free list. It must be, because every transaction frees the
-    /// previous root page, if there was one. This detects an older meta page whose corrupted transaction id makes it
-    /// look like the newest.
+    /// Checks that `transaction` is the newest transaction in the free list. This holds in an intact file, because
+    /// every transaction frees the previous root page, if there was one. The check catches a corrupted transaction id
+    /// that makes the older meta page look like the newer one.
     fn check_newest(&self, transaction: u64, follows_empty: bool, meta_page: u64) -> Result<(), StoreError> {
         let frees_nothing = transaction <= 1 || follows_empty;
         match self.newest {

@@ -2,9 +2,9 @@
 
 /// The number of meta pages, which are the first pages of a file.
 pub(super) const META_PAGES: u64 = 2;
-/// The length of a page header. Its fields are the page number (u64), an unused u16, the flags (u16), and `lower` and
-/// `upper` (u16 each), which bound the free space. An overflow page has a page count (u32) instead of the last two. The
-/// offsets of the nodes follow the header and end at `lower`.
+/// The length of a page header. Its fields are the page number (u64), an unused u16, the flags (u16), and the bounds of
+/// the free space, `lower` and `upper` (u16 each). An overflow page has a page count (u32) instead of the bounds. The
+/// header is followed by an array of node offsets, which ends at `lower`.
 pub(super) const HEADER: usize = 16;
 /// The length of a node header. It has four u16 fields: the low and high halves of the data length, the flags, and the
 /// key length. In a branch page, the first three fields together hold the child's page number.
@@ -119,7 +119,7 @@ pub(super) fn word64(bytes: &[u8], at: usize) -> u64 {
     u64::from_le_bytes(array(bytes, at))
 }
 
-/// The `N` bytes at an offset. Callers stay within bounds; otherwise the result is all zeros.
+/// The `N` bytes at an offset, or all zeros if they are out of bounds. Callers never read out of bounds.
 fn array<const N: usize>(bytes: &[u8], at: usize) -> [u8; N] {
     bytes.get(at..).and_then(|rest| rest.first_chunk()).copied().unwrap_or([0; N])
 }

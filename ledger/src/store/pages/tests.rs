@@ -68,7 +68,7 @@ impl Sample {
     }
 }
 
-/// Checks an image and its seals without LMDB, and returns the records found.
+/// Checks the pages and seals of a file's bytes without using LMDB, and returns the records found.
 fn read(bytes: &Vec<u8>) -> Result<(PageCount, Records), StoreError> {
     let mut records = Records::new();
     let count = Pages::of("sample.lmdb", bytes, None)?.walk(&mut |page, key, stored| {
@@ -152,7 +152,7 @@ fn a_changed_byte_is_detected_or_has_no_effect() {
     let mut found = 0;
     let mut dead = 0;
     for round in 0..1_500 {
-        // Only a few bytes of the meta pages matter, so every second round targets those bytes.
+        // Only the first 152 bytes of each meta page matter, so every other round targets those bytes.
         let end = if round % 2 == 0 { 152 } else { bytes.len() };
         let mut at = random.next_u32() as usize % end;
         if round % 4 == 0 {
@@ -167,7 +167,7 @@ fn a_changed_byte_is_detected_or_has_no_effect() {
                 dead += 1;
                 if dead % 10 == 0 {
                     std::fs::write(&copy, &changed).unwrap();
-                    assert!(read_by_lmdb(&copy) == sample.records, "byte {at}: LMDB reads something else");
+                    assert!(read_by_lmdb(&copy) == sample.records, "byte {at}: LMDB reads different records");
                 }
             }
         }
@@ -203,7 +203,7 @@ fn swapped_zeroed_truncated_and_stale_pages_are_detected() {
             match read(&bytes) {
                 Err(_) => {}
                 Ok((_, records)) if records == sample.records => *unseen += 1,
-                // If the new meta page is lost, the commit never happened, and LMDB returns the previous state.
+                // Losing the new meta page undoes the commit, so the previous state is read.
                 Ok((_, records)) => {
                     assert!(page < 2 && records == older_records, "page {page}: unexpected state");
                 }
@@ -211,7 +211,8 @@ fn swapped_zeroed_truncated_and_stale_pages_are_detected() {
         }
     }
     let count = read(&newer).unwrap().0;
-    // Only the two meta pages and free pages may change unnoticed. A stale page often equals the current one.
+    // Only the two meta pages and free pages may be zeroed or swapped unnoticed. Stale pages are not checked here,
+    // because the old version of a page often equals the current one.
     let [zeroed, swapped, _stale] = unseen;
     assert!(zeroed.max(swapped) <= 2 + count.free, "{unseen:?} of {count:?}");
     assert!(!is_sound(newer[..newer.len() / 2].to_vec()), "a file cut in half passed the check");

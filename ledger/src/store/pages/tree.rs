@@ -77,7 +77,7 @@ impl<'a> Tree<'a> {
         let Described { branch_pages, leaf_pages, overflow_pages, entries, .. } = *self.described;
         match found == (PageCounts { branch_pages, leaf_pages, overflow_pages, entries }) {
             true => Ok(found),
-            false => Err(self.image.damaged(from, "its counts do not match the tree")),
+            false => Err(self.image.damaged(from, "its page and entry counts do not match the tree")),
         }
     }
 

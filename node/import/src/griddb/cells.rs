@@ -44,8 +44,8 @@ impl GridDbType {
         }
     }
 
-    /// The text format in which values of this type are stored in a STRING column, because dgt's containers lack the
-    /// type. `None` if they support it.
+    /// If dgt's containers lack this type, the text format used to store its values in a STRING column. Otherwise
+    /// `None`.
     pub(super) fn text_format(self) -> Option<&'static str> {
         match self {
             Self::Scalar(_) => None,

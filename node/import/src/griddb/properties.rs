@@ -7,7 +7,7 @@ use txfamilies::container::{Column, ColumnType, TableSchema};
 use super::cells::GridDbType;
 use crate::source::quoted;
 
-/// The name of the key column that is added to a collection that has no key.
+/// The name of the key column that is added when a GridDB collection has no key.
 const ROW_NUMBER: &str = "row_no";
 
 #[derive(Default, Deserialize)]
@@ -22,7 +22,7 @@ pub(super) struct GridDbProperties {
     time_interval_info: Vec<IntervalProperties>,
     column_set: Vec<ColumnProperties>,
     row_key_set: Vec<String>,
-    /// Up to GridDB 4.2: whether the first column is the key.
+    /// Whether the first column is the key. Used by GridDB 4.2 and earlier.
     row_key_assigned: bool,
     index_set: Vec<IndexProperties>,
     #[serde(flatten)]
@@ -101,7 +101,7 @@ impl GridDbProperties {
         let label = label.trim().to_ascii_lowercase();
         let name = self.name().to_ascii_lowercase();
         let rest = label.strip_prefix("public.").unwrap_or(&label).strip_prefix(&name);
-        // An export that is split into time intervals appends each interval's dates to the label.
+        // If the export is split into time intervals, the label ends with the interval's dates.
         let is_interval = |rest: &str| rest.replace(|it: char| it.is_ascii_digit(), "") == "_--_--";
         rest.is_some_and(|rest| rest.is_empty() || is_interval(rest))
     }

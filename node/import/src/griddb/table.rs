@@ -53,7 +53,7 @@ impl GridDbTable {
         self.schema.columns().len() > self.properties.types().len()
     }
 
-    /// Reads the data files in `folder`, and calls `visit` with the file name and the row for each row.
+    /// Reads the data files in `folder`. Calls `visit` for each row, passing the file name and the row.
     pub fn read<E: From<ImportError>>(
         &self,
         folder: &Path,
@@ -124,7 +124,7 @@ impl GridDbTable {
             folder.value(kind, cell).map_err(|reason| RowError { column: Some(column.name.clone()), reason })
         });
         let mut row = values.collect::<Result<Row, _>>()?;
-        // Append the row number if the collection has no key of its own. For other containers this does nothing.
+        // If the GridDB container has no key of its own, append the row number. Otherwise this does nothing.
         row.resize(columns.len(), Value::Integer(number));
         self.schema.check_row(row)
     }

@@ -1,4 +1,4 @@
-//! The less common forms of GridDB's exports.
+//! Tests of the less common forms of GridDB exports.
 
 use std::fs::write;
 use std::path::Path;

@@ -17,7 +17,7 @@ fn schema(kind: ColumnType) -> TableSchema {
     TableSchema::new(columns.into(), &["id".parse().unwrap()]).unwrap()
 }
 
-/// Formats a row as its values separated by `|`, or as its error.
+/// Formats a row's values, separated by `|`. If the row is invalid, formats its error instead.
 fn describe(schema: &TableSchema, row: SourceRow) -> String {
     match row.values {
         Ok(values) => {

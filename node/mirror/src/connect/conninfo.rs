@@ -48,8 +48,8 @@ fn take_value(text: &str) -> ConnectResult<(String, &str)> {
     Ok((value, chars.as_str()))
 }
 
-/// Parses `[user[:password]@][host[:port],...][/dbname][?keyword=value&...]`. A general URL parser would reject a list
-/// of hosts.
+/// Parses `[user[:password]@][host[:port],...][/dbname][?keyword=value&...]`. This is done by hand, because a
+/// general-purpose URL parser would reject a list of hosts.
 fn parse_uri(uri: &str) -> ConnectResult<KeywordValues> {
     let (login, rest) = uri.split_once('@').filter(|(login, _)| !login.contains('/')).unwrap_or(("", uri));
     let (user, password) = split(login, ':');

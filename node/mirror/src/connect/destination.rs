@@ -13,7 +13,7 @@ use super::servers::DatabaseServer;
 use super::session::{DatabaseSession, SessionKind};
 use super::tls::{Encryption, TlsPolicy};
 
-// These defaults differ from libpq's, with which a feed would wait for hours for a server that has vanished.
+// These defaults differ from libpq's. With libpq's defaults, the feed would wait hours for a server that has vanished.
 const CONNECT_TIMEOUT_SECONDS: i32 = 30;
 const KEEPALIVE_IDLE_SECONDS: i32 = 60;
 const KEEPALIVE_INTERVAL_SECONDS: i32 = 10;
@@ -34,7 +34,7 @@ pub struct Destination {
 }
 
 impl Destination {
-    /// Finds the database that `psql ARGUMENT` would connect to, without connecting.
+    /// Determines which database `psql ARGUMENT` would connect to. Does not open a connection.
     pub fn resolve(argument: Option<&str>) -> ConnectResult<Self> {
         let variable = |name: &str| std::env::var_os(name).map(|value| value.to_string_lossy().into_owned());
         let home = std::env::home_dir().unwrap_or_else(|| "/nonexistent".into());
@@ -130,7 +130,7 @@ impl Destination {
     }
 }
 
-/// Runs attempts one after another, until one succeeds or fails with an error that rules out the rest.
+/// Runs attempts one after another, until one succeeds or fails with an error for which `may_continue` is false.
 async fn first_success(
     attempts: Vec<impl Future<Output = ConnectResult<DatabaseSession>>>,
     may_continue: fn(&ConnectError) -> bool,

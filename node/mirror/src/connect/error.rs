@@ -34,12 +34,12 @@ impl ConnectError {
         Self { message: format!("{context}: {}", self.message), ..self }
     }
 
-    /// Combines the errors of several attempts. The last one decides whether the result is temporary.
+    /// Combines the errors of several attempts. The combined error is temporary if the last error is.
     pub(super) fn of_attempts(errors: Vec<Self>) -> Self {
         let is_temporary = errors.last().is_none_or(Self::is_temporary);
         let mut messages: Vec<String> = errors.into_iter().map(|error| error.message).collect();
         messages.dedup();
-        // If there was also an attempt without TLS, the server's lack of TLS is not the cause.
+        // If there are other errors, an attempt without TLS failed too, so the server's lack of TLS is not the cause.
         if messages.len() > 1 {
             messages.retain(|message| message != SERVER_LACKS_TLS);
         }
@@ -64,8 +64,8 @@ impl From<tokio_postgres::Error> for ConnectError {
     }
 }
 
-/// Describes an error by the server's message if there is one, or else by the error and its cause. The error's own
-/// `Display` output shows only its kind.
+/// Returns the server's message if there is one, or else the error followed by its cause. `Display` alone would show
+/// only the kind of error.
 pub fn explain(error: &tokio_postgres::Error) -> String {
     match (error.as_db_error(), error.source()) {
         (Some(from_server), _) => from_server.message().to_owned(),

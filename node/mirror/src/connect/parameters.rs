@@ -1,4 +1,4 @@
-//! Merges connection parameters: the argument overrides the service, which overrides the environment.
+//! Merges connection parameters. The command-line argument overrides the service file, which overrides the environment.
 
 use std::path::{Path, PathBuf};
 
@@ -31,7 +31,7 @@ impl ConnectionParameters {
             values.extend(service_file::find(service, &service_files(variable, &home)?)?);
         }
         values.extend(given);
-        // An empty value still overrides lower-priority sources, and selects the default.
+        // An empty value has already overridden the lower-priority sources. Remove it now, so that the default applies.
         values.retain(|_, value| !value.is_empty());
         match keywords::UNSUPPORTED.iter().find(|(keyword, _)| values.contains_key(keyword)) {
             Some((keyword, _)) => {
@@ -54,7 +54,7 @@ impl ConnectionParameters {
         self.text(keyword).map_or_else(|| self.home.join(default_in_home), PathBuf::from)
     }
 
-    /// Reads a numeric parameter. Returns `None` for zero or a negative value, which disables the feature.
+    /// Reads a numeric parameter. Returns `None` if it is zero or negative, which means that the feature is disabled.
     pub(super) fn positive(&self, keyword: &str, default: i32) -> ConnectResult<Option<u32>> {
         let parse =
             |text: &str| text.trim().parse().map_err(|_| invalid_value(keyword, text, "a whole number"));

@@ -15,7 +15,7 @@ const DEFAULT_PORT: u16 = 5432;
 
 #[derive(Clone)]
 pub(super) struct DatabaseServer {
-    /// A name, an address, or the folder of a Unix socket.
+    /// A host name, an IP address, or the folder that contains a Unix socket.
     host: String,
     /// If set, this address is used and `host` is not resolved.
     address: Option<IpAddr>,

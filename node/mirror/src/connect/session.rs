@@ -12,7 +12,7 @@ use super::error::{ConnectError, ConnectResult, explain};
 /// A connection to a database. Dropping `client` closes it.
 pub struct DatabaseSession {
     pub client: Client,
-    /// Signalled by NOTIFY, and when the connection ends. Signals are merged, so they cannot pile up.
+    /// Signalled by NOTIFY, and when the connection ends. Signals are coalesced, so they cannot pile up.
     pub notifications: Arc<Notify>,
     /// Describes the connection, for example `consortium on db.example:5432 as feed, verify-full`.
     pub description: String,
@@ -51,7 +51,7 @@ impl DatabaseSession {
         let listener = notifications.clone();
         #[allow(
             clippy::disallowed_methods,
-            reason = "a panic closes the connection, which the client reports"
+            reason = "a panic closes the connection, and the client then returns an error"
         )]
         tokio::spawn(async move {
             while let Some(message) = poll_fn(|context| connection.poll_message(context)).await {

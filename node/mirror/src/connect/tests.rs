@@ -1,5 +1,5 @@
-//! Tests cases that `tests/tests/feed` cannot cover. The tests there compare the feed with psql, and must not connect
-//! to default addresses.
+//! Covers cases that the tests in `tests/tests/feed` cannot. Those tests compare the feed with psql over real
+//! connections, so they must avoid the default addresses.
 
 use super::conninfo;
 use super::parameters::ConnectionParameters;

@@ -105,7 +105,7 @@ impl TlsPolicy {
     fn trust(&self) -> ConnectResult<ServerTrust> {
         match self.mode {
             TlsMode::VerifyFull => self.authorities().map(ServerTrust::IssuerAndName),
-            // Like libpq, check the issuer in every mode if the file of root certificates exists.
+            // As in libpq, if the root certificate file exists, the issuer is checked regardless of the mode.
             mode if mode == TlsMode::VerifyCa || self.roots.exists() => {
                 self.authorities().map(ServerTrust::Issuer)
             }

@@ -1,8 +1,8 @@
 //! Verifies a server's certificate.
 //!
-//! rustls applies the Web PKI rules. These exclude three kinds of certificate that libpq accepts and that are common on
-//! database servers: self-signed ones, X.509 version 1, and those that name the host only in the common name. This
-//! module adds support for all three, and leaves everything else to rustls.
+//! rustls applies the Web PKI rules. These rules exclude three kinds of certificate that libpq accepts and that are
+//! common on database servers: self-signed certificates, X.509 version 1 certificates, and certificates that have the
+//! host name only in their common name. This module adds support for all three, and leaves everything else to rustls.
 
 use std::sync::{Arc, LazyLock};
 
@@ -89,7 +89,8 @@ impl Authorities {
             }
         }
         match self.verifier.verify_server_cert(der, chain, host, &[], now) {
-            // `check_name` handles names, so ignore a mismatch. rustls reports one only after accepting the chain.
+            // Ignore a name mismatch, because `check_name` verifies the name separately. rustls reports a mismatch only
+            // after it has accepted the chain.
             Ok(_) | Err(Error::InvalidCertificate(CertificateError::NotValidForNameContext { .. })) => Ok(()),
             Err(error) => Err(error),
         }
@@ -102,8 +103,8 @@ impl Authorities {
         host: &ServerName<'_>,
     ) -> Result<(), Error> {
         let chain: Vec<_> = chain.iter().map(parse).collect::<Result<_, _>>()?;
-        // Ignore the common name if there are name constraints: rustls applies them to alternative names only, so a
-        // common name could evade them.
+        // Ignore the common name if any CA has name constraints. rustls applies the constraints only to subject
+        // alternative names, so a common name could evade them.
         let is_constrained = self.roots.iter().chain(&chain).any(has_name_constraints);
         match common_name(&parse(der)?, host).filter(|_| !is_constrained) {
             Some(name) if matches_host(&name, host) => Ok(()),
@@ -211,7 +212,7 @@ fn has_name_constraints(authority: &Certificate) -> bool {
 }
 
 /// The certificate's common name. Returns `None` if the certificate has a subject alternative name of the same kind as
-/// `host` (DNS or IP), which takes precedence.
+/// `host` (DNS or IP), because that name takes precedence.
 fn common_name(server: &Certificate, host: &ServerName<'_>) -> Option<String> {
     let is_same_kind = |name: &GeneralName| match host {
         ServerName::IpAddress(_) => matches!(name, GeneralName::IpAddress(_)),
@@ -225,7 +226,7 @@ fn common_name(server: &Certificate, host: &ServerName<'_>) -> Option<String> {
     String::from_utf8(attributes.find(|attribute| attribute.oid == COMMON_NAME)?.value.value().to_vec()).ok()
 }
 
-/// A leading `*` stands for one label of a DNS name.
+/// Whether a name from a certificate matches `host`. A leading `*` matches exactly one DNS label.
 fn matches_host(pattern: &str, host: &ServerName<'_>) -> bool {
     match (pattern.strip_prefix("*."), host) {
         (Some(domain), ServerName::DnsName(name)) => {

@@ -1,15 +1,15 @@
 //! The range of keys in each partition.
 //!
-//! Limits are handled as numbers. A character code is used as is. A string of letters and digits is read as a base-36
-//! number, which sorts in the same order as the string. Two ranges are therefore adjacent if one begins at the other's
-//! end plus one.
+//! Range limits are represented as numbers. A limit is either a character code, which is used as is, or a string of
+//! letters and digits. Such a string is read as a base-36 number, which preserves its sort order. Two ranges are
+//! therefore adjacent if the second begins one above the end of the first.
 
 use std::cmp::Ordering;
 
 use super::sections::{PartitionError, PartitionResult, PartitionSection};
 
 const DIGITS: &[u8; 36] = b"0123456789abcdefghijklmnopqrstuvwxyz";
-/// The maximum number of digits in base 36 that fit into a `u128`.
+/// The maximum number of base-36 digits that fit in a `u128`.
 const LONGEST_LIMIT: usize = 24;
 const LIMITS: [&str; 2] = ["MinLimit", "MaxLimit"];
 
@@ -49,8 +49,8 @@ impl KeySlice {
         Ok(Self::Text { start, length: length.unwrap_or(1) })
     }
 
-    /// The partition key expression, as a template into which SQL's `format` inserts the column name. The explicit
-    /// collation makes the expression independent of the server's locale.
+    /// Returns the partition key expression as a template for SQL's `format`, which inserts the column name. The
+    /// explicit collation makes the expression independent of the server's locale.
     pub(super) fn expression(self) -> String {
         match self {
             Self::Text { start, length } => {
@@ -60,7 +60,7 @@ impl KeySlice {
         }
     }
 
-    /// Whether [`Self::expression`] is at least `limit` for this key.
+    /// Whether [`Self::expression`], evaluated on `key`, is at least `limit`.
     pub(super) fn reaches(self, key: &str, limit: u128) -> bool {
         match self {
             Self::Text { start, .. } => {
@@ -135,7 +135,7 @@ impl KeySlice {
     }
 }
 
-/// Returns the value that `read` extracts from the sections. Fails unless it is the same in all of them.
+/// Extracts values from each section with `read`, and returns their common value. Fails if any two differ.
 fn common<T: Copy + PartialEq, I: IntoIterator<Item = T>>(
     sections: &[PartitionSection<'_>],
     what: &str,

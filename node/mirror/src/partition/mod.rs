@@ -1,4 +1,4 @@
-//! Turns a zkDB configuration into PostgreSQL's range partitions.
+//! Turns a partition configuration in zkDB's format into PostgreSQL range partitions.
 //!
 //! `sections` parses the file, `limits` checks that the partitions cover every key exactly once, and `storage` reads
 //! where each partition is stored. The resulting [`PartitionPlan`] is the input to `replace_table.sql`. That script

@@ -1,4 +1,4 @@
-//! A checked configuration, and the script that applies it.
+//! A validated partition configuration, and the script that applies it.
 
 use serde_json::Value;
 
@@ -39,7 +39,7 @@ impl PartitionPlan {
         &self.partitions[index].name
     }
 
-    /// A script for psql that replaces a container's table with one that is partitioned by `column`.
+    /// Returns a psql script that replaces a container's table with a table partitioned by `column`.
     pub fn script(&self, container: &str, column: &str) -> String {
         let partitions: Vec<String> =
             (0..self.partitions.len()).map(|index| self.row(index).to_string()).collect();

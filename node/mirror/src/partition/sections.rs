@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::fmt::Display;
 
 const MOST_PARTITIONS: usize = 256;
-/// The length limit of a partition name. It leaves room for the table name in a 63-byte PostgreSQL identifier.
+/// The maximum length of a partition name. It leaves room for the table name within PostgreSQL's 63-byte limit on
+/// identifiers.
 const LONGEST_NAME: usize = 30;
 const KEYS: [&str; 12] = [
     "MinLimit",
@@ -66,7 +67,7 @@ impl PartitionSection<'_> {
 
 #[derive(Default)]
 pub(super) struct PartitionFile<'a> {
-    /// The values above the first section.
+    /// The values that precede the first section. They apply to every section that does not override them.
     defaults: PartitionSection<'a>,
     pub(super) sections: Vec<PartitionSection<'a>>,
     pub(super) warnings: Vec<String>,

@@ -1,4 +1,4 @@
-//! Reads where a partition is stored.
+//! Reads the settings that specify where a partition is stored.
 
 use std::num::NonZeroU16;
 use std::path::{Component, Path, PathBuf};

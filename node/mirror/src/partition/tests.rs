@@ -1,6 +1,6 @@
 use super::PartitionPlan;
 
-/// Parses a configuration whose lines are separated by spaces.
+/// Parses a configuration that is written with spaces in place of newlines.
 fn parse(words: &str) -> Result<PartitionPlan, String> {
     PartitionPlan::parse(&words.replace(' ', "\n")).map_err(|error| error.to_string())
 }

@@ -44,7 +44,7 @@ async fn small_queued_batches_are_processed_together() {
     assert_eq!((bench.pool.size().0, links.waiting(validator(2), StreamKind::Batches)), (0, 0));
     drop(release);
     assert!(submitted.await.into_iter().all(|answer| answer.is_ok()));
-    assert_eq!(bench.pool.size().0, 40, "each batch is admitted once");
+    assert_eq!(bench.pool.size().0, 40, "each batch should be admitted once");
     let frames = links.waiting(validator(2), StreamKind::Batches);
     assert!((1..=3).contains(&frames), "{frames} frames of 40 batches");
     assert_eq!(bench.changes.try_iter().count(), frames);
@@ -120,7 +120,7 @@ async fn unverified_submissions_are_bounded_even_if_clients_disconnect() {
     assert!(taken > 4 * TAKEN_BYTES, "{each} bytes each");
     assert!(intake.waiting_bytes() <= TAKEN_BYTES, "{}", intake.waiting_bytes());
     drop(release);
-    assert_eq!(intake.submit(vec![unverified(&batch(2))]).await, Ok(()), "there is room again");
+    assert_eq!(intake.submit(vec![unverified(&batch(2))]).await, Ok(()), "the queue should have drained");
 }
 
 #[tokio::test]

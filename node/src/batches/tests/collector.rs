@@ -28,7 +28,7 @@ fn an_arriving_batch_is_verified_at_once() {
         let held = bench.admission.arriving.hold(net_key(from), vec![batch], &Arc::new(Permit::unlimited()));
         assert_eq!(held.len(), 1);
     };
-    // A faulty peer sends a forged batch under a wanted id.
+    // A faulty peer sends a forged batch that has the id of a wanted batch.
     hold(2, forged(&one));
     assert_eq!(collect(&bench, &wanted, Bytes::new()), []);
     assert!(bench.admission.arriving.offence(net_key(2)).unwrap().contains("signature"));
@@ -37,7 +37,7 @@ fn an_arriving_batch_is_verified_at_once() {
     hold(3, other.into_inner());
     assert_eq!(collect(&bench, &wanted, Bytes::new()), wanted);
     assert_eq!(bench.pool.size().0, 2);
-    assert!(bench.changes.try_iter().count() > 0, "the engine is notified");
+    assert!(bench.changes.try_iter().count() > 0, "the engine should be notified");
     bench.admission.arriving.settle();
 }
 
@@ -52,6 +52,6 @@ fn only_the_wanted_batches_of_a_peer_are_taken() {
     assert_eq!(
         collect(&bench, &[wanted.id], Bytes::new()),
         [wanted.id],
-        "the batch is now found in the pool"
+        "the batch should now be found in the pool"
     );
 }

@@ -1,4 +1,4 @@
-//! Tests of the encoding of the batch lists that nodes exchange. Each batch stays exactly as its client signed it.
+//! Tests of how nodes encode the batch lists that they exchange. Each batch must stay exactly as its client signed it.
 
 use bytes::Bytes;
 use ledger_types::batch_list::{decode, encode};

@@ -53,7 +53,7 @@ impl Bench {
     }
 }
 
-/// Keeps all verifying threads busy until the sender is dropped.
+/// Keeps all verifier threads busy until the returned sender is dropped.
 fn occupy(verifiers: &Verifiers, source: BatchSource) -> Sender<()> {
     let (release, released) = channel::<()>();
     let released = Arc::new(Mutex::new(released));

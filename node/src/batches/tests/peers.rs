@@ -1,4 +1,4 @@
-//! Tests of the validation and limits of peer batches.
+//! Tests of how batches from peers are validated and limited.
 
 use std::sync::Arc;
 use std::sync::mpsc::channel;
@@ -52,7 +52,7 @@ async fn a_peers_batches_enter_the_pool_once() {
     assert!((1..=2).contains(&told), "{told}");
     assert_eq!(bench.pool.size().0, 2);
     intake.take(net_key(3), frame).await.unwrap();
-    // Known ids are not verified again.
+    // A batch with a known id is not verified again, so this forgery goes unnoticed.
     intake.take(net_key(3), batch_list::encode([&forged(&batch(1))])).await.unwrap();
     bench.admission.arriving.settle();
     assert_eq!((bench.changes.try_iter().count(), bench.pool.size().0), (0, 2));
@@ -81,7 +81,7 @@ fn the_arriving_batches_of_a_peer_are_bounded() {
     bench.admission.arriving.settle();
     assert_eq!(waiting.now_or_never(), Some(Ok(())));
     bench.admission.arriving.settle();
-    assert_eq!(bench.pool.size().0, ARRIVING_FRAMES + 2, "the frame that waited for room is not lost");
+    assert_eq!(bench.pool.size().0, ARRIVING_FRAMES + 2, "the frame that waited for quota must not be lost");
 }
 
 #[test]
@@ -154,7 +154,7 @@ fn a_late_copy_of_a_decided_batch_is_not_tried_again() {
     bench.admission.arriving.settle();
     assert!(
         bench.pool.contains(&rejected_batch(1).id),
-        "a copy that arrives after LATE_MS counts as a retry"
+        "a copy that arrives LATE_MS after the rejection should count as a retry"
     );
     assert!(bench.pool.contains(&batch(2).id));
     assert_eq!(bench.pool.size().0, 2);

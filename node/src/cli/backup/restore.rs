@@ -35,7 +35,7 @@ impl Restore {
         let network = network_file.as_deref().map(read_network).transpose()?;
         let staged = with_progress(|progress| self.stage(&data, network.as_ref(), progress))?;
         if !self.no_verify {
-            // Verify before replacing any file, so that an invalid set changes nothing.
+            // Verify before replacing any file, so that an invalid backup set leaves the node unchanged.
             Verify::of(staged.folder().to_owned(), network_file).run(out).with_context(|| self.failure())?;
         }
         let manifest = staged.publish()?;

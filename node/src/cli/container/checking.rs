@@ -1,4 +1,4 @@
-//! The first half of an import: decides which rows to send. Nothing here writes to the ledger.
+//! The first phase of an import: decides which rows to send. Nothing here writes to the ledger.
 
 use anyhow::{Error, Result, bail, ensure};
 use import::{Comparison, SourceRow, StagedRows};
@@ -105,8 +105,8 @@ impl<'a> RowChecker<'a> {
         compared.map(|()| CheckedRows { staged: self.staged, skipped: self.skipped })
     }
 
-    /// Unstages the rows that are already on the ledger unchanged, so that a repeated import sends only what is
-    /// missing.
+    /// Removes staged rows that already exist on the ledger with the same values, so that a repeated import sends only
+    /// the missing rows.
     fn skip_unchanged(&mut self, nodes: &Failover) -> Result<()> {
         let prefix = self.definition.rows_prefix();
         let all = self.staged.count();

@@ -29,7 +29,8 @@ pub(in crate::cli) struct CreateContainer {
     /// Forbid changing or deleting rows.
     #[arg(long)]
     insert_only: bool,
-    /// A writer besides the owner: a public key, a public key file, or '*' for anyone; may be repeated.
+    /// Allow this key to write, in addition to the owner: a public key, a public key file, or '*' for anyone; may be
+    /// repeated.
     #[arg(long, value_name = "KEY")]
     writer: Vec<String>,
     #[command(flatten)]

@@ -39,8 +39,8 @@ pub(super) struct Failover {
 }
 
 impl Failover {
-    /// Connects, and also returns the node's status. Fails without retrying if no node responds, because the URL is
-    /// then probably wrong.
+    /// Connects to the first node that responds, and also returns its status. If no node responds, the URL is probably
+    /// wrong, so this fails without retrying.
     pub(super) fn connect(signing: &Signing, fallbacks: &[String]) -> Result<(Self, serde_json::Value)> {
         let mut nodes = vec![signing.connection.clone()];
         nodes.extend(fallbacks.iter().cloned().map(Connection::new));

@@ -15,7 +15,7 @@ pub(super) struct TimeFlags {
     /// The time zone for times that do not specify one, such as Europe/Berlin or +01:00 [default: UTC].
     #[arg(long, value_name = "ZONE", allow_hyphen_values = true)]
     timezone: Option<LocalZone>,
-    /// Truncate times to milliseconds instead of refusing more precise ones.
+    /// Truncate times to milliseconds. Without this flag, times with higher precision are refused.
     #[arg(long)]
     truncate_times: bool,
 }

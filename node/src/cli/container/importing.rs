@@ -25,12 +25,12 @@ use crate::text_file::read_text_file;
     override_usage = "dgt container import [OPTIONS] <NAME> <FILE>\n       dgt container import [OPTIONS] <FILE_properties.json>"
 )]
 pub(in crate::cli) struct ImportRows {
-    /// The container's name. Optional for a GridDB export, whose containers are created if they do not exist.
+    /// The container's name. Optional when importing a GridDB export; in that case, missing containers are created.
     #[arg(value_name = "NAME")]
     name_or_export: String,
     /// A CSV file, - for standard input, or the _properties.json of a GridDB export.
     file: Option<PathBuf>,
-    /// Write bad lines to this new file and import the others.
+    /// Write bad lines to this new file, and import the remaining lines.
     #[arg(long, value_name = "FILE")]
     rejects: Option<PathBuf>,
     #[command(flatten)]
@@ -103,7 +103,7 @@ impl ImportRows {
             })?;
             checker.finish(&writer.nodes)
         };
-        // Check all containers before writing any. Only one is staged at a time, so every container except the first is
+        // Check all containers before writing any. Only one container is staged at a time, so all but the first are
         // read twice.
         if self.rejects.is_none() {
             targets[1..].iter().try_for_each(|(table, target)| check(table, &target.definition).map(drop))?;
@@ -119,7 +119,7 @@ impl ImportRows {
     }
 }
 
-/// The destination of an exported container. It may not exist on the ledger yet.
+/// The container into which a GridDB container is imported. It may not exist on the ledger yet.
 struct ImportTarget {
     definition: Definition,
     exists: bool,

@@ -1,7 +1,7 @@
 //! Keeps several batches in flight, and tracks each until it is committed.
 //!
 //! A batch commits only once, no matter how often it is posted, so after a failure the same signed batches are simply
-//! posted again. Batches may commit in any order, so no two may write the same row.
+//! posted again. Batches may commit in any order, so two batches must never write the same row.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -19,7 +19,7 @@ use crate::cli::submit::{self, BatchRejected};
 /// the client, and still leaves room in the pool for other clients.
 const WINDOW: usize = 30;
 const POLL: Duration = Duration::from_secs(5);
-/// A retried put omits rows that will expire within this time, so that it is not rejected again.
+/// When a `Put` is retried, it omits rows that will expire within this time, so that it is not rejected again.
 const EXPIRY_MARGIN_MS: u64 = 5_000;
 
 pub(super) struct BatchPipeline<'a> {
@@ -58,7 +58,7 @@ impl<'a> BatchPipeline<'a> {
         Ok(())
     }
 
-    /// Waits for all batches, and reports the number of committed rows after each.
+    /// Waits for all batches in flight. After each batch, calls `report` with the number of rows committed so far.
     pub(super) fn drain(&mut self, mut report: impl FnMut(u64)) -> Result<()> {
         while !self.pending.is_empty() {
             self.settle_oldest()?;
@@ -86,7 +86,8 @@ impl<'a> BatchPipeline<'a> {
             Some("COMMITTED") => return Ok(()),
             Some("INVALID") => bail!(BatchRejected(submit::reason(status).to_owned())),
             Some("PENDING") => {}
-            // The node has lost its pool, or the client has failed over to another node.
+            // The node does not know the batch: the node has lost its pool, or the client has failed over to another
+            // node. Resubmit all batches in flight.
             _ => {
                 let mut all = std::iter::once(batch).chain(self.pending.iter().map(|(batch, _)| batch));
                 all.try_for_each(|batch| submit::submit(node, vec![batch.clone()]))?;
@@ -95,8 +96,8 @@ impl<'a> BatchPipeline<'a> {
         bail!(StillPending(id.clone()))
     }
 
-    /// Rebuilds a rejected put without the rows that have expired or are about to, since one expired row fails the
-    /// whole put. Returns `None` if there are no such rows.
+    /// Rebuilds a rejected `Put` without the rows that have expired or are about to expire, since one expired row
+    /// causes the whole `Put` to be rejected. Returns `None` if there is no row to remove.
     fn without_expired_rows(&self, batch: &proto::Batch) -> Result<Option<Payload>> {
         let payload = Payload::decode(&batch.transactions[0].payload).map_err(Error::msg)?;
         let (Some(definition), Verb::Put(mut rows)) = (self.target, payload.verb) else { return Ok(None) };

@@ -141,7 +141,7 @@ struct ChosenRows {
 }
 
 impl ChosenRows {
-    /// Fetches the container's description, and the id of the block as of which it was read.
+    /// Fetches the container's description. Also returns the id of the block whose state was read.
     fn container(&self, head: Option<&str>) -> Result<(ListedContainer, String)> {
         let query = Vec::from_iter(head.map(|head| ("head", head)));
         let answer = self.connection.get(&format!("/containers/{}", self.name), &query)?;
@@ -181,7 +181,7 @@ pub(in crate::cli) struct ListRows {
     /// Show only the row with this key: one value for each key column.
     #[arg(value_name = "VALUE", allow_negative_numbers = true, conflicts_with_all = ["from", "to", "start"])]
     row: Vec<String>,
-    /// Print a proof of the row, or of its absence, for `dgt verify-proof`.
+    /// Print a proof that the row exists or does not exist, which `dgt verify-proof` can check.
     #[arg(long, requires = "row")]
     proof: bool,
     #[command(flatten)]

@@ -6,8 +6,8 @@ use std::path::PathBuf;
 
 use anyhow::{Context as _, Result, ensure};
 
-/// The file is created when the first bad line is found. It is never overwritten: if it already exists, its lines must
-/// match the ones being written, as they do when an import is repeated.
+/// The file is created when the first bad line is found. An existing file is never overwritten: its lines must match
+/// the ones being written, which is the case when an import is repeated.
 pub(super) struct RejectsFile {
     path: PathBuf,
     header: Option<String>,

@@ -1,4 +1,4 @@
-//! The second half of an import: sends the checked rows.
+//! The second phase of an import: sends the validated rows to a node.
 
 use std::io::Write;
 use std::mem;
@@ -14,7 +14,7 @@ use super::pipeline::BatchPipeline;
 use super::writer::ContainerWriter;
 use crate::cli::progress::Progress;
 
-/// No more rows are added to a put once it reaches this size.
+/// Once a `Put` payload reaches this size, no more rows are added to it.
 const PUT_BYTES: usize = PAYLOAD_BYTES / 4;
 
 /// Sends the rows, waits until all are committed, and prints how many were written and skipped.

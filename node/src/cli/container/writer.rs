@@ -22,7 +22,8 @@ pub(super) struct ContainerWriter {
     pub(super) nodes: Failover,
     key: PrivateKey,
     wait: Duration,
-    /// The node's time, and when it was read. Expiry is judged by the node's clock, because the local one may be wrong.
+    /// The time that the node reported, and when it was read. Expiry times are based on the node's clock, because the
+    /// local clock may be wrong.
     clock: (u64, Instant),
 }
 
@@ -45,7 +46,7 @@ impl ContainerWriter {
         self.nodes.retry(|node| remote::find(node, name))?.with_context(|| remote::unknown(name))
     }
 
-    /// A payload for a verb that needs no existing container.
+    /// Creates a payload that is not bound to an existing container's id.
     pub(super) fn payload(&self, name: &Identifier, verb: Verb) -> Payload {
         Payload { until_ms: Some(self.now_ms().saturating_add(VALID_MS)), ..Payload::new(name.clone(), verb) }
     }

@@ -31,7 +31,7 @@ pub(in crate::cli) enum Accounts {
         #[command(flatten)]
         key: AsKey,
     },
-    /// Change an account's limits, or switch the account on or off.
+    /// Change an account's limits, or enable or disable the account.
     Set {
         #[command(flatten)]
         options: Options,

@@ -1,5 +1,5 @@
-//! Parses the charter, the file that defines the coin's terms. Issuing the coin cannot be undone, so terms that affect
-//! its rules have no defaults.
+//! Parses the charter, the file that defines the coin's terms. Issuing the coin cannot be undone, so every term that
+//! affects the coin's rules must be given explicitly.
 
 use std::path::Path;
 

@@ -1,4 +1,5 @@
-//! `dgt dec exchange`. Seller and buyer pass each other a file with one signed transaction per line, in base64.
+//! `dgt dec exchange`. The seller and the buyer exchange files that contain one base64-encoded signed transaction per
+//! line.
 
 use std::io::Write;
 use std::path::{Path, PathBuf};

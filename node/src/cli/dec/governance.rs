@@ -1,4 +1,4 @@
-//! The commands of voters, issuers, the consortium's signers and the coin's admin.
+//! The commands for voters, issuers, the consortium's signers and the coin's admin.
 
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -14,7 +14,7 @@ use super::wallet::{AsKey, AsSigner, Wallet};
 #[derive(Debug, Subcommand)]
 pub(in crate::cli) enum Governance {
     /// Vote to issue the coin. It is issued only once, as soon as enough voters have voted for the same terms.
-    #[command(after_help = concat!("An example of the file:\n\n", include_str!("coin.toml")))]
+    #[command(after_help = concat!("Example file:\n\n", include_str!("coin.toml")))]
     Emission {
         /// The coin's terms, in TOML.
         file: PathBuf,

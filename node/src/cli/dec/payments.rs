@@ -27,8 +27,8 @@ pub(in crate::cli) enum Payments {
         payee: String,
         /// The amount.
         amount: Decimal,
-        /// When the payer may take the coins back, such as 2030-01-31T12:00:00Z. An account with a single owner can
-        /// also use a duration such as 14d.
+        /// The time after which the payer may take the coins back, such as 2030-01-31T12:00:00Z. If the account has a
+        /// single owner, you can also give a duration such as 14d.
         #[arg(long, value_name = "TIME", value_parser = deadline)]
         until: u64,
         /// A third account, which can release or refund the hold.
@@ -42,14 +42,15 @@ pub(in crate::cli) enum Payments {
     /// Return a hold's coins to the payer. The payee or arbiter can do this at any time, the payer only after the
     /// deadline.
     Refund(Settle),
-    /// Withdraw an approval. If the account needs only one signature, void all commands signed with the transfer id.
+    /// Withdraw your approval of a pending command. If the account needs only one signature, this instead voids all
+    /// commands signed with the given transfer id.
     Cancel {
         /// The transfer id.
         tid: Label,
         /// The account to act for [default: the signing key's account].
         #[arg(long, visible_alias = "from", value_name = "ACCOUNT")]
         by: Option<String>,
-        /// Cancel a payout from a pool instead of an account's command.
+        /// Cancel a pool payout instead of an account's command.
         #[arg(long, conflicts_with = "by")]
         payout: bool,
         #[command(flatten)]

@@ -45,7 +45,7 @@ pub(in crate::cli) enum Reports {
     },
     /// Show the coin with its supply and pools.
     Supply {
-        /// Add up all records, and fail unless the sums match the supply of the coin and of every token.
+        /// Add up all holdings, and fail unless the totals match the supply of the coin and of every token.
         #[arg(long)]
         check: bool,
         #[command(flatten)]
@@ -55,7 +55,7 @@ pub(in crate::cli) enum Reports {
     },
 }
 
-/// The account that a command reads.
+/// The arguments that select the account to read.
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Whose {
     /// The account [default: the key's account].
@@ -157,7 +157,7 @@ fn check_supply(out: &mut dyn Write, node: Lookup<'_>, format: DocumentFormat) -
 
 fn report_supply(out: &mut dyn Write, supply: &Supply, decimals: u8, format: DocumentFormat) -> Result<()> {
     let coins = |units: i128| -> Result<String> {
-        Ok(Decimal::of(units.try_into().context("the sum of the records' coins is out of range")?, decimals)
+        Ok(Decimal::of(units.try_into().context("the sum of the coin amounts is out of range")?, decimals)
             .to_string())
     };
     let total = coins(supply.total)?;

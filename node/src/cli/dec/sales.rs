@@ -12,7 +12,7 @@ use super::wallet::{AsKey, AsSigner, deadline};
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Sell {
-    /// A name for the item, or the id (0x...) of an item that you bought.
+    /// A name for the item, or its id (0x...) if you are reselling an item that you bought.
     target: Label,
     /// The price.
     #[arg(required_unless_present = "withdraw")]

@@ -28,7 +28,7 @@ pub(in crate::cli) enum Tokens {
     Define {
         /// The token's id: 3 to 12 characters of A-Z and 0-9.
         token: TokenId,
-        /// The token consists of named items instead of amounts.
+        /// Define a unique (non-fungible) token, which consists of named items instead of amounts.
         #[arg(long, conflicts_with = "decimals")]
         unique: bool,
         /// The number of decimal places in the token's amounts, up to 9.
@@ -106,7 +106,7 @@ impl Lot {
             .clone()
             .map(Quantity::Item)
             .or(self.amount.map(Quantity::Amount))
-            .context("give an amount or --item")
+            .context("pass an amount or --item")
     }
 }
 

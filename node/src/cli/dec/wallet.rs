@@ -16,7 +16,7 @@ use crate::cli::item::text_at;
 use crate::cli::submit;
 use crate::clock::{utc, wall_ms};
 
-/// The options of a command that a key sends on its own behalf.
+/// The options of a command that the signer sends on its own behalf.
 #[derive(Debug, Args)]
 pub(in crate::cli) struct AsKey {
     #[command(flatten)]
@@ -32,7 +32,7 @@ pub(in crate::cli) struct AsSigner {
     /// A transfer id, which cannot be reused for 7 days. All co-signers must send the same command with the same id.
     #[arg(long)]
     tid: Option<Label>,
-    /// Have the command rejected instead of waiting, if it needs more approvals.
+    /// If the command needs more approvals, have it rejected instead of leaving it pending.
     #[arg(long)]
     now: bool,
     #[command(flatten)]
@@ -122,8 +122,8 @@ impl<'a> Wallet<'a> {
         Ok(transaction.sign(&self.key, &self.key.public_key()))
     }
 
-    /// Submits transactions in one batch. The batch may have reached the network even if this fails, so the error says
-    /// how long it can still take effect.
+    /// Submits transactions in one batch. Even if submission fails, the batch may have reached the network, so the
+    /// error message says when the batch expires.
     pub(super) fn submit(&self, out: &mut dyn Write, transactions: Vec<proto::Transaction>) -> Result<()> {
         let first = transactions[0].header_signature.clone();
         let expires = utc(Payload::decode(&transactions[0].payload)?.expires_ms());
@@ -132,7 +132,7 @@ impl<'a> Wallet<'a> {
         submit::submit(self.node.0, vec![batch])
             .and_then(|()| submit::report(out, self.node.0, std::slice::from_ref(&id), self.wait))
             .map_err(|error| anyhow!("{error:#}\nthe signed command stays valid until {expires}, and anyone who has it can post it again"))?;
-        // The batch is already committed, so only warn. An error could cause a script to pay a second time.
+        // The batch is already committed, so a failure here is only a warning. An error could make a script pay twice.
         if !self.wait.is_zero()
             && let Err(error) = self.report_approvals(out, &first, &id)
         {
@@ -154,7 +154,7 @@ impl<'a> Wallet<'a> {
     }
 }
 
-/// Parses a time in UTC, or a duration from now, as milliseconds since 1970.
+/// Parses a UTC time, or a duration from now, and returns the deadline in milliseconds since 1970.
 pub(super) fn deadline(text: &str) -> Result<u64, &'static str> {
     let since_1970 = match humantime::parse_duration(text) {
         Ok(duration) => duration.checked_add(Duration::from_millis(wall_ms())),

@@ -1,4 +1,4 @@
-//! Checks the files of a stopped node, and how its next start will handle them.
+//! Checks the files of a stopped node, and predicts how the node will handle them when it next starts.
 
 use std::path::Path;
 
@@ -15,11 +15,11 @@ use crate::cli::place::next_start;
 use crate::home::Home;
 use crate::reason::reason;
 
-/// An upper bound on the number of blocks by which the state store can lag after a crash.
+/// After a crash, the state store is at most this many blocks behind the block store.
 const BEHIND: u64 = 128;
 
-/// Checks that a stopped node's files are complete and readable, and belong to its network. Also returns the
-/// committee in its newest state, if that can be read.
+/// Checks that a stopped node's files are complete and readable, and belong to its network. Also returns the committee
+/// recorded in the node's newest state, if it can be read.
 pub(super) fn files(home: &Home, genesis: &Genesis) -> (Vec<Finding>, Option<Membership>) {
     let data = home.data();
     if FileName::any_in(&data).is_none() {
@@ -74,7 +74,7 @@ fn fix_of(error: &LedgerError) -> &'static str {
         LedgerError::Lock(_) => "stop that process, or wait until it ends",
         LedgerError::NotRolledBack { .. } | LedgerError::Ahead { .. } => "run the command in this message",
         LedgerError::Store(StoreError::OtherNetwork { .. }) => {
-            "the data or etc/network.toml is from another network: restore a copy that matches the other"
+            "either the data or etc/network.toml is from another network: restore whichever is wrong"
         }
         LedgerError::Store(StoreError::MissingFile { .. } | StoreError::Mismatch { .. }) => {
             "put back this node's own file, or restore a backup (docs/large-ledgers.md)"

@@ -15,7 +15,7 @@ use crate::vote_keys::VoteKeys;
 const ALL: u32 = 0o777;
 /// The permission bits for group and others.
 const STRANGERS: u32 = 0o077;
-/// A folder that is created with a new file system. It does not belong to the node.
+/// A folder that `mkfs` creates in a new file system. It does not belong to the node.
 const OF_THE_DISK: &str = "lost+found";
 const EVERYBODY_READS: u32 = 0o004;
 const EVERYBODY_WRITES: u32 = 0o002;
@@ -78,7 +78,7 @@ pub(super) fn folder(home: &Home) -> Vec<Finding> {
         );
         findings.push(Finding::warning(what, "run `dgt doctor` as the user that runs the node"));
     }
-    // Skip this check after an error. Files with the wrong owner would fail it and be reported twice.
+    // Skip the access check if an error has been found. Otherwise files with the wrong owner would be reported twice.
     if findings.iter().all(|finding| finding.severity == Severity::Warning) {
         findings.extend(home.check_access().err().map(Finding::from));
     }
@@ -97,8 +97,8 @@ fn parts(home: &Home) -> Vec<(PathBuf, Metadata)> {
     all.filter_map(|path| Some((path.clone(), std::fs::symlink_metadata(&path).ok()?))).collect()
 }
 
-/// Checks that each key is readable, that only its owner can access a private key, and that each private key matches
-/// its public key. `Identity` checks for missing keys, because which keys are required depends on the network.
+/// Checks that each key is readable, that only the owner can access private keys, and that each private key matches its
+/// public key. Missing keys are left to `Identity`, because the network determines which keys are required.
 pub(super) fn keys(home: &Home) -> Vec<Finding> {
     let mut findings = Vec::new();
     if let Ok(metadata) = std::fs::metadata(home.keys())

@@ -9,8 +9,8 @@ use super::report::Finding;
 use crate::config::Settings;
 use crate::home::Home;
 
-/// The file descriptors that a node needs before its first client connects, for the ledger, listening sockets and links
-/// to a few peers.
+/// The minimum number of file descriptors that a node needs with no clients connected. They cover the ledger, the
+/// listening sockets and links to a few peers.
 const LEAST_FILES: u64 = 64;
 /// The file descriptors that a node needs for everything except client connections: the ledger, links and logs.
 const OTHER_FILES: u64 = 256;
@@ -98,19 +98,20 @@ fn limit_of(pid: Pid, name: &str) -> Option<u64> {
     line.split_whitespace().next()?.parse().ok()
 }
 
-/// Checks that a node's threads can be started. Several system limits apply, so the simplest test is to start them.
+/// Checks that a node could start all its threads. Several system limits apply, so the simplest test is to start that
+/// many threads.
 pub(super) fn threads() -> Vec<Finding> {
     let needed = OTHER_THREADS + 3 * std::thread::available_parallelism().map_or(1, usize::from);
     let started = start_threads(needed);
     let finding = (started < needed).then(|| {
         let what = format!("only {started} threads can be started, but a node needs {needed}");
-        let fix = "raise TasksMax= in the systemd unit, pids_limit of the container, or `ulimit -u`";
+        let fix = "raise TasksMax= in the systemd unit, the Docker container's pids_limit, or `ulimit -u`";
         Finding::error(what, fix)
     });
     finding.into_iter().collect()
 }
 
-/// Starts up to `count` threads that run at the same time, ends them, and returns how many started.
+/// Starts up to `count` concurrent threads, lets them exit, and returns how many could be started.
 fn start_threads(count: usize) -> usize {
     let gate = Mutex::new(());
     std::thread::scope(|scope| {

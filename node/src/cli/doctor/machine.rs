@@ -15,10 +15,10 @@ use crate::home::Home;
 use crate::network::Transport;
 use crate::reason::reason;
 
-/// The clock skew between nodes above which a warning is reported, in milliseconds.
+/// The largest clock skew between nodes that is not reported, in milliseconds.
 pub(super) const CLOCK_MS: u64 = 500;
 
-/// Checks that the node can listen on its addresses. Only for a stopped node.
+/// Checks that the node can listen on its addresses. Call this only while the node is stopped.
 pub(super) fn ports(home: &Home, settings: &Settings) -> Vec<Finding> {
     let mut findings = Vec::new();
     let mut places = vec![("api.address", settings.api), ("admin.address", settings.admin)];
@@ -117,14 +117,14 @@ pub(super) fn disk(home: &Home, settings: &Settings, least_gib: u64) -> Vec<Find
     findings
 }
 
-/// Checks the disks of store files that were moved and replaced by symlinks. Also warns if file numbers are running
-/// out.
+/// Checks the file system of each store file that was moved and replaced by a symlink. Also warns if the ledger is
+/// running out of file numbers.
 fn numbered_files(data: &Path) -> Vec<Finding> {
     let paths = FileName::all_in(data).unwrap_or_default().into_iter().map(|name| name.path_in(data));
     let moved = paths.filter(|path| path.is_symlink()).filter_map(|link| {
         let (what, fix) = match link.canonicalize() {
             Ok(target) => (FileSystemKind::of(&target).trouble(&target)?, "move the file to a local disk"),
-            Err(error) => (format!("the link {} is broken: {error}", link.display()), "mount its disk"),
+            Err(error) => (format!("the symlink {} is broken: {error}", link.display()), "mount its disk"),
         };
         Some(Finding::warning(what, fix))
     });
@@ -154,7 +154,8 @@ fn file_system(data: &Path) -> Option<Finding> {
 pub(super) fn is_past(time_ms: u64, what: &str) -> Option<Finding> {
     let now_ms = wall_ms();
     (time_ms > now_ms + CLOCK_MS).then(|| {
-        let what = format!("this machine's clock says {}, but {what} is from {}", utc(now_ms), utc(time_ms));
+        let what =
+            format!("this machine's clock says {}, but {what} was created at {}", utc(now_ms), utc(time_ms));
         Finding::error(what, CLOCK_FIX)
     })
 }

@@ -40,7 +40,7 @@ use crate::wiring::{read_network, tls_of};
 pub(super) struct Doctor {
     #[command(flatten)]
     node: NodeFlags,
-    /// The network file that will be passed to the first start.
+    /// The network file that you will pass to `dgt start` when you first start the node.
     #[arg(long, value_name = "FILE")]
     network: Option<PathBuf>,
     /// URL of another node's REST interface, to compare network, version and clock. Can be repeated.
@@ -187,17 +187,17 @@ fn examine_stopped(
 fn outside(committee: &Topology, seat: &Seat) -> Finding {
     match ed25519(&seat.net_key).ok().and_then(|key| committee.find_by_net_key(&NetKey(key))) {
         Some(place) => Finding::warning(
-            format!("the vote key that the newest block lists for {place} is not in the keys/ folder"),
+            format!("the keys/ folder lacks the vote key that the newest block lists for {place}"),
             "if the ledger predates the last key rotation, start the node; otherwise restore that key",
         ),
         None => Finding::warning(
             "the node is not in the committee of its newest block: it has not joined yet, or has left",
-            "start it; `dgt status` then says what is missing",
+            "start the node; `dgt status` then shows what is missing",
         ),
     }
 }
 
-/// Finds problems in settings that parsed successfully.
+/// Finds problems that parsing the settings does not detect.
 fn of_settings(settings: &Settings) -> Vec<Finding> {
     let unknown = unknown_variables(environment()).into_iter().map(|variable| {
         Finding::warning(

@@ -14,7 +14,7 @@ use crate::{clusters, names, peers};
 /// Timeout for connecting to a peer.
 const PATIENCE: Duration = Duration::from_secs(2);
 
-/// Reports a `network.address` on loopback if a peer is on another machine.
+/// Warns if `network.address` is a loopback address although a peer is on another machine.
 pub(super) fn unreachable(
     topology: &Topology,
     settings: &Settings,
@@ -25,7 +25,7 @@ pub(super) fn unreachable(
             || host.trim_matches(['[', ']']).parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback())
     };
     let is_far = |address: &String| address.rsplit_once(':').is_some_and(|(host, _)| !is_local(host));
-    // Resolve peer names only if this node's place is known. If it is unknown, `topology` may be outdated.
+    // Resolve peer names only if this node's place is known, because `topology` may otherwise be outdated.
     let place = |name: &str| own.and(names::find(topology, name));
     let is_own = |name: &str| own.is_some() && place(name) == own;
     let (name, address) = settings.peers.iter().find(|(name, address)| !is_own(name) && is_far(address))?;
@@ -65,7 +65,7 @@ pub(super) fn reach(
         .map(|(id, reason)| {
             let what = format!("cannot reach {} {reason}", names::both(topology, *id));
             let fix =
-                "ask its operator whether it is running; if it is, correct network.peers or the firewalls";
+                "ask its operator whether the peer is running; if so, correct network.peers or the firewall rules";
             Finding::warning(what, fix)
         })
         .collect();
@@ -73,7 +73,7 @@ pub(super) fn reach(
         let what = format!("too few validators can be reached: no block can become final ({lacking})");
         findings.push(match has_begun {
             true => Finding::error(what, "start the missing validators, or restore the connection to them"),
-            false => Finding::warning(what, "start the peers too; this is normal before their first start"),
+            false => Finding::warning(what, "start the peers too; this is normal if they have never run"),
         });
     }
     findings
@@ -87,7 +87,7 @@ fn failure(addresses: BTreeSet<&String>) -> Option<String> {
     Some(reasons.collect::<Option<Vec<_>>>()?.join(", nor ")).filter(|reasons| !reasons.is_empty())
 }
 
-/// Tries all addresses of a host until one accepts. Fails with the last error.
+/// Tries each IP address of a host until one accepts a connection. Returns the last error if none does.
 fn connect(address: &str) -> Result<(), String> {
     let found = address.to_socket_addrs().map_err(|error| format!("its host name is not found: {error}"))?;
     let mut reason = "its host name has no address".to_owned();

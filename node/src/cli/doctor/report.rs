@@ -13,7 +13,7 @@ use crate::refusal::Refusal;
 pub(super) enum Severity {
     /// The node runs, but is degraded or will fail soon.
     Warning,
-    /// The node does not start, does not take part in its network, or exposes its keys.
+    /// The node cannot start, does not take part in its network, or exposes its keys.
     Error,
 }
 
@@ -22,7 +22,7 @@ pub(super) enum Severity {
 pub(super) struct Finding {
     pub(super) severity: Severity,
     pub(super) what: String,
-    // Programs that read the JSON report expect the key `mend`.
+    // The JSON key is `mend`, because programs that read the report expect that name.
     #[serde(rename = "mend")]
     pub(super) fix: String,
 }

@@ -107,8 +107,8 @@ fn offenders(node: &Value, url: &str) -> Vec<Finding> {
         let name = offender["name"].as_str().or(offender["validator"].as_str())?;
         let is_removed = offender["epoch"] != node["epoch"]
             && committee(url).is_some_and(|it| it.validators().all(|(_, validator)| validator.name != name));
-        let fix = "ask its operator: two nodes probably share a vote key. `dgt topology remove NAME --evidence` \
-                   proposes to remove it";
+        let fix = "contact its operator: two nodes probably share a vote key. To propose removing the validator, \
+                   run `dgt topology remove NAME --evidence`";
         (!is_removed).then(|| Finding::warning(format!("{name} signed conflicting statements"), fix))
     };
     node["offenders"].as_array().into_iter().flatten().filter_map(finding).collect()
@@ -133,7 +133,7 @@ fn links(node: &Value) -> Vec<Finding> {
     for link in links.iter().filter(|link| link["is_up"] == Value::Bool(false)) {
         let why = link["trouble"].as_str().unwrap_or("unknown reason");
         let what = format!("no link to {} at {}: {why}", text(link, "validator"), text(link, "endpoint"));
-        let fix = "ask its operator whether it runs with the same network file; if so, correct network.peers";
+        let fix = "ask its operator whether the peer is up and has the same network file; if so, correct network.peers";
         findings.push(Finding::warning(what, fix));
     }
     for link in links.iter().filter(|link| link["is_up"] == Value::Bool(true)) {
@@ -150,8 +150,7 @@ fn links(node: &Value) -> Vec<Finding> {
     let off: Vec<_> = clocks.iter().filter(|(_, ms)| ms.unsigned_abs() > CLOCK_MS).collect();
     let all = |sign: fn(i64) -> bool| off.iter().filter(|(_, ms)| sign(*ms)).count();
     let with_us = clocks.len() - off.len();
-    // Blame this node's clock if the peers that are ahead of it, or those that are behind it, outnumber the peers that
-    // agree with it.
+    // Blame this node's clock if more peers differ from it in the same direction than agree with it.
     let is_own = all(i64::is_positive).max(all(i64::is_negative)) > with_us;
     let named: Vec<String> =
         off.iter().map(|(validator, ms)| format!("{validator} is {}", offset(*ms))).collect();
@@ -163,7 +162,10 @@ fn links(node: &Value) -> Vec<Finding> {
         }
         (false, false) => {
             let what = format!("the clocks of some peers differ from this one: {}", named.join(", "));
-            findings.push(Finding::warning(what, "ask their operators to synchronize them with NTP"));
+            findings.push(Finding::warning(
+                what,
+                "ask the peers' operators to synchronize their clocks with NTP",
+            ));
         }
     }
     findings
@@ -174,7 +176,7 @@ pub(super) fn other(url: &str, genesis: &Genesis) -> Vec<Finding> {
     let (node, offset_ms) = match status(url) {
         Ok(answer) => answer,
         Err(error) => {
-            let fix = "ask its operator whether it is running, and whether you can access its REST interface";
+            let fix = "ask that node's operator whether it is running, and whether you can access its REST interface";
             return vec![Finding::warning(error, fix)];
         }
     };

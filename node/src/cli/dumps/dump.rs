@@ -12,9 +12,9 @@ use crate::cli::progress::Progress;
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Dump {
-    /// The LMDB file of a stopped node, or a closed file of a running one.
+    /// An LMDB file. If its node is running, the file must be closed (no longer written).
     file: PathBuf,
-    /// The output file [default: standard output]. It appears only when it is complete.
+    /// The output file [default: standard output]. The file appears only once it is complete.
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
     /// Compress the dump with gzip.

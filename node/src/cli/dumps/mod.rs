@@ -31,7 +31,7 @@ pub(super) fn lock_to_read(file: &Path) -> Result<Option<FileLock>, LockError> {
     }
 }
 
-/// Whether the next numbered file exists and no process has this file open for writing.
+/// Whether this file is closed: the file with the next number exists, and no process has this one open for writing.
 fn is_closed(file: &Path) -> bool {
     let name = file.file_name().and_then(|name| FileName::parse(name.to_str()?));
     name.is_some_and(|name| file.with_file_name(name.next().to_string()).exists())

@@ -1,4 +1,4 @@
-//! `dgt export`: writes the contents of a ledger for other programs.
+//! `dgt export`: writes the contents of a ledger in a format that other programs can read.
 
 mod rows;
 mod sink;
@@ -41,7 +41,7 @@ pub(super) struct Export {
     /// Height of the last block [default: the newest]. State is exported as of this block.
     #[arg(long, value_name = "HEIGHT")]
     to: Option<u64>,
-    /// The output file [default: standard output]. It appears only when it is complete.
+    /// The output file [default: standard output]. The file appears only once it is complete.
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
 }
@@ -114,7 +114,7 @@ fn state(source: &dyn Source, height: u64, sink: &mut Sink<'_>) -> Result<()> {
     written
 }
 
-/// Exports blocks or their contents, in the order of the chain.
+/// Exports blocks or their contents, oldest block first.
 fn blocks(source: &dyn Source, what: What, from: u64, to: u64, sink: &mut Sink<'_>) -> Result<()> {
     let mut progress = Progress::default();
     let mut done = 0;
@@ -127,7 +127,7 @@ fn blocks(source: &dyn Source, what: What, from: u64, to: u64, sink: &mut Sink<'
     written
 }
 
-/// The number and time of an item's block, which the item itself does not contain.
+/// The number and time of the block that contains an item. The export adds them to the item.
 struct Position {
     number: Value,
     time: Value,
@@ -169,7 +169,7 @@ fn put_block(source: &dyn Source, what: What, mut block: Value, sink: &mut Sink<
     Ok(())
 }
 
-/// Removes a list from an item and returns it.
+/// Removes the array field `name` from an item and returns its elements.
 fn taken(item: &mut Value, name: &str) -> Vec<Value> {
     match item[name].take() {
         Value::Array(items) => items,

@@ -8,7 +8,7 @@ use serde_json::Value;
 use super::Format as Wanted;
 use crate::cli::output::{Column, Format, List, Row};
 
-/// Writes each item immediately.
+/// An output that writes each item as soon as it receives it.
 pub(super) enum Sink<'a> {
     /// One JSON document per line.
     Lines(&'a mut dyn Write),

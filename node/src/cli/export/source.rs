@@ -19,7 +19,7 @@ const RECEIPTS: usize = 20;
 type Take<'a> = &'a mut dyn FnMut(Value) -> Result<()>;
 
 pub(super) trait Source {
-    /// The height of the newest block when the export began.
+    /// The height of the block that was the head when the export began.
     fn newest(&self) -> u64;
     /// Reads the blocks in an inclusive range of heights.
     fn blocks(&self, from: u64, to: u64, take: Take<'_>) -> Result<()>;
@@ -76,7 +76,7 @@ impl Source for Stopped {
     }
 
     fn state(&self, height: u64, take: Take<'_>) -> Result<()> {
-        // Reads one more value than it passes on, to know where to continue.
+        // Read one extra value: its address is the start of the next page.
         let limit = VALUES + 1;
         let mut query = StateQuery { prefix: AddressPrefix::ALL, height, start: None, reverse: false, limit };
         loop {

@@ -14,7 +14,7 @@ use crate::thread;
 
 /// How many runs may be queued for the database. All queued runs are written in one transaction.
 pub(super) const QUEUE: usize = 4;
-/// How long a request waits for a new block.
+/// The long-poll timeout: how long a request waits for a new block.
 const POLL: Duration = Duration::from_secs(2);
 
 /// The result of one request.

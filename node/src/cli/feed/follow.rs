@@ -33,8 +33,8 @@ pub(super) async fn run(plan: &FeedPlan, out: &mut dyn Write) -> Result<()> {
 
 async fn keep_following(plan: &FeedPlan, report: &mut FeedReport<'_>) -> Result<()> {
     let mut session = plan.destination.connect().await?;
-    // Install the schema only at startup. A database that is empty after a reconnect is about to be restored from a
-    // dump, and must stay empty.
+    // Install the schema only at startup. If the database is empty after a reconnect, it is about to be restored from a
+    // dump and must stay empty.
     let is_new = mirror::install(&mut session.client).await?;
     report.line(
         "database",
@@ -136,7 +136,7 @@ impl<'a, 'out> Following<'a, 'out> {
             (goal, self.is_in_step, self.working) = (source_height, is_in_step, working);
             anyhow::Ok(())
         });
-        // Store the runs that arrived before any error, since they are valid.
+        // Even if a fetch failed, the runs that arrived before the failure are valid, so store them.
         self.mirror.apply(&runs).await?;
         fetched?;
         let height = self.mirror.cursor().height;
@@ -144,8 +144,8 @@ impl<'a, 'out> Following<'a, 'out> {
         if was_in_step { Ok(()) } else { self.publish().await }
     }
 
-    /// Posts the batches that are due. Does nothing until the mirror has caught up, because a pending batch may already
-    /// have been rejected in a block that is not yet mirrored.
+    /// Posts the batches that are due. Does nothing until the mirror has caught up, because a block that is not
+    /// mirrored yet may already have rejected a pending batch.
     async fn publish(&mut self) -> Result<()> {
         if !self.is_in_step || self.poster.is_busy() {
             return Ok(());

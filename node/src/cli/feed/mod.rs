@@ -1,7 +1,7 @@
 //! `dgt feed`: keeps a PostgreSQL mirror in sync with the ledger.
 //!
-//! The thread `fetch` verifies runs and converts them to rows. The main thread (`follow`) owns the database connection.
-//! The thread `post` sends the member's batches, so that a slow node never delays the mirror.
+//! The `fetch` thread verifies runs and converts them to rows. The main thread (module `follow`) owns the database
+//! connection. The `post` thread sends the member's batches, so that a slow node never delays the mirror.
 
 mod fetch;
 mod follow;
@@ -33,7 +33,8 @@ use plan::FeedPlan;
 pub(super) struct Feed {
     #[command(subcommand)]
     command: Option<Command>,
-    /// The database, as for psql: a name, a URI, or parameters such as service=NAME [default: from the PG* variables].
+    /// The database, in any form that psql accepts: a name, a URI, or parameters such as service=NAME [default: taken
+    /// from the PG* environment variables].
     database: Option<String>,
     /// Node URLs or archive folders, separated by commas.
     #[arg(long, required_unless_present = "sql", value_delimiter = ',', value_name = "SOURCE")]

@@ -27,7 +27,7 @@ pub(super) struct Partition {
     /// The column that selects the partition. It must be a STRING column in the container's key.
     #[arg(long, value_name = "COLUMN", required_unless_present = "sample")]
     by: Option<String>,
-    /// Instead of SQL, print the partition of each key in this file, which has one key per line.
+    /// Instead of printing SQL, show which partition each key in this file belongs to. The file has one key per line.
     #[arg(long = "try", value_name = "FILE")]
     sample: Option<PathBuf>,
     #[command(flatten)]

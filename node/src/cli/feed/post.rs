@@ -23,7 +23,7 @@ pub(super) struct PostResult {
     pub(super) trouble: Option<String>,
 }
 
-/// Works on one request at a time, so that batches are posted in order.
+/// A handle to the posting thread, which works on one request at a time so that batches are posted in order.
 pub(super) struct Poster {
     requests: mpsc::Sender<PostRequest>,
     results: mpsc::Receiver<PostResult>,

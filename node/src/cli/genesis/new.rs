@@ -29,7 +29,7 @@ pub(in crate::cli) struct New {
     /// The network's name [default: "network" with --member, otherwise "lone"].
     #[arg(long)]
     name: Option<String>,
-    /// Without --member: the folder of the single node. Missing keys are created.
+    /// The node's folder, for a single-node network (without --member). Missing keys are created.
     #[arg(long, default_value = "dgt_clust/c1/dgt1", value_name = "DIR")]
     home: PathBuf,
     /// A public key that can vote on settings. Can be repeated [default: the admin keys of all nodes].
@@ -55,7 +55,7 @@ impl New {
                 self.network("network", &members.collect::<Result<Vec<_>>>()?)?
             }
         };
-        // Checks that the file defines a valid block 0 before writing it.
+        // Before writing the file, check that it defines a valid block 0.
         network.genesis()?;
         wiring::write_whole(&self.out, &network.to_toml())?;
         let file = self.out.display();

@@ -1,4 +1,4 @@
-//! The files of a joining node: keys, settings, the network file, and the change that admits it.
+//! The files of a joining node: keys, settings, the network file, and the change that admits the node.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
@@ -22,7 +22,7 @@ use crate::{names, unused};
 
 /// The offset of the API port from the network port, as in test networks: 8101 and 8108.
 const API_PORT_DISTANCE: u16 = 7;
-/// The input file for `dgt topology change`, which is written to the node's folder.
+/// The name of the file that is written to the node's folder as input for `dgt topology change`.
 const CHANGE_FILE: &str = "change.json";
 
 pub(super) struct MachineKeys {
@@ -31,7 +31,8 @@ pub(super) struct MachineKeys {
 }
 
 impl MachineKeys {
-    /// Reads the keys and generates missing ones in memory. If the node has voted before, a missing key is an error.
+    /// Reads the keys. A missing key is generated but not yet written to disk. If the node has voted before, a missing
+    /// key is an error instead.
     pub(super) fn read_or_make(home: &Home) -> Result<Self> {
         let key = |name| match home.vote_generation_file().exists() {
             true => Ok(node_keys::read_needed(home, name)?),
@@ -110,7 +111,7 @@ fn settings(join: &Join, network: &ServedNetwork, mut values: FileValues) -> Res
     }
     let known = parse_peers(values.get("network.peers").map_or("", String::as_str));
     let peers = peers(join, network, known.map_err(anyhow::Error::msg).context("network.peers")?);
-    // This setting would make the node a replica, which never votes.
+    // Remove `network.follow`, which would make the node a replica. A replica never votes.
     values.remove("network.follow");
     values.extend([
         ("network.address", join.listen.unwrap_or(default_listen).to_string()),
@@ -150,7 +151,7 @@ fn peers(join: &Join, network: &ServedNetwork, mut peers: Vec<(String, String)>)
             }
             Some(address) => peers.push((id.to_string(), address)),
             None => eprintln!(
-                "warning: the address of {} is unknown; add it to network.peers, or only that node can initiate the link",
+                "warning: the address of {} is unknown; add it to network.peers, or this node cannot dial that peer",
                 printable(name)
             ),
         }
@@ -159,7 +160,7 @@ fn peers(join: &Join, network: &ServedNetwork, mut peers: Vec<(String, String)>)
 }
 
 /// Makes a reported address dialable, or returns `None` if it is invalid. A wildcard IP is replaced with the host of
-/// `url`, because the node at `url` reports a wildcard for itself if it listens on all interfaces and advertises no
+/// `url`: the node at `url` reports its own address as a wildcard if it listens on all interfaces and has no advertised
 /// address.
 fn dialable(address: &str, url: &str) -> Option<String> {
     let address = match address.parse::<SocketAddr>() {

@@ -26,14 +26,16 @@ use crate::unused;
 
 #[derive(Debug, Args)]
 pub(super) struct Join {
-    /// The REST interfaces from which the node copies the chain, separated by commas. This command itself queries only
-    /// the first one.
+    /// URLs of the nodes from which the new node will copy the chain, separated by commas. This command itself queries
+    /// only the first one.
     #[arg(required = true, value_name = "URL", value_delimiter = ',', value_parser = node_url)]
     urls: Vec<String>,
-    /// The network's id, which authenticates the network file. Get it from a member you trust; `dgt status` shows it.
+    /// The network's id, which is used to verify the network file. Get it from a member you trust; `dgt status` shows
+    /// it.
     #[arg(long, value_name = "ID")]
     network_id: NetworkId,
-    /// The id of a recent block, from the same member. It rules out a chain forged with the keys of past validators.
+    /// The id of a recent block, also from a member you trust. It protects against a chain forged with the keys of
+    /// former validators.
     #[arg(long, value_name = "ID")]
     block: Option<BlockId>,
     /// The validator's name. If a validator with this name exists, this machine replaces it.
@@ -45,11 +47,11 @@ pub(super) struct Join {
     /// The address at which the other validators reach this node.
     #[arg(long, value_name = "HOST:PORT", value_parser = parse_endpoint)]
     address: String,
-    /// The address on which the node listens for validators [default: the port of --address, on all interfaces unless
-    /// the host of --address is loopback].
+    /// The address on which the node listens for validators [default: the port of --address, on all interfaces; or on
+    /// loopback only, if --address is a loopback address].
     #[arg(long, value_name = "ADDRESS")]
     listen: Option<SocketAddr>,
-    /// Address of the REST interface [default: loopback, on the port of --address plus 7].
+    /// Address of the REST interface [default: loopback, at a port 7 higher than that of --address].
     #[arg(long, value_name = "ADDRESS", env = "DGT_API_ADDRESS")]
     api: Option<SocketAddr>,
     /// The node's folder. Existing keys and data are kept.
@@ -65,7 +67,7 @@ fn node_url(text: &str) -> Result<String, String> {
 }
 
 impl Join {
-    /// Writes nothing until everything is checked.
+    /// Runs all checks before it writes any file.
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         let home = Home::new(&self.home)?;
         let connection = Connection::new(self.urls[0].clone());
@@ -113,8 +115,8 @@ impl Join {
                 ChangeStep::Add { name, cluster, vote_key, net_key, address, delegate: true }
             }
         };
-        // The step is not checked against the committee, because it may be valid only in combination with the steps for
-        // other joining machines.
+        // Do not check the step against the committee: it may be valid only when combined with the steps that admit
+        // other machines.
         Ok(Some(TopologyChange { steps: vec![step], force: false }))
     }
 

@@ -13,8 +13,8 @@ use crate::cli::proof::NetworkHistory;
 pub(super) struct ServedNetwork {
     pub(super) file: NetworkFile,
     pub(super) committee: Topology,
-    /// Each validator's `HOST:PORT`, by name. Unlike the other fields, these are unverified, which is safe because a
-    /// link authenticates its peer.
+    /// Each validator's `HOST:PORT`, by name. Unlike the other fields, the addresses are not verified. This is safe
+    /// because every link authenticates its peer.
     pub(super) addresses: BTreeMap<String, String>,
 }
 

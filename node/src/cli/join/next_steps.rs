@@ -20,7 +20,7 @@ pub(super) fn for_members(
     let Some(change) = change else {
         return Ok(writeln!(
             out,
-            "The committee already lists these keys. Make sure that no other machine runs with them."
+            "The committee already lists these keys. Make sure that no other machine uses them."
         )?);
     };
     let admits = |other: &TopologyChange| {

@@ -22,7 +22,7 @@ pub(super) const TOOL: Tool = Tool {
 
 pub(super) fn run(options: &Options, _out: &mut dyn Write) -> Result<()> {
     let _lock = lock_to_read(options.file())?;
-    // Check the pages before a compacting copy, because LMDB follows page numbers without validating them.
+    // A compacting copy follows page numbers, and LMDB does not validate them, so check the pages first.
     let copying = if options.has('c') {
         pages::check_structure(options.file())?;
         Copying::Compacting

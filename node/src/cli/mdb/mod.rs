@@ -43,7 +43,7 @@ pub(super) struct Words {
 }
 
 impl Mdb {
-    /// The tool to run if the binary was invoked under that tool's name.
+    /// If the binary was invoked under the name of a stock tool, such as `mdb_dump`, returns the matching command.
     pub(super) fn named(program: &OsStr, words: Vec<OsString>) -> Option<Self> {
         let words = Words { words };
         match Path::new(program).file_name()?.to_str()? {

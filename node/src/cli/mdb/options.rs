@@ -37,7 +37,7 @@ impl Options {
         Ok(options)
     }
 
-    /// Parses the letters after one dash.
+    /// Parses one group of option letters, such as the `nf` in `-nf`.
     fn take(
         &mut self,
         tool: &Tool,

@@ -1,4 +1,4 @@
-//! Fetches and verifies the proof of an equivocation that a proposal can include. The proof has the form `EPOCH:HEX`
+//! Fetches and verifies proofs of equivocation, which can be attached to a proposal. A proof has the form `EPOCH:HEX`
 //! and is built from the offender's entry in `/status`.
 
 use anyhow::{Context as _, Result, ensure};
@@ -42,7 +42,8 @@ pub(in crate::cli) fn verify_all(
 }
 
 fn verify(connection: &Connection, current: &Topology, name: &str, proof: &str) -> Result<String> {
-    let (epoch, evidence) = decode(proof).context("it is not EPOCH:HEX with two conflicting statements")?;
+    let (epoch, evidence) =
+        decode(proof).context("the proof is not EPOCH:HEX with two conflicting statements")?;
     let anchor = NetworkHistory::fetch(connection, reported_network_id(connection)?)?.anchor;
     let proven = anchor.epoch(epoch).with_context(|| format!("epoch {epoch} is unknown to the node"))?;
     let lineage = anchor.file().lineage();
@@ -53,8 +54,8 @@ fn verify(connection: &Connection, current: &Topology, name: &str, proof: &str) 
     });
     let offender = proven.topology.validator(evidence.offender()).filter(|_| is_true);
     let offender =
-        offender.with_context(|| format!("its signatures are not valid in epoch {epoch} of this network"))?;
-    ensure!(offender.name == name, "its statements were signed by {}", printable(&offender.name));
+        offender.with_context(|| format!("the signatures are not valid in epoch {epoch} of this network"))?;
+    ensure!(offender.name == name, "the statements were signed by {}", printable(&offender.name));
     // Identify the machine by its net key, because an offender can rotate its vote key without the members' approval.
     ensure!(
         current.validators().any(|(_, it)| it.name == name && it.net_key == offender.net_key),

@@ -1,4 +1,4 @@
-//! Helpers for the commands that change the committee: reading it from a node, describing changes, and checking
+//! Helpers for the commands that change the committee. They read the committee from a node, describe changes, and check
 //! evidence.
 
 pub(super) mod evidence;

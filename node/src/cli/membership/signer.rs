@@ -36,8 +36,8 @@ impl<'a> NodeSigner<'a> {
             reported_network_id(connection)? == network_id,
             "the node at this URL and {folder} belong to different networks; choose another node with --url"
         );
-        // Read the keys before the committee. A rotation renames key files, and the committee that is read must be at
-        // least as recent as the file names.
+        // Read the keys before the committee. A rotation renames the key files after the committee changes, so in this
+        // order the committee is never older than the key files.
         let keys = VoteKeys::read(home)?;
         let membership = read_changeable(connection)?;
         let committee = &membership.committee;
@@ -55,8 +55,8 @@ impl<'a> NodeSigner<'a> {
         printable(&self.validator.name)
     }
 
-    /// Submits a declaration and waits until it is committed. Retries if it is rejected because its block already
-    /// contains another committee change.
+    /// Submits a declaration and waits until it is committed. Retries if the declaration is rejected because another
+    /// committee change landed in the same block.
     pub(in crate::cli) fn declare(&self, declaration: &Declaration, wait: Duration) -> Result<()> {
         let deadline = Instant::now() + wait;
         let is_second_change =

@@ -1,4 +1,4 @@
-//! Describes committees and their changes. All results are safe to print.
+//! Describes committees and their changes. All returned text is escaped, so it is safe to print.
 
 use std::io::Write;
 
@@ -35,7 +35,7 @@ fn step(step: &ChangeStep) -> String {
     })
 }
 
-/// Prints everything a voter needs to know: each step with its keys, then the places and the quorum before and after
+/// Prints everything a voter needs to know: each step with its keys, then the committee and its quorum before and after
 /// the change.
 pub(in crate::cli) fn print_change(
     out: &mut dyn Write,

@@ -36,7 +36,7 @@ pub(in crate::cli) type Row = Vec<Cell>;
 /// How many characters of an id are shown in a terminal.
 const ID_CHARS: usize = 16;
 
-/// The first characters of an id. Commands accept them in place of the full id.
+/// Abbreviates an id to its first characters. Commands accept this prefix in place of the full id.
 pub(super) fn short_id(id: &str) -> String {
     id.chars().take(ID_CHARS).collect()
 }

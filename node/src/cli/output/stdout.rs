@@ -2,7 +2,7 @@
 
 use std::io::{self, ErrorKind, Write};
 
-/// Standard output that remembers whether its reader closed it, as `head` does.
+/// A wrapper for standard output that records whether the reader has closed the pipe, as the `head` command does.
 pub(in crate::cli) struct Stdout {
     stdout: io::Stdout,
     is_closed: bool,

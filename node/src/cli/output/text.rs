@@ -42,7 +42,7 @@ pub(in crate::cli) fn shell_word(text: &str) -> String {
     }
 }
 
-/// Whether a character is safe to print: neither a control character, nor invisible, nor one that reorders text.
+/// Whether a character is safe to print. Control characters, invisible characters and bidirectional overrides are not.
 pub(super) fn is_printable(character: char) -> bool {
     let is_special = matches!(character,
         '\u{200b}'..='\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2060}'..='\u{206f}' | '\u{feff}' | '\u{fff9}'..='\u{ffff}');

@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use super::text::is_printable;
 
-/// Words that YAML does not parse as strings.
+/// Words that YAML parses as booleans or null unless they are quoted.
 const WORDS: [&str; 9] = ["true", "false", "yes", "no", "on", "off", "null", "y", "n"];
 
 /// Formats a value as a YAML document that ends with a newline.
@@ -97,7 +97,8 @@ fn scalar(string: &str) -> String {
 
 /// Whether YAML parses this text as a string even if it is unquoted.
 fn is_plain(string: &str) -> bool {
-    // Hex ids and keys need no quotes, unless their only letters are `b` or `e`: `1e5` and `0b11` are numbers.
+    // Hex ids and keys need no quotes if they contain `a`, `c`, `d` or `f`. Other hex strings could be parsed as
+    // numbers, such as `1e5` and `0b11`.
     let is_hex = string.bytes().all(|byte| byte.is_ascii_hexdigit()) && string.contains(['a', 'c', 'd', 'f']);
     let begins_well =
         string.starts_with(|first: char| first.is_ascii_alphabetic() || first == '_' || first == '/');

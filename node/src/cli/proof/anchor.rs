@@ -23,14 +23,14 @@ pub(in crate::cli) struct Anchor {
 #[derive(Debug)]
 pub(in crate::cli) struct Final {
     pub(in crate::cli) header: BlockHeader,
-    /// The names of the validators whose votes made the block or a descendant final. Empty if the network file itself
-    /// makes it final.
+    /// The names of the validators whose votes finalized the block or one of its descendants. Empty if the block is
+    /// defined by the network file and so needs no certificate.
     pub(super) signers: Vec<String>,
 }
 
 impl Anchor {
     pub(super) fn of(genesis: Genesis) -> Self {
-        // The block id only determines the order of leaders, which does not matter for certificates.
+        // Pass a zero block id. The id only determines the order of leaders, which does not affect certificates.
         Self { epochs: vec![Epoch::first(genesis.topology.clone(), BlockId::ZERO)], genesis }
     }
 
@@ -77,7 +77,7 @@ impl Anchor {
     }
 
     /// Checks that the first of `headers` is final. Each header must be the parent of the next, and the certificate
-    /// must be a finalization of the last one. Blocks that the network file defines need no certificate.
+    /// must be a finalization of the last one. A block defined by the network file needs no certificate.
     pub(super) fn check(&self, certificate: Option<Vec<u8>>, headers: &[Vec<u8>]) -> Result<Final> {
         let headers = headers.iter().map(|bytes| BlockHeader::decode(bytes.clone().into()));
         let headers: Vec<BlockHeader> = headers.collect::<Result<_, _>>().context("invalid block header")?;
@@ -114,8 +114,8 @@ impl Anchor {
         Ok(())
     }
 
-    /// Checks that a block is within its epoch. A committee may decide only the blocks between its boundaries, even
-    /// though its keys could sign any block.
+    /// Checks that a block is within its epoch. A committee's keys could sign any block, but the committee may decide
+    /// only the blocks of its own epoch.
     fn check_committee(&self, header: &BlockHeader) -> Result<()> {
         let epoch = self.epoch_of(header)?;
         ensure!(header.cfg_hash == epoch.topology.cfg_hash(), "the block belongs to another committee");

@@ -1,12 +1,12 @@
 //! Verifies proofs. Written from the specification below, independently of the ledger's code.
 //!
-//! **State.** A binary tree over SHA-256. A value's key hash is the SHA-256 of its address. The bits of the key hash,
-//! highest first, give the path to the value's leaf. A leaf is SHA-256(`"JMT::LeafNode"` || key hash || SHA-256 of the
-//! value), an inner node is SHA-256(`"JMT::IntrnalNode"` || left || right), and an empty subtree is a constant. A
-//! subtree with only one leaf is replaced by that leaf. A proof has four parts:
+//! **State.** A binary Merkle tree that uses SHA-256. A value's key hash is the SHA-256 of its address. The bits of the
+//! key hash, most significant first, give the path to the value's leaf. A leaf is SHA-256(`"JMT::LeafNode"` || key hash
+//! || SHA-256 of the value), an inner node is SHA-256(`"JMT::IntrnalNode"` || left || right), and an empty subtree is a
+//! constant. A subtree with only one leaf is replaced by that leaf. A proof has four parts:
 //!
-//! 1. what the path ends in (0: the address's own leaf; 1: an empty subtree; 2: another leaf, whose key hash and value
-//!    hash follow),
+//! 1. a byte that says where the path ends (0: at the address's own leaf; 1: at an empty subtree; 2: at another leaf,
+//!    whose key hash and value hash follow),
 //! 2. the number of siblings (2 bytes),
 //! 3. a bitmap that marks the non-empty siblings,
 //! 4. the hashes of the non-empty siblings, lowest level first.
@@ -32,7 +32,7 @@ pub(super) enum Refusal {
     OtherKind,
     #[error("the leaf in the proof is not on the path of the address")]
     OffPath,
-    /// The index is out of range, or the path has the wrong length for it.
+    /// The index is out of range, or the path length is wrong for that index.
     #[error("the path does not match the item's index and the length of the list")]
     OtherShape,
     #[error("the proof leads to another root")]
@@ -45,7 +45,7 @@ fn hash(parts: &[&[u8]]) -> Digest {
     hasher.finalize().into()
 }
 
-/// Checks that an address has this value, or no value, under a state root.
+/// Checks that, in the state with this `root`, `address` has `value`. `None` claims that it has no value.
 pub(super) fn check_state(
     proof: &[u8],
     root: &Digest,
@@ -132,7 +132,7 @@ pub(super) struct Place<'a> {
     pub(super) count: u64,
 }
 
-/// Checks that an item is at this position in the list with this root.
+/// Checks that `content` is at `place` in the list whose Merkle root is `root`.
 pub(super) fn check_inclusion(
     content: &[u8],
     place: Place<'_>,
@@ -141,7 +141,7 @@ pub(super) fn check_inclusion(
 ) -> Result<(), Refusal> {
     let len = u32::try_from(content.len()).map_err(|_| Refusal::OtherShape)?;
     let mut node = hash(&[&[0], place.domain, &len.to_be_bytes(), content]);
-    // RFC 9162, 2.1.3.2: `last` is the index of the level's last node.
+    // This follows RFC 9162, section 2.1.3.2. `last` is the index of the last node on the current level.
     let mut index = place.index;
     let mut last = place.count.checked_sub(1).ok_or(Refusal::OtherShape)?;
     if index > last {

@@ -128,7 +128,7 @@ fn order(transaction: &Transaction) -> Value {
     })
 }
 
-/// The changes in a receipt.
+/// A receipt as JSON, with a summary of its state changes.
 fn changes(receipt: &Receipt) -> Value {
     let change = |change: &StateChange| match &change.value {
         Some(value) => describe::state(&change.address, value),

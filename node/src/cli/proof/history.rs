@@ -12,12 +12,14 @@ use super::anchor::Anchor;
 /// The network's history as reported by a node, verified against the network's id.
 pub(in crate::cli) struct NetworkHistory {
     pub(in crate::cli) anchor: Anchor,
-    /// The response's `data`, with the `epochs` of all pages. Its `addresses` are unverified.
+    /// The response's `data` field, with the `epochs` of all pages concatenated. The `addresses` in it are not
+    /// verified.
     pub(in crate::cli) answer: Value,
 }
 
 impl NetworkHistory {
-    /// `trusted` is the network's current id. A node can withhold the newest epochs, but cannot invent any.
+    /// Fetches the history and verifies it against `trusted`, the network's current id. A node can withhold the newest
+    /// epochs, but cannot forge any.
     pub(in crate::cli) fn fetch(node: &Connection, trusted: NetworkId) -> Result<Self> {
         let page =
             |from: u64| Ok(node.get("/network", &[("from_epoch", &from.to_string())])?["data"].clone());

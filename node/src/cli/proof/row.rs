@@ -10,8 +10,8 @@ use serde_json::{Value, json};
 use super::super::item::text_at;
 use crate::containers::{find_definition, row_claim};
 
-/// Repeats the node's row lookup, using only the proven state values. Everything that the response says about the row
-/// must match the result, because users may read the response directly.
+/// Repeats the node's row lookup, using only the proven state values. Every row field in the response must match the
+/// result of this lookup, because users may rely on the response itself.
 pub(super) fn check_row(
     answer: &Value,
     header: &BlockHeader,
@@ -27,14 +27,14 @@ pub(super) fn check_row(
     }
     let columns = found["columns"].as_array().into_iter().flatten().filter_map(Value::as_str);
     let row = found["values"].as_array().map(|values| columns.zip(values.iter().cloned()).collect::<Value>());
-    // Anyone can create a container under the name of a dropped one, so report the owner, too.
+    // Report the owner too, because anyone can create a new container with the name of a dropped one.
     let owner = find_definition(name, read)?.map(|definition| definition.owner.to_string());
     Ok(
         json!({"container": name, "key": key, "kind": "row", "owner": owner, "row": row, "status": found["status"]}),
     )
 }
 
-/// Whether two values are equal. A float may lack its `.0`, which browsers and `jq` drop.
+/// Whether two values are equal. A float also matches without its `.0`, because browsers and `jq` drop that suffix.
 fn agrees(shown: &Value, proven: &Value) -> bool {
     match (shown, proven) {
         (Value::Array(shown), Value::Array(proven)) => {

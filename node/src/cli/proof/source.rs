@@ -1,4 +1,4 @@
-//! Reads a node's response and the network file against which it is verified.
+//! Reads a node's response, and the network file that is used to verify it.
 
 use std::path::{Path, PathBuf};
 
@@ -44,7 +44,7 @@ pub(in crate::cli) struct Source {
 }
 
 impl Source {
-    /// Returns the document, which has the node's response under `data`, and the trust anchor.
+    /// Returns the JSON document and the trust anchor. The document's `data` field contains the proof or certificate.
     pub(super) fn read(&self, wanted: Kind) -> Result<(Value, Anchor)> {
         let name = self.file.display();
         let answer = read_json(&self.file)?;

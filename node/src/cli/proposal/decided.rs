@@ -18,7 +18,7 @@ pub(super) struct Decided {
     pub(super) open: Vec<SettingCandidate>,
     /// The keys of the settings that the transaction changed.
     pub(super) updated: Vec<String>,
-    /// Whether the transaction completed the vote for a change of the committee.
+    /// Whether the transaction cast the deciding vote in favour of a committee change.
     pub(super) is_change_agreed: bool,
 }
 

@@ -87,9 +87,9 @@ pub(super) struct Voting {
 
 #[derive(Debug, Args)]
 struct VoteChecks {
-    /// Skip two safety checks. Allows a vote for execution rules (dgt.protocol) that this version does not support,
-    /// even though nodes that lack support will stop. Also allows a vote to remove a validator when the evidence
-    /// against it is invalid.
+    /// Skip two safety checks. With this flag, you can vote for execution rules (dgt.protocol) that this version does
+    /// not support; nodes that do not support them will stop. You can also vote to remove a validator even if the
+    /// evidence against it is invalid.
     #[arg(long)]
     force: bool,
 }
@@ -139,7 +139,7 @@ impl VoteChecks {
         let newest = Protocol::NEWEST;
         match value.parse::<u64>() {
             Ok(number) if key == setting::PROTOCOL && number > newest.number() && !self.force => bail!(
-                "this version of dgt supports {key} up to {newest}, and its nodes would stop at the next \
+                "this version of dgt supports {key} up to {newest}, so nodes running it would stop at the next \
                  block. Upgrade all nodes to a version that supports {number}, or use --force"
             ),
             _ => Ok(()),
@@ -147,7 +147,8 @@ impl VoteChecks {
     }
 }
 
-/// The network accepts any key, so a mistyped one would be adopted and then silently have no effect.
+/// Warns about an unknown `dgt.` setting. The network accepts any setting name, so a mistyped one would be adopted and
+/// silently have no effect.
 fn warn_if_mistyped(key: &str) {
     let lower = key.to_ascii_lowercase();
     if !lower.starts_with("dgt.") || setting::DGT_KEYS.contains(&key) {
@@ -160,7 +161,7 @@ fn warn_if_mistyped(key: &str) {
 }
 
 impl Voting {
-    /// Signs and submits the transactions, as [`decide`] describes.
+    /// Signs and submits the transactions. See [`decide`].
     fn decide(
         &self,
         connection: &Connection,
@@ -180,7 +181,7 @@ impl Voting {
 pub(super) struct OpenChange {
     id: String,
     pub(super) change: TopologyChange,
-    /// For example `1 of 2 required votes`.
+    /// The tally as text, for example `1 of 2 required votes`.
     pub(super) votes: String,
 }
 
@@ -206,7 +207,7 @@ pub(super) fn propose_change(
     change: &TopologyChange,
     how: &Voting,
 ) -> Result<()> {
-    // A second proposal would split the votes.
+    // Refuse to propose the same change twice, because that would split the votes.
     if let Some(open) = open_changes(connection)?.iter().find(|open| open.change == *change) {
         bail!(
             "this change is already proposed and has {}; accept it with `{}`",

@@ -23,14 +23,14 @@ const FILE: &str = "docker-compose.yml";
 /// The node's folder in the image. Containers that run no node mount a tmpfs at this path, so that Docker does not
 /// create an anonymous volume.
 const HOME: &str = "/dgt";
-/// Where containers mount the network's folder.
+/// The path at which Docker containers mount the network's folder.
 const NET: &str = "/net";
 /// The file that lists the nodes for Prometheus, relative to the Compose file's folder.
 const TARGETS: &str = "targets/dgt.json";
 /// A Docker network that all clusters are attached to.
 const BACKBONE: &str = "backbone";
 
-/// The settings that all containers share.
+/// The settings that all Docker containers share.
 const CONTAINER: &str = "\
 x-container: &container
   image: ${DGT_IMAGE:-dgt:@VERSION@}
@@ -77,7 +77,8 @@ const MONITORING: &str = "
     networks: [c1]
 ";
 
-/// Writes a Compose project for the whole network and, if there are several clusters, one for each member.
+/// Writes a Compose project for the whole network. If there are several clusters, also writes one project per cluster,
+/// for the member that runs it.
 pub(super) fn write(root: &Path, name: &str, plan: Plan) -> Result<()> {
     NetworkFile::check_name(name)?;
     write_file(&root.join(FILE), &project(name, plan))?;
@@ -114,7 +115,7 @@ fn project(name: &str, plan: Plan) -> String {
     let mut text = format!(
         "# A network of {clusters} x {nodes} nodes on one machine, written by\n\
          #   dgt testnet create --compose --clusters {clusters} --nodes {nodes}{quorum}{base} --name {name}\n\
-         # `docker-compose up -d` creates the keys at the first start, and returns when all nodes take part.\n\n"
+         # `docker-compose up -d` creates the keys at the first start, and returns when all nodes are ready.\n\n"
     );
     text += &CONTAINER.replace("@VERSION@", env!("CARGO_PKG_VERSION"));
     text += "  depends_on: {create: {condition: service_completed_successfully}}\n";
@@ -153,9 +154,9 @@ fn member(plan: Plan, cluster: u16) -> String {
     let own = cluster_name(cluster);
     let mut text = format!(
         "# The nodes of cluster {own}, for its member's machine. This folder must contain:\n\
-         # - .env with the machine of each other cluster, in lines such as C2_HOST=node.example\n\
+         # - .env with the host name of every other cluster, in lines such as C2_HOST=node.example\n\
          # - network/network.toml, the network file that all members agreed on\n\
-         # `docker-compose run --rm {own}-1 init` creates the keys of a node; run it for each one.\n\n"
+         # `docker-compose run --rm {own}-1 init` creates a node's keys; run it once for each node.\n\n"
     );
     text += &CONTAINER.replace("@VERSION@", env!("CARGO_PKG_VERSION"));
     text += &peers(plan, cluster, |other| {
@@ -250,7 +251,8 @@ fn create_service(name: &str, plan: Plan) -> String {
     text
 }
 
-/// A container that starts when all nodes are healthy, which makes `docker-compose up` wait for them.
+/// A Docker container that starts only when all nodes are healthy. Its purpose is to make `docker-compose up` wait for
+/// the nodes.
 fn ready_service(plan: Plan) -> String {
     // The container does not query the nodes, since they may be behind a proxy or use TLS.
     let mut text = format!("\n  ready:\n    <<: *container\n    tmpfs: [{HOME}]\n    command: [version]\n");

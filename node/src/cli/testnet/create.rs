@@ -44,11 +44,11 @@ pub(in crate::cli) struct Create {
     /// The network's name.
     #[arg(long, default_value = "testnet")]
     name: String,
-    /// The first of a range of ports. Each node takes three consecutive ports: for peers, clients and its operator
-    /// [default: 8k01, 8k08 and 8k15 for the first node of cluster k].
+    /// The start of a consecutive port range. Each node takes three ports: for peers, clients and its operator
+    /// [default: the first node uses 8101, 8108 and 8115, and each further cluster adds 100].
     #[arg(long, value_name = "PORT")]
     port_base: Option<u16>,
-    /// Write a Docker Compose project instead of node folders. Its containers create the keys when they first start.
+    /// Write a Docker Compose project instead of node folders. The keys are created when the project first starts.
     #[arg(long)]
     compose: bool,
     /// For use by the Docker containers of --compose: create the network in their volumes unless it already exists, and
@@ -100,7 +100,7 @@ fn write_network(root: &Path, name: &str, plan: Plan) -> Result<NetworkFile> {
     Ok(network)
 }
 
-/// Creates the nodes' folders and all keys, and returns the network file for them.
+/// Creates the nodes' folders and all keys, and returns a network file that lists the public keys.
 pub(super) fn make_keys(root: &Path, name: &str, plan: Plan) -> Result<NetworkFile> {
     let (admin, _) = KeyFiles::new(&site::keys(root), "admin").read_or_make(ADMIN)?;
     let mut clusters: Vec<Cluster> = (1..=plan.clusters())

@@ -3,8 +3,8 @@
 //! Each node is a process that runs this binary and has its own folder under `DIR/dgt_clust`. There is no supervisor: a
 //! node counts as running if a process holds the lock on the node's keys.
 //!
-//! With `--compose`, the network is a Docker Compose project instead, whose containers create the keys in their
-//! volumes.
+//! With `--compose`, the network is a Docker Compose project instead, and the keys are created in Docker volumes at the
+//! first start.
 
 mod compose;
 mod create;

@@ -7,7 +7,8 @@ use ledger_types::{ValidatorId, limits};
 
 use crate::cli::quorum::QuorumChoice;
 
-/// The size limits of the fixed (default) port plan, in which the ports of cluster k start at 8k01.
+/// The largest network that the fixed (default) port plan supports. In that plan, cluster 1 starts at port 8101,
+/// cluster 2 at 8201, and so on.
 const PLANNED_CLUSTERS: u16 = 9;
 const PLANNED_NODES: u16 = 6;
 const PLANNED_FIRST: u16 = 8_000;

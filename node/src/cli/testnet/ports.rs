@@ -6,7 +6,7 @@ use std::net::{SocketAddr, TcpListener};
 use super::process::Pid;
 use crate::cli::output::printable;
 
-/// The state of a listening socket in /proc/net/tcp.
+/// The state code that marks a listening socket in /proc/net/tcp.
 const LISTENS: &str = "0A";
 /// How many characters of a command line are shown.
 const COMMAND_CHARS: usize = 60;
@@ -17,8 +17,8 @@ pub(super) fn is_taken(address: SocketAddr) -> Option<String> {
     (refused.kind() == ErrorKind::AddrInUse).then(|| listener(address.port()))
 }
 
-/// Describes the process that listens on a port by its PID and command line. Both are unknown if the process belongs to
-/// another user.
+/// Returns the PID and command line of the process that listens on a port. Neither can be read if the process belongs
+/// to another user.
 fn listener(port: u16) -> String {
     let sockets = listening_sockets(port);
     let entries = std::fs::read_dir("/proc").into_iter().flatten().flatten();

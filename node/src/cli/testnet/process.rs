@@ -18,8 +18,8 @@ pub(in crate::cli) use rustix::process::Pid;
 /// Interval between checks while waiting.
 const LOOK_EVERY: Duration = Duration::from_millis(50);
 
-/// The process that holds a lock file: its PID is in the file, and it has the file open. The PID alone is not
-/// enough, since it may have been reused.
+/// Returns the process that holds a lock file. The file must contain the process's PID, and the process must have the
+/// file open. The PID alone is not enough, since it may have been reused.
 pub(in crate::cli) fn holder(lock: &Path) -> Option<Pid> {
     let pid = Pid::from_raw(std::fs::read_to_string(lock).ok()?.trim().parse().ok()?)?;
     let lock = lock.canonicalize().ok()?;
@@ -29,7 +29,8 @@ pub(in crate::cli) fn holder(lock: &Path) -> Option<Pid> {
     has_lock.then_some(pid)
 }
 
-/// Whether a lock is definitely free: the file does not exist, or names a process that has exited.
+/// Whether a lock is definitely free: either the file does not exist, or it contains the PID of a process that has
+/// exited.
 pub(in crate::cli) fn is_free(lock: &Path) -> bool {
     match std::fs::read_to_string(lock) {
         Ok(text) => {
@@ -50,7 +51,7 @@ pub(super) fn send(pid: Pid, signal: Signal) -> Result<()> {
     }
 }
 
-/// Starts a node that keeps running after this command and its terminal have ended.
+/// Starts a node that keeps running after this command exits and the terminal is closed.
 pub(super) fn start(member: &Member) -> Result<Child> {
     use std::os::unix::process::CommandExt as _;
 

@@ -18,7 +18,7 @@ pub(super) fn network_file(root: &Path) -> PathBuf {
     root.join("network.toml")
 }
 
-/// The folder with the key that can change the network's settings.
+/// The folder with the admin key, which can change the network's settings.
 pub(super) fn keys(root: &Path) -> PathBuf {
     root.join("keys")
 }
@@ -77,7 +77,7 @@ impl Selection {
         let network = read_network(&file)?;
         let all: Vec<ValidatorId> = network.topology().validators().map(|(place, _)| place).collect();
         if let Some(unknown) = self.only.iter().find(|place| !all.contains(place)) {
-            bail!("{unknown} is not in the network of {}", file.display());
+            bail!("{unknown} is not in the network defined by {}", file.display());
         }
         let selected = all.into_iter().filter(|place| self.is_whole() || self.only.contains(place));
         selected.map(|place| Member::read(&root, place)).collect()
@@ -87,7 +87,7 @@ impl Selection {
 impl Member {
     fn read(root: &Path, validator: ValidatorId) -> Result<Self> {
         let home = Home::new(&node_folder(root, validator))?;
-        // Ignore the environment: settings from it are meant for a single node, not for all of them.
+        // Ignore environment variables: they are meant for a single node, not for every node in the network.
         let own = resolve(Some(&home.settings_file()), [], [])?.settings;
         let scheme = if own.tls_certificate.is_some() { "https" } else { "http" };
         let network = own.network.filter(|_| own.transport == Transport::Tcp);
@@ -110,7 +110,7 @@ impl Member {
         Connection::new(self.url.clone())
     }
 
-    /// A connection to the admin port, which reports whether the node is ready.
+    /// A connection to the admin port, where the node reports whether it is ready.
     pub(super) fn admin(&self) -> &Connection {
         &self.admin
     }

@@ -22,7 +22,7 @@ const COLUMNS: &[Column] = &[
 
 /// Timeout of a readiness check.
 const PROBE: Duration = Duration::from_secs(2);
-/// How much of the log is shown for a node that is not up.
+/// Limits on the log excerpt that is shown for a node that is not up.
 const TAIL_BYTES: u64 = 8 << 10;
 const TAIL_LINES: usize = 12;
 
@@ -76,7 +76,7 @@ impl Up {
     }
 }
 
-/// Fails if a port is in use, so that either all nodes start or none.
+/// Fails if a required port is in use. This is checked up front, so that either all nodes start or none does.
 fn check_ports(members: &[Member]) -> Result<()> {
     let stopped = members.iter().filter(|member| member.process().is_none());
     let taken: Vec<String> = stopped
@@ -107,9 +107,9 @@ impl Starting {
     }
 
     fn probe(&self, path: &str) -> Option<String> {
-        // Check the lock first, because another program could be answering on this node's port.
+        // Check first that the node holds its lock, because another program could be responding on the node's port.
         if self.member.process().is_none() {
-            return Some("it has not locked its keys yet".to_owned());
+            return Some("the node has not locked its keys yet".to_owned());
         }
         let error = self.member.admin().probe(path, PROBE).err()?;
         // Do not wait for a node that has left the committee, since it may never be ready again.

@@ -12,8 +12,8 @@ use super::site;
 use crate::home::Home;
 use crate::wiring::write_whole;
 
-/// Creates the keys and the network file in the volumes, unless an earlier run has completed. It writes no settings
-/// files, because the Docker containers have their own settings.
+/// Creates the keys and the network file in the volumes, unless an earlier run has already done so. No settings files
+/// are written, because the Docker containers have their own settings.
 ///
 /// The copy of the network file in `root` is written last and marks the volumes as complete. After an interruption, the
 /// next run continues with the existing keys.

@@ -34,13 +34,13 @@ pub(super) struct Topology {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Show the clusters, their validators, and pending changes. JSON and YAML output contain the tree as the node
-    /// returns it.
+    /// Show the clusters, their validators, and pending changes. The JSON and YAML formats print the topology exactly
+    /// as the node returns it.
     Show {
         #[command(flatten)]
         style: ListStyle,
     },
-    /// Propose a new validator. Running `dgt join` on the new machine prints this command.
+    /// Propose a new validator. To get the full command line, run `dgt join` on the new machine.
     Add {
         #[command(flatten)]
         machine: MachineFlags,
@@ -53,8 +53,8 @@ enum Command {
         #[command(flatten)]
         how: Proposing,
     },
-    /// Propose moving a validator to a new machine with new keys. Running `dgt join` on that machine prints this
-    /// command.
+    /// Propose moving a validator to a new machine with new keys. To get the full command line, run `dgt join` on the
+    /// new machine.
     Replace {
         #[command(flatten)]
         machine: MachineFlags,
@@ -103,7 +103,8 @@ enum Command {
         #[command(flatten)]
         how: Proposing,
     },
-    /// Announce a validator's new address. The announcement is signed with its vote key; the members need not vote.
+    /// Announce a validator's new address. The announcement is signed with the validator's vote key and needs no
+    /// approval from the members.
     Address {
         /// The address at which the other validators can reach this validator.
         #[arg(value_name = "HOST:PORT", value_parser = parse_endpoint)]
@@ -136,7 +137,8 @@ struct MachineFlags {
 struct Proposing {
     #[command(flatten)]
     voting: Voting,
-    /// Allow a committee that needs its new nodes to reach a quorum. If those nodes fail, the network halts.
+    /// Allow the change even if the new committee cannot reach a quorum without its new nodes. If those nodes fail, the
+    /// network halts.
     #[arg(long)]
     force: bool,
 }
@@ -188,8 +190,8 @@ impl Proposing {
     }
 }
 
-/// Returns the steps to propose: `step` itself and, if it would leave a cluster with too few delegates by removing one,
-/// a second step that appoints a successor.
+/// Returns the steps to propose. Normally this is only `step`. If `step` removes a delegate and leaves its cluster with
+/// too few, a second step appoints a successor.
 fn with_successor(step: &ChangeStep, committee: &ledger_types::Topology) -> Vec<ChangeStep> {
     let is_valid = |steps: &Vec<ChangeStep>| {
         TopologyChange { steps: steps.clone(), force: false }.apply_to(committee).is_ok()

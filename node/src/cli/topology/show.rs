@@ -34,7 +34,8 @@ pub(super) fn run(out: &mut dyn Write, connection: &Connection, style: ListStyle
         Format::Yaml => print_document(out, DocumentFormat::Yaml, network),
         Format::Csv => print_validators(out, Format::Csv, network),
         Format::Default => {
-            // Print the network's state only in a terminal, because scripts expect the headings in the first line.
+            // Print the network's state only in a terminal, because scripts expect the column headings on the first
+            // line.
             if terminal_width().is_some() {
                 print_state(out, connection)?;
             }
@@ -64,7 +65,8 @@ fn print_validators(out: &mut dyn Write, format: Format, network: &Value) -> Res
     list.finish(None)
 }
 
-/// Prints the pending changes: proposed ones that are waiting for votes, and agreed ones that are waiting for nodes.
+/// Prints the pending changes: proposed changes that await votes, and agreed changes that are waiting for nodes to
+/// become ready.
 fn print_changes(out: &mut dyn Write, connection: &Connection) -> Result<()> {
     for open in open_changes(connection)? {
         writeln!(out, "\nproposed  {}", words::summary(&open.change))?;

@@ -51,7 +51,7 @@ fn a_run_ends_at_the_last_block_that_is_proven_final() {
         assert_eq!(read, message);
         read.verify(&committee, &Ed25519Verifier).unwrap();
     }
-    assert_eq!(heights(&run_from(&bench, 0).unwrap())[0], 1, "block 0 needs no proof");
+    assert_eq!(heights(&run_from(&bench, 0).unwrap())[0], 1, "a run never includes block 0");
     assert_eq!(run_from(&bench, 6), None, "block 6 has no finalization yet, so it cannot be served");
     assert_eq!(run_from(&bench, 7), None, "block 7 is above the head");
     assert_eq!(run_from(&bench, u64::MAX), None);
@@ -90,7 +90,7 @@ fn a_proof_beyond_the_last_body_is_found() {
     let run = run_from(&bench, 1).unwrap();
     assert_eq!((heights(&run).last(), run.bodies.len()), (Some(&last), RUN_BODIES));
     Message::Run(Box::new(run)).verify(&committee, &Ed25519Verifier).unwrap();
-    // If a block within the limit on bodies has its own finalization, the run ends at that block.
+    // If one of the first `RUN_BODIES` blocks has its own finalization, the run ends at that block.
     let (bench, _) = chain(blocks(), &[10, last]);
     assert_eq!(heights(&run_from(&bench, 1).unwrap()).last(), Some(&10));
 }

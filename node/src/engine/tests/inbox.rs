@@ -1,4 +1,4 @@
-//! Tests of which messages the inbox accepts from peers, and of its limits.
+//! Tests which messages the inbox accepts from peers, and how it enforces its limits.
 
 use std::sync::Arc;
 
@@ -79,7 +79,7 @@ async fn frames_that_no_honest_peer_sends_are_errors() {
         .await
         .expect("a frame from outside the committee should be ignored");
     let later = Message::Heartbeat(heartbeat).encode_frame(1).into();
-    inbox.take(net_key(2), StreamKind::Consensus, later).await.expect("a later epoch should be tolerated");
+    inbox.take(net_key(2), StreamKind::Consensus, later).await.expect("a later epoch should not be an error");
     assert_eq!(bench.events.try_iter().count(), 0);
 }
 

@@ -32,7 +32,7 @@ use crate::fault::Fault;
 use crate::network::Links;
 use crate::testing;
 
-/// A node without its driver. `events` receives the events that would go to the driver.
+/// A node without its driver. Events meant for the driver arrive in `events` instead.
 struct Bench {
     _directory: tempfile::TempDir,
     network: Genesis,

@@ -1,4 +1,4 @@
-//! Tests of situations that must not stop a node from voting until its operator intervenes.
+//! Tests that a node keeps voting in unusual situations, without help from its operator.
 
 use std::time::Duration;
 

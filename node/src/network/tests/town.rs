@@ -58,7 +58,7 @@ pub(super) fn net_key(node: u16) -> NetKey {
     }
 }
 
-/// Holds a port until it is dropped.
+/// Keeps a port bound until this value is dropped.
 pub(super) enum Held {
     Tcp(std::net::TcpListener),
     Udp(std::net::UdpSocket),
@@ -91,7 +91,7 @@ pub(super) struct Town {
     pub(super) addresses: Vec<SocketAddr>,
 }
 
-/// A node's links and what its inbox receives.
+/// A node's links, and a receiver for everything that arrives in its inbox.
 pub(super) struct Node {
     pub(super) links: Links,
     told: mpsc::UnboundedReceiver<Told>,

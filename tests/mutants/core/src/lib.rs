@@ -1,5 +1,5 @@
-//! A mutated copy of the consensus crate. `build.rs` patches every mutant in [`table`] into the copied source, each
-//! behind a switch in [`mutant`]. With no mutant active, the copy behaves like the original.
+//! A mutated copy of the consensus crate. `build.rs` copies the source and applies every mutant listed in [`table`].
+//! Each mutant is behind a runtime switch (see [`mutant`]). With no mutant active, the copy behaves like the original.
 //!
 //! Only tests link this crate; the consensus crate itself contains no such switches.
 #![forbid(unsafe_code)]

@@ -9,7 +9,7 @@ use super::table::Patch;
 /// same place.
 ///
 /// # Errors
-/// When a patch's file is missing, or does not contain its `find` text exactly once.
+/// Fails if a patch's file is missing, or if the `find` text does not occur in the file exactly once.
 pub fn apply(name: &str, patches: &[Patch], files: &mut BTreeMap<String, String>) -> Result<(), String> {
     let switch = format!("crate::mutant::is_on({name:?})");
     for Patch { file, find, replace } in patches {

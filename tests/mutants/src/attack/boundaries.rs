@@ -27,7 +27,8 @@ pub const BOUNDARY_EXTENDED: Attack = Attack {
     },
 };
 
-/// Half of the nodes get a boundary's proposal but no votes, so they give up the view that the others finalize.
+/// Half of the nodes receive the proposal for a boundary block but no votes. They give up on the view while the other
+/// nodes finalize it.
 pub const BOUNDARY_SPLIT: Attack = Attack {
     name: "half of the nodes miss the votes for a boundary, 1x4",
     draw: |seed| {
@@ -52,8 +53,8 @@ pub const BOUNDARY_WITNESS: Attack = Attack {
     },
 };
 
-/// A restored node passes a boundary while no peer receives its guard requests. It is killed before it learns its
-/// bound, the view up to which it must not vote.
+/// A restored node crosses an epoch boundary while its guard requests reach no peer. It is killed before it learns its
+/// bound (the view up to which it must not vote).
 pub const CROSSES_GUARDED: Attack = Attack {
     name: "a guarded node is killed after a boundary, 1x5",
     draw: |seed| {

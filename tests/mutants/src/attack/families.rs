@@ -18,7 +18,7 @@ pub const CRASHES: Attack = Attack {
     draw: |seed| Scenario::draw(seed, &Family { crashes: Share::Always, ..rough(&[4]) }),
 };
 
-/// Partitions of six honest nodes.
+/// Six honest nodes in a network that is partitioned at times.
 pub const PARTITIONS_OF_SIX: Attack = Attack {
     name: "partitions, 1x6",
     draw: |seed| Scenario::draw(seed, &Family { partitions: Share::Always, ..calm(&[6]) }),
@@ -82,7 +82,7 @@ one_liar! {
     LYING_ARBITRATOR = "lying arbitrator, 1x4", LyingArbitrator;
     /// Proposes invalid blocks.
     WRONG_ROOT = "wrong root, 1x4", WrongRoot;
-    /// Signs in the name of others.
+    /// Impersonates other validators.
     FORGER = "forger, 1x4", Forger;
     /// Replays votes from other networks, epochs and committees.
     REPLAYER = "replayer, 1x4", Replayer;

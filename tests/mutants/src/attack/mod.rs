@@ -10,7 +10,7 @@ pub use boundaries::*;
 pub use families::*;
 pub use pasts::*;
 
-/// A kind of scenario, drawn anew for each seed.
+/// A kind of scenario. `draw` generates a concrete scenario from a seed.
 #[derive(Clone, Copy, Debug)]
 pub struct Attack {
     pub name: &'static str,

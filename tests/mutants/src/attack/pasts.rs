@@ -9,7 +9,7 @@ use crate::sim::{Cut, Delay, Family, Load, Mishap, Model, Role, Scenario, Troubl
 /// A leader proposes a block that reaches no peer, then loses its record of the proposal. It restarts before any peer
 /// has given up the view, so no peer has signed anything in that view.
 pub const FORGETFUL_LEADER: Attack = Attack {
-    name: "a leader loses its last block, 1x4",
+    name: "a leader forgets its last proposal, 1x4",
     draw: |seed| {
         let (mut scenario, mut random) = busy(seed, &[4]);
         let node = pick(&mut random, 4);
@@ -42,8 +42,8 @@ pub const DYING_LEADER: Attack = Attack {
     },
 };
 
-/// Only one node sees a notarization. Its FINALIZE reaches no peer, then it is killed and restarts at once. One of its
-/// peers is disconnected.
+/// Only one node, the witness, sees a notarization. Its FINALIZE reaches no peer. The witness is then killed and
+/// restarts at once. Meanwhile one of its peers is disconnected.
 pub const LONE_WITNESS: Attack = Attack {
     name: "the only node that finalized is killed, 1x4",
     draw: |seed| {
@@ -55,7 +55,7 @@ pub const LONE_WITNESS: Attack = Attack {
         let back_ms = begin_ms + random.below(20..400);
         let down_ms = random.below(1..30);
         part(&mut scenario, away, !away, begin_ms, back_ms + 3_000);
-        // Stay muted past the restart, so that the votes that the witness resends are lost too.
+        // Keep the witness muted until after its restart, so that the votes it resends are lost too.
         mute(&mut scenario, 1 << witness, begin_ms, back_ms + down_ms + 20);
         happen(&mut scenario, witness, back_ms, down_ms, Trouble::Killed);
         heal(&mut scenario, back_ms + 3_000);
@@ -63,11 +63,11 @@ pub const LONE_WITNESS: Attack = Attack {
     },
 };
 
-/// A node stops sending for good while another is disconnected.
+/// One node goes permanently silent while another is disconnected.
 pub const SILENCE_WHILE_AWAY: Attack =
     Attack { name: "one silent, one disconnected, 1x4", draw: |seed| fall_silent(seed, true) };
 
-/// A node stops sending for good while batches reach only some nodes.
+/// One node goes permanently silent, and each batch reaches only some of the nodes.
 pub const SILENCE_WHILE_SCATTERED: Attack =
     Attack { name: "one silent, batches reach some nodes, 1x4", draw: |seed| fall_silent(seed, false) };
 
@@ -95,8 +95,8 @@ pub const FOUR_FORGET: Attack = Attack {
     },
 };
 
-/// One of four nodes loses its latest votes, which reached no peer. Of the other three, one is faulty and misreports
-/// its own votes, one lags, and one is up to date but disconnected.
+/// One of four nodes loses its latest votes, which reached no peer. Of the other three nodes, one is faulty and
+/// misreports its own votes, one lags, and one is up to date but disconnected.
 pub const ONE_FORGETS: Attack = Attack {
     name: "one loses votes, one faulty, one lags, 1x4",
     draw: |seed| {
@@ -120,10 +120,10 @@ pub const ONE_FORGETS: Attack = Attack {
     },
 };
 
-/// One of four nodes loses vote history, and is killed again before it learns its bound, the view up to which it must
-/// not vote. The peers that know the bound are soon disconnected.
+/// One of four nodes loses its vote history and restarts. It is killed before it learns its bound (the view up to which
+/// it must not vote). Soon afterwards, the peers that know the bound are disconnected.
 pub const FORGETS_AND_DIES: Attack = Attack {
-    name: "one loses votes and is killed again, 1x4",
+    name: "one loses votes and is then killed, 1x4",
     draw: |seed| {
         let (mut scenario, mut random) = busy(seed, &[4]);
         let order = shuffled(&mut random, 4);
@@ -170,8 +170,8 @@ pub const TWO_NEW_MACHINES: Attack = Attack {
     },
 };
 
-/// Two of four machines are rolled back with all their files. One peer lags; the other is up to date, but connected
-/// only for a moment.
+/// Two of four machines are reset to an earlier state, including all their files. Of the other two nodes, one lags, and
+/// one is up to date but connected only for a moment.
 pub const TWO_ROLLED_BACK: Attack = Attack {
     name: "two machines rolled back, 1x4",
     draw: |seed| {
@@ -193,7 +193,7 @@ pub const TWO_ROLLED_BACK: Attack = Attack {
     },
 };
 
-/// A node stops sending for good while another is disconnected or lacks batches. A quorum then needs all three
+/// One node goes permanently silent while another is disconnected or lacks batches. A quorum then needs all three
 /// remaining nodes, so each must quickly fetch whatever it missed.
 fn fall_silent(seed: u64, is_away: bool) -> Scenario {
     let (mut scenario, mut random) = busy(seed, &[4]);
@@ -229,8 +229,8 @@ fn heal(scenario: &mut Scenario, at_ms: u64) {
     scenario.mishaps.sort_by_key(|mishap| mishap.at_ms);
 }
 
-/// Copies a node's files while it is stopped. If the copy is restored later, the node can tell from
-/// `keys/vote-generation` that it is out of date.
+/// Copies a node's files while the node is stopped. If the copy is restored later, the node can tell from
+/// `keys/vote-generation` that the copy is out of date.
 fn copy(scenario: &mut Scenario, node: usize, at_ms: u64) {
     scenario.mishaps.push(Mishap { at_ms, node, trouble: Trouble::CopiedAtRest, down_ms: 5 });
 }

@@ -1,5 +1,5 @@
-//! Valid consensus messages and vote store records. The signed bytes are built from consensus/SPEC.md, not with the
-//! encoders of the consensus crate.
+//! Valid consensus messages and vote store records. The signed bytes are assembled by hand as `consensus/SPEC.md`
+//! specifies, without using the consensus crate's encoders.
 
 use bytes::Bytes;
 use consensus::evidence::Evidence;
@@ -55,7 +55,7 @@ fn certificates() -> Vec<Certificate> {
     statements().into_iter().map(certified).collect()
 }
 
-/// Certificates of each kind, and one without signatures.
+/// One signed certificate of each kind, plus a certificate without signatures.
 pub(in super::super) fn certificate() -> Vec<Vec<u8>> {
     let unsigned = Certificate::new(1, Certified::Nullification { view: 9 }, [])
         .expect("the certificate is well-formed");
@@ -235,8 +235,8 @@ mod tests {
 
     use super::*;
 
-    /// Returns the number of the message's kind. The match is exhaustive, so a new kind must be added here. The test
-    /// below then requires a seed input for that kind.
+    /// Returns the number that identifies the message's kind. The match is exhaustive, so adding a kind of message
+    /// forces an update here. The test below then requires a seed input for the new kind.
     fn number(message: &Message) -> u8 {
         match message {
             Message::Propose(_) => 1,
@@ -251,8 +251,8 @@ mod tests {
         }
     }
 
-    /// Like `number`, but for records: returns the tag of the record's key. Votes and certificates have three tags
-    /// each.
+    /// Like `number`, but for records: returns the tag of the record's key. Votes and certificates each have three
+    /// tags, one per kind of vote.
     fn tag(record: &Record) -> u8 {
         match record {
             Record::Proposed { .. } => 0x01,

@@ -1,4 +1,4 @@
-//! Draws short scenarios in which the committee changes and most faults are aimed at the boundaries.
+//! Draws short scenarios in which the committee changes. Most of their faults are timed to coincide with a boundary.
 
 use consensus::Timing;
 
@@ -26,7 +26,7 @@ const SHAPES: [&[usize]; 12] = [
     &[1, 1, 1, 1, 1],
     &[2, 2, 2, 1],
 ];
-/// The maximum number of attempts to draw committees that tolerate a faulty validator.
+/// How many times to try drawing a sequence of committees that all tolerate a faulty validator.
 const ATTEMPTS: usize = 100;
 
 /// A scenario that is being drawn.
@@ -34,7 +34,8 @@ struct Draft<'a> {
     scenario: Scenario,
     family: &'a Family,
     random: Random,
-    /// Whether later committees may lack a live quorum. A committee that satisfies M2 but not M1 always lacks one.
+    /// Whether a later committee may have too few live nodes for a quorum. That is always the case when a committee
+    /// satisfies M2 but not M1.
     may_stall: bool,
 }
 
@@ -113,7 +114,7 @@ impl Draft<'_> {
         }
     }
 
-    /// Plans two changes. The first removes a validator, so that one entirely faulty cluster then contains a third of
+    /// Plans two changes. The first removes a validator, after which one entirely faulty cluster contains a third of
     /// all validators. M2 allows this, but M1 does not. The second change rotates a key.
     fn draw_faulty_cluster(&mut self) {
         self.scenario.shape = vec![2, 2, 2, 1];
@@ -148,13 +149,13 @@ impl Draft<'_> {
         }
     }
 
-    /// Makes nodes faulty, but no more than every committee tolerates. Returns whether any node became faulty.
+    /// Makes some nodes faulty without exceeding any committee's fault bounds. Returns whether any node became faulty.
     fn draw_cast(&mut self) -> bool {
         let choice = self.family.castings.as_deref().unwrap_or(&Casting::ALL);
         let shared = self.random.once_in(2).then(|| self.pick(choice));
         let most = self.family.liars.unwrap_or_else(|| self.pick(&[1, usize::MAX, usize::MAX]));
         let begin_ms = self.random.below(0..self.scenario.membership.changes[0].at_ms);
-        // Try the members of the first two committees first, because they are certain to take part.
+        // Start with the members of the first two committees, because only they are certain to take part in the run.
         let early = self.scenario.rosters()[..2].iter().fold(0, |set, roster| set | roster.nodes());
         let nodes: Vec<usize> = (0..self.scenario.size()).collect();
         let (early, late) = nodes.split_at(early.count_ones() as usize);
@@ -172,8 +173,8 @@ impl Draft<'_> {
         true
     }
 
-    /// May draw a node that never starts, and a node that is down for a while early on. The latter may miss boundaries
-    /// or, if it is a newcomer, join late.
+    /// May pick one node that never starts, and one that is down for a while early in the run. The second node may miss
+    /// boundaries or, if it is a newcomer, join late.
     fn draw_absences(&mut self) {
         if self.family.crashes.draw(&mut self.random, 4) {
             let dead = 1 << self.node() & !self.scenario.liars();
@@ -204,8 +205,8 @@ impl Draft<'_> {
         for _ in 0..self.random.below(1..3) {
             let side = self.random.draw() & all;
             let rest = all & !side;
-            // Favour cuts that drop all messages to one side. Nodes that receive the proposal but no votes then nullify
-            // a view that the other nodes finalize.
+            // Favour cuts in which one side receives no messages at all. If its nodes got the proposal but miss the
+            // votes, they vote to nullify a view that the other nodes finalize.
             let (from, to) = self.pick(&[(all, side), (all, side), (side, all), (side, rest)]);
             let moment = self.moment();
             let lasts_ms = self.random.below(400..1_500);

@@ -1,4 +1,4 @@
-//! Draws clocks: accurate ones, and in some scenarios inaccurate ones.
+//! Draws the nodes' clocks. They are accurate by default, but some scenarios give them large errors.
 
 use super::super::clock::ClockPlan;
 use super::super::scenario::Scenario;
@@ -24,8 +24,8 @@ fn between(random: &mut Random, most: u64) -> i64 {
 }
 
 impl Scenario {
-    /// Makes some clocks inaccurate. They are corrected when the faults end, except on a few nodes that the network
-    /// does not need for progress.
+    /// Makes some clocks inaccurate. They are corrected when the faults end. A few may stay wrong, but only if the
+    /// network can make progress without those nodes or is not required to make progress.
     pub(super) fn draw_clocks(&mut self, family: &Family, random: &mut Random) {
         if !family.clocks.draw(random, 4) {
             return;

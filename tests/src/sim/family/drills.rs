@@ -11,8 +11,8 @@ use crate::random::Random;
 const BACKUP_MS: u64 = 2_000;
 /// By this time all batches are committed.
 const IDLE_MS: u64 = 12_000;
-/// The length of an idle period. With any `Timing`, it is long enough that rule V2 refuses a block whose timestamp is
-/// the start of the period.
+/// The length of an idle period. It is so long that, with any `Timing`, a block dated at the start of the period is too
+/// old for rule V2 by the end.
 const PAUSE_MS: u64 = 30_000;
 
 impl Scenario {
@@ -55,7 +55,7 @@ impl Scenario {
         self.mishaps.sort_by_key(|mishap| mishap.at_ms);
     }
 
-    /// Restores the nodes one by one. Each must vote again before the next is restored, or the network loses its
+    /// Restores the nodes one by one. Each must resume voting before the next is restored, or the network loses its
     /// quorum.
     fn draw_restore_drill(&mut self, random: &mut Random) {
         let mut at_ms = IDLE_MS;
@@ -71,17 +71,17 @@ impl Scenario {
     fn draw_rollback_drill(&mut self, random: &mut Random) {
         let node = index(random, 0, self.size());
         self.plan(BACKUP_MS, node, Trouble::CopiedAtRest, random.below(1..100));
-        // Restart the node several times after the copy is made. Its peers remember its latest incarnation, and report
-        // that incarnation to the node whenever it starts again.
+        // Restart the node several times after the copy is made, so that the copy has an outdated incarnation. The
+        // peers remember the node's latest incarnation and report it whenever the node starts.
         for start in 1..random.below(6..9) {
             self.plan(BACKUP_MS + 1_000 * start, node, Trouble::Killed, random.below(1..100));
         }
         self.plan(IDLE_MS, node, Trouble::MachineRolledBack, random.below(1..2_000));
         let at_ms = IDLE_MS + draw_recovery_ms(random);
         self.heal_ms = at_ms + draw_recovery_ms(random);
-        // Restart the recovered node while another node is down. If the restart wrongly put it back in the guarded
-        // state (SPEC 3.10), then in a network of four it would have too few peers to recover, and the drill would
-        // fail.
+        // Restart the recovered node while another node is down. This checks that the restart does not put the node
+        // back in the guarded state (SPEC 3.10). If it did, the node would have too few peers to recover in a network
+        // of four, and the drill would fail.
         let other = (node + index(random, 1, self.size())) % self.size();
         self.plan(at_ms, other, Trouble::Killed, self.heal_ms - at_ms);
         self.plan(at_ms, node, Trouble::Killed, random.below(1..2_000));

@@ -1,4 +1,4 @@
-//! Draws node faults: crashes, failing disks and restored old files.
+//! Draws random node faults: crashes, disk failures, and restores from old copies.
 
 use super::super::scenario::{Mishap, Model, Scenario, Trouble};
 use super::{Family, index};
@@ -12,8 +12,8 @@ impl Scenario {
         if family.disks.draw(random, 4) {
             self.draw_disks(random);
         }
-        // No restores with fewer than four nodes: a restored node would have too few peers to learn in which views it
-        // may have voted (SPEC 3.10), so it would never vote again.
+        // Plan no restores in a network of fewer than four nodes. A restored node must ask its peers in which views it
+        // may have voted (SPEC 3.10). With so few peers it could not find out, and would never vote again.
         if self.size() < 4 {
             return;
         }
@@ -66,8 +66,8 @@ impl Scenario {
         }
     }
 
-    /// Rolls back a node's whole machine. The node then counts as faulty, so the rollback is dropped if the fault model
-    /// cannot accommodate it.
+    /// Plans a rollback of a node's whole machine. The node then counts as faulty, so the rollback is omitted if the
+    /// fault model allows no further faulty node.
     fn draw_rollback(&mut self, random: &mut Random) {
         let node = index(random, 0, self.size());
         if self.model == Model::Honest || self.cast.iter().any(|role| role.node == node) {

@@ -1,4 +1,4 @@
-//! Draws the next committee.
+//! Generates a random next committee.
 
 use ledger_types::topology::QuorumRule;
 

@@ -1,12 +1,13 @@
 //! Computes quorums from their definition instead of using the production formulas. The quorum size is the smallest
-//! size at which any two groups have more members in common than may be faulty.
+//! size that forces any two quorums to share more members than can be faulty.
 
 /// How many of `n` members may be faulty.
 pub(crate) fn tolerated(n: usize) -> usize {
     (0..n).rfind(|f| 3 * f < n).unwrap_or(0)
 }
 
-/// The smallest size at which any two groups out of `n` members have more than `tolerated(n)` members in common.
+/// The quorum size for `n` members: the smallest size that forces any two quorums to share more than `tolerated(n)`
+/// members.
 fn group(n: usize) -> usize {
     (1..=n).find(|k| 2 * k > n + tolerated(n)).unwrap_or(n)
 }
@@ -39,7 +40,7 @@ impl Arithmetic {
         Self::of(clusters, false)
     }
 
-    /// Takes the members of each cluster. A cluster may be empty.
+    /// Creates the arithmetic from one bit set of nodes per cluster. A cluster may be empty.
     pub(crate) fn of(clusters: Vec<u64>, is_by_nodes: bool) -> Self {
         let count = |size: usize| u32::try_from(size).expect("at most 64 nodes");
         let sizes = || clusters.iter().map(|cluster| cluster.count_ones() as usize);

@@ -1,4 +1,5 @@
-//! Checks that honest nodes commit one history, with valid certificates, and never lose a committed block.
+//! Checks that honest nodes all commit the same history, have valid certificates for it, and never lose a committed
+//! block.
 
 use ledger_types::certificate::Certificate;
 use ledger_types::{BlockHeader, BlockId};

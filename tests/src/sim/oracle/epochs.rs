@@ -8,8 +8,8 @@ use super::wire::{self, Said};
 use crate::sim::disk::Disk;
 
 impl Tally {
-    /// The floor in the vote store, expressed as a view of this epoch. A floor in a later epoch counts as above all
-    /// views.
+    /// The floor in the vote store, expressed as a view of this epoch. Returns `u64::MAX` if the floor is in a later
+    /// epoch.
     pub(super) fn stored_floor(&self, disk: &Disk) -> u64 {
         let field = |at: usize| {
             let bytes = disk.store.get(&[0x06]).and_then(|value| value.get(at..at + 8)?.try_into().ok());
@@ -34,7 +34,7 @@ impl Tally {
             guards.any(|value| stored_bound(value).is_none_or(|bound| bound > self.base_view));
     }
 
-    /// Whether a vote is for a boundary of this epoch that was proposed in an earlier view.
+    /// Whether a vote is for one of this epoch's boundaries and is cast in a later view than the boundary's proposal.
     pub(super) fn is_repeated(&self, said: &Said) -> bool {
         said.block != self.base
             && self
@@ -59,7 +59,7 @@ impl Tally {
         };
         let can_exist =
             is_bridged(&|it| self.may_be_notarized(it, &block), &|it| self.may_be_nullified(it, view));
-        // A finalization may have replaced the certificates while the vote was being synced.
+        // While the vote was being synced, a finalization may have raised the floor and deleted the certificates.
         let are_held = self.stored_floor(disk) >= first || is_bridged(&holds_notarization, &holds_cover);
         if !can_exist || !are_held {
             self.violate(format!(

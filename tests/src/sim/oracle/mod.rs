@@ -23,11 +23,11 @@ pub(super) struct Oracle {
     tallies: Vec<Tally>,
     /// The height to which the network was last rolled back.
     origin: u64,
-    /// The chain by height, as first committed by an honest node.
+    /// For each height, the first block that an honest node committed there.
     chain: Vec<BlockId>,
     /// The height of every honest node's committed head.
     heads: Vec<usize>,
-    /// For each node, the heights that it committed without having the block's body in its vote store. These bodies
+    /// For each node, the heights of the blocks that it committed without a body in its vote store. These bodies
     /// arrived in a RUN message, and the node requests them again after a power loss.
     fetched: Vec<BTreeSet<usize>>,
     violation: Option<String>,
@@ -55,7 +55,7 @@ impl Oracle {
         self.tallies.push(Tally::new(terms, &self.places, self.is_beyond));
     }
 
-    /// Discards the blocks above a height, and all votes. The caller must call `begin_epoch` again for each remaining
+    /// Discards all votes, and the blocks above `height`. The caller must call `begin_epoch` again for each remaining
     /// epoch.
     pub(super) fn roll_back(&mut self, height: u64) {
         self.origin = height;

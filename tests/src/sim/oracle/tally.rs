@@ -17,7 +17,7 @@ pub(in crate::sim) struct Terms<'a> {
     pub(in crate::sim) roster: &'a Roster,
     pub(in crate::sim) topology: &'a Topology,
     pub(in crate::sim) verifier: Arc<dyn Verifier>,
-    /// The block on which voting begins: genesis, a boundary or the origin.
+    /// The block that this epoch's first proposal builds on: genesis, a boundary or the origin.
     pub(in crate::sim) base: &'a BlockHeader,
     /// All nodes that are faulty at any time, one bit per node.
     pub(in crate::sim) liars: u64,
@@ -39,9 +39,10 @@ pub(in crate::sim) struct Tally {
     pub(super) pasts: Vec<Past>,
     /// Every proposed block.
     pub(super) headers: BTreeMap<BlockId, Header>,
-    /// The blocks whose timestamp was already too old to be voted for when they were first proposed.
+    /// The backdated blocks. When first proposed, each already had a timestamp too old for an honest node to vote for
+    /// it.
     pub(super) backdated: BTreeSet<BlockId>,
-    /// For each view, the leader for whose block honest nodes voted NOTARIZE.
+    /// For each view, the proposer of the block that received honest NOTARIZE votes.
     pub(super) leaders: BTreeMap<u64, Place>,
     pub(super) entered: u64,
     /// Votes of honest nodes, one bit per node.
@@ -101,7 +102,8 @@ impl Tally {
         for _ in height..about.height {
             match self.headers.get(&ancestor) {
                 Some(header) => ancestor = header.parent,
-                // Beyond the fault bounds, faulty validators can finalize a block that no honest node has seen.
+                // If the fault bounds are exceeded, faulty validators can finalize a block that no honest node has
+                // seen.
                 None if self.is_beyond => break,
                 None => return Err("the certificate is for an unknown block".to_owned()),
             }

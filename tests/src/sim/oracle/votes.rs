@@ -21,7 +21,7 @@ pub(super) struct Past {
     votes: BTreeMap<(u8, u64), (Said, [u8; 64])>,
     /// Whether the node's files were ever replaced by older or damaged ones.
     pub(super) has_forgotten: bool,
-    /// Whether the node began the epoch with a guard record that still applies (E5).
+    /// Whether the node began this epoch with an earlier epoch's guard record still in force (E5).
     pub(super) owes_guard: bool,
 }
 
@@ -97,7 +97,7 @@ impl Tally {
             }
             Some(_) => {
                 self.violate(format!(
-                    "guard: {name} signed kind {kind} in view {view} before it had a bound"
+                    "guard: {name} signed kind {kind} in view {view} before its guard had a bound"
                 ));
             }
         }
@@ -128,7 +128,7 @@ impl Tally {
     }
 
     /// Checks that the bound in a guard record (SPEC 3.10) is at most `v + 3`, where `v` is the highest view that an
-    /// honest node has entered. The limit arises as follows. Faulty validators may present a certificate for `v` before
+    /// honest node has entered. The limit is `v + 3` because faulty validators may present a certificate for `v` before
     /// any honest node leaves that view. That certificate justifies marks up to `v + 2`, and the bound is the highest
     /// mark plus one.
     pub(in crate::sim) fn on_write(&mut self, node: usize, changes: &[Change]) {
@@ -166,8 +166,8 @@ impl Tally {
         }
     }
 
-    /// Returns whether a message proposes a new block dated before `oldest_ms`. No honest node may vote for such a
-    /// block. Must be called before [`Self::on_lie`].
+    /// Returns whether a message proposes a new block dated before `oldest_ms`, and if so records the block as
+    /// backdated. No honest node may vote for a backdated block. Must be called before [`Self::on_lie`].
     pub(in crate::sim) fn note_backdated(&mut self, bytes: &[u8], oldest_ms: u64) -> bool {
         let Some(Wire::Propose { block, header, .. }) = wire::read(bytes) else { return false };
         header.time_ms < oldest_ms && !self.headers.contains_key(&block) && self.backdated.insert(block)
@@ -206,10 +206,10 @@ impl Tally {
         let past = &self.pasts[node];
         let contradiction = match kind {
             FINALIZE => {
-                past.is_nullified(view).then(|| format!("V3: finalized view {view} after nullifying it"))
+                past.is_nullified(view).then(|| format!("V3: voted FINALIZE in view {view} after NULLIFY"))
             }
             NULLIFY => past.finalized_in(from_view, view).map(|locked| {
-                format!("V4: nullified views {from_view}..{view} after finalizing view {locked}")
+                format!("V4: voted NULLIFY for views {from_view}..{view} after FINALIZE in view {locked}")
             }),
             _ => None,
         };
@@ -223,8 +223,8 @@ impl Tally {
         if disk.store.get(&key(0x01 + kind, self.epoch, view)).is_none_or(|value| value[..] != *body) {
             self.violate(format!("V5: {name} sent an unsynced vote of kind {kind} in view {view}"));
         }
-        // Skip this check if the fault bounds are exceeded. A finalization on another branch can then make a node
-        // abandon a block and delete the body while the node's vote for that block is being sent.
+        // Skip this check if the fault bounds are exceeded. In that case another branch may be finalized while this
+        // vote is being sent, which makes the node abandon the block and delete its body.
         if !self.is_beyond && kind != NULLIFY && !has_body(disk, &block) {
             self.violate(format!(
                 "V3: {name} voted (kind {kind}) in view {view} before the body was durable"
@@ -232,7 +232,7 @@ impl Tally {
         }
         match kind {
             NOTARIZE if self.backdated.contains(&block) => {
-                self.violate(format!("V2: {name} notarized a backdated block in view {view}"));
+                self.violate(format!("V2: {name} voted for a backdated block in view {view}"));
             }
             NOTARIZE if self.is_repeated(&said) => self.check_repeated(&name, &said, disk),
             NOTARIZE => {
@@ -240,7 +240,7 @@ impl Tally {
                 self.check_proposer(node, &name, &said);
             }
             FINALIZE if !self.may_be_notarized(view, &block) => {
-                self.violate(format!("V3: {name} finalized a block of view {view} that cannot be notarized"));
+                self.violate(format!("V3: {name} voted FINALIZE in view {view} without a notarization"));
             }
             _ => {}
         }
@@ -256,14 +256,14 @@ impl Tally {
         }
     }
 
-    /// Whether the honest votes so far and all faulty validators together could have notarized a block.
+    /// Whether a block could have been notarized by the honest votes so far plus the votes of all faulty validators.
     pub(super) fn may_be_notarized(&self, view: u64, block: &BlockId) -> bool {
         let honest = self.notarized.get(&(view, *block)).copied().unwrap_or(0);
         self.arithmetic.is_quorum(honest | self.liars)
     }
 
-    /// Whether the honest votes so far and all faulty validators together could have nullified `view`, either by itself
-    /// or as part of a range of views that ends below `before`.
+    /// Whether `view` could have been nullified by the honest votes so far plus the votes of all faulty validators. The
+    /// nullification may cover only `view`, or a range of views that ends below `before`.
     pub(super) fn may_be_nullified(&self, view: u64, before: u64) -> bool {
         let by_liars = self.arithmetic.is_quorum(self.liars);
         by_liars
@@ -273,49 +273,49 @@ impl Tally {
             })
     }
 
-    /// Checks that each view has only one leader. Also checks that a node outside the leader's cluster votes for the
-    /// block only once a quorum of that cluster could have voted for it.
+    /// Checks that each view has only one leader. Also checks that the leader's cluster votes first: a node in another
+    /// cluster may vote for the block only once a quorum of the leader's cluster could have done so.
     fn check_proposer(&mut self, node: usize, name: &str, said: &Said) {
         let Some(header) = self.headers.get(&said.block).copied() else { return };
         let view = said.view;
         if *self.leaders.entry(view).or_insert(header.proposer) != header.proposer {
-            return self.violate(format!("V1: {name} notarized a second leader's block in view {view}"));
+            return self.violate(format!("V1: {name} voted for a second leader's block in view {view}"));
         }
         let voters = self.notarized.get(&(view, said.block)).copied().unwrap_or(0) | self.liars;
         let cluster = self.places[node].0;
         let proposing = header.proposer.0;
         if cluster != proposing && !self.arithmetic.has_section(proposing, voters) {
-            self.violate(format!("V2: {name} notarized in view {view} before the leader's cluster did"));
+            self.violate(format!("V2: {name} voted in view {view} before the leader's cluster did"));
         }
     }
 
-    /// Checks the observable part of V2: the votes so far must suffice to notarize the parent, and to nullify every
-    /// view between the parent's and the block's.
+    /// Checks the observable part of V2. The votes so far must suffice to notarize the parent, and to nullify all views
+    /// between the parent and the block.
     fn check_parent(&mut self, name: &str, said: &Said) {
         let view = said.view;
         let Some(header) = self.headers.get(&said.block).copied() else {
-            return self.violate(format!("V2: {name} notarized an unproposed block in view {view}"));
+            return self.violate(format!("V2: {name} voted for an unproposed block in view {view}"));
         };
         let parent_view = match self.headers.get(&header.parent) {
             Some(parent) if parent.is_boundary && header.parent != self.base => {
-                return self.violate(format!("E3: {name} notarized a child of a boundary in view {view}"));
+                return self.violate(format!("E3: {name} voted for a child of a boundary in view {view}"));
             }
             Some(parent) if parent.height + 1 == header.height && header.height == said.height => parent.view,
             _ => {
                 return self
-                    .violate(format!("V2: {name} notarized a block of invalid height in view {view}"));
+                    .violate(format!("V2: {name} voted for a block of invalid height in view {view}"));
             }
         };
         let is_certified = header.parent == self.base || self.may_be_notarized(parent_view, &header.parent);
         let bare = (parent_view + 1..view).find(|between| !self.may_be_nullified(*between, view));
         if header.view != view || parent_view >= view {
             self.violate(format!(
-                "V2: {name} notarized in view {view} with an invalid header or parent view"
+                "V2: {name} voted in view {view}, but the block or its parent has a wrong view"
             ));
         } else if !is_certified {
-            self.violate(format!("V2: {name} notarized in view {view} on a parent without a notarization"));
+            self.violate(format!("V2: {name} voted in view {view}, but the parent is not notarized"));
         } else if let Some(bare) = bare {
-            self.violate(format!("V2: {name} notarized in view {view}, but view {bare} cannot be nullified"));
+            self.violate(format!("V2: {name} voted in view {view}, but view {bare} is not nullified"));
         }
     }
 }

@@ -1,4 +1,4 @@
-//! An independent decoder of the messages in SPEC 3.4.
+//! An independent decoder for the messages of SPEC 3.4.
 
 use ledger_types::hash::sha512;
 use ledger_types::{BlockHeader, BlockId};
@@ -135,8 +135,8 @@ pub(super) fn block_id(header: &[u8]) -> BlockId {
     BlockId(sha512(&[b"dgt-block", header]))
 }
 
-/// Decodes a header: version, network id (32), epoch, view, height, parent (64), proposer, time, two counts, four
-/// hashes, and whether the hash of the next committee follows.
+/// Decodes a header. Its fields are: version, network id (32 bytes), epoch, view, height, parent (64 bytes), proposer,
+/// time, two counts, four hashes, and a flag that says whether the next committee's hash follows.
 pub(super) fn read_header(bytes: &[u8]) -> Option<Header> {
     let mut cursor = Cursor(bytes);
     cursor.take(1 + 32 + 8)?;
@@ -156,7 +156,7 @@ pub(super) fn read_header(bytes: &[u8]) -> Option<Header> {
     })
 }
 
-/// Decodes a certificate into its statement, with `from_view` set to 0, and its signers.
+/// Decodes a certificate into its statement and its signers. The statement's `from_view` is set to 0.
 pub(super) fn read_certificate(bytes: &[u8]) -> Option<(Said, Vec<Signer>)> {
     let mut cursor = Cursor(bytes);
     cursor.take(1 + 8)?;

@@ -77,8 +77,8 @@ impl World {
                     && (peer.epoch > shell.epoch || shell.height() < common.origin())
             };
             let mut peers = self.shells(self.live & common.roster(shell.epoch).nodes());
-            // Copying blocks restarts the node. If no source has the next block, the restart would only reset its
-            // timers.
+            // Check that some source has the next block. Copying restarts the node, and a restart with nothing to copy
+            // would only reset its timers.
             let has_source = || {
                 self.shells(common.running)
                     .any(|source| source.disk.run(shell.height() + 1, common.origin()).is_some())
@@ -132,7 +132,7 @@ impl World {
         }
     }
 
-    /// Once a change is READY, adds it to the pool of each validator in the epoch that the change ends.
+    /// Once a change is READY, adds its batch to the pool of every validator of the outgoing committee.
     fn offer_change(&mut self) {
         for node in 0..self.actors.len() {
             let Actor::Honest(shell) = &self.actors[node] else { continue };

@@ -74,7 +74,7 @@ fn a_row_and_its_older_version_are_proven_offline_and_forgeries_are_not() {
     }
 }
 
-/// A fast but inexact JSON parser would round some of these numbers to an adjacent double.
+/// A fast but inexact JSON parser would round some of this test's values to an adjacent double.
 #[test]
 fn doubles_with_17_digits_are_proven() {
     let site = RowSite::start(&[]);

@@ -1,4 +1,4 @@
-//! A single-node network whose container responses are checked against its OpenAPI description.
+//! A single-node test network. Responses from `/containers` are checked against the node's OpenAPI description.
 
 use std::cell::Cell;
 

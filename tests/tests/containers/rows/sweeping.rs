@@ -16,8 +16,8 @@ fn a_node_sweeps_expired_and_dropped_rows_even_when_the_network_is_idle() {
         });
     };
     let now = now_ms().cast_signed();
-    // The first round of sweeping finds more expired rows than fit into one transaction. The row `soon` expires after
-    // that round, so a later round must sweep it.
+    // The first round of sweeping finds more expired rows than fit into one transaction. The row with the timestamp
+    // `soon` expires after that round, so a later round must sweep it.
     let soon = now + 14_000;
     let late = now + 3_600_000;
     let keep = Verb::Alter(Alteration { keep_ms: Some(Some(1)), ..Alteration::default() });

@@ -1,4 +1,4 @@
-//! The SQL file: its limits, background maintenance and repair.
+//! Tests the SQL file's limits, background maintenance and repair.
 
 use query::{SelectError, TableLimits, parse_columns};
 use serde_json::json;

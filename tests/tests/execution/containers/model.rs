@@ -1,4 +1,5 @@
-//! A naive model of containers whose key is their first two columns. It deletes expired and dropped rows at once.
+//! A naive reference model of containers. The first two columns of each container form its key. The model deletes rows
+//! as soon as they expire or their container is dropped.
 
 use std::collections::BTreeMap;
 

@@ -1,7 +1,7 @@
-//! Compares the ledger state and the SQL file with the model under random commands, expiry, restarts, rebuilds and
-//! rollbacks.
+//! Checks the ledger state and the SQL file against a reference model. The test mixes random commands with row expiry,
+//! restarts, rebuilds and rollbacks.
 //!
-//! `DGT_CONTAINER_CASES` sets the number of chains (default 8). `DGT_SEED` repeats a run.
+//! `DGT_CONTAINER_CASES` sets the number of chains to generate (default 8). Set `DGT_SEED` to reproduce a run.
 #![allow(clippy::print_stderr, reason = "the test reports what it covered")]
 
 use std::collections::BTreeMap;

@@ -1,4 +1,4 @@
-//! The SQL dialect, and the statements that are refused.
+//! Tests the SQL dialect, including which statements are refused.
 
 use query::{TableLimits, parse_columns};
 use serde_json::json;

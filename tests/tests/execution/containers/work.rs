@@ -1,4 +1,4 @@
-//! The limits on the state changes of a batch and of a block.
+//! Tests the limits on how much state a batch or a block may read and change.
 
 use ledger_types::block::RejectionReason;
 use ledger_types::proto::client as proto;
@@ -15,7 +15,7 @@ fn site() -> Site {
     site
 }
 
-/// A batch of `count` transactions that each put the same 200 rows, followed by `last`.
+/// A batch of `count` transactions that each put the same 200 rows, followed by the command `last` if there is one.
 fn puts(name: &str, nonce: usize, count: usize, last: Option<Verb>) -> proto::Batch {
     let verbs = std::iter::repeat_n(put_keys(0..200), count).chain(last).enumerate();
     let transactions =
@@ -75,7 +75,7 @@ fn small_transactions_cannot_read_unlimited_bytes() {
     site.commit("large", create("k LONG PRIMARY KEY, data BLOB"));
     let rows = (0..15).map(|key| vec![Value::Integer(key), Value::Blob(vec![0; 65_000])]);
     site.commit("large", Verb::Put(rows.collect()));
-    // Each batch reads all rows, and is then rejected for its repeated key.
+    // Each batch reads all rows, and is then rejected because its delete command lists one key twice.
     let delete =
         transaction("large", Verb::Delete((0..16).map(|key| vec![Value::Integer(key % 15)]).collect()));
     let batches: Vec<_> = (0..150).map(|index| one(&delete.clone().with_nonce(index.to_string()))).collect();

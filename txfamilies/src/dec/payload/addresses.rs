@@ -1,5 +1,5 @@
-//! The input and output addresses that a transaction declares. Only commands that change the coin's record declare it
-//! as an output, so payments between different accounts do not conflict and can be executed in parallel.
+//! The input and output addresses that a transaction declares. The coin's record is an output only for commands that
+//! change it, so payments between different accounts do not conflict and can be executed in parallel.
 
 use std::collections::BTreeSet;
 

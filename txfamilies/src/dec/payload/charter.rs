@@ -1,4 +1,4 @@
-//! Decodes the arguments of `emission`. Each has the form {val: ...}.
+//! Decodes the arguments of the `emission` verb. Each argument has the form `{val: ...}`.
 
 use std::collections::BTreeMap;
 
@@ -38,7 +38,8 @@ pub(super) fn decode(fields: &mut PayloadMap<'_>) -> Decoded<Charter> {
             members: val("corporate_pub_key")?.list(PayloadField::parse)?,
         },
         limit: bounds.required("limit")?.decimal()?,
-        // This minimum cannot be lowered later, so a huge value would block all payments permanently.
+        // Cap the minimum time between payments. It cannot be lowered later, so a huge value would block all payments
+        // permanently.
         spend_period: bounds.required("spend_period")?.at_most(86_400, "an integer from 0 to 86400")?,
         details,
     })

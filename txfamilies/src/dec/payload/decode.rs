@@ -1,5 +1,5 @@
-//! Decodes payloads. The signatures that the legacy client puts inside a payload are ignored: they do not cover the
-//! payer and the receiver, whereas the transaction's signature covers everything.
+//! Decodes payloads. Signatures that the legacy client embeds in a payload are ignored, because they cover neither the
+//! payer nor the receiver. The transaction's signature covers the whole payload.
 
 use ledger_types::TransactionId;
 
@@ -62,7 +62,8 @@ fn verb(text: &str) -> Decoded<&'static str> {
     Err(Violation::Unsupported { reason })
 }
 
-/// Depending on the verb, the legacy client wraps parts of `Value` in up to two layers named `payload`.
+/// Reads the `Value` map and flattens it. Depending on the verb, the legacy client nests some of its fields under the
+/// key `payload`, up to two levels deep.
 fn value(field: PayloadField<'_>) -> Decoded<PayloadMap<'_>> {
     let mut value = field.map()?;
     value.flatten("payload")?;
@@ -84,8 +85,8 @@ fn arguments<'a>(verb: &'static str, mut value: PayloadMap<'a>) -> Decoded<Paylo
     if verb == "opts" {
         fields.flatten("opts")?;
     }
-    // Roles are unsupported. The legacy client always sends a default role with `account` and `alias`, so these verbs
-    // ignore the field.
+    // Roles are unsupported. The `account` and `alias` verbs ignore the field instead of rejecting it, because the
+    // legacy client always sends a default role with them.
     if ["opts", "send", "pay"].contains(&verb) {
         require!(fields.take("role").is_none(), Unsupported { reason: ROLES });
     }
@@ -101,7 +102,7 @@ struct CommandReader<'a> {
 
 impl CommandReader<'_> {
     /// The account on whose behalf the command runs. Depending on the verb, it comes from `Name` or from `by`. Returns
-    /// `None` for verbs that a key sends on its own behalf; these must not set `by`.
+    /// `None` for verbs whose signer cannot act for another account; these verbs must not set `by`.
     fn acting_account(&self, verb: &str, by: Option<AccountId>) -> Decoded<Option<AccountId>> {
         let account = match verb {
             "emission" | "appoint" | "faucet" | "alias" | "invoice" => None,

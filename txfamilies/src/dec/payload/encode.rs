@@ -1,5 +1,5 @@
-//! Encodes payloads, omitting the legacy client's redundant fields. The `legacy` module uses these functions too,
-//! because the records that it builds for the legacy client contain parts of payloads.
+//! Encodes payloads, omitting the legacy client's redundant fields. The `legacy` module also uses these functions,
+//! because the legacy client's records embed parts of payloads.
 
 use std::collections::BTreeMap;
 
@@ -213,8 +213,8 @@ pub(crate) enum Numbers {
 impl Numbers {
     pub(crate) fn of(self, number: Decimal) -> Item<'static> {
         match (self, number.whole()) {
-            // An imprecise number (one that may have been rounded) must stay a double: as text, it would be decoded as
-            // exact.
+            // Keep a number that may have been rounded as a double. If it were encoded as text, the decoder would treat
+            // it as exact.
             _ if number.is_imprecise() => Item::Double(number.to_double()),
             (_, Some(whole)) => whole.into(),
             (Self::Exact, None) => number.to_string().into(),

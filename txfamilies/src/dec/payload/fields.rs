@@ -1,4 +1,4 @@
-//! Typed access to the maps in a payload. Errors name the field.
+//! Typed access to the maps in a payload. Each error includes the name of the offending field.
 
 use std::collections::BTreeMap;
 use std::str::FromStr;
@@ -9,15 +9,15 @@ use crate::dec::decimal::Decimal;
 use crate::dec::names::Label;
 use crate::dec::violation::{Violation, require};
 
-/// The maximum size of a payload. It is well below the limit of other families, because a decoded payload takes far
-/// more memory than its encoding.
+/// The maximum size of a payload. It is much lower than for other families, because a decoded payload takes far more
+/// memory than its encoding.
 const PAYLOAD_BYTES: usize = 32 * 1024;
 
 pub(super) type Decoded<T> = Result<T, Violation>;
 
 pub(super) struct PayloadMap<'a>(Map<'a>);
 
-/// A value with the name of its field.
+/// A field's name and value.
 pub(super) struct PayloadField<'a> {
     name: &'static str,
     item: Item<'a>,
@@ -29,7 +29,7 @@ impl<'a> PayloadMap<'a> {
         read_tree(bytes).map(Self).map_err(|_| Violation::Malformed)
     }
 
-    /// Removes a field. Null counts as absent.
+    /// Removes a field and returns it. A null value counts as absent.
     pub(super) fn take(&mut self, name: &'static str) -> Option<PayloadField<'a>> {
         self.0.remove(name).filter(|item| *item != Item::Null).map(|item| PayloadField { name, item })
     }
@@ -57,7 +57,7 @@ impl<'a> PayloadMap<'a> {
         Ok(())
     }
 
-    /// Reads all remaining fields. Error messages refer to them as `name`.
+    /// Reads all remaining fields. Error messages use `name` in place of each field's own name.
     pub(super) fn rest<T>(
         self,
         name: &'static str,
@@ -123,7 +123,7 @@ impl<'a> PayloadField<'a> {
         }
     }
 
-    /// An integer no greater than `most`. `expected` describes the range for the error message.
+    /// Reads an integer no greater than `most`. `expected` describes the valid range in the error message.
     pub(super) fn at_most<T: TryFrom<u64>>(self, most: u64, expected: &'static str) -> Decoded<T> {
         let invalid = self.invalid(expected);
         let whole = self.decimal().ok().and_then(Decimal::whole).filter(|whole| *whole <= most);
@@ -167,8 +167,8 @@ impl RecordReference {
         self.group == group.as_str() && self.name == name
     }
 
-    /// Checks that the reference belongs to `group`, then parses its name. The check matters because alias and target
-    /// ids look like account ids, but nobody could spend coins paid to them.
+    /// Checks that the reference belongs to `group`, then parses its name. The check matters because the id of an alias
+    /// or target looks like an account id, and coins paid to such an id could never be spent.
     pub(super) fn within<T: FromStr<Err = Violation>>(&self, group: RecordGroup) -> Decoded<T> {
         require!(
             self.group == group.as_str(),

@@ -1,5 +1,5 @@
-//! Payloads, in the legacy client's format: a CBOR map whose byte string `val` contains the CBOR map
-//! {Verb, Name, Value, To}. `Name` and the elements of `To` are [name, group, DID].
+//! Payloads in the legacy client's format. A payload is a CBOR map with a byte string under the key `val`. Those bytes
+//! encode a second map, `{Verb, Name, Value, To}`. `Name` and each element of `To` have the form `[name, group, DID]`.
 
 mod addresses;
 mod charter;
@@ -21,7 +21,7 @@ pub(super) const VERBS: &[&str] = &[
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Payload {
     pub command: Command,
-    /// The acting account. The default is the signer's.
+    /// The account on whose behalf the command runs. The default is the signer's own account.
     pub by: Option<AccountId>,
     /// The transfer id. It groups the approvals of several signers, and serves as an idempotency key.
     pub tid: Option<Label>,
@@ -32,7 +32,7 @@ pub struct Payload {
     pub valid: u64,
     /// The only network in which the command is valid.
     pub network: Option<NetworkId>,
-    /// The signer's public key, as stated by the legacy client.
+    /// The signer's public key. The legacy client repeats it in the payload.
     pub emitter: Option<String>,
 }
 
@@ -59,7 +59,7 @@ impl Payload {
     }
 }
 
-/// The key under which `Value` contains the verb's arguments. It is the verb without any `token_` prefix.
+/// The key of the verb's arguments in the `Value` map: the verb itself, minus any `token_` prefix.
 fn arguments_key(verb: &'static str) -> &'static str {
     verb.strip_prefix("token_").unwrap_or(verb)
 }

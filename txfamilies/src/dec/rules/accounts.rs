@@ -11,8 +11,8 @@ use crate::dec::records::{Alias, Owners};
 use crate::dec::violation::{Violation, require};
 
 impl Act<'_> {
-    /// Opens an account, even if an incoming payment has already created its record. Otherwise anyone could prevent an
-    /// account from having several owners by sending it a tiny payment first.
+    /// Opens an account, even if an incoming payment has already created its record. Otherwise anyone could block the
+    /// creation of a multi-owner account by sending it a tiny payment first.
     pub(super) fn open(
         &self,
         book: &mut Book<'_>,
@@ -67,8 +67,9 @@ impl Act<'_> {
         book.put(account)
     }
 
-    /// Creates or disables an alias. The signer's key must be the admin's own key. The owners of the admin's account
-    /// are not consulted: that account cannot be read, because the legacy client does not declare its address.
+    /// Creates or disables an alias. The transaction must be signed with the key from which the admin's account id is
+    /// derived. The account's list of owners is ignored: the legacy client does not declare the account as an input, so
+    /// it cannot be read.
     pub(super) fn alias(&self, book: &mut Book<'_>, id: AccountId, account: Option<AccountId>) -> Applied {
         require!(self.by.signer == book.coin()?.charter.admin, NotTheAdmin);
         match (book.get::<Alias>(&RecordName::Alias(id))?, account) {

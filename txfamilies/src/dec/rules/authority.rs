@@ -1,5 +1,5 @@
-//! Decides who may act: the owners of an account, the issuers (who pay out of the pools), or the network's voters.
-//! Approvals are counted, and the command is executed as soon as it has enough.
+//! Decides who may authorize a command: the owners of an account, the issuers (for payouts from the pools), or the
+//! network's voters. Counts their approvals, and executes the command as soon as there are enough.
 
 use ledger_types::setting::{APPROVAL_THRESHOLD, AUTHORIZED_KEYS};
 
@@ -21,8 +21,8 @@ impl Act<'_> {
         action: impl FnOnce(&mut Book<'_>) -> Applied,
     ) -> Applied {
         if let Order::Options(_) = order {
-            // The account must already exist. Creating it requires the coin's record, and the legacy client's `opts`
-            // transaction does not declare that record's address.
+            // The account must already exist. Creating it would read the coin's record, but the legacy client's `opts`
+            // transaction does not declare that record as an input.
             require!(book.has(&RecordName::Account(self.account))?, NoAccount { account: self.account });
         }
         let (mut account, owners) = self.acting_account(book)?;
@@ -61,7 +61,7 @@ impl Act<'_> {
     }
 
     /// Records the signer's vote, and executes `action` once enough voters agree. Only each voter's latest vote counts.
-    /// A decision clears all votes, because they refer to the state before that decision.
+    /// Executing the action clears all votes, because they were based on the previous state.
     pub(super) fn as_voter(
         &self,
         book: &mut Book<'_>,
@@ -114,8 +114,8 @@ impl Act<'_> {
     }
 }
 
-/// The hash that owners approve. For a settlement it includes the transaction that created the hold, so that approvals
-/// do not carry over to a later hold with the same name.
+/// The hash that owners approve. For a hold's release or refund, it covers the id of the transaction that created the
+/// hold, so approvals do not carry over to a later hold with the same name.
 fn order_digest(book: &mut Book<'_>, order: &Order) -> Applied<[u8; 32]> {
     let mut order = order.clone();
     if let Order::Settle { name, payer, made_by, .. } = &mut order {

@@ -12,7 +12,7 @@ use crate::dec::names::AccountId;
 use crate::dec::records::{Account, Coin, SpendLimits};
 use crate::dec::violation::{Violation, require};
 
-/// Shares are percentages with four decimals, so the smallest share is a millionth of the total.
+/// Shares are percentages with four decimal places, so the smallest share is a millionth of the total.
 const SHARE_DECIMALS: u8 = 4;
 const MILLION: u64 = 1_000_000;
 
@@ -88,8 +88,8 @@ pub(super) fn appoint(book: &mut Book<'_>, appointment: &Appointment) -> Applied
             board.appoint(new);
         }
     }
-    // Unfreeze the new admin's account. If the outgoing admin had frozen it, it would otherwise stay frozen: a frozen
-    // admin cannot act.
+    // Unfreeze the new admin's account, in case the outgoing admin froze it. Only the admin can unfreeze accounts, and
+    // a frozen admin cannot act.
     if let Some(admin) = appointment.admin
         && let Some(account) = book.get::<Account>(&RecordName::Account(admin))?
     {

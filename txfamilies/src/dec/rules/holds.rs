@@ -1,5 +1,6 @@
-//! Holds: coins in escrow for goods that are delivered outside the ledger. Until a hold expires, each party can only
-//! give the coins to the other party. The arbiter can give them to either.
+//! Holds: coins in escrow for goods that are delivered outside the ledger. The payer can release the coins to the
+//! payee, the payee can refund them to the payer, and the arbiter can do either. Once the hold expires, the payer can
+//! also take them back.
 
 use super::Act;
 use crate::dec::address::RecordName;

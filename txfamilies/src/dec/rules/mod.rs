@@ -1,4 +1,5 @@
-//! The rules of dec. This module runs the checks common to all commands, then dispatches the command to a submodule.
+//! The rules of the dec family. This module runs the checks common to all commands, then dispatches each command to a
+//! submodule.
 
 mod accounts;
 mod authority;
@@ -67,7 +68,7 @@ struct Act<'a> {
     payload: &'a Payload,
     key: &'a PublicKey,
     by: Approver,
-    /// The account for which the signer claims to act. `authority` checks the claim.
+    /// The account on whose behalf the signer claims to act. The `authority` module checks this claim.
     account: AccountId,
 }
 

@@ -15,7 +15,7 @@ use crate::dec::violation::{Violation, require};
 impl Act<'_> {
     pub(super) fn pay(&self, book: &mut Book<'_>, to: AccountId, amount: Decimal) -> Applied {
         if to == self.account {
-            // A payment to oneself is only validated. No coins move, so the account's history gets no entry.
+            // A payment from an account to itself is validated but moves no coins, so it adds no history entry.
             return book.dry_run(|book| self.debit(book, amount, to).map(drop));
         }
         let units = self.debit(book, amount, to)?;
@@ -41,7 +41,7 @@ impl Act<'_> {
         from: &dyn Display,
     ) -> Applied {
         let mut account = book.account(to)?;
-        // No balance exceeds the coin's total, so this cannot overflow.
+        // No balance exceeds the coin's total supply, so this cannot overflow.
         account.balance += units;
         account.last_income = Some((self.by.now_ms, units));
         let change = account.amount(units).to_string();

@@ -1,6 +1,8 @@
-//! Targets (things for sale) and their purchase. The legacy client's `invoice` transaction does not declare the address
-//! of the seller's account, so that account cannot be read when an invoice is written. Therefore only single-key
-//! accounts can own targets, and a frozen seller is detected only at the time of purchase.
+//! Listing and buying targets (things for sale).
+//!
+//! The legacy client's `invoice` transaction does not declare the address of the seller's account, so the rules cannot
+//! check that account's owners or whether it is frozen. Therefore only single-key accounts can own targets, and a
+//! frozen seller is detected only at the time of purchase.
 
 use super::Act;
 use crate::dec::address::RecordName;

@@ -1,4 +1,4 @@
-//! Addresses, stored bytes and malformed payloads.
+//! Tests state addresses, the stored encoding, and the rejection of malformed payloads.
 
 use data_encoding::HEXLOWER;
 use ledger_types::family::Context as _;

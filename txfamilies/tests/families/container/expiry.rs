@@ -1,10 +1,10 @@
-//! Expiry by block time, and sweeps.
+//! Tests how rows expire as the block time advances, and how `sweep` removes expired rows.
 
 use serde_json::json;
 
 use super::tables::{OTHER, Tables, suffixes};
 
-/// A time series that keeps rows for 60 s, with one row at 1 s and one at 2 s.
+/// A time series that keeps rows for 60 s. It has two rows, with the timestamps 1 s and 2 s.
 fn series() -> Tables {
     let mut tables = Tables::with(json!({"Columns": [["k", "TIMESTAMP"]], "Keep": 60_000}));
     tables.accepts("put", json!({"Rows": [[1_000], [2_000]]}));

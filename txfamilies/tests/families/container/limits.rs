@@ -1,5 +1,5 @@
-//! Tests each limit at its exact value and at one more. The numbers are hard-coded because changing a limit requires a
-//! new protocol version.
+//! Tests that a value at each limit is accepted, and that a value one above it is rejected. The numbers are hard-coded
+//! because changing a limit requires a new protocol version.
 
 use serde_json::{Value as Json, json};
 
@@ -12,7 +12,8 @@ fn check_limit(tables: &Tables, verb: &str, limit: usize, fields: impl Fn(usize)
     tables.clone().rejects(verb, fields(limit + 1), message);
 }
 
-/// Checks the length limit of the list `key`. `fields` supplies the rest of the payload.
+/// Checks that the list in the payload field `key` may have at most `limit` items. `fields` supplies the rest of the
+/// payload.
 #[track_caller]
 fn check_list(tables: &Tables, verb: &str, fields: &Json, key: &str, limit: usize, item: fn(usize) -> Json) {
     let with_items = |count| {

@@ -102,7 +102,7 @@ pub(super) fn table(fields: Json) -> Json {
     merged(json!({"Columns": [["k", "LONG"], ["v", "DOUBLE"]], "Key": ["k"]}), &fields)
 }
 
-/// The payload fields of a `sweep` of the rows at `addresses`.
+/// The payload fields of a `sweep` transaction that removes the rows at `addresses`.
 pub(super) fn suffixes(addresses: &[Address]) -> Json {
     json!({"Rows": addresses.iter().map(|address| format!("#5818{}", &address.to_string()[22..])).collect::<Json>()})
 }

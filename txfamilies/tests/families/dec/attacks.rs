@@ -1,4 +1,5 @@
-//! Attempts to steal, create or lock coins, or to replay commands. Attacks that need a ledger are in the `money` tests.
+//! Tests attacks that try to steal, create or lock coins, or to replay commands. Attacks that need a ledger are in the
+//! `money` tests.
 
 use ledger_types::NetworkId;
 use ledger_types::setting::{APPROVAL_THRESHOLD, AUTHORIZED_KEYS, DEC_FAUCET};
@@ -40,7 +41,7 @@ fn emission(charter: Charter) -> Command {
     Command::Emission(Box::new(charter))
 }
 
-/// Creates a hold on the consortium's coins with Bob as the payee, approved by two signers.
+/// Places a hold on the consortium's coins, with Bob as the payee. Two signers approve it.
 fn consortium_holds(world: &mut World, coins: u64, tid: &str) {
     world.now_ms += 1_000;
     for bank in [0, 1] {

@@ -1,4 +1,4 @@
-//! What each party of an exchange checks before it signs.
+//! Tests what the buyer and the seller in an exchange check before they sign.
 
 use ledger_types::{NetworkId, Transaction};
 use txfamilies::UnsignedTransaction;

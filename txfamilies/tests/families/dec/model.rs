@@ -12,7 +12,7 @@ use super::world::{BANKS, DAY_MS, id, key_of, public};
 
 const WEEK_MS: u64 = 7 * DAY_MS;
 
-/// Where coins or tokens can be.
+/// A location that can contain assets, such as coins or tokens.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Place {
     Pool(usize),
@@ -72,7 +72,7 @@ pub(super) struct Model {
     pub(super) proposals: BTreeMap<Transfer, Proposal>,
     pub(super) votes: BTreeMap<AccountId, (Command, u64)>,
     pub(super) holds: BTreeMap<(AccountId, Label), Held>,
-    /// Each target's owner and current invoice.
+    /// The owner and the current invoice of each target (an object that can be sold).
     pub(super) targets: BTreeMap<AccountId, (AccountId, Option<Invoice>)>,
     /// Each token's issuer and kind, and how many more units can be minted before the cap is reached.
     pub(super) tokens: BTreeMap<TokenId, (AccountId, TokenKind, u64)>,
@@ -100,7 +100,7 @@ fn valid(signers: &Signers) -> Option<Signers> {
 }
 
 impl Model {
-    /// Applies a command. Returns the number of approvals that it has and the number that it needs.
+    /// Applies a command. Returns how many approvals the command has, and how many it needs.
     pub(super) fn apply(
         &mut self,
         signer: AccountId,

@@ -110,7 +110,7 @@ fn wording(rule: &str) -> &str {
     }
 }
 
-/// Checks that the balances in the family's state `values` match the balances expected after `steps`.
+/// Checks that the state has the balances expected after `steps`. `values` are the family's state values.
 pub(crate) fn check_balances(steps: &[Step], values: impl IntoIterator<Item = impl AsRef<[u8]>>) {
     let changes = steps.iter().filter_map(|step| step.0["ours"]["balances"].as_object()).flatten();
     let expected: BTreeMap<_, _> =

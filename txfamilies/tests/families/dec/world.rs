@@ -16,7 +16,8 @@ use txfamilies::dec::{
 };
 use txfamilies::{MemoryContext, UnsignedTransaction, registry, settings};
 
-/// The keys that serve as voters, issuers and the consortium's signers. Each of these roles needs two approvals.
+/// Three keys that serve as the voters, the issuers and the consortium's signers. In each role, two of the three must
+/// approve.
 pub(super) const BANKS: [u8; 3] = [0, 1, 2];
 pub(super) const CONSORTIUM: u8 = 3;
 pub(super) const ADMIN: u8 = 4;
@@ -83,7 +84,7 @@ pub(super) struct World {
 }
 
 impl World {
-    /// A network without a coin, whose faucet gives up to 1,000 coins.
+    /// A network in which the coin has not been issued yet. The faucet is limited to 1,000 coins per request.
     pub(super) fn new() -> Self {
         let voters = BANKS.map(|bank| public(bank).to_string()).join(",");
         Self::with(public(0), [(AUTHORIZED_KEYS, &voters), (DEC_FAUCET, "1000"), (APPROVAL_THRESHOLD, "2")])
@@ -98,7 +99,7 @@ impl World {
         world
     }
 
-    /// A network with a coin. Alice and the consortium have 100 coins each.
+    /// A network in which the coin has been issued. Alice and the consortium have 100 coins each.
     pub(super) fn funded() -> Self {
         let mut world = Self::new();
         world.vote(&Command::Emission(Box::new(charter())));
@@ -143,7 +144,7 @@ impl World {
         TransactionId(sha512(&[&self.transactions.to_be_bytes()]))
     }
 
-    /// The family's values in state.
+    /// All state values in the `dec` namespace.
     pub(super) fn values(&self) -> impl Iterator<Item = &Bytes> {
         let namespace: AddressPrefix = NAMESPACE.parse().unwrap();
         self.context

@@ -11,7 +11,7 @@ use txfamilies::topology::{AGREED_CHANGES, AgreedChange, Membership, READY_MS};
 
 use super::network::{Network, add, delegate, quorum, ready, remove, replace, vote_key, withdraw};
 
-/// A small range, so that names and keys often collide.
+/// The node numbers to draw from. The range is small so that names and keys often collide.
 const NODES: std::ops::Range<u8> = 1..10;
 
 #[derive(Clone, Debug)]
@@ -69,8 +69,8 @@ fn check_handover(old: &Topology, new: &Topology, agreed: &AgreedChange, is_read
     }
 }
 
-/// Declares a node ready and checks any resulting handover. `declared` is the test's own record of when each key's
-/// readiness for this change expires.
+/// Declares a node ready. If a new committee takes over as a result, checks that the handover was valid. The test keeps
+/// its own record in `declared`: for each key, the time at which its READY for this change expires.
 fn declare(network: &mut Network, agreed: &AgreedChange, node: u8, declared: &mut BTreeMap<VoteKey, u64>) {
     let old = network.membership().committee;
     let until_ms = network.now_ms + READY_MS;

@@ -1,4 +1,4 @@
-//! A network in memory. Node N is named `nN`; it has vote key N and net key N + 120.
+//! An in-memory network. Node N is named `nN`, and uses test key N as its vote key and test key N + 120 as its net key.
 
 use ledger_types::setting::{self, AUTHORIZED_KEYS, PROTOCOL, TOPOLOGY};
 use ledger_types::{NetworkId, VoteKey};

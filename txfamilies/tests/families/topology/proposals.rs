@@ -1,4 +1,4 @@
-//! Which changes members may propose, and what happens to a change once they have agreed on it.
+//! Tests which committee changes members may propose, and what happens to a change once it is accepted.
 
 use ledger_types::setting::{self, APPROVAL_THRESHOLD, AUTHORIZED_KEYS, TOPOLOGY};
 use ledger_types::topology::QuorumRule;
@@ -32,7 +32,7 @@ fn a_change_that_leaves_a_quorum_of_old_keys_needs_no_force() {
         let mut network = Network::of(sizes);
         network.propose(&steps).unwrap();
         let membership = network.membership();
-        assert_eq!(membership.committee.shape(), sizes, "nothing changes before READY");
+        assert_eq!(membership.committee.shape(), sizes, "the committee must not change yet");
         assert_eq!(membership.prospects().next().unwrap().1.shape(), shape);
     }
 }
@@ -155,7 +155,7 @@ fn a_newer_change_for_a_name_replaces_the_waiting_one() {
     network.ready(&[5], &old);
     let new = network.propose(&[with(add(5, 1), "address", "new.example:1")]).unwrap();
     assert_eq!(network.dropped(), [(&*old, &*format!("Replaced by {new}"))]);
-    assert!(!network.ready(&[1, 2, 3, 4], &new), "READY counts only for its own change");
+    assert!(!network.ready(&[1, 2, 3, 4], &new), "a READY for the old change must not count");
     network.propose(&[withdraw(5)]).unwrap();
     assert_eq!(network.waiting(), [&*other]);
     assert!(network.ready(&[1, 2, 3], &other));

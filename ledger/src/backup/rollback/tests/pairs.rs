@@ -15,8 +15,8 @@ fn rollbacks_across_pairs_give_the_records_of_a_single_file() {
     let [single, numbered] = folders.each_ref().map(tempfile::TempDir::path);
     let reader = Reader::of_stopped(numbered, NETWORK).unwrap();
     let first_of = |index| reader.committed().block.get(index).first_height;
-    // Roll back to a block in the newest file, the first block of a closed file, the last block of one, a block in the
-    // middle of one, and finally block 0.
+    // Roll back five times: to a block in the newest file; to the first block, the last block and a middle block of a
+    // closed file; and finally to block 0.
     let heights = [99, first_of(3), first_of(2) - 1, first_of(1) + 7, 0];
     let rollbacks =
         heights.map(|height| Rollback { height, block: reader.block_id(height).unwrap().unwrap() });

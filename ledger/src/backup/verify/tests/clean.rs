@@ -1,4 +1,4 @@
-//! Checks of intact ledgers, and of stores that lag behind the others after a crash.
+//! Verification of intact ledgers, including ledgers in which some stores lag behind after a crash.
 
 use ledger_types::BlockId;
 

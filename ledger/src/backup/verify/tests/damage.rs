@@ -23,7 +23,7 @@ fn assert_named(sample: &Sample, kind: FileKind, key: &[u8], what: &str) {
     assert!(is_named || matches!(error, LedgerError::Ahead { .. }), "{what}: {error}");
 }
 
-/// Identifies the table of a record: its tag, and in the state store also the kind of record.
+/// Identifies the table that a record belongs to. This is the record's tag, plus the kind of record in the state store.
 fn table(kind: FileKind, key: &[u8]) -> (u8, Option<u8>) {
     let is_of_height = kind == FileKind::Merkle && key[0] == schema::STATE_VERSION;
     (key[0], key.get(9).copied().filter(|_| is_of_height))
@@ -81,7 +81,8 @@ fn an_unexpected_record_is_detected() {
         let mut records = sample.records(kind);
         records.dedup_by_key(|(key, _)| table(kind, key));
         for (key, value) in records {
-            // Simulate the effect of running `mdb_load` on an existing file: a valid record from another history.
+            // Simulate running `mdb_load` on an existing file, which leaves a valid record that belongs to another
+            // history.
             let mut stray = key.clone();
             stray.push(0);
             sample.write(kind, &stray, Some(&value));
@@ -192,7 +193,7 @@ fn a_finalization_of_another_block_is_detected() {
     }
     write(finalization(4, 5, head.id));
     write(finalization(0, 5, head.id));
-    assert!(sample.verify().unwrap_err().to_string().contains("block 0 is not voted on"));
+    assert!(sample.verify().unwrap_err().to_string().contains("block 0 cannot be finalized"));
 }
 
 /// A family that does nothing.
@@ -310,9 +311,9 @@ fn a_store_merged_with_an_older_dump_is_reported_as_merged() {
         }
         let error = newer.verify().unwrap_err().to_string();
         assert!(error.starts_with(kinds[0].file_name()), "{error}");
-        assert!(error.ends_with(", as after mdb_load into an existing file"), "{error}");
+        assert!(error.ends_with("; mdb_load may have merged an older dump into this file"), "{error}");
     }
-    // Other damage does not get this hint.
+    // Other kinds of damage must not produce the `mdb_load` hint.
     let sample = Sample::new();
     sample.write(FileKind::Block, schema::HEAD, None);
     let error = sample.verify().unwrap_err().to_string();

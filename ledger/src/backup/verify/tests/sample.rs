@@ -1,4 +1,4 @@
-//! A small ledger of a stopped node, with every kind of record.
+//! A small sample ledger that contains every kind of record and belongs to a stopped node.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -29,13 +29,13 @@ impl Sample {
         Self::of(&history())
     }
 
-    /// The ledger of `new`, followed by enough empty blocks that all its index records have been written.
+    /// Like [`Sample::new`], but appends enough empty blocks for all index records to be written to disk.
     pub(super) fn indexed() -> Self {
         let empty = std::iter::repeat_n(Vec::new(), SLICES as usize);
         Self::of(&history().into_iter().chain(empty).collect::<Vec<_>>())
     }
 
-    /// The first `heights` blocks of the ledger of `new`, including genesis.
+    /// Like [`Sample::new`], but with only the first `heights` blocks, including genesis.
     pub(super) fn of_heights(heights: usize) -> Self {
         Self::of(&history()[..heights - 1])
     }
@@ -66,8 +66,9 @@ impl Sample {
         File::open(&self.path(kind), options).unwrap()
     }
 
-    /// Changes a record directly in the file; `None` deletes it. The record gets a valid seal, so that verification
-    /// goes on to check its content. Vote store records are not resealed, since the seal is the only check on a vote.
+    /// Changes a record directly in the file; a `value` of `None` deletes it. The record is given a valid checksum
+    /// (seal), so that verification goes on to check its content. Vote store records are not resealed, since only the
+    /// seal can reveal that a vote is damaged.
     pub(super) fn write(&self, kind: FileKind, key: &[u8], value: Option<&[u8]>) {
         let file = self.open(kind);
         let mut writer = file.write().unwrap();

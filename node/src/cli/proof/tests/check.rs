@@ -1,4 +1,5 @@
-//! Tests the checker against the trees that create proofs. The checker shares no code with them.
+//! Tests the proof checker against the Merkle trees that generate the proofs. The checker shares no code with the
+//! trees.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +13,7 @@ use proptest::sample::Index;
 
 use super::super::check::{Digest, Place, Refusal, check_inclusion, check_state};
 
-/// Test addresses, some of whose key hashes share a prefix.
+/// The test address numbered `n`. The hashes of some of these addresses share a prefix.
 fn address(n: u8) -> Address {
     Address([n; Address::LEN])
 }
@@ -73,7 +74,7 @@ proptest! {
         prop_assert!(check_state(&proof, &root.0, &address.0, value).is_err());
     }
 
-    /// This checker and the ledger's agree on arbitrary bytes, including proofs that no tree would create.
+    /// This checker and the ledger's checker agree on arbitrary input, including proofs that no tree would generate.
     #[test]
     fn both_checkers_agree(
         content in any_content(),
@@ -138,7 +139,8 @@ fn a_leaf_off_the_path_does_not_prove_absence() {
     let there = address(2);
     let content = Content::from([(here, Bytes::from_static(b"x")), (there, Bytes::from_static(b"y"))]);
     let (root, proof) = prove(&content, &here);
-    // Forge a proof that `here` has no value: combine its siblings with the genuine leaf of `there`.
+    // Forge a proof that `here` has no value: combine the sibling hashes from its proof with the genuine leaf of
+    // `there`.
     let mut forged = vec![2];
     forged.extend_from_slice(&sha256(&[&there.0]).0);
     forged.extend_from_slice(&sha256(&[b"y"]).0);

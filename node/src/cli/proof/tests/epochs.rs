@@ -9,8 +9,8 @@ use serde_json::{Value, json};
 use super::super::history::NetworkHistory;
 use super::network::{ANCHOR, GENESIS, certificate_in, header};
 
-/// Epoch 0 has both clusters. Each later epoch has only one, alternating between the two, so that consecutive later
-/// epochs share no key.
+/// The committee of an epoch. Epoch 0 has both clusters. Later epochs alternate between the two clusters, so that from
+/// epoch 1 onward, consecutive committees share no key.
 fn committee(epoch: u64) -> Topology {
     match epoch {
         0 => GENESIS.topology.clone(),

@@ -1,4 +1,4 @@
-//! A test network of two clusters with four validators each, and with known secret keys.
+//! A test network of two clusters with four validators each. The secret keys are known.
 
 use std::sync::LazyLock;
 
@@ -42,7 +42,7 @@ pub(super) fn header(height: u64, parent: BlockId) -> BlockHeader {
     }
 }
 
-/// A certificate signed by the given validators, which are numbered consecutively across both clusters.
+/// A certificate signed by `signers`, which are indices into the list of all validators of both clusters.
 pub(super) fn certificate(certified: Certified, signers: &[usize]) -> Vec<u8> {
     certificate_in(0, &GENESIS.topology, certified, signers)
 }

@@ -1,9 +1,9 @@
 //! Mutants of the rules for durability (SPEC 3.5, V5 and V6) and for restarts: what must be durable before a message is
 //! sent, and what a restart must restore.
 //!
-//! No mutant loses the floor's record, because that loss has no effect. The finalization that raised the floor is
-//! written together with the record and is kept as long as it is the highest, so a restart derives the same floor from
-//! it.
+//! No mutant loses the stored floor, because that loss would have no effect. The finalization that raised the floor is
+//! written at the same time, and is kept until there is a higher one. A restart would derive the same floor from that
+//! finalization.
 //!
 //! The mutants that lose votes at a restart also disable the rollback guard. Otherwise the guard would detect the loss
 //! of any vote that a peer has received.
@@ -14,7 +14,7 @@ pub(super) const SUPPORT: &[Patch] = &[Patch {
     file: "journal.rs",
     find: "impl<T> Unsynced<T> {",
     replace: "impl<T> Unsynced<T> {
-                /// Removes the wait for the `Persist` if a mutant is on.
+                /// Skips the wait for the `Persist` effect if the mutant is active.
                 pub(crate) fn unless(self, is_on: bool) -> Self {
                 if is_on { Self { needs: PersistId(0), ..self } } else { self }
                 }",

@@ -5,7 +5,7 @@ use super::{Mutant, Patch};
 pub(super) const MUTANTS: &[Mutant] = &[
     Mutant {
         name: "epoch-child-on-boundary",
-        breaks: "E3: a child of a boundary gets a vote in the boundary's epoch",
+        breaks: "E3: a node votes for a child of a boundary block without changing epoch",
         patches: &[
             Patch {
                 file: "core/vote.rs",

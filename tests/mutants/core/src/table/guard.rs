@@ -30,7 +30,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "guard-no-margin",
-        breaks: "a guarded node votes again one view too early, right above the highest mark",
+        breaks: "a guarded node resumes voting one view too early, just after the highest mark",
         patches: &[Patch {
             file: "core/guard.rs",
             find: ".saturating_add(1).max(self.safety.mark()); self.guard.bound =",
@@ -100,7 +100,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "guard-lost-at-crash",
-        breaks: "a crash loses the record that vote history was lost",
+        breaks: "after a crash, a node no longer knows that it lost its vote history",
         patches: &[
             Patch {
                 file: "core/guard.rs",
@@ -144,7 +144,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "guard-keeps-damage",
-        breaks: "a damaged record survives `--restored`, so the node is an observer again at its next start",
+        breaks: "`--restored` does not delete a damaged record, so the node cannot vote after its next start",
         patches: &[Patch {
             file: "store.rs",
             find: "if operator != Operator::Silent {",

@@ -29,7 +29,7 @@ pub struct Patch {
     pub replace: &'static str,
 }
 
-/// The mutants that are detected only by tests that drive a single core.
+/// The mutants that the simulator misses. Only tests of a single core detect them.
 pub fn seen_by_tests() -> impl Iterator<Item = &'static Mutant> {
     kept::MUTANTS.iter()
 }

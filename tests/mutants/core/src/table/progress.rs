@@ -1,8 +1,8 @@
 //! Mutants of finality and liveness.
 //!
 //! Two rules have no mutant, because other rules have the same effect a little later:
-//! - Helping lagging peers: certificates are also resent, and each node forwards them when it enters a view.
-//! - Requesting the nullifications that a leader lacks: the next leader has them.
+//! - Helping lagging peers. Certificates are resent anyway, and each node forwards them when it enters a view.
+//! - A leader's request for the nullifications that it lacks. The next leader has those nullifications anyway.
 
 use super::{Mutant, Patch};
 

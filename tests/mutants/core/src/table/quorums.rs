@@ -26,7 +26,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "quorum-cluster-rule-dropped",
-        breaks: "2N/3 + 1 nodes are enough, whatever their clusters",
+        breaks: "2N/3 + 1 nodes are enough, no matter which clusters they are in",
         patches: &[Patch {
             file: "quorum.rs",
             find: "&& clusters >= self.cluster_quorum",
@@ -53,7 +53,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "quorum-both-less-one",
-        breaks: "one node fewer is enough, in total and in each cluster: 2 of 4",
+        breaks: "the total and per-cluster thresholds are both one lower, so 2 of 4 nodes suffice",
         patches: &[
             Patch {
                 file: "quorum.rs",

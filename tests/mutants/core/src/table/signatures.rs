@@ -1,4 +1,4 @@
-//! Mutants of signature checks and of what signatures cover.
+//! Mutants that weaken signature checks or omit fields from the signed bytes.
 //!
 //! No mutant removes the check of a certificate's epoch, because that check is redundant: the signatures are verified
 //! against the committee's own epoch.
@@ -36,7 +36,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "vote-signer-claimed",
-        breaks: "a vote counts for the signer it names, whichever validator signed it",
+        breaks: "a vote counts for its claimed signer even if another validator signed it",
         patches: &[Patch {
             file: "message/verify.rs",
             find: "Self::Vote(vote) => {",

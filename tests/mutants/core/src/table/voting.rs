@@ -1,8 +1,9 @@
 //! Mutants of the voting rules V0 to V4 (SPEC 3.5).
 //!
-//! Two rules have no mutant, because another rule implies them:
-//! - V0 for NOTARIZE: V2 requires certificates for all views since the parent's, and they move the node into the view.
-//! - V2's requirement that this node has executed the parent: the shell receives a block only after its parent is
+//! Two rules have no mutant, because each is implied by another rule:
+//! - V0 for NOTARIZE. V2 requires certificates for all views since the parent's view, and those certificates already
+//!   move the node into the proposal's view.
+//! - V2's requirement that this node has executed the parent. The shell receives a block only after its parent is
 //!   executed, and the core has no body for the block until the shell replies.
 
 use super::{Mutant, Patch};
@@ -183,7 +184,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "v3-roots-not-compared",
-        breaks: "V3: a block counts as valid although execution does not give the roots in its header",
+        breaks: "V3: a block counts as valid although its header's roots differ from the executed ones",
         patches: &[
             Patch {
                 file: "core/check.rs",
