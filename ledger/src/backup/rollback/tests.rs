@@ -236,7 +236,11 @@ fn an_invalid_rollback_is_refused_and_changes_nothing() {
         writer.commit().unwrap();
     }
     refused(Rollback { height: 2, block: ids[2] }, "state root of height 2");
-    assert!(FileKind::ALL.map(|kind| records(folder.path(), kind))[..1] == before[..1]);
+    // The test itself changed the state store.
+    for (kind, before) in FileKind::ALL.into_iter().zip(before).filter(|(kind, _)| *kind != FileKind::Merkle)
+    {
+        assert!(records(folder.path(), kind) == before, "a refused rollback changed the {kind:?} store");
+    }
 }
 
 #[test]

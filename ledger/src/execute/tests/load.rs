@@ -219,9 +219,8 @@ impl Load {
         match self.random.below(12) {
             0 => "abc".to_owned(),
             1 => self.fresh_id(),
-            // The next id to be generated after this transaction's id. It usually goes to the batch's next transaction,
-            // or to the batch itself.
-            2 => id(self.count + 2),
+            // An id that is yet to be generated, for this batch or a later one.
+            2 => id(self.count + 2 + self.random.below(8) as u64),
             _ if self.made.is_empty() => self.fresh_id(),
             _ => self.an_earlier_one().id,
         }
