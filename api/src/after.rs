@@ -15,10 +15,10 @@ use crate::error::{ApiResult, ErrorKind};
 use crate::query::{Query, parse_id};
 use crate::shared::ApiContext;
 
-/// How long a request waits for its batch.
+/// How long a request waits for the batch in `after` to be committed.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// Delays a read until the batch in `after` is committed.
+/// Delays a read until the batch named by the `after` query parameter is committed.
 pub(crate) async fn wait(State(shared): State<Arc<ApiContext>>, request: Request, next: Next) -> ApiResult {
     let is_read = [Method::GET, Method::HEAD].contains(request.method());
     if is_read && let Some(id) = Query::of(request.uri()).get("after") {

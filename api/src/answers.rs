@@ -15,13 +15,14 @@ use http_body::{Frame, SizeHint};
 use crate::error::{ApiError, ErrorKind};
 use crate::shared::ApiContext;
 
-/// Responses up to this size are not counted, because the connection limit already bounds their total size.
+/// Responses up to this size do not count against the memory budget, because the connection limit already bounds their
+/// total size.
 const SMALL_BYTES: u64 = 64 * 1024;
 /// How much of a large response is passed to the connection at a time.
 const PART_BYTES: usize = 64 * 1024;
 
-/// Reserves memory for a large response. If too little is free, the response is replaced with the error `Busy`. Waiting
-/// would not help, because the response already occupies its memory.
+/// Reserves memory for a large response. If too little memory is available, the response is replaced with the error
+/// `Busy`. Waiting would not help, because the response is already in memory.
 pub(crate) async fn hold(State(shared): State<Arc<ApiContext>>, request: Request, next: Next) -> Response {
     let response = next.run(request).await;
     // Streams have no exact size and are not counted here. They have their own limits.

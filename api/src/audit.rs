@@ -147,7 +147,7 @@ fn category_of(port: AuditedPort, request: &Request) -> Option<AuditCategory> {
     }
 }
 
-/// Records its event on drop, so that a client cannot avoid the log by disconnecting early.
+/// Records its event on drop, so that a client cannot avoid being logged by disconnecting early.
 struct PendingEvent {
     sink: Arc<dyn AuditSink>,
     event: AuditEvent,

@@ -32,7 +32,7 @@ impl Call {
         }
     }
 
-    /// The last segment of the path, not percent-decoded. Valid ids and addresses contain nothing to decode.
+    /// The last segment of the path. It is not percent-decoded, because valid ids and addresses never need decoding.
     pub(crate) fn last_segment(&self) -> &str {
         self.path.rsplit('/').next().unwrap_or_default()
     }
@@ -64,7 +64,7 @@ impl Call {
         self.link_to(&self.path, changes)
     }
 
-    /// A link to another path. It keeps this request's parameters, with `changes` applied.
+    /// Builds a link to another path. The link keeps this request's parameters, with `changes` applied.
     pub(crate) fn link_to(&self, path: &str, changes: &[(&str, &str)]) -> String {
         self.base_url.link(path, &self.query, changes)
     }

@@ -49,9 +49,9 @@ impl StateAtHeight<'_> {
 
 /// An entry in the history of an account.
 pub struct AccountChange {
-    /// A JSON object.
+    /// The entry's fields, as a JSON object.
     pub fields: Value,
-    /// The transaction that caused the previous entry.
+    /// The transaction that created the previous entry in the account's history.
     pub previous: Option<TransactionId>,
 }
 

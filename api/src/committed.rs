@@ -1,4 +1,4 @@
-//! Reads blocks and headers at committed heights, where they must exist.
+//! Reads blocks and headers at heights that are already committed, so a missing one is an error.
 
 use std::fmt::Display;
 

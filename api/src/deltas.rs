@@ -16,9 +16,9 @@ use crate::committed::block_at;
 use crate::error::ApiResult;
 use crate::shapes::previous_block_id;
 
-/// The approximate JSON size of a change without its value.
+/// The approximate JSON size of a state change in bytes, excluding its value.
 const CHANGE_BYTES: usize = 128;
-/// The approximate JSON size of a message without its changes.
+/// The approximate size of a JSON message in bytes, excluding its state changes.
 const MESSAGE_BYTES: usize = 512;
 
 /// A block's state changes, newest first. Only the last change to each address is included.
@@ -90,7 +90,7 @@ impl BlockDelta {
         self.changes(prefixes).map(|(_, value)| CHANGE_BYTES + bytes(value)).sum::<usize>() + MESSAGE_BYTES
     }
 
-    /// The message that lists the changes matching `prefixes`.
+    /// Builds the message that lists the changes at addresses matching `prefixes`.
     pub(crate) fn message(&self, prefixes: &[String]) -> String {
         let change = |(address, value): &(Address, Option<Bytes>)| ChangeShape {
             address: *address,
@@ -116,7 +116,7 @@ impl BlockDelta {
     }
 }
 
-/// JSON on a single line.
+/// Serializes `value` as a single line of JSON.
 fn to_line(value: &impl Serialize) -> String {
     serde_json::to_string(value).expect("invariant: response types have string keys and always serialize")
 }

@@ -161,7 +161,7 @@ error_table! {
     AccountInvalid 119 BAD_REQUEST "Invalid Account"
         "An account must be 0x followed by 44 lower-case hex characters, ending in a valid checksum."
     AccountNotFound 120 NOT_FOUND "Account Not Found"
-        "The account does not exist: it has never been opened or received anything."
+        "The account does not exist: it was never opened and has never received anything."
     ContainerNotFound 121 NOT_FOUND "Container Not Found"
         "There is no container with this name: "
     ContainerNameInvalid 122 BAD_REQUEST "Invalid Container Name"
@@ -219,7 +219,7 @@ impl ApiError {
         Self { kind: ErrorKind::HeightInvalid, detail: text.chars().take(ECHO_CHARS).collect() }
     }
 
-    /// Error 108, with the reason.
+    /// A `NodeNotReady` error (code 108) with the given reason.
     pub(crate) fn not_ready(reason: &str) -> Self {
         Self { kind: ErrorKind::NodeNotReady, detail: reason.to_owned() }
     }
@@ -229,7 +229,7 @@ impl ApiError {
         Self { kind, detail: reason.to_string() }
     }
 
-    /// Error 112, with the reason.
+    /// Creates an invalid-filter error (code 112) with the given reason.
     pub(crate) fn invalid_filter(reason: &str) -> Self {
         Self { kind: ErrorKind::FilterInvalid, detail: reason.chars().take(ECHO_CHARS).collect() }
     }

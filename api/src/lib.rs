@@ -4,8 +4,9 @@
 //! [`BatchIntake`], and reads everything else through [`ledger::Reader`]. [`ApiLimits`] bounds the memory and CPU time
 //! that clients can consume.
 //!
-//! Four modules produce a response: `call` reads the request line and headers, a handler in `routes` reads the ledger,
-//! `shapes` defines the JSON form of the values, and `json` writes them like Python's `json.dumps`.
+//! Four modules work together to produce each response: `call` reads the request line and headers, a handler in
+//! `routes` reads the ledger, `shapes` defines the JSON form of the values, and `json` writes them like Python's
+//! `json.dumps`.
 #![forbid(unsafe_code)]
 
 mod admin;

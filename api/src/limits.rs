@@ -39,7 +39,8 @@ pub struct ApiLimits {
     /// How long a connection may stay idle between requests. Keep this above the idle timeout of any proxy, usually 60
     /// s. Otherwise the node may close a connection just as the proxy sends a request on it.
     pub idle_timeout: Duration,
-    /// The maximum number of concurrent subscriptions (WebSockets and event streams). Others are refused.
+    /// The maximum number of concurrent subscriptions (WebSockets and event streams). Further subscriptions are
+    /// refused.
     pub streams: usize,
     /// The memory budget for all messages to subscribers. When it is used up, new messages wait.
     pub stream_bytes: usize,

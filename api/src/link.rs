@@ -10,7 +10,7 @@ use crate::query::Query;
 
 const LEADING: [&str; 3] = ["head", "start", "limit"];
 
-/// The headers in which a proxy forwards the address that the client uses.
+/// The headers in which a proxy passes on the parts of the URL that the client requested.
 pub(crate) const FORWARDED: &str = "forwarded, x-forwarded-host, x-forwarded-path, x-forwarded-proto";
 
 /// `scheme://host`, followed by the path prefix, if any, that a reverse proxy strips from requests.

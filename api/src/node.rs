@@ -39,7 +39,7 @@ pub trait StatusSource: Send + Sync + 'static {
     fn disk_free_bytes(&self) -> Option<u64>;
 }
 
-/// Provides certificates. The node implements this trait, because consensus stores them.
+/// Provides certificates to the API. They are stored by the consensus layer, so the node implements this trait.
 pub trait FinalitySource: Send + Sync + 'static {
     /// The finalization of the block at `height`, or else of the block's nearest descendant that has one. Returns
     /// `None` for the first block, or if this node has no such finalization.
@@ -132,9 +132,9 @@ pub struct Transition {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum TransitionStage {
-    /// Joining: the members have not accepted the node yet.
+    /// Joining: the node does not have all blocks yet, or is not yet connected to its peers.
     Waits,
-    /// Joining: the node is still missing blocks, or links to its peers.
+    /// Joining: the node is still missing some blocks or some links to its peers.
     Follows,
     /// Joining: the node has declared itself ready, and waits for other nodes.
     Ready,
@@ -177,9 +177,9 @@ pub struct Link {
 /// A validator's report about itself, sent every second.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PeerReport {
-    /// The height of its newest final block.
+    /// The height of the peer's newest final block.
     pub final_height: u64,
-    /// How far its clock was ahead of this node's, including the network delay.
+    /// How far the validator's clock was ahead of this node's. The figure includes the network delay.
     pub clock_offset_ms: i64,
 }
 
@@ -190,7 +190,7 @@ pub struct LinkTraffic {
     pub sent_bytes: u64,
     pub received_frames: u64,
     pub received_bytes: u64,
-    /// Frames that were not sent because the peer was too slow.
+    /// The number of frames that were not sent because the peer was too slow.
     pub dropped_frames: u64,
 }
 
@@ -233,6 +233,6 @@ pub struct Offender {
 pub enum NodeRole {
     Leader,
     Validator,
-    /// The node follows without voting.
+    /// The node follows the chain without voting.
     Observer,
 }

@@ -27,7 +27,7 @@ pub(crate) trait Listed {
     fn content_bytes(&self) -> usize;
 }
 
-/// Consecutive items of a list.
+/// One page of a list: a range of consecutive items.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Page<T> {
     items: Vec<T>,
@@ -167,7 +167,11 @@ mod tests {
         assert_eq!(page(&[1, 2, 3], 3, 100), (vec![1, 2, 3], None));
         assert_eq!(page(&[1, 2, 3], 2, 100), (vec![1, 2], Some("3".into())));
         assert_eq!(page(&[1, 2, 3], 9, 3), (vec![1, 2], Some("3".into())));
-        assert_eq!(page(&[50, 2], 9, 3), (vec![50], Some("2".into())), "the first item is always included");
+        assert_eq!(
+            page(&[50, 2], 9, 3),
+            (vec![50], Some("2".into())),
+            "the first item must always be included"
+        );
         assert_eq!(page(&[usize::MAX, usize::MAX], 9, 3), (vec![usize::MAX], Some(usize::MAX.to_string())));
         assert_eq!(page(&[], 9, 3), (vec![], None));
     }

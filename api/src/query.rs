@@ -41,7 +41,7 @@ impl PageRequest {
         Self { start, limit, items: wanted.min(limits.page_max), bytes: limits.page_bytes }
     }
 
-    /// Applies a route's own default and maximum for the number of items.
+    /// Applies a route's own default and maximum page size, both counted in items.
     pub(crate) fn bounded(self, default: usize, most: usize) -> Self {
         Self { items: self.items.min(if self.limit.is_some() { most } else { default }), ..self }
     }

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use ledger::reader::ReadError;
 use thiserror::Error;
 
-/// The response headers of `GET /runs/{height}`. Unlike the run in the body, their values come with no proof.
+/// The response headers of `GET /runs/{height}`. The run in the body carries a proof, but the header values do not.
 pub mod run_headers {
     /// The height of the node's newest block.
     pub const HEIGHT: &str = "dgt-height";

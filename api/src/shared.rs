@@ -54,7 +54,7 @@ pub(crate) struct ApiContext {
     heavy: Arc<Semaphore>,
     /// Slots for subscribers.
     streams: Arc<Semaphore>,
-    /// Memory for messages to subscribers, in permits of [`PERMIT_BYTES`].
+    /// The memory budget for messages to subscribers. Each permit represents [`PERMIT_BYTES`] bytes.
     messages: Arc<Semaphore>,
     deltas: Deltas,
 }

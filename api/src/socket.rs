@@ -136,7 +136,7 @@ enum Awaited {
 /// The timeouts for reading from the client.
 struct ReadTimeouts {
     turns: RequestCounter,
-    /// The value of the request counter at the last read.
+    /// The value of the request counter when the socket was last read.
     seen: u64,
     awaited: Awaited,
     head: Duration,

@@ -12,7 +12,8 @@ use crate::error::{ApiError, ErrorKind};
 pub type SqlFuture<'a, T> = Pin<Box<dyn Future<Output = Result<T, SqlError>> + Send + 'a>>;
 
 pub trait SqlSource: Send + Sync + 'static {
-    /// Runs a query on data that includes the block at `height`. Dropping the future aborts the query.
+    /// Runs a query against data that is up to date at least to the block at `height`. Dropping the future aborts the
+    /// query.
     fn select(&self, request: SqlRequest, format: SqlFormat, height: u64) -> SqlFuture<'_, SqlAnswer>;
 
     /// Builds the indexes that were too large to build automatically, and returns their names.
@@ -48,7 +49,7 @@ pub enum SqlError {
     Invalid(String),
     /// The query exceeds a limit.
     Aborted(String),
-    /// The same query may succeed later.
+    /// A temporary failure: the same query may succeed later.
     Unavailable(String),
 }
 

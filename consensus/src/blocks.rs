@@ -206,7 +206,7 @@ impl BlockTree {
         }
     }
 
-    /// Whether any block that arrived in a run is still undecided.
+    /// Whether any block that was received as part of a run is still undecided.
     pub(crate) fn has_run(&self) -> bool {
         self.by_id.values().any(|block| block.is_final)
     }
@@ -248,7 +248,7 @@ impl BlockTree {
         self.by_id.remove(id);
     }
 
-    /// The proposal of a decided or undecided block, if it is known and may be sent to peers.
+    /// Returns a block's proposal, if it is known and may be sent to peers. The block may be decided or undecided.
     pub(crate) fn proposal(&self, id: &BlockId) -> Option<&Propose> {
         let decided = || self.decided.iter().find(|((_, held), _)| held == id);
         match self.by_id.get(id) {

@@ -1,4 +1,4 @@
-//! Verifies certificates, and selects the nullifications that cover the views between a parent and its child.
+//! Verifies certificates, and selects the nullifications that cover the views between a block and its parent.
 
 use ledger_types::certificate::Certificate;
 use ledger_types::{NetworkId, ValidatorId};

@@ -41,7 +41,7 @@ impl Committee {
         Self::new(lineage, epoch.number, epoch.topology.clone(), &epoch.block)
     }
 
-    /// The network's current id, under which all new signatures are made.
+    /// The network's current id, which all new signatures use.
     pub fn network_id(&self) -> NetworkId {
         self.lineage.current()
     }
@@ -51,8 +51,8 @@ impl Committee {
         &self.lineage
     }
 
-    /// The block to which the network was last rolled back. It is final because the members agreed on it. New
-    /// signatures apply only to later blocks.
+    /// The block to which the network was last rolled back. It is final because the members agreed on it. Only later
+    /// blocks are signed under the new network id.
     pub fn origin(&self) -> Option<Rollback> {
         self.lineage.origin()
     }

@@ -12,7 +12,7 @@ use crate::record::Change;
 pub enum Recipients {
     /// Every validator except this one.
     Others,
-    /// One validator, never this one.
+    /// A single validator other than this node.
     One(ValidatorId),
 }
 
@@ -71,7 +71,7 @@ pub enum Effect {
     Persist {
         /// The id to return in `Persisted`. Numbering restarts at 1 whenever the core starts.
         id: PersistId,
-        /// At least one change.
+        /// The changes to persist. Never empty.
         changes: Vec<Change>,
     },
     /// Send a message. Every record that it depends on is already durable.

@@ -23,7 +23,7 @@ pub struct Host {
     pub store_id: [u8; 8],
     /// Fresh random bytes.
     pub random: [u8; 8],
-    /// Whether there are other validators. If so, they may have received votes from this node that its store lacks.
+    /// Whether there are other validators. If so, this node may have sent them votes that are missing from its store.
     pub has_peers: bool,
     /// The epoch of the next block after the committed head.
     pub epoch: u64,
@@ -49,7 +49,7 @@ impl Incarnation {
 /// How far a node can trust its vote store before it asks any peer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Standing {
-    /// The store and `vote-generation` agree. The store has all votes, unless the store and the file were rolled back
+    /// The store and `vote-generation` agree. The store has all votes, unless both were reverted to older copies
     /// together. Only peers can detect that case.
     Current,
     /// `vote-generation` is missing or behind the store, and the store is not a copy. There is no way to tell whether
@@ -60,7 +60,7 @@ pub enum Standing {
     Old,
     /// The store is damaged. This node signs nothing until the operator acts.
     Observer,
-    /// The operator vouches for the store, whatever the startup check finds.
+    /// The operator vouches for the store, regardless of the result of the startup check.
     Trusted,
 }
 

@@ -6,7 +6,7 @@ pub enum Ignored {
     Stale,
     /// Already known.
     Duplicate,
-    /// Too far ahead of this node to keep.
+    /// The input is too far ahead of this node to be kept.
     TooFarAhead,
     /// The input conflicts with an earlier statement by the same signer. Only the earlier statement counts.
     Conflicting,

@@ -7,7 +7,7 @@ use crate::journal::PersistId;
 use crate::message::VerifiedMessage;
 use crate::params::Timing;
 
-/// The shell's clocks at the moment of an input.
+/// The readings of the shell's clocks at the time of an input.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Now {
     /// A clock that never goes backwards. Drives the timers.
@@ -20,7 +20,7 @@ pub struct Now {
 #[allow(clippy::large_enum_variant, reason = "an input is moved once, never kept")]
 #[derive(Clone, Debug)]
 pub enum Input {
-    /// The pool changed. Send this input again whenever a batch arrives that the last proposal did not include.
+    /// The pool changed. Send this input again for each newly arrived batch that is not in the last proposal.
     Pending {
         /// When the oldest pending batch arrived, on the monotonic clock. `None` if no batch is pending. A batch is
         /// pending if it is not final yet and is valid in the state of the committed head.
@@ -32,7 +32,8 @@ pub enum Input {
         view: u64,
         /// The block's header. Its view, parent, height and time must match those in `BuildProposal`.
         header: BlockHeader,
-        /// References to the block's entries, with which peers assemble the block from their pools. Opaque to the core.
+        /// References to the block's entries. Peers use them to assemble the block from their pools. Opaque to the
+        /// core.
         refs: Bytes,
         /// The encoded block; opaque to the core.
         body: Bytes,

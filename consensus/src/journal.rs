@@ -30,7 +30,7 @@ impl<T> Unsynced<T> {
         kind(&self.value)
     }
 
-    /// Transforms the value. The result waits for the same `Persist`.
+    /// Transforms the value. The result depends on the same `Persist` as the original.
     pub(crate) fn map<U>(self, change: impl FnOnce(T) -> U) -> Unsynced<U> {
         Unsynced { value: change(self.value), needs: self.needs }
     }

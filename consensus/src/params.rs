@@ -34,6 +34,6 @@ pub struct Timing {
 impl Timing {
     /// Defaults for nodes at one site.
     pub const LAN: Self = Self { delta_ms: 50, delta_max_ms: 1_000, execution_ms: 150, drift_ms: 500 };
-    /// Defaults for distant nodes.
+    /// Defaults for nodes that are far apart.
     pub const WAN: Self = Self { delta_ms: 250, delta_max_ms: 2_000, execution_ms: 150, drift_ms: 500 };
 }

@@ -46,7 +46,7 @@ pub enum RecordKey {
         block: BlockId,
     },
     Floor,
-    /// The incarnation that is running.
+    /// The node's current incarnation.
     Incarnation,
     /// The views in which the rollback guard forbids voting.
     Guard {
@@ -94,11 +94,11 @@ impl RecordKey {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Record {
-    /// This node proposed the block in the view and will not propose another in that view.
+    /// This node proposed `block` in `view`, and will not propose another block in that view.
     Proposed {
         epoch: u64,
         view: u64,
-        /// The block's PROPOSE is in its `Body` record.
+        /// The block's id. The PROPOSE message itself is stored in the block's `Body` record.
         block: BlockId,
     },
     /// A vote that this node signed.
@@ -107,7 +107,7 @@ pub enum Record {
         /// The vote as sent.
         vote: Vote,
     },
-    /// A block with the message that proposed it.
+    /// A block, together with the PROPOSE message for it.
     Body {
         propose: Box<Propose>,
         /// The encoded block; opaque to the core.
@@ -121,8 +121,8 @@ pub enum Record {
     /// This node lost vote history in this epoch.
     Guard {
         epoch: u64,
-        /// The node signs nothing in this view or below. If the bound is `None`, the node signs nothing at all until
-        /// its peers have reported the last view in which it may have voted.
+        /// The node signs nothing in any view up to and including this bound. If the bound is `None`, the node signs
+        /// nothing at all until its peers have reported the last view in which it may have voted.
         bound: Option<u64>,
     },
     /// Proof that a validator is faulty. Only the first proof per validator is kept.

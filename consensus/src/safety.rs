@@ -44,8 +44,8 @@ pub(crate) struct Safety {
     /// therefore sign nothing in this epoch, and must not overwrite the floor's record (V6).
     has_left_epoch: bool,
     silence: Silence,
-    /// This node may have lost its votes up to this view, and never signs in those views again. So if it receives one
-    /// of the lost votes from a peer, the rollback guard is not triggered again.
+    /// This node may have lost the votes that it cast in views up to this one, and it never signs in those views again.
+    /// Receiving one of those lost votes from a peer therefore does not trigger the rollback guard again.
     forgiven: u64,
     proposed: BTreeMap<u64, BlockId>,
     notarized: BTreeMap<u64, Vote>,
@@ -99,7 +99,7 @@ impl RestoredSafety {
         }
     }
 
-    /// The blocks proposed above the floor.
+    /// The blocks that this node proposed in views above the floor.
     pub(crate) fn proposals(&self) -> impl Iterator<Item = BlockId> + '_ {
         self.0.proposed.range(self.0.floor + 1..).map(|(_, block)| *block)
     }
@@ -157,8 +157,8 @@ impl Safety {
         signed.copied().unwrap_or(0).max(bound).max(self.floor)
     }
 
-    /// Whether this node has no record of a vote that bears its signature. Votes above the floor are never deleted, so
-    /// a missing record means that the node has lost vote history.
+    /// Given the statement of a vote that bears this node's signature, returns whether the node has no record of that
+    /// vote. Votes above the floor are never deleted, so a missing record means that the node has lost vote history.
     pub(crate) fn has_forgotten(&self, statement: &Statement) -> bool {
         let view = statement.view();
         let held = self.votes(statement.kind()).get(&view);
@@ -170,8 +170,8 @@ impl Safety {
         self.is_remembered(view) && self.proposed.get(&view) != Some(&block)
     }
 
-    /// Whether this node's records for `view` should be complete. They should be if the view is above the floor and
-    /// above all views whose votes may have been lost.
+    /// Whether this node is expected to have complete records for `view`. That is the case if the view is above the
+    /// floor and above all views whose votes may have been lost.
     fn is_remembered(&self, view: u64) -> bool {
         view > self.floor && view > self.forgiven && !self.has_left_epoch
     }
@@ -230,7 +230,7 @@ impl Safety {
         Some(journal.hold(propose))
     }
 
-    /// Signs NOTARIZE in the current view. The caller is responsible for V2.
+    /// Signs NOTARIZE in the current view. The caller must enforce rule V2.
     pub(crate) fn notarize(
         &mut self,
         journal: &mut Journal,
@@ -266,7 +266,7 @@ impl Safety {
         from_view: u64,
         view: u64,
     ) -> Option<Unsynced<Vote>> {
-        // SPEC 3.5 V0 (never nullify a future view), V4 for the whole range, and V6.
+        // Enforce rules V0 (never nullify a future view), V4 (for every view in the range) and V6 of SPEC 3.5.
         let is_allowed = from_view <= view
             && view <= current
             && from_view > self.locked_up_to(view)
@@ -299,8 +299,8 @@ impl Safety {
         GuardAnswer { signature, ..unsigned }
     }
 
-    /// Raises the floor to `view`. This node must have the view's finalization. The same transaction drops the votes
-    /// and proposals up to that view (SPEC 3.5 V6).
+    /// Raises the floor to `view`. This node must have the view's finalization. The votes and proposals up to that view
+    /// are dropped in the same vote store transaction (SPEC 3.5 V6).
     pub(crate) fn raise_floor(&mut self, journal: &mut Journal, view: u64) {
         if view <= self.floor {
             return;
@@ -408,7 +408,7 @@ mod tests {
         assert!(door.notarize(&mut journal, 5, candidate(4, 1)).is_none());
         assert!(door.notarize(&mut journal, 5, candidate(6, 1)).is_none());
         assert!(door.nullify(&mut journal, 5, 6, 6).is_none());
-        assert!(door.nullify(&mut journal, 5, 4, 4).is_some(), "a past view may be nullified");
+        assert!(door.nullify(&mut journal, 5, 4, 4).is_some(), "nullifying a past view must be allowed");
         assert!(door.notarize(&mut journal, 5, candidate(5, 1)).is_some());
     }
 

@@ -1,5 +1,5 @@
-//! The vote store's interface, and [`begin`], the only way to start a node from its vote store. The node implements the
-//! interface on LMDB; the simulator implements it in memory.
+//! Defines the vote store's interface and [`begin`], which is the only way to start a node from its vote store. The
+//! node implements the interface on LMDB; the simulator implements it in memory.
 
 use crate::guard::{Host, Incarnation, Standing, Start};
 use crate::record::{Change, Record};

@@ -59,7 +59,7 @@ impl Timers {
         self.after_arming(4)
     }
 
-    /// The deadline for obtaining a usable notarization, after which this node gives up the view.
+    /// The deadline for obtaining a usable notarization. After the deadline, this node gives up on the view.
     pub(crate) fn view_deadline(&self) -> Option<u64> {
         self.after_arming(8)
     }

@@ -65,7 +65,7 @@ impl Views {
         self.slots.iter().map(|(view, slot)| (*view, slot))
     }
 
-    /// Adds a vote. The caller has checked that its view is within [`VOTE_WINDOW`].
+    /// Adds a vote. The caller must have checked that the vote's view is within [`VOTE_WINDOW`].
     pub(crate) fn add_vote(&mut self, vote: Vote) -> Result<(), Ignored> {
         let slot = self.slot(vote.statement.view());
         match vote.statement.kind() {

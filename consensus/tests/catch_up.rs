@@ -79,7 +79,7 @@ fn behind() -> (Subject, Vec<BlockHeader>) {
     (node, chain)
 }
 
-/// Replaces the bodies of a run.
+/// Replaces the block bodies in a run.
 fn with_bodies(run: Message, bodies: Vec<Bytes>) -> Message {
     match run {
         Message::Run(run) => Message::Run(Box::new(BlockRange { bodies, ..*run })),
@@ -112,7 +112,7 @@ fn an_invalid_body_is_dropped_and_the_next_peer_asked_at_once() {
     let (faulty, _) = node.asked_for_run();
     let bodies = vec![Bytes::from_static(BODY), Bytes::from_static(b"invalid"), Bytes::from_static(BODY)];
     node.hear_from(faulty, with_bodies(node.run(&chain), bodies));
-    assert_eq!(execute_all(&mut node), [1], "the valid block is kept");
+    assert_eq!(execute_all(&mut node), [1], "the valid block must be kept");
     let questions = node.take_questions();
     let [(Recipients::One(next), Wanted::Blocks { from_height: 2 })] = questions[..] else {
         unreachable!("expected one immediate request for a run starting at height 2: {questions:?}")

@@ -1,4 +1,4 @@
-//! Every message and record has exactly one encoding, and invalid bytes do no harm.
+//! Tests that every message and record has exactly one encoding, and that invalid bytes are handled safely.
 
 use bytes::Bytes;
 use consensus::evidence::{Evidence, SignedProposal};
@@ -201,7 +201,7 @@ fn evidence() -> impl Strategy<Value = Evidence> {
         };
         let [first, second] =
             [0, 1].map(|index| Vote { signer, statement: statements[index], signature: signatures[index] });
-        Evidence::votes(first, second).expect("the votes conflict")
+        Evidence::votes(first, second).expect("the votes should conflict")
     });
     let of_proposals = (validators(), any::<u64>(), signed_proposals(), signed_proposals());
     let of_proposals =

@@ -40,7 +40,7 @@ fn answers(entry_count: u32, refs: usize) -> usize {
 fn fewer_requests_are_answered_for_larger_proposals() {
     assert_eq!(answers(3, 40), 16);
     assert_eq!(answers(100_000, 1 << 20), 3, "a request for 1 MiB of refs must count as five requests");
-    assert_eq!(answers(100_000, BLOCK_BYTES), 1, "the largest proposal can still be fetched");
+    assert_eq!(answers(100_000, BLOCK_BYTES), 1, "the largest proposal must still be served");
 }
 
 #[test]

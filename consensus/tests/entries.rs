@@ -14,8 +14,8 @@ use ledger_types::{BlockHeader, ValidatorId};
 
 const MISSING: [u32; 2] = [0, 2];
 
-/// Returns a node and a block proposed in view 1. The node is missing some of the block's entries. It is one of seven
-/// nodes and leads none of views 1 to 3.
+/// Returns a node, and a block proposed in view 1. The node is one of seven and leads none of views 1 to 3. It is
+/// missing some of the block's entries.
 fn waiting() -> (Subject, BlockHeader) {
     let mut node = Subject::new(&[7], |committee, place| (1..=3).all(|view| committee.leader(view) != place));
     let header = node.child_of_genesis(1);
@@ -116,7 +116,7 @@ fn unrequested_entries_are_ignored() {
     for _ in 0..3 {
         node.hear_from(asked[0], entries(&header, b"entries"));
     }
-    assert_eq!(checks(&mut node, &header).len(), 1, "only one response per request is accepted");
+    assert_eq!(checks(&mut node, &header).len(), 1, "only one response per request should be accepted");
 }
 
 #[test]
@@ -139,7 +139,7 @@ fn entries_beyond_the_block_are_never_requested() {
     node.take_effects();
     let block = header.id();
     let votes = node.feed(Input::ProposalMissing { block, missing: vec![header.entry_count] });
-    assert_eq!(votes, [(VoteKind::Nullify, 1)], "refs that do not match the block must nullify the view");
+    assert_eq!(votes, [(VoteKind::Nullify, 1)], "refs that do not match the block must cause a NULLIFY vote");
     assert_eq!(asked(&mut node, &header), []);
 }
 
@@ -179,7 +179,7 @@ fn after_invalid_refs_every_signer_is_asked_in_turn() {
     node.hear_from(*peer, node.propose(&header));
     let votes = node.assemble(&header);
     assert_eq!(votes, [], "the node must not vote, because it has already given up on view 1");
-    assert_eq!(node.core.status().view, 2, "the block is valid, so the node enters the next view");
+    assert_eq!(node.core.status().view, 2, "the block is valid, so the node should enter view 2");
 }
 
 #[test]

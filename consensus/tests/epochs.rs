@@ -50,7 +50,7 @@ fn nullification(node: &Subject, view: u64) -> Certificate {
 /// Finalizes the boundary in view 3, and restarts the node in the next epoch with the boundary as its head.
 fn cross(node: &mut Subject, boundary: &BlockHeader, standing: Standing) {
     node.hear(finalization(node, boundary, 3));
-    let epoch = Epoch::after(boundary, topology(&[5])).expect("the boundary names this topology");
+    let epoch = Epoch::after(boundary, topology(&[5])).expect("the boundary block should name this topology");
     node.committee = Arc::new(Committee::of(node.committee.lineage().clone(), &epoch));
     node.members = epoch.topology.validators().map(|(place, _)| place).collect();
     node.tip = boundary.clone();

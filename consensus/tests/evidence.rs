@@ -135,9 +135,12 @@ fn forged_evidence_is_invalid() {
     let elsewhere = Committee::new(NetworkId([9; 32]), 0, node.committee.topology().clone(), &BlockId::ZERO);
     for [first, second] in conflicts(&node) {
         let votes = [first, second].map(|statement| node.vote(faulty, statement));
-        let evidence = Evidence::votes(votes[0], votes[1]).expect("the votes conflict");
+        let evidence = Evidence::votes(votes[0], votes[1]).expect("the votes should conflict");
         assert!(evidence.is_true(&node.committee, &Ed25519Verifier));
-        assert!(!evidence.is_true(&elsewhere, &Ed25519Verifier), "evidence is invalid in another network");
+        assert!(
+            !evidence.is_true(&elsewhere, &Ed25519Verifier),
+            "the evidence must be invalid in another network"
+        );
         for index in 0..2 {
             let mut forged = votes;
             forged[index] =
@@ -188,7 +191,7 @@ fn statements_of_an_honest_node_are_never_evidence() {
         }
     }
     let other = node.vote(node.others()[0], Statement::Nullify { from_view: 1, view: 1 });
-    assert_eq!(Evidence::votes(votes[1], other), None, "votes of different signers never conflict");
+    assert_eq!(Evidence::votes(votes[1], other), None, "votes by different signers must not conflict");
     votes.into_iter().for_each(|vote| _ = node.hear(vote));
     node.hear(node.certificate(Certified::Notarization(first)));
     assert_eq!(found(&node), []);

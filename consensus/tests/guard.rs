@@ -13,7 +13,7 @@ use consensus::{Duty, Effect, Input, Message, Record, RecordKey, Wanted};
 use ledger_types::ValidatorId;
 use ledger_types::certificate::{Certified, Statement, VoteKind};
 
-/// Returns a node of a four-node network. The node leads none of views 1 to 3.
+/// Returns one node of a four-node network. This node is not the leader in any of views 1 to 3.
 fn node(standing: Standing) -> Subject {
     let fits = |committee: &consensus::Committee, place| (1..=3).all(|view| committee.leader(view) != place);
     Subject::starting(&[4], fits, standing, Store::new())
@@ -74,8 +74,8 @@ fn a_current_node_votes_once_it_and_the_answering_peers_are_a_quorum() {
         assert_eq!(node.core.status().duty, Duty::Asks);
         assert!(!votes_for_a_block(&mut node));
         let answer = Answer { standing, ..Answer::NEW };
-        assert_eq!(hear_answers(&mut node, &answer, 1), [], "two of four nodes are not a quorum");
-        assert_eq!(hear_answers(&mut node, &answer, 1), [], "a peer counts only once");
+        assert_eq!(hear_answers(&mut node, &answer, 1), [], "two of four nodes must not count as a quorum");
+        assert_eq!(hear_answers(&mut node, &answer, 1), [], "a peer must count only once");
         assert_eq!(hear_answers(&mut node, &answer, 2), [(VoteKind::Notarize, 1)]);
         assert_eq!((node.core.status().duty, bound(&node)), (Duty::Votes, None));
     }
@@ -390,7 +390,7 @@ fn the_bound_covers_a_vote_shown_in_an_answer() {
 #[test]
 fn answers_from_before_a_snapshot_of_the_running_machine_do_not_count() {
     let mut node = node(Standing::Old);
-    let first = node.question.expect("a guard request was sent");
+    let first = node.question.expect("the node should have sent a guard request");
     let answer = reached(&node, 3);
     hear_answers(&mut node, &answer, 2);
     // A snapshot of the running machine is restored an hour later. Only the wall clock has advanced.
@@ -462,13 +462,13 @@ fn a_node_that_may_not_vote_does_not_busy_loop() {
     let mut node = recovered();
     node.feed(Input::Pending { since_ms: Some(0) });
     node.wait(10_000);
-    assert!(node.ticks < 300, "woken {} times in ten seconds", node.ticks);
+    assert!(node.ticks < 300, "the node woke too often: {} times in ten seconds", node.ticks);
 }
 
 #[test]
 fn an_observer_commits_blocks_but_signs_nothing() {
     let mut node = node(Standing::Observer);
-    assert_eq!(node.question, None, "an observer sends no guard request");
+    assert_eq!(node.question, None, "an observer must not send a guard request");
     let header = node.child_of_genesis(1);
     let mut votes = node.hear_block(&header);
     votes.extend(node.hear(node.certificate(Certified::Notarization(candidate(&header)))));

@@ -28,7 +28,7 @@ pub fn the_body_of_a_decided_block_stays_until_the_block_file_has_it() {
     );
 }
 
-/// A node that voted in view 1 and then lost vote history. It must not vote in any view up to 10.
+/// A node that voted in view 1 and then lost its vote history. It must not vote in any view up to 10.
 fn recovered() -> Subject {
     let fits = |committee: &consensus::Committee, place| committee.leader(1) != place;
     let mut node = Subject::starting(&[4], fits, Standing::Trusted, Store::new());

@@ -1,5 +1,5 @@
-//! Tests a single-node network. The node runs the same consensus core as in a larger network and handles its own
-//! messages. The tests crash it just before and just after each sync.
+//! Tests a single-node network. The node runs the same consensus core as in a larger network, and delivers its messages
+//! to itself. The tests crash the node just before and just after each sync.
 
 mod common;
 

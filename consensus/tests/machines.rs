@@ -69,7 +69,7 @@ fn two_restored_nodes_cannot_replace_decided_blocks() {
         );
         assert_eq!(duties(&world)[..2], [Some(Duty::Forgot); 2]);
         for node in [0, 1, 3] {
-            let status = world.statuses()[node].expect("the node is up");
+            let status = world.statuses()[node].expect("the node should be up");
             assert!(!status.is_quorum_voting, "node {node} must report that too few nodes are voting");
         }
         // Node 2 has the blocks that were reported to clients as committed.
@@ -111,7 +111,7 @@ fn an_idle_network_reports_when_too_few_nodes_may_vote() {
     }
     world.run_for(30_000);
     let reports: Vec<bool> =
-        world.statuses().into_iter().map(|it| it.expect("the node is up").is_quorum_voting).collect();
+        world.statuses().into_iter().map(|it| it.expect("the node should be up").is_quorum_voting).collect();
     assert_eq!(reports, [false; 4], "every node must report the lost quorum: {:?}", duties(&world));
     world.assert_safe();
 }

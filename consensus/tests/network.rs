@@ -28,7 +28,7 @@ fn two_clusters_of_four_finalise_blocks() {
         grow(&mut world, 20);
         for block in &world.nodes[0].chain[1..] {
             let certificate = block.certificate.as_ref().unwrap();
-            assert_eq!(certificate.sections().len(), 2, "one section per cluster");
+            assert_eq!(certificate.sections().len(), 2, "expected one section per cluster");
         }
     }
 }

@@ -14,7 +14,7 @@ use ledger_types::{BlockHeader, Lineage, Rollback, ValidatorId};
 
 /// A network after a rollback.
 struct Relaunch {
-    /// A node of the new network. Its chain is empty, and it leads none of views 1 to 4.
+    /// A node of the new network. Its chain is empty, and it is not the leader in views 1 to 4.
     node: Subject,
     /// The blocks from before the rollback.
     chain: Vec<BlockHeader>,
@@ -118,7 +118,7 @@ fn messages_from_before_a_rollback_are_invalid_after_it() {
     let certificate = proven.certificate.unwrap();
     assert!(
         verdict(Message::Certificate(certificate.clone())).is_err(),
-        "an old finalization is valid only in a run"
+        "an old finalization must be refused unless it is part of a run"
     );
     assert!(run(agreed(&chain[..2])).is_err(), "an uncertified run must end at the origin");
     assert!(run(agreed(&chain[..4])).is_err(), "a run must not include a rolled-back block");

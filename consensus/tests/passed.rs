@@ -76,8 +76,9 @@ fn passed_messages_change_nothing() {
             assert_eq!(node.core.status(), before, "{name} of view {view}");
         }
     }
-    // Totals over 0 to 5 decided blocks. Each block below the highest final block has one obsolete message of each
-    // kind, and each skipped view adds a nullification. A run that begins at the highest final block is obsolete too.
+    // The counts are summed over the cases with 0 to 5 decided blocks. Each block below the highest final block
+    // contributes one obsolete message of each kind, and each skipped view adds a nullification. A run that begins at
+    // the highest final block is obsolete too.
     let expected =
         [("finalization", 10), ("notarization", 10), ("nullification", 25), ("proposal", 10), ("run", 15)];
     assert_eq!(passed, expected.into());

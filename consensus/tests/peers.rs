@@ -72,7 +72,7 @@ fn a_peers_status_includes_its_clock_offset() {
     let heartbeat = node.heartbeat(peer, 9, 2, 5);
     node.now.wall_ms -= 250;
     node.hear(heartbeat);
-    let (place, status) = node.core.peers().next().expect("one peer was heard from");
+    let (place, status) = node.core.peers().next().expect("the core should have heard from one peer");
     assert_eq!((place, status.view, status.final_height, status.clock_offset_ms), (peer, 9, 5, 250));
 }
 
@@ -129,7 +129,7 @@ fn a_peer_that_lags_behind_a_quiet_network_gets_help() {
     node.hear(node.heartbeat(peer, 5, 0, 0));
     assert!(
         help(&mut node, peer).contains(&finalization),
-        "a peer that lacks only the final block gets help"
+        "a peer that lacks only the final block must get help"
     );
 }
 
@@ -265,8 +265,8 @@ fn a_peer_gets_four_answers_with_blocks_per_delta() {
     let mut node = node(&[4]);
     let one = node.others()[0];
     let other = node.others()[1];
-    assert_eq!(answered(&mut node, one, 40), 4, "a request for blocks counts as four requests");
-    assert_eq!(answered(&mut node, other, 3), 3, "each peer has its own limit");
+    assert_eq!(answered(&mut node, one, 40), 4, "a request for blocks should count as four requests");
+    assert_eq!(answered(&mut node, other, 3), 3, "each peer should have its own limit");
     node.wait(49);
     assert_eq!(answered(&mut node, one, 1), 0);
     node.wait(1);
@@ -291,7 +291,7 @@ fn a_peers_request_cannot_cut_short_a_slow_leader() {
     let mut node = Subject::new(&[4], |committee, place| committee.leader(20) != place);
     node.feed(Input::Pending { since_ms: Some(0) });
     node.skip_to(20);
-    assert_eq!(node.core.status().delta_ms, 1_000, "this delta gives the leader over 4 s to propose");
+    assert_eq!(node.core.status().delta_ms, 1_000, "the leader must have more than 4 s to propose");
     let mut votes = node.wait(1_000);
     let question = node.request(node.others()[0], Wanted::Range { from_view: 20, to_view: 20 });
     votes.extend(node.hear(question));

@@ -34,7 +34,7 @@ fn thresholds(shape: &[usize]) -> Thresholds {
     let quorum = Quorum::new(shape.to_vec());
     let nodes = (0u16..)
         .take(shape.len())
-        .map(|cluster| quorum.node_quorum(cluster).expect("the cluster exists"))
+        .map(|cluster| quorum.node_quorum(cluster).expect("the cluster should exist"))
         .collect();
     Thresholds { nodes, clusters: quorum.cluster_quorum(), flat: quorum.flat_quorum() }
 }

@@ -26,7 +26,7 @@ fn submit(world: &mut World, first: u64, blocks: u64) {
 }
 
 fn duties(world: &World) -> Vec<Duty> {
-    world.statuses().into_iter().map(|status| status.expect("every node is up").duty).collect()
+    world.statuses().into_iter().map(|status| status.expect("every node should be up").duty).collect()
 }
 
 /// Kills all nodes, then starts each with `start`.

@@ -69,7 +69,7 @@ fn v2_another_cluster_waits_for_the_cluster_certificate() {
     };
     assert_eq!(hear(&mut node, proposing.next()), []);
     assert_eq!(hear(&mut node, proposing.next()), []);
-    assert_eq!(hear(&mut node, others.next()), [], "only votes from the proposer's cluster count");
+    assert_eq!(hear(&mut node, others.next()), [], "only votes from the proposer's cluster should count");
     assert_eq!(hear(&mut node, proposing.next()), [(VoteKind::Notarize, 1)]);
 }
 
@@ -90,7 +90,7 @@ fn v2_time_must_grow_and_may_not_run_far_ahead() {
     assert_eq!(
         node.core.next_deadline(),
         Some(200),
-        "a block 700 ms ahead must wait until it is 500 ms ahead"
+        "a block dated 700 ms ahead must wait until it is only 500 ms ahead"
     );
     node.now = Now { monotonic_ms: 200, wall_ms: node.now.wall_ms + 200 };
     assert_eq!(node.feed(Input::Tick), [(VoteKind::Notarize, 1)]);
@@ -113,7 +113,7 @@ fn v3_finalize_waits_until_this_node_has_executed_the_block() {
     node.feed(Input::ProposalAssembled { block: header.id(), body: Bytes::new() });
     let notarization = node.certificate(Certified::Notarization(candidate(&header)));
     assert_eq!(node.hear(notarization), []);
-    assert_eq!(node.core.status().view, 1, "view 2 begins only after the block is executed");
+    assert_eq!(node.core.status().view, 1, "view 2 must not begin until the block is executed");
     let checked = Input::ProposalChecked { block: header.id(), valid: true };
     assert_eq!(node.feed(checked), [(VoteKind::Finalize, 1)]);
     assert_eq!(node.core.status().view, 2);

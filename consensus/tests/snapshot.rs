@@ -123,15 +123,15 @@ fn another_run_with_the_same_key_means_lost_vote_history() {
     let mut node = leader();
     let echoed = node.guard_request(node.own, None, own);
     node.hear_from(node.own, Message::GuardRequest(echoed));
-    assert!(!has_lost_votes(&node), "an echo of its own request must not activate the guard");
+    assert!(!has_lost_votes(&node), "an echo of the node's own request must not activate the guard");
     node.restart(Standing::Current);
     answer(&mut node, &Answer::NEW);
     node.hear_from(node.own, Message::GuardRequest(echoed));
-    assert!(!has_lost_votes(&node), "a request of its previous incarnation must not activate the guard");
+    assert!(!has_lost_votes(&node), "a request from its previous incarnation must not activate the guard");
     node.restart(Standing::Current);
     answer(&mut node, &Answer::NEW);
     node.hear_from(node.own, Message::GuardRequest(echoed));
-    assert!(!has_lost_votes(&node), "a request of an earlier incarnation must not activate the guard");
+    assert!(!has_lost_votes(&node), "a request from an earlier incarnation must not activate the guard");
 }
 
 #[test]
@@ -173,7 +173,7 @@ fn a_foreign_run_shown_again_after_recovery_changes_nothing() {
     let mut node = node(Standing::Current);
     let request = foreign_request(&node, 9);
     let shown = Answer { seen_request: Some(request), ..Answer::NEW };
-    let first = node.question.expect("a guard request was sent");
+    let first = node.question.expect("the node should have sent a guard request");
     let peer = node.others()[0];
     node.hear(node.guard_answer(peer, shown.clone()));
     assert!(has_lost_votes(&node));

@@ -50,8 +50,12 @@ fn store_and_file_determine_the_standing() {
 fn a_single_node_trusts_any_store_that_is_not_behind_the_file() {
     let copied = Incarnation { counter: 3, nonce: [7; 16] };
     let standing = |stored, file| Start::new(stored, true, &Host { has_peers: false, ..on(file) }).standing;
-    assert_eq!(standing(Some(copied), None), Standing::Current, "a store copied to a new machine is current");
-    assert_eq!(standing(None, None), Standing::Current, "the empty store of a new network is current");
+    assert_eq!(
+        standing(Some(copied), None),
+        Standing::Current,
+        "a store copied to a new host should be current"
+    );
+    assert_eq!(standing(None, None), Standing::Current, "a new network's empty store should be current");
     assert_eq!(
         standing(Some(copied), Some(incarnation(4, 1))),
         Standing::Old,

@@ -89,7 +89,8 @@ fn a_certificate_needs_a_full_quorum_and_valid_signatures() {
         checked += 1;
         let rebuilt = |certified: Certified, keep: usize| {
             let votes = certificate.votes().take(keep);
-            Certificate::new(certificate.epoch(), certified, votes).expect("votes of a valid certificate")
+            Certificate::new(certificate.epoch(), certified, votes)
+                .expect("these votes should form a certificate")
         };
         // Signers are sorted by cluster, so keeping only the first five leaves the second cluster short of its quorum.
         let short = rebuilt(certificate.certified(), 5);

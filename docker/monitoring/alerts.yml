@@ -17,7 +17,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} has stopped taking part in the network"
-          description: "`dgt status` shows the reason under `fault`. For the remedy, see docs/operating.md, Messages."
+          description: "`dgt status` shows the reason under `fault`. For the remedy, see Messages in docs/operating.md."
 
       - alert: DgtNoQuorum
         expr: dgt_quorum_heard == 0
@@ -32,7 +32,7 @@ groups:
         for: 30s
         labels: {severity: page}
         annotations:
-          summary: "Batches are waiting at {{ $labels.instance }}, but no block is committed"
+          summary: "Batches are waiting at {{ $labels.instance }}, but no blocks are being committed"
           description: "Run `dgt status` on all nodes; compare view, heard validators and duty. Then read the logs."
 
       - alert: DgtNotReady
@@ -128,7 +128,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The disk of {{ $labels.instance }} will be full within three days"
-          description: "Free some space before the node has to stop voting."
+          description: "Free some disk space, or the node will have to stop voting."
 
       - alert: DgtMapNearlyFull
         expr: dgt_store_bytes / dgt_store_map_bytes > 0.9

@@ -77,7 +77,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, instance: stuck}
             exp_annotations:
-              summary: "Batches are waiting at stuck, but no block is committed"
+              summary: "Batches are waiting at stuck, but no blocks are being committed"
               description: "Run `dgt status` on all nodes; compare view, heard validators and duty. Then read the logs."
 
   - name: How many more validators may fail
@@ -145,7 +145,7 @@ tests:
           - exp_labels: {severity: ticket, instance: a}
             exp_annotations:
               summary: "The disk of a will be full within three days"
-              description: "Free some space before the node has to stop voting."
+              description: "Free some disk space, or the node will have to stop voting."
       - eval_time: 10m
         alertname: DgtMapNearlyFull
         exp_alerts:

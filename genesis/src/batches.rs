@@ -106,7 +106,7 @@ impl NetworkFile {
     }
 }
 
-/// A key that anybody who knows the network's id can derive.
+/// A key that can be derived by anyone who knows the network id.
 fn derived_key(network_id: &NetworkId, index: u32) -> PrivateKey {
     let secret = sha512_256(&[b"dgt-genesis-key", network_id.as_bytes(), &index.to_be_bytes()]);
     PrivateKey::from_bytes(Curve::Ed25519, secret.0).expect("invariant: any 32 bytes are an ed25519 key")

@@ -40,7 +40,7 @@ pub enum NetworkFileError {
     /// `settings.other` contains a setting that has a dedicated key in the file, or that dgt itself writes.
     #[error("settings.other must not contain {key}")]
     NotFree { key: &'static str },
-    #[error("settings.protocol: {protocol} is invalid; use 2, or omit the line for protocol 1")]
+    #[error("settings.protocol: {protocol} is invalid; use 2, or omit the line to use protocol 1")]
     Protocol { protocol: u64 },
     #[error(
         "settings.approval_threshold: {threshold} must be from 1 to the number of authorized keys, {keys}"

@@ -1,5 +1,5 @@
-//! The memory available to this process. The process shares this memory with the system's page cache. If a node's files
-//! do not fit into the page cache, the disk limits its speed.
+//! The memory available to this process, which it shares with the system's page cache. If a node's files do not fit
+//! into the page cache, the disk limits the node's speed.
 
 use std::path::Path;
 
@@ -10,8 +10,8 @@ const PROCESS_BYTES: u64 = 768 << 20;
 /// its pages.
 const BLOCKS_PER_INDEX: u64 = 3;
 
-/// The machine's memory, or the smallest limit of the process's control groups if that is lower. `None` if the system
-/// does not report it.
+/// The size of the machine's memory, or the lowest memory limit among the process's cgroups if that is smaller. `None`
+/// if the system does not report it.
 pub fn limit_bytes() -> Option<u64> {
     limit_in(Path::new("/"))
 }

@@ -43,7 +43,7 @@ impl BatchSource {
     }
 }
 
-/// Batches that may go into a block, by order of arrival.
+/// Batches that are ready to go into a block, in order of arrival.
 #[derive(Default)]
 struct ReadyBatches {
     of_clients: BTreeMap<u64, BatchId>,
@@ -93,11 +93,11 @@ pub struct Pool {
 struct Inner {
     batches: HashMap<BatchId, Pooled>,
     ready: ReadyBatches,
-    /// Batches that wait for a dependency, by order of arrival.
+    /// Batches that are waiting for a dependency, keyed by arrival order.
     waiting: BTreeMap<u64, BatchId>,
     /// The transactions of all batches in the pool.
     transactions: HashSet<TransactionId>,
-    /// For each missing dependency, the batches that wait for it, by order of arrival.
+    /// For each missing dependency, the arrival numbers of the batches that wait for it.
     waiting_for: HashMap<String, BTreeSet<u64>>,
     next_arrival: u64,
     bytes: usize,
@@ -256,7 +256,7 @@ impl Pool {
         block.batches().for_each(|batch| inner.wake(batch));
     }
 
-    /// Removes batches that are committed already.
+    /// Removes batches that have already been committed.
     pub fn remove(&self, ids: &[BatchId]) {
         let mut inner = self.inner.lock();
         ids.iter().for_each(|id| inner.remove(id));

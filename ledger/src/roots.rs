@@ -9,8 +9,8 @@ use rs_merkle::{Hasher, MerkleTree};
 pub const ENTRIES: &[u8] = b"dgt-entries";
 pub const RECEIPTS: &[u8] = b"dgt-receipts";
 
-/// The hasher of RFC 6962. It prefixes a leaf with byte 0 and an inner node with byte 1, so that neither can be
-/// mistaken for the other.
+/// The hasher defined in RFC 6962. It prefixes a leaf with the byte 0x00 and an inner node with 0x01, so that neither
+/// can be mistaken for the other.
 #[derive(Clone)]
 struct Rfc6962;
 

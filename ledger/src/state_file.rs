@@ -49,8 +49,8 @@ impl<'a> StateView<'a> {
         }
     }
 
-    /// The value of an address at a height. It is looked up and verified through the tree, so a wrong or missing value
-    /// is an error.
+    /// The value of an address at a height, or `None` if the tree has no leaf for the address. The value is verified
+    /// against the leaf, and it is an error if the stored value is wrong or missing.
     pub fn value(&self, address: &Address, height: u64) -> Result<Option<Bytes>, StateError> {
         let Some(leaf) = tree::leaf(self, height, address)? else { return Ok(None) };
         self.value_of(address, &leaf).map(Some)
@@ -115,7 +115,7 @@ fn unreadable(error: StoreError) -> StateError {
     }
 }
 
-/// Fails if the state of a height is no longer kept. This gives a clearer error than a missing node would.
+/// Fails if the state at `height` is no longer kept. This gives a clearer error than a missing tree node would.
 pub(crate) fn require_kept(view: &Snapshot<'_>, height: u64) -> Result<(), StoreError> {
     match oldest(view)? {
         oldest if height < oldest => {

@@ -30,8 +30,8 @@ pub(crate) fn create_live(
 ) -> Result<CreatedSet> {
     let key = RecordKey::Incarnation.encode();
     // A node trusts a vote store whose incarnation matches `keys/vote-generation`. This node keeps voting after the
-    // backup, so the backup's vote store becomes stale. Give it a different incarnation; otherwise a node restored from
-    // it could vote twice.
+    // backup, so the backup's copy of the vote store becomes stale. Give the copy a different incarnation; otherwise a
+    // node restored from it could vote twice.
     let value = match ledger.consensus().get(&key)?.map(|value| Record::decode(&key, value)).transpose()? {
         Some(Record::Incarnation(current)) => {
             Change::Put(Record::Incarnation(Incarnation { nonce: [0; 16], ..current })).value()

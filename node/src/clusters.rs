@@ -1,4 +1,4 @@
-//! How many nodes of each cluster may be down, and which clusters lack votes.
+//! Calculates how many nodes in each cluster may be down, and which clusters have too few votes.
 
 use ledger_types::topology::Cluster;
 use ledger_types::{Quorum, Topology, ValidatorId};
@@ -36,7 +36,7 @@ pub(crate) fn spare(topology: &Topology) -> String {
     occupied(topology).map(of_cluster).collect::<Vec<_>>().join(", ")
 }
 
-/// How many nodes may be down in the worst case.
+/// How many nodes can fail without the loss of the quorum, whichever nodes they are.
 pub(crate) fn spare_anywhere(topology: &Topology) -> usize {
     Quorum::of(topology).may_fail(topology.validators().map(|(id, _)| id)).unwrap_or(0)
 }
@@ -46,7 +46,7 @@ pub(crate) fn has_spare(topology: &Topology) -> bool {
     occupied(topology).any(|(index, _)| spare_in(topology, index) > 0)
 }
 
-/// A warning if a single node failure would halt the network. `None` for a single-node network.
+/// Returns a warning if the failure of one node would halt the network. Returns `None` for a single-node network.
 pub(crate) fn advice(topology: &Topology) -> Option<String> {
     let validators = topology.validators().count();
     let group = if validators < SIZE_WITH_SPARE { "network" } else { "cluster" };

@@ -17,14 +17,14 @@ const REMOTE: [(u32, &str); 11] = [
     (0x7375_7245, "Coda"),
     (0x0bd0_0bd0, "Lustre"),
 ];
-/// A userspace file system. Some are remote, such as sshfs and GlusterFS; others are local.
+/// FUSE, which covers all userspace file systems. Some are remote, such as sshfs and GlusterFS; others are local.
 const FUSE: u32 = 0x6573_5546;
 const TMPFS: u32 = 0x0102_1994;
 
 /// The kind of file system that a folder is on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum FileSystemKind {
-    /// A local disk, or unknown.
+    /// A local disk, or a file system of unknown type.
     Disk,
     Remote(&'static str),
     /// A userspace file system, possibly remote.
@@ -48,7 +48,7 @@ impl FileSystemKind {
         }
     }
 
-    /// What is wrong with a data folder on this file system, if anything.
+    /// Describes the problem, if any, with keeping a data folder on this file system.
     pub(crate) fn trouble(self, data: &Path) -> Option<String> {
         let data = data.display();
         match self {
@@ -84,7 +84,7 @@ mod tests {
         assert_eq!(
             FileSystemKind::of("/proc/self/nowhere".as_ref()),
             FileSystemKind::Disk,
-            "an unknown file system counts as a disk"
+            "an unknown file system should count as a disk"
         );
         if std::path::Path::new("/dev/shm").is_dir() {
             assert_eq!(FileSystemKind::of("/dev/shm".as_ref()), FileSystemKind::Memory);

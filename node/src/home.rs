@@ -57,7 +57,7 @@ impl Home {
         folders.chain(others).try_for_each(|(path, is_folder)| self.check_place(&path, is_folder))
     }
 
-    /// Checks that this user may write the network file. The file is written only on a first start.
+    /// Checks that the current user can write the network file, which is written only when a node first starts.
     pub(crate) fn check_settling(&self) -> Result<(), Refusal> {
         self.check_place(&self.root.join("etc"), true)
     }
@@ -89,9 +89,9 @@ impl Home {
         let home = self.root.display();
         let cause = error.chain().find_map(|cause| cause.downcast_ref::<std::io::Error>())?;
         match cause.kind() {
-            ErrorKind::ReadOnlyFilesystem => {
-                Some(format!("remount the file system read-write: a node writes to keys and data in {home}"))
-            }
+            ErrorKind::ReadOnlyFilesystem => Some(format!(
+                "remount the file system read-write: a node writes to keys/ and data/ in {home}"
+            )),
             ErrorKind::PermissionDenied => {
                 let user = rustix::process::geteuid().as_raw();
                 Some(match self.owner() {
@@ -157,7 +157,7 @@ impl Home {
     }
 }
 
-/// Checks that this process may write to a file or folder, or create it.
+/// Checks that this process may write to a file or folder, or may create it if it does not exist.
 fn check_access(path: &Path, is_folder: bool) -> std::io::Result<()> {
     match path.metadata() {
         Ok(found) if found.is_dir() != is_folder => {

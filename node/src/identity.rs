@@ -35,7 +35,7 @@ pub(crate) struct Identity {
     is_ledger_stale: bool,
 }
 
-/// The part of the identity that only a node with keys has. A replica has none.
+/// The part of a node's identity that exists only if the node has keys. A replica has no `Seat`.
 pub(crate) struct Seat {
     /// The node's place according to the network file. `None` if the committee may have changed since genesis.
     pub(crate) own: Option<ValidatorId>,
@@ -60,7 +60,8 @@ impl Seat {
         }
         let own = place(&genesis.topology, home, &vote_key, &net_key)?;
         check_first_committee(settings, &genesis.topology, own, &net_key).map_err(|error| {
-            let fix = "correct etc/dgt.toml, or put the right net key into keys (docs/network.md, Addresses)";
+            let fix =
+                "correct etc/dgt.toml, or put the right net key into keys/ (docs/network.md, Addresses)";
             Refusal::new(Subject::Network, reason(&error), fix)
         })?;
         Ok(Self { own: Some(own), net_key })
@@ -82,7 +83,7 @@ pub(crate) enum Beginning {
 struct Told {
     file: NetworkFile,
     genesis: Genesis,
-    /// Whether the file still has to be written to the node's folder.
+    /// Whether the network file has yet to be written to the node's folder.
     is_new: bool,
     is_ledger_stale: bool,
 }
@@ -232,8 +233,8 @@ fn told(home: &Home, given: Option<&Path>) -> Result<Option<Told>, Refusal> {
     Ok(Some(Told { file, genesis, is_new: true, is_ledger_stale }))
 }
 
-/// Whether the ledger is an unused one from another network, which may be discarded. Fails if the ledger is from
-/// another network but contains blocks or votes.
+/// Whether the ledger may be discarded because it is unused and belongs to another network. Fails if the ledger belongs
+/// to another network but contains blocks or votes.
 fn is_stale(home: &Home, network: &Lineage) -> Result<bool, Refusal> {
     let data = home.data();
     let found = match unused::stored(&data) {

@@ -28,7 +28,7 @@ pub(crate) fn generate(curve: Curve) -> Result<PrivateKey> {
     }
 }
 
-/// The folder of client keys: `~/.dgt/keys`.
+/// The folder that contains the client's keys: `~/.dgt/keys`.
 pub(crate) fn client_folder() -> Result<PathBuf> {
     let home = std::env::home_dir().context("this user has no home folder: give the path of the key file")?;
     Ok(home.join(".dgt").join("keys"))
@@ -51,7 +51,7 @@ impl KeyFiles {
         }
         for path in [&self.private, &self.public] {
             if path.exists() && !force {
-                bail!("{} exists; --force replaces it", path.display());
+                bail!("{} exists; use --force to replace it", path.display());
             }
         }
         let secret = Zeroizing::new(HEXLOWER.encode(key.secret_bytes()));
@@ -86,7 +86,8 @@ impl KeyFiles {
         Ok(there)
     }
 
-    /// Reads the private key, or creates a new key pair. The flag is true if the pair was created.
+    /// Reads the private key, or creates a new key pair if there is none. The returned flag is true if a pair was
+    /// created.
     pub(crate) fn read_or_make(&self, curve: Curve) -> Result<(PrivateKey, bool)> {
         if let Some(key) = self.read(curve)? {
             return Ok((key, false));
@@ -120,7 +121,7 @@ pub(crate) fn read_private(path: &Path, curve: Curve) -> Result<PrivateKey> {
     Ok(key)
 }
 
-/// Like [`read_private`], but prints nothing. The flag is true if the scheme had to be assumed.
+/// Like [`read_private`], but prints nothing. The returned flag is true if the signature scheme had to be assumed.
 pub(crate) fn read_pair(path: &Path, curve: Curve) -> Result<(PrivateKey, bool)> {
     let name = path.display();
     if path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("pub")) {
@@ -159,7 +160,7 @@ pub(crate) fn read_public(path: &Path) -> Result<PublicKey> {
     text.parse().with_context(|| format!("{} does not hold a valid public key", path.display()))
 }
 
-/// The warning for a key whose scheme had to be assumed.
+/// Builds the warning that is shown when a key's signature scheme is unknown and had to be assumed.
 fn assumed(path: &Path, key: &PrivateKey) -> String {
     let name = path.display();
     let beside = path.with_extension("pub");
@@ -169,7 +170,7 @@ fn assumed(path: &Path, key: &PrivateKey) -> String {
         Curve::Secp256k1 => Curve::Ed25519,
     };
     let mut text = format!(
-        "{name} has no .pub file beside it: using it with the scheme {}, public key {public}",
+        "{name} has no .pub file beside it: assuming the scheme {}, which gives the public key {public}",
         public.curve()
     );
     if let Ok(key) = PrivateKey::from_bytes(other, *key.secret_bytes()) {

@@ -1,4 +1,4 @@
-//! The log: lines on standard error, as text or JSON. The level can change while the node runs.
+//! Logging to standard error, as lines of text or JSON. The log level can change while the node runs.
 //!
 //! Nothing here blocks on standard error or standard output, because a terminal may be paused and a log collector may
 //! hang.
@@ -107,7 +107,7 @@ pub(crate) fn last_words(text: &str) {
     }
 }
 
-/// Flushes the log, with a short timeout in case the reader is stalled.
+/// Flushes the log, with a short timeout in case the process that reads the log has stalled.
 pub(crate) fn flush() {
     AUDIT_LINES.get().into_iter().chain(LINES.get()).for_each(LogQueue::flush);
 }

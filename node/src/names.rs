@@ -40,7 +40,7 @@ mod tests {
         let topology = named(&["a1", "a2", "c1-1"]);
         let id = |node| ValidatorId { cluster: 0, node };
         assert_eq!([find(&topology, "a2"), find(&topology, "c1-2")], [Some(id(1)); 2]);
-        assert_eq!(find(&topology, "c1-1"), Some(id(0)), "the id wins over the third validator's name");
+        assert_eq!(find(&topology, "c1-1"), Some(id(0)), "an id must take precedence over a name");
         assert_eq!([find(&topology, "a9"), find(&topology, "c1-9"), find(&topology, "")], [None; 3]);
         assert_eq!([both(&topology, id(1)), both(&topology, id(2))], ["c1-2 (a2)", "c1-3 (c1-1)"]);
         assert_eq!(both(&named(&["c1-1"]), id(0)), "c1-1");

@@ -10,7 +10,7 @@ use ledger::durable::TempFile;
 use crate::clock;
 use crate::text_file::read_text_file;
 
-/// The years 2001 to 2100, in seconds since 1970. A `time_ms` in this range was probably given in seconds.
+/// The years 2001 to 2100, in seconds since 1970. A `time_ms` in this range was probably given in seconds by mistake.
 const SECONDS: std::ops::Range<u64> = 1_000_000_000..4_102_444_800;
 
 pub(crate) fn read_network(path: &Path) -> Result<NetworkFile> {

@@ -19,14 +19,14 @@ const PUT_BACK: &str =
 pub(crate) struct NewNode {
     pub(crate) vote: PrivateKey,
     pub(crate) net: PrivateKey,
-    /// The key that signs votes on the network's settings.
+    /// The key used to vote on changes to the network's settings.
     pub(crate) admin: PrivateKey,
-    /// The names of the keys that the folder lacks.
+    /// The names of the keys that are missing from the node's folder.
     missing: Vec<&'static str>,
 }
 
 impl NewNode {
-    /// Reads the existing keys, and creates the others in memory.
+    /// Reads the existing keys, and creates the missing keys in memory.
     ///
     /// # Errors
     /// Fails if a key is invalid, or if the node has run before and its vote key or net key is missing.
@@ -65,7 +65,7 @@ impl NewNode {
         Ok(Member::new(name, vote_key, net_key, &self.admin.public_key()))
     }
 
-    /// Writes the keys that the folder lacks.
+    /// Writes the key files that are missing from the folder.
     ///
     /// # Errors
     /// Fails if a write fails, or if one of the missing files has been created since the keys were read.
@@ -106,9 +106,8 @@ fn lacking(home: &Home, name: &str, fix: impl Into<String>) -> Refusal {
 /// Builds the [`Refusal`] for an invalid or unreadable key file.
 pub(crate) fn unreadable(home: &Home, error: &anyhow::Error) -> Refusal {
     let fix = home.fix_for_access(error);
-    let fix = fix.unwrap_or_else(|| {
-        "put it back from your copy of the keys, together with the other file of the key pair".to_owned()
-    });
+    let fix =
+        fix.unwrap_or_else(|| "restore both files of the key pair from your copy of the keys".to_owned());
     Refusal::new(Subject::Keys, reason(error), fix)
 }
 

@@ -1,4 +1,4 @@
-//! Checks the addresses of the other validators in this node's settings against the network file.
+//! Checks this node's configured peer addresses against the validators in the network file.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -36,7 +36,7 @@ pub(crate) fn may_have_later_committee(home: &Home, settings: &Settings) -> bool
     !settings.join.is_empty() || home.changed_committee_marker().exists()
 }
 
-/// Checks that this node can link to all other validators in the network file.
+/// Checks that this node has the settings and keys that it needs to link to all other validators in the network file.
 ///
 /// # Errors
 /// Fails if a setting or key is missing or wrong. The error describes the problem.
@@ -64,8 +64,8 @@ pub(crate) fn check_first_committee(
     let lacking = topology.validators().filter(|(id, _)| *id != own && !addresses.contains_key(id));
     let lacking: Vec<String> = lacking.map(|(id, _)| names::both(topology, id)).collect();
     if !lacking.is_empty() {
-        // An unknown name is normally allowed, since its node may be about to join. But when an address is missing, the
-        // name is more likely a typo.
+        // An unknown name is normally allowed, since it may belong to a node that is about to join. But if a validator
+        // also lacks an address, the unknown name is more likely a typo.
         refuse_strangers(&strangers)?;
         bail!("network.peers has no address for {}", lacking.join(", "));
     }
@@ -138,7 +138,7 @@ mod tests {
     #[test]
     fn every_other_validator_needs_an_address() {
         check(&settings(&[1, 2, 3, 4, 5]), 4, 101)
-            .expect("the settings may list this node and a future validator");
+            .expect("listing this node and a future validator should be allowed");
         assert_eq!(refusal(&settings(&[3]), 4), "network.peers has no address for c1-2, c1-4");
         let strange = refusal(&settings(&[2, 9]), 3);
         assert!(strange.ends_with("not in the network file: c1-9"), "{strange}");
@@ -171,7 +171,7 @@ mod tests {
         assert_eq!(listen_address(&Settings::default(), &network(1).topology).unwrap(), None);
         assert!(
             listen_address(&settings(&[]), &network(1).topology).unwrap().is_some(),
-            "a network of one may listen, so that other nodes can join"
+            "a single-node network must be able to listen, so that other nodes can join"
         );
     }
 

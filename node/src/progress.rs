@@ -69,8 +69,8 @@ mod tests {
         assert_eq!((first.blocks_per_s, first.remaining_s), (0.0, None));
         let next = watch.note(210, 1_010, after(2)).unwrap();
         assert_eq!(next, CatchUpRate { blocks_per_s: 100.0, remaining_s: Some(8.0) });
-        assert!(watch.note(1_009, 1_010, after(9)).is_some(), "the rate is reported until the lag is zero");
+        assert!(watch.note(1_009, 1_010, after(9)).is_some(), "a rate must be reported until the lag is 0");
         assert_eq!(watch.note(1_010, 1_010, after(10)), None);
-        assert_eq!(watch.note(1_011, 1_012, after(11)), None, "a small lag is normal again");
+        assert_eq!(watch.note(1_011, 1_012, after(11)), None, "a small new lag should not be reported");
     }
 }

@@ -1,5 +1,5 @@
-//! Reasons why a node refuses to start. `dgt start` reports them, and `dgt doctor` runs the same checks to find them in
-//! advance.
+//! Reasons why a node refuses to start. `dgt start` reports them. `dgt doctor` runs the same checks, so that an
+//! operator can find these problems before starting the node.
 
 use thiserror::Error;
 

@@ -34,7 +34,7 @@ pub(crate) trait RunningRole {
     fn disconnect(&self);
 }
 
-/// What a role provides for the REST interface.
+/// The services that a role provides to the REST interface.
 pub(crate) struct RoleServices {
     pub(crate) intake: Arc<dyn BatchIntake>,
     pub(crate) status: Arc<dyn StatusSource>,

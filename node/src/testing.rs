@@ -20,7 +20,7 @@ use crate::wiring::ledger_options;
 /// The maximum size of each LMDB file.
 const MAP_BYTES: usize = 1 << 28;
 
-/// Validator N has the vote key N and the net key 100 + N.
+/// Derives a test key from `number`. Validator N uses key N as its vote key and key 100 + N as its net key.
 pub(crate) fn key(number: u8) -> PrivateKey {
     PrivateKey::from_bytes(Curve::Ed25519, [number; 32]).unwrap()
 }

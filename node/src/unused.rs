@@ -12,7 +12,7 @@ use ledger_types::NetworkId;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Stored {
     Nothing,
-    /// A ledger that has only block 0 and nothing signed by this node.
+    /// A ledger that contains only block 0. This node has not signed anything.
     Unused(NetworkId),
     /// A ledger with blocks or votes.
     Used(NetworkId),

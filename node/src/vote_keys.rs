@@ -90,12 +90,12 @@ impl VoteKeys {
         self.keys.iter().filter(|key| key.name != CURRENT).map(|key| self.files(&key.name).private).collect()
     }
 
-    /// The key of an unfinished rotation.
+    /// The new key from an unfinished rotation, if there is one.
     pub(crate) fn next(&self) -> Option<&StoredVoteKey> {
         self.named(NEXT)
     }
 
-    /// Whether `vote.next` still exists. Unlike [`Self::next`], this checks the disk.
+    /// Whether the `vote.next` key file still exists. Unlike [`Self::next`], this checks the disk.
     pub(crate) fn is_next_on_disk(&self) -> bool {
         self.files(NEXT).private.exists()
     }

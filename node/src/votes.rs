@@ -49,7 +49,8 @@ fn decode(stored: Records) -> LoadedRecords {
     for (key, value) in stored.sound {
         match Record::decode(&key, value) {
             Ok(record) => loaded.records.push(record),
-            // The checksum is valid, but this program never writes a record that it cannot decode.
+            // The record counts as damaged even though its checksum is valid, because this program never writes a
+            // record that it cannot decode.
             Err(_) => loaded.damaged.push(key),
         }
     }

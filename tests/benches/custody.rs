@@ -1,6 +1,6 @@
 //! Compares `dgt dump` and `dgt load` with the LMDB tools: `cargo bench -p tests --bench custody [-- RECORDS]`.
 //!
-//! The LMDB tools and the release binary alternately dump and load the same file, three times each. The file has
+//! The LMDB tools and the release binary take turns dumping and loading the same file, three times each. The file has
 //! RECORDS records (a million by default), with 35-byte keys and 100-byte values. The shell times each run, and the
 //! fastest is reported. The machine may be busy, so compare ratios, not absolute times.
 //!
@@ -10,7 +10,7 @@
     clippy::print_stdout,
     clippy::unwrap_used,
     clippy::panic,
-    reason = "a benchmark prints and fails by panicking"
+    reason = "a benchmark prints its results and panics on failure"
 )]
 
 use std::path::Path;
@@ -34,7 +34,7 @@ fn main() {
     let ours = at("ours");
     fill(Path::new(&file), records);
     let dgt = binary::dgt().display();
-    println!("{records} records, the fastest of {ROUNDS} runs");
+    println!("{records} records; each time is the fastest of {ROUNDS} runs");
     let dumps = [format!("mdb_dump -n {file} > {theirs}.dump"), format!("{dgt} dump {file} -o {ours}.dump")];
     compare("dump", &dumps, &[]);
     assert!(
@@ -93,7 +93,7 @@ fn compare(what: &str, commands: &[String; 2], made: &[&str]) {
     println!("  {what} ratio  {:>7.2}        {:>7.2}", ours[0] / theirs[0], ours[1] / theirs[1]);
 }
 
-/// The wall time and CPU time of a shell command in seconds.
+/// The wall time and CPU time of a shell command, in seconds.
 fn times(command: &str) -> [f64; 2] {
     let script = format!("TIMEFORMAT='%R %U %S'; time {{ {command} ; }}");
     let ran = run(Command::new("bash").args(["-c", &script]));

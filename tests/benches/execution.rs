@@ -4,7 +4,11 @@
 //! The ledger has KEYS intkey accounts (200,000 by default). Each block has 2,000 updates of random accounts, in
 //! batches of 100. Signatures are created, but not verified. CPU time covers all threads of the process. Wall time
 //! shows how much latency each step adds to a consensus view.
-#![allow(clippy::print_stdout, clippy::unwrap_used, reason = "a benchmark prints and fails by panicking")]
+#![allow(
+    clippy::print_stdout,
+    clippy::unwrap_used,
+    reason = "a benchmark prints its results and panics on failure"
+)]
 
 use std::sync::Arc;
 use std::time::Instant;

@@ -23,7 +23,7 @@ const SAMPLE: &str = "sample.txt";
 const TRANSACTION_BYTES: u64 = 850;
 /// The part of `TRANSACTION_BYTES` that is stored in a receipts file.
 const RECEIPT_BYTES: u64 = 160;
-/// Generation leaves this much of the disk free. The measurements add about a GiB to each chain.
+/// The disk space that must stay free when the chains are generated. The measurements add about a GiB to each chain.
 const SPARE_BYTES: u64 = 4 << 30;
 const READERS: u64 = 8;
 const STARTS: usize = 5;
@@ -185,7 +185,7 @@ fn measure_reads(home: &Home, client: &Client) -> Result<Figures> {
     };
     let rate = std::thread::scope(|scope| {
         let readers: Vec<_> = (0..READERS).map(|reader| scope.spawn(move || read(reader))).collect();
-        readers.into_iter().map(|reader| reader.join().expect("all reads succeed")).sum()
+        readers.into_iter().map(|reader| reader.join().expect("no read may fail")).sum()
     });
     Ok(Figures::from([
         ("reads_per_second", rate),

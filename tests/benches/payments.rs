@@ -3,7 +3,11 @@
 //! A network of four nodes commits the two workloads alternately. Both use the same random pairs of accounts. Each
 //! payer signs with its own ed25519 key before the clock starts. A round ends when all nodes have committed its
 //! transactions.
-#![allow(clippy::print_stdout, clippy::unwrap_used, reason = "a benchmark prints and fails by panicking")]
+#![allow(
+    clippy::print_stdout,
+    clippy::unwrap_used,
+    reason = "a benchmark prints its results and panics on failure"
+)]
 
 use std::time::Instant;
 

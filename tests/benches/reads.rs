@@ -1,6 +1,10 @@
 //! Benchmarks reads of single state values: `cargo bench -p tests --bench reads [-- CONNECTIONS..]`.
 //! `docs/benchmark.md` explains the method and the figures.
-#![allow(clippy::print_stdout, clippy::panic, reason = "a benchmark prints and fails by panicking")]
+#![allow(
+    clippy::print_stdout,
+    clippy::panic,
+    reason = "a benchmark prints its results and panics on failure"
+)]
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -41,7 +45,7 @@ fn main() {
     let pid = stand.network().pids()[0];
     let client = stand.network().client(0).clone();
     let target = Arc::new(Target::new(&client));
-    assert_eq!(target.addresses.len(), accounts as usize, "every account has an address");
+    assert_eq!(target.addresses.len(), accounts as usize, "every account must have an address");
     let seconds = Duration::from_secs(number_from_env("DGT_BENCH_SECONDS", 10));
     for connections in arguments.connections {
         let runs: Vec<Figures> = (0..number_from_env("DGT_BENCH_RUNS", 3))
@@ -55,7 +59,7 @@ fn main() {
     }
 }
 
-/// A node and the addresses to read.
+/// A node, and the state addresses to read from it.
 struct Target {
     /// `HOST:PORT`.
     host: String,
@@ -63,14 +67,14 @@ struct Target {
 }
 
 impl Target {
-    /// Lists the addresses of all accounts.
+    /// Creates a target with the addresses of all accounts, which it reads from the node.
     fn new(client: &Client) -> Self {
         let host = client.url().trim_start_matches("http://").to_owned();
         let mut addresses = Vec::new();
         let mut start = String::new();
         loop {
             let page = client.get(&format!("/state?address={NAMESPACE}&limit=1000{start}"));
-            let entries = page["data"].as_array().expect("a list of entries");
+            let entries = page["data"].as_array().expect("data should be a list of entries");
             let address =
                 |entry: &serde_json::Value| entry["address"].as_str().expect("an address").to_owned();
             addresses.extend(entries.iter().map(address));
@@ -120,7 +124,7 @@ async fn receive<'a>(stream: &mut TcpStream, answer: &'a mut [u8]) -> &'a [u8] {
 fn length(received: &[u8]) -> Option<usize> {
     let head = received.windows(4).position(|four| four == b"\r\n\r\n")? + 4;
     let text =
-        std::str::from_utf8(&received[..head]).expect("the response headers are ASCII").to_ascii_lowercase();
+        std::str::from_utf8(&received[..head]).expect("the headers should be ASCII").to_ascii_lowercase();
     let body =
         text.lines().find_map(|line| line.strip_prefix("content-length:")?.trim().parse::<usize>().ok());
     Some(head + body.unwrap_or_else(|| panic!("no Content-Length in {text}")))
@@ -143,7 +147,7 @@ fn measure(pid: i32, target: &Arc<Target>, connections: usize, seconds: Duration
     stop.store(true, Ordering::Relaxed);
     let mut times: Vec<Duration> = readers
         .into_iter()
-        .flat_map(|reader| runtime.block_on(reader).expect("reading does not panic"))
+        .flat_map(|reader| runtime.block_on(reader).expect("a reader should not panic"))
         .collect();
     let (elapsed, (node_after, generator_after)) = (start.elapsed().as_secs_f64(), look());
     times.sort_unstable();

@@ -8,7 +8,7 @@
     clippy::print_stdout,
     clippy::unwrap_used,
     clippy::panic,
-    reason = "a benchmark prints and fails by panicking"
+    reason = "a benchmark prints its results and panics on failure"
 )]
 
 use std::collections::BTreeMap;
@@ -30,7 +30,7 @@ use tests::measure::{CpuTimes, calibrate, per_second};
 use tests::node::Home;
 use txfamilies::sign_batch;
 
-/// The number of threads that post, each with one request in flight.
+/// The number of threads that post batches, each with one request in flight.
 const POSTERS: usize = 16;
 /// The number of transactions in one measurement.
 const TRANSACTIONS: usize = 20_000;
@@ -89,7 +89,7 @@ fn load(curve: Curve, batch_size: usize) {
     let cpu = CpuTimes::of(node.pid()).since(&before);
     node.stop();
     let (blocks, committed) = count(&home.file("block-01.lmdb"));
-    assert_eq!(committed as usize, transactions, "the number of transactions on the chain");
+    assert_eq!(committed as usize, transactions, "wrong number of transactions on the chain");
     let per = |value: f64| value / transactions as f64;
     println!(
         "  {curve:<9} batches of {batch_size:<3} {:>7.0} tx/s  {:>5.0} us CPU/tx  {:>5.0} blocks/s  {:>6.0} B on disk/tx",

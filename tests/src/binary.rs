@@ -42,7 +42,7 @@ fn build() -> PathBuf {
     profile_dir.join("dgt")
 }
 
-/// A cargo command with the environment it would have if run from a shell.
+/// Creates a cargo command with the environment that it would have if it were run from a shell.
 pub(crate) fn cargo() -> Command {
     let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     // Cargo sets these variables to describe the package under test. Some build scripts, such as ring's, depend on
@@ -74,7 +74,7 @@ impl Ran {
         self.stdout
     }
 
-    /// Asserts a failure with this exit code and returns the standard error.
+    /// Asserts that the command failed with exit code `code`, and returns its standard error.
     pub fn failed(self, code: i32) -> String {
         assert_eq!(self.code, Some(code), "{self:?}");
         self.stderr

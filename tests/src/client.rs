@@ -103,7 +103,7 @@ impl Client {
             let answer = read(request.header("Content-Type", "application/json").send(&body)?)?;
             assert_eq!(answer.status, 200, "{answer:?}");
             let answer = answer.json();
-            let statuses = answer["data"].as_array().expect("a list of statuses");
+            let statuses = answer["data"].as_array().expect("data should be a list of statuses");
             assert!(statuses.iter().map(|status| &status["id"]).eq(ids.iter()), "{answer}");
             outcomes.extend(statuses.iter().map(outcome));
         }

@@ -114,7 +114,8 @@ impl Crowd {
             for ids in ids.chunks(IDS_PER_QUESTION) {
                 let outcomes = node.try_outcomes(ids, 0).unwrap_or_else(|error| panic!("{error}"));
                 for (id, outcome) in ids.iter().zip(outcomes) {
-                    // A rejected batch can be submitted and executed again, so its reason may have changed.
+                    // A rejected batch can be submitted and executed again, so the reason for its rejection may have
+                    // changed.
                     let is_same = match (&outcome, &answered[id]) {
                         (Outcome::Invalid { .. }, Outcome::Invalid { .. }) => true,
                         (now, then) => now == then,

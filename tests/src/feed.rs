@@ -56,7 +56,7 @@ impl Feed {
     /// Stops the feed with SIGTERM, asserts exit code 0 and returns its output.
     pub fn stop(mut self) -> String {
         kill_process(Pid::from_child(&self.process), Signal::TERM).expect("signalling the feed");
-        assert_eq!(self.process.wait().expect("the feed's status").code(), Some(0));
+        assert_eq!(self.process.wait().expect("waiting for the feed").code(), Some(0));
         self.output()
     }
 }

@@ -1,4 +1,4 @@
-//! Accesses a node's files with the LMDB tools from the Linux distribution.
+//! Accesses a node's files using the stock LMDB tools that the Linux distribution provides.
 
 use std::path::Path;
 use std::process::Command;

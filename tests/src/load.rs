@@ -49,7 +49,8 @@ pub struct Load {
 }
 
 impl Load {
-    /// All intkey names in this load begin with `prefix`, so loads with different prefixes are independent.
+    /// Creates a load whose intkey names all begin with `prefix`, so that loads with different prefixes are
+    /// independent.
     pub fn new(curve: Curve, prefix: &str, random: Random) -> Self {
         Self { key: key(curve, prefix), prefix: prefix.to_owned(), names: 1..1, batches: 0, random }
     }

@@ -3,8 +3,8 @@
 /// A running process's memory usage, in bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Memory {
-    /// The highest resident memory since the start (`VmHWM`), including resident pages of mapped files. The kernel
-    /// tracks it, so no peak between two measurements is missed.
+    /// The peak resident memory since the process started (`VmHWM`), including resident pages of mapped files. The
+    /// kernel tracks it, so no peak between two measurements is missed.
     pub peak: u64,
     /// Resident anonymous memory (`RssAnon`).
     pub anonymous: u64,

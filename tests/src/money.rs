@@ -19,13 +19,13 @@ const BATCH: usize = 100;
 const WINDOW: usize = if cfg!(debug_assertions) { 2 } else { 10 };
 
 pub fn now_ms() -> u64 {
-    SystemTime::now().duration_since(UNIX_EPOCH).expect("the clock is after 1970").as_millis() as u64
+    SystemTime::now().duration_since(UNIX_EPOCH).expect("the clock should be after 1970").as_millis() as u64
 }
 
 /// A vote to issue a coin with no spending limit. The whole supply goes to the sale pool, which `owner` controls.
 pub fn emission(owner: AccountId) -> Command {
     Command::Emission(Box::new(Charter {
-        name: "DEC".parse().expect("a valid name"),
+        name: "DEC".parse().expect("the name should be valid"),
         total: 1_000_000_000.into(),
         decimals: 7,
         foundation_share: 0.into(),
@@ -64,14 +64,15 @@ impl Payer {
         Self::of(key(Curve::Ed25519, &format!("payer {number}")))
     }
 
-    /// The admin of a test network, who is its only authorized voter.
+    /// The admin of a test network. The admin is the network's only authorized voter.
     pub fn voter_of(net: &Testnet) -> Self {
         let hex =
             std::fs::read_to_string(net.path().join("keys/admin.priv")).expect("reading the admin's key");
-        let secret = data_encoding::HEXLOWER.decode(hex.trim().as_bytes()).expect("a key in hex");
+        let secret =
+            data_encoding::HEXLOWER.decode(hex.trim().as_bytes()).expect("the key should be valid hex");
         Self::of(
             PrivateKey::from_bytes(Curve::Secp256k1, secret.try_into().expect("32 bytes"))
-                .expect("a valid key"),
+                .expect("the key file should contain a valid key"),
         )
     }
 
@@ -81,7 +82,7 @@ impl Payer {
     }
 }
 
-/// Signs each transaction with its payer's key, and puts them into batches.
+/// Signs each transaction with its payer's key, and groups the transactions into batches.
 pub fn batches<'a>(
     transactions: impl IntoIterator<Item = (&'a Payer, UnsignedTransaction)>,
 ) -> Vec<proto::Batch> {

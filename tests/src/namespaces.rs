@@ -3,7 +3,7 @@
 //!
 //! The switch is a bridge in a separate namespace. It is also connected to the test process's namespace, so that
 //! clients can reach every node. This requires root, `ip` and `nft`. Everything is removed after the test. If a test
-//! process is killed, the next one cleans up after it.
+//! process is killed, the next test process removes what it left behind.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -26,7 +26,7 @@ const NETWORK_PORT: u16 = 8101;
 const API_PORT: u16 = 8108;
 const ADMIN_PORT: u16 = 8115;
 
-/// Where a packet is dropped.
+/// The end of a link at which a packet is dropped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum End {
     Sender,
@@ -56,7 +56,7 @@ pub fn obstacle() -> Option<String> {
         &["netns", "exec", &switch, "nft", "add", "table", "ip", "cut"],
     ];
     let refused = tries.into_iter().map(try_ip).find(|ran| ran.code != Some(0));
-    refused.map(|ran| format!("network namespaces cannot be created or filtered: {}", ran.stderr.trim()))
+    refused.map(|ran| format!("cannot set up network namespaces or packet filters: {}", ran.stderr.trim()))
 }
 
 impl Namespaces {
@@ -194,7 +194,7 @@ fn owner(name: &str) -> Option<u32> {
     name.strip_prefix(PREFIX)?.split('-').next()?.parse().ok()
 }
 
-/// Removes a namespace with its interfaces, and kills its processes. Does nothing if the namespace does not exist.
+/// Removes a namespace and its interfaces, and kills its processes. Does nothing if the namespace does not exist.
 fn remove(name: &str) {
     for pid in try_ip(&["netns", "pids", name]).stdout.split_whitespace() {
         let pid = pid.parse().ok().and_then(Pid::from_raw).expect("a process id");

@@ -39,7 +39,7 @@ impl Home {
         Self::within(&folder(), "c1/dgt1")
     }
 
-    /// Uses the subfolder `place` of a folder that several nodes share.
+    /// Returns a home in the subfolder `place` of `folder`, which several nodes share.
     pub fn within(folder: &Arc<TempDir>, place: impl AsRef<Path>) -> Self {
         Self { folder: folder.clone(), place: place.as_ref().to_owned() }
     }
@@ -148,7 +148,7 @@ impl Start {
         self
     }
 
-    /// Starts the process without waiting until it serves requests.
+    /// Starts the process, but does not wait for it to serve requests.
     pub fn spawn(mut self) -> Process {
         let mut child = self.command.spawn().unwrap_or_else(|error| panic!("{:?}: {error}", self.command));
         let stdout = lines(child.stdout.take().expect("invariant: the stream is piped"));
@@ -316,7 +316,7 @@ impl Drop for Node {
 
 /// Creates an empty folder, removed after the test.
 pub fn folder() -> Arc<TempDir> {
-    Arc::new(TempDir::with_prefix("dgt-").expect("a temporary folder"))
+    Arc::new(TempDir::with_prefix("dgt-").expect("creating a temporary folder"))
 }
 
 /// Reads the lines of a stream on a separate thread, so that the process never blocks on a full pipe.

@@ -4,7 +4,7 @@ use std::process::Command;
 
 use crate::workspace;
 
-/// Installs the package that provides a command, unless the command exists.
+/// Installs the package that provides a command, unless the command is already available.
 ///
 /// # Panics
 /// If the installation fails. The message names the package.

@@ -1,4 +1,4 @@
-//! Configures nodes to start a new pair (a block file and a receipts file) after every MiB.
+//! Configures nodes to start a new pair of files (a block file and a receipts file) after every MiB of data.
 
 use std::io::Write as _;
 
@@ -27,12 +27,12 @@ impl Layout {
     }
 }
 
-/// Sets the node's file size limit to 1 MiB. It takes effect at the next start.
+/// Sets the node's file size limit to 1 MiB. The limit takes effect when the node next starts.
 pub fn close_at_every_mib(home: &Home) {
     let folder = home.path().join("etc");
     std::fs::create_dir_all(&folder).expect("creating the folder");
     let settings = std::fs::read_to_string(folder.join("dgt.toml")).unwrap_or_default();
-    let mut file = std::fs::File::create(folder.join("dgt.toml")).expect("opening the settings");
+    let mut file = std::fs::File::create(folder.join("dgt.toml")).expect("opening the settings file");
     let written = match settings.split_once("\n[store]\n") {
         Some((before, after)) => write!(file, "{before}\n[store]\nfile_mib = 1\n{after}"),
         None => write!(file, "store.file_mib = 1\n{settings}"),

@@ -43,7 +43,7 @@ impl Postgres {
 
     /// Starts a server with `settings` appended to postgresql.conf.
     pub fn start_with(settings: &str) -> Self {
-        let folder = TempDir::with_prefix("dgt-pg-").expect("a temporary folder");
+        let folder = TempDir::with_prefix("dgt-pg-").expect("creating a temporary folder");
         let mut initdb = server_command(&program("initdb"));
         postmaster::give_to_server(folder.path());
         initdb.args(["--no-sync", "--auth=trust", "--encoding=UTF8", "--locale=C.UTF-8", "-U", SUPERUSER]);
@@ -121,7 +121,8 @@ impl Postgres {
         run(self.client("pg_dump").arg(database)).ok()
     }
 
-    /// Replaces a database with a dump. The database's clients are disconnected, and never see it half restored.
+    /// Replaces a database with the contents of a dump. The database's clients are disconnected, and never see it half
+    /// restored.
     pub fn restore(&self, database: &str, dump: &str) {
         let staging = format!("{database}_restoring");
         self.create_database(&staging);
@@ -166,7 +167,7 @@ impl Postgres {
         self.restart();
     }
 
-    /// Restarts with TLS. Client certificates must be issued by `client_authority`.
+    /// Restarts the server with TLS enabled. Client certificates must be issued by `client_authority`.
     pub fn enable_tls(&mut self, own: &Certificate, client_authority: &Certificate) {
         self.write("server.crt", &read(&own.file));
         self.write("server.key", &read(&own.key));

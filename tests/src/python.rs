@@ -26,7 +26,7 @@ pub fn with_sdk() -> PathBuf {
         let _ = std::fs::remove_dir_all(&environment);
         run(Command::new(python_311()).args(["-m", "venv"]).arg(&environment)).ok();
         install_sdk(&python);
-        std::fs::write(&stamp, REQUIREMENTS.join("\n")).expect("writing the stamp");
+        std::fs::write(&stamp, REQUIREMENTS.join("\n")).expect("writing the stamp file");
     }
     python
 }

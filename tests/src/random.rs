@@ -30,7 +30,7 @@ impl Random {
         mixed ^ (mixed >> 31)
     }
 
-    /// A number in a non-empty range.
+    /// A random number in `range`, which must not be empty.
     pub fn below(&mut self, range: Range<u64>) -> u64 {
         range.start + self.draw() % (range.end - range.start)
     }
@@ -45,7 +45,7 @@ impl Random {
         self.draw().is_multiple_of(times)
     }
 
-    /// An independent stream.
+    /// Returns an independent generator that is seeded from this one.
     #[must_use]
     pub fn fork(&mut self) -> Self {
         Self(self.draw())

@@ -1,6 +1,6 @@
-//! Transactions that trigger every rejection a client can cause under protocol version 1 (`dgt.protocol`), one
-//! transaction each. Covers rejections by the ledger and by the families, and includes the setup transactions that must
-//! be committed first.
+//! One transaction for each rejection that a client can cause under protocol version 1 (`dgt.protocol`). The list
+//! covers rejections by the ledger and by the families, and includes the setup transactions that must be committed
+//! first.
 
 use ledger_types::proto::client as proto;
 use ledger_types::proto::families::settings_payload::Action;

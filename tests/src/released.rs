@@ -9,7 +9,7 @@ use std::sync::OnceLock;
 use crate::binary::{cargo, run};
 use crate::workspace;
 
-/// The commit of the release.
+/// The Git commit of the released version.
 const COMMIT: &str = "a5cff18";
 
 /// Returns the path of the released `dgt`.
@@ -62,8 +62,8 @@ fn build(program: &Path) {
     std::fs::remove_file(&archive).expect("removing the archive");
 }
 
-/// Returns a wrapper command for [`run_under`](crate::testnet::Testnet::run_under). The wrapper replaces the current
-/// build with the released `dgt`, and keeps the arguments.
+/// Returns a wrapper command for [`run_under`](crate::testnet::Testnet::run_under). The wrapper runs the released `dgt`
+/// instead of the current build, with the same arguments.
 pub fn instead() -> Vec<OsString> {
     let script = "shift; exec \"$0\" \"$@\"";
     ["sh", "-c", script].map(OsString::from).into_iter().chain([dgt().into()]).collect()

@@ -50,7 +50,7 @@ pub struct Testnet {
     _turn: std::fs::File,
 }
 
-/// A validator's folder and, while it is running, its node.
+/// A validator's folder, and its node process if that is running.
 struct Seat {
     validator: ValidatorId,
     node: Option<Node>,
@@ -67,7 +67,8 @@ impl Testnet {
 
     /// Like [`Self::create`], but uses `program`, which may be another version of `dgt`.
     pub fn create_by(program: &Path, clusters: u16, nodes: u16) -> Self {
-        // Run one network at a time. On a machine with few cores, two would make each other time out.
+        // Run only one test network at a time. On a machine with few cores, two networks would make each other time
+        // out.
         let turn = workspace::lock("testnet");
         let folder = node::folder();
         let base = free_ports(u64::from(clusters) * u64::from(nodes) * PORTS_PER_NODE);
@@ -139,7 +140,7 @@ impl Testnet {
         self.running().into_iter().map(|index| self.node(index).pid()).collect()
     }
 
-    /// The client of a running node.
+    /// Returns the REST client for a running node.
     pub fn client(&self, index: usize) -> &Client {
         self.node(index).client()
     }
@@ -221,7 +222,9 @@ impl Testnet {
     pub fn leader(&self, seen_by: usize) -> usize {
         let status = self.status(seen_by);
         let leader = status["leader"].as_str().unwrap_or_else(|| panic!("no leader in {status}"));
-        (0..self.len()).find(|index| self.name(*index) == leader).expect("the leader is in this network")
+        (0..self.len())
+            .find(|index| self.name(*index) == leader)
+            .expect("the leader should be in this network")
     }
 
     /// Stops a node and deletes the content of its data folder.
@@ -292,7 +295,7 @@ impl Testnet {
             }
             assert!(
                 Instant::now() < deadline,
-                "{name}: these nodes do not vote after {number} batches: {silent:?}"
+                "{name}: these nodes are still not voting after {number} batches: {silent:?}"
             );
         }
     }
@@ -362,7 +365,7 @@ impl Testnet {
                     }
                     Record::FinalizedAt { certificate, .. } => {
                         let block =
-                            certificate.certified().candidate().expect("a finalization names a block");
+                            certificate.certified().candidate().expect("a finalization should name a block");
                         let (other, by) = *finals.entry(block.height).or_insert((block.block, index));
                         let who = [self.name(by), self.name(index)];
                         assert_eq!(

@@ -36,7 +36,7 @@ pub struct Call {
     /// Whether that descriptor was opened with `O_DSYNC` or `O_SYNC`, so that writes return only when the data is on
     /// disk.
     pub is_dsync: bool,
-    /// The arguments as printed.
+    /// The call's arguments, as printed in the trace.
     pub arguments: String,
     /// The line of the trace on which the call begins.
     pub begin: usize,

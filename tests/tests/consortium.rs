@@ -26,7 +26,7 @@ use txfamilies::sign_batch;
 
 /// The longest time between two failures.
 const LONGEST_PEACE_MS: u64 = 700;
-/// The longest pause of a node: long enough for its peers to drop their links to it.
+/// The longest time for which a node is paused. It is long enough for the node's peers to drop their links to it.
 const LONGEST_PAUSE_MS: u64 = 3_000;
 
 fn batch(name: &str) -> proto::Batch {
@@ -296,7 +296,7 @@ fn the_checks_of_stopped_networks_detect_violations() {
     let one = [finalized(899, 9)];
     assert!(
         !fails_with(&network, &one, || network.check_votes()),
-        "one final block was reported as a conflict"
+        "a single final block must not be reported as a conflict"
     );
     let two = [finalized(899, 9), finalized(900, 8)];
     assert!(fails_with(&network, &two, || network.check_votes()), "conflicting blocks were not detected");

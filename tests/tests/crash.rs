@@ -44,7 +44,10 @@ fn submit_until_gone(
         });
         match answered {
             Ok(outcomes) => {
-                assert!(!outcomes.contains(&Outcome::Unknown), "an accepted batch is UNKNOWN: {outcomes:?}");
+                assert!(
+                    !outcomes.contains(&Outcome::Unknown),
+                    "an accepted batch must not be UNKNOWN: {outcomes:?}"
+                );
                 ids.into_iter().zip(outcomes).for_each(|decision| decided.send(decision).unwrap());
             }
             Err(error) => {
@@ -127,7 +130,7 @@ fn check_kills(layout: Layout) {
     for _ in 0..kills() {
         kill_under_load(&home, layout, &mut loads, &mut random, &mut answered);
         if random.once_in(3) {
-            // Kill the node during recovery too.
+            // Also kill the node during recovery.
             let starting = Start::new(&home).spawn();
             std::thread::sleep(Duration::from_micros(random.below(0..LONGEST_LIFE_US)));
             starting.kill();
@@ -154,7 +157,7 @@ fn check_kills(layout: Layout) {
     node.stop();
 }
 
-/// Checks that the state and receipt stores contain the same records after a rebuild from block 0.
+/// Checks that a rebuild from block 0 leaves the state and receipt stores with the same records as before.
 fn check_rebuild(home: &Home, answered: &BTreeMap<String, Outcome>) {
     let before = home.digests();
     lmdb::remove(&home.file(MERKLE));
@@ -162,7 +165,7 @@ fn check_rebuild(home: &Home, answered: &BTreeMap<String, Outcome>) {
     let node = Start::new(home).arg("--rebuild").serve();
     check_answered(node.client(), answered);
     node.stop();
-    // Leave out the vote store, which changes at every start.
+    // The comparison excludes the vote store, which changes at every start.
     assert_eq!(home.digests()[..3], before[..3]);
 }
 

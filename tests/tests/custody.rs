@@ -1,4 +1,5 @@
-//! Tests how operators handle a node's files: copying, locking, and using the Linux distribution's stock LMDB tools.
+//! Tests what an operator can do with a node's files: copy them, lock them, and use the Linux distribution's stock LMDB
+//! tools on them.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 use std::ffi::OsStr;
@@ -135,7 +136,7 @@ fn copy(from: &Path, to: &Path) {
     std::fs::copy(from, to).unwrap_or_else(|error| panic!("{}: {error}", from.display()));
 }
 
-/// Changes a file of a stopped node and expects startup to fail with an error that contains `words`. Restores the
+/// Changes one of a stopped node's files and expects startup to fail with an error that contains `words`. Restores the
 /// files afterwards.
 fn check_refused(home: &Home, file: &str, change: impl FnOnce(&Path), words: &[&str]) {
     let kept = home.scratch("kept");
@@ -202,7 +203,7 @@ fn digests_of(home: &Home, folder: &Path) -> Vec<String> {
     FILES.map(digest).to_vec()
 }
 
-/// Starts `mdb_dump`, which blocks with the file open because nothing reads its output.
+/// Starts `mdb_dump`. Nothing reads its output, so it blocks and keeps the file open.
 fn stock_tool_on(file: &Path) -> std::process::Child {
     let mut tool = Command::new("mdb_dump").arg("-n").arg(file).stdout(Stdio::piped()).spawn().unwrap();
     let mut byte = [0];

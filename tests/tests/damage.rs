@@ -165,10 +165,10 @@ fn read_all(ledger: &Ledger) -> Result<Vec<Vec<u8>>, Unread> {
     let head = reader.head();
     found.push(format!("{head:?}").into_bytes());
     for height in 0..=head.height {
-        let (id, body) = reader.block_record(height)?.expect("every block up to the head exists");
+        let (id, body) = reader.block_record(height)?.expect("every block up to the head should exist");
         assert_eq!(reader.height_of(&id)?, Some(height));
         found.push(body.to_vec());
-        let block = reader.block(height)?.expect("every block up to the head exists");
+        let block = reader.block(height)?.expect("every block up to the head should exist");
         for batch in block.batches() {
             let stored = reader.batch(&batch.id)?;
             found.push(format!("{:?}", stored.map(|batch| batch.id)).into_bytes());
@@ -234,7 +234,7 @@ fn check_changed_bytes(site: &Site, flips: usize) {
         }
         let dead = flips - named;
         eprintln!(
-            "{}: {} bytes; {named} changes reported, {dead} in unused space",
+            "{}: {} bytes; {named} changed bytes detected, {dead} in unused space",
             site.names[file],
             bytes.len()
         );

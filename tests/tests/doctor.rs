@@ -264,7 +264,7 @@ fn low_disk_space_is_found() {
     let mut mount = Command::new("mount");
     let mounted = run(mount.args(["-t", "tmpfs", "-o", "size=16m,mode=755", "dgt-test"]).arg(empty.data()));
     if mounted.code != Some(0) {
-        eprintln!("SKIPPED: a full disk needs permission to mount: {}", mounted.stderr);
+        eprintln!("SKIPPED: simulating a full disk needs permission to mount: {}", mounted.stderr);
         return;
     }
     let found = std::panic::catch_unwind(|| examine(&empty));
@@ -318,7 +318,7 @@ fn problems_with_peers_and_their_clocks_are_found() {
     let nobody = ["--set", "network.peers=c1-2=127.0.0.1:1,c1-3=no.such.host.invalid:1,c1-4=127.0.0.1:1"];
     let found = at(&network, &nobody);
     found.one("peers", "warning", &["c1-2", "refused"]);
-    found.one("peers", "warning", &["c1-3", "host name is not found"]);
+    found.one("peers", "warning", &["c1-3", "host name cannot be resolved"]);
     at(&network, &["--set", "network.peers=c1-2=127.0.0.1:1"]).one(
         "network",
         "error",
@@ -393,7 +393,7 @@ fn every_reason_for_a_refused_start_is_found() {
     let cases: [(&str, Spoil); 11] = [
         ("no private vote key", |home| std::fs::remove_file(home.path().join("keys/vote.priv")).unwrap()),
         ("no keys", |home| std::fs::remove_dir_all(home.path().join("keys")).unwrap()),
-        ("another public key", |home| {
+        ("a mismatched public key", |home| {
             std::fs::copy(home.path().join("keys/net.pub"), home.path().join("keys/vote.pub"))
                 .map(drop)
                 .unwrap();
@@ -472,7 +472,7 @@ fn read_only_folders_are_found() {
         let mount = |arguments: &[&str]| run(Command::new("mount").args(arguments).arg(&path).arg(&path));
         let mounted = mount(&["--bind"]);
         if mounted.code != Some(0) {
-            eprintln!("SKIPPED: a read-only folder needs permission to mount: {}", mounted.stderr);
+            eprintln!("SKIPPED: making a folder read-only requires permission to mount: {}", mounted.stderr);
             return;
         }
         let found = std::panic::catch_unwind(|| {

@@ -137,7 +137,7 @@ fn a_truncated_dump_is_refused_and_changes_nothing() {
     assert_eq!(places[1].load(text.as_bytes()).unwrap(), 120);
 }
 
-/// Applies a change to the lines of a text.
+/// Splits `text` into lines and applies `change` to them.
 fn with_lines(text: &str, change: impl FnOnce(&mut Vec<&str>)) -> String {
     let mut lines = text.lines().collect();
     change(&mut lines);

@@ -1,5 +1,5 @@
-//! Failures on first start. The node reports a missing file instead of creating it, so that it can start normally once
-//! the problem is fixed.
+//! Tests failures during a node's first start. The node reports a missing file instead of creating it, so that it can
+//! start normally once the problem is fixed.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 use std::collections::BTreeMap;
@@ -41,7 +41,7 @@ fn network_of(node: &Node) -> String {
     line.unwrap().trim().to_owned()
 }
 
-/// The network id of a network file.
+/// The id of the network that a network file defines.
 fn id_of(home: &Home, file: &Path) -> String {
     let shown = home.dgt(["genesis", "show", file.to_str().unwrap()]).ok();
     shown.lines().find_map(|line| line.strip_prefix("network")).unwrap().trim().to_owned()

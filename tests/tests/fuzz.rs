@@ -14,7 +14,7 @@ use data_encoding::HEXLOWER;
 use tests::fuzz_bodies::{BODIES, Body, mutate};
 use tests::random::Random;
 
-/// On average, one in this many inputs is random bytes rather than a mutation.
+/// On average, one input in this many consists of random bytes instead of being a mutated input.
 const RANDOM_ONCE_IN: u64 = 10;
 /// The length limit for random inputs.
 const RANDOM_BYTES: u64 = 200;
@@ -93,7 +93,7 @@ fn no_body_panics() {
         let Fuzzed { executions, accepted, seconds } =
             result.as_ref().unwrap_or_else(|error| panic!("{error}"));
         println!("{name:<20} {executions:>9} executions  {accepted:>9} accepted  {seconds:>6.1} s");
-        assert!(accepted < executions, "{name} accepts every input");
+        assert!(accepted < executions, "{name} should refuse at least one input");
         total += executions;
     }
     println!("{:<20} {total:>9} executions of {} bodies", "all", results.len());

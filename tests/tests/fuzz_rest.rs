@@ -56,7 +56,7 @@ impl Connection {
             answer => answer,
         };
         let answer = answer.unwrap_or_else(|error| panic!("no answer: {error}"));
-        // After a malformed request the node closes the connection, so it must not be used again.
+        // Do not reuse the connection after a malformed request, because the node closes it.
         self.stream = (answer.status != 400 && answer.body.is_some()).then_some(stream);
         answer
     }

@@ -44,7 +44,7 @@ fn an_idle_node_builds_no_blocks_and_writes_nothing() {
     let head = node.client().head();
     let give_up = Instant::now() + SETTLING;
     while !is_quiet(&home) {
-        assert!(Instant::now() < give_up, "the node keeps writing after its last block");
+        assert!(Instant::now() < give_up, "the node should stop writing after its last block");
     }
     assert_eq!(node.client().head(), head);
     node.stop();

@@ -90,7 +90,10 @@ fn copies_equal_those_of_the_stock_tool() {
             assert!(refusal.contains("ours") && refusal.contains("exists"), "{refusal}");
             let mut to_stdout = Command::new(under_name(&home, "mdb_copy"));
             let output = to_stdout.arg(options).arg(&file).output().unwrap();
-            assert!(output.status.success() && output.stdout == bytes, "mdb_copy {options} {name} to a pipe");
+            assert!(
+                output.status.success() && output.stdout == bytes,
+                "mdb_copy {options} {name}: wrong output"
+            );
             for path in [&theirs, &ours] {
                 std::fs::remove_file(path).unwrap();
             }

@@ -1,5 +1,5 @@
-//! Tests ledgers with several pairs of files, and the recipes in docs/large-ledgers.md. Multi-pair ledgers are also
-//! covered by the tests for kills, power losses, damage, full disks and interrupted rollbacks.
+//! Tests the recipes in docs/large-ledgers.md, and ledgers with several pairs of files. Such ledgers are also covered
+//! by the tests for kills, power losses, damage, full disks and interrupted rollbacks.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 use ledger::Reader;
@@ -73,7 +73,7 @@ fn nodes_with_different_files_agree_on_duplicates_digests_and_exports() {
     network.start_all();
     network.commit(0, &batch(&["once"]));
     network.commit(0, &filling("first"));
-    // Index records are written up to 63 blocks late, so add enough blocks for the first transaction to be indexed.
+    // Index records lag by up to 63 blocks, so add enough blocks for the first transaction to be indexed.
     (0..64).for_each(|number| network.client(0).commit(&batch(&[&number.to_string()])));
     network.commit(0, &filling("second"));
     network.commit(0, &batch(&["last"]));

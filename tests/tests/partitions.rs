@@ -28,7 +28,7 @@ use txfamilies::sign_batch;
 
 const CLUSTERS: u16 = 2;
 const NODES: u16 = 4;
-/// The range from which a partition's duration is drawn.
+/// The range of a partition's randomly chosen duration.
 const CUT_MS: std::ops::Range<u64> = 2_000..12_000;
 /// The longest time between two partitions.
 const LONGEST_PEACE_MS: u64 = 2_000;
@@ -37,7 +37,7 @@ const PROGRESS: Duration = Duration::from_secs(10);
 /// How often to poll whether the new batch has committed.
 const LOOK_EVERY: Duration = Duration::from_millis(20);
 
-/// How a partition splits the network.
+/// The ways in which a test can partition the network.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Kind {
     /// The two clusters are cut off from each other.
@@ -186,7 +186,7 @@ impl Scene<'_> {
         submitted.iter().for_each(|(nodes, id)| self.check_group(nodes, id, begun.elapsed()));
         let healed = Instant::now();
         let dropped = self.namespaces.heal();
-        assert!(dropped > 0 || cut.unplugged.is_some(), "no packet was dropped");
+        assert!(dropped > 0 || cut.unplugged.is_some(), "the partition should have dropped packets");
         cut.unplugged.into_iter().for_each(|node| self.crowd.avoid(node, false));
         self.progress(healed, &new_batch(&format!("healed {number}")), random)
     }

@@ -35,7 +35,7 @@ const CLIENTS: usize = 3;
 /// The number of disk images that are also checked by starting the real binary on them.
 const STARTS: usize = 4;
 
-/// How many power losses to simulate: every `every`-th sync is tested with `choices` random losses.
+/// How many power losses to simulate. One sync in `every` is tested, each with `choices` random losses.
 struct Extent {
     every: usize,
     choices: usize,
@@ -54,8 +54,8 @@ impl Extent {
     }
 }
 
-/// The height at which the recording ends. With `PairPerMib`, the node starts a new pair of files and the test
-/// simulates a power loss at every sync, so that recording is kept short.
+/// The height at which the recording ends. It is low for `PairPerMib`, where the node starts a new pair of files and
+/// the test simulates a power loss at every sync.
 fn blocks(layout: Layout) -> u64 {
     if layout == Layout::OnePair { 100 } else { 4 }
 }

@@ -145,7 +145,7 @@ fn answers_survive_kills_deletion_damage_and_rollback() {
     let node = start(&home, &[]);
     assert_eq!(select(&home, &node, SUM).ok(), "total\n240\n");
     remove();
-    assert_eq!(select(&home, &node, SUM).ok(), "total\n240\n", "must survive deletion of the SQL file");
+    assert_eq!(select(&home, &node, SUM).ok(), "total\n240\n", "queries must work without the SQL file");
     node.stop();
 
     // Corrupt the last page of the SQL file. That page contains the rows, so the damage goes unnoticed until a query

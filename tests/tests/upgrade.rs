@@ -58,7 +58,7 @@ fn admin_key(path: &Path) -> PrivateKey {
     PrivateKey::from_bytes(Curve::Ed25519, secret.try_into().unwrap()).unwrap()
 }
 
-/// Upgrades the nodes to the current version, one at a time. After two of the four are upgraded, it submits batches
+/// Upgrades the nodes to the current version, one at a time. When two of the four have been upgraded, submits batches
 /// that trigger every kind of rejection.
 fn upgrade(network: &mut Testnet, writing: &Writing<'_>, admin: &PrivateKey) {
     for index in 0..network.len() {

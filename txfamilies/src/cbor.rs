@@ -72,8 +72,8 @@ pub(crate) fn read_payload(bytes: &[u8], protocol: Protocol) -> Result<Map<'_>, 
     CborReader { decoder: Decoder::new(bytes), lengths, is_tree: false }.whole()
 }
 
-/// Decodes a payload with all its nested values, and also accepts doubles. The result can be many times larger than the
-/// input, so the caller must limit the input's size.
+/// Decodes a payload, including all nested values. Floating-point values (doubles) are accepted too. The result can be
+/// many times larger than the input, so the caller must limit the input's size.
 pub(crate) fn read_tree(bytes: &[u8]) -> Result<Map<'_>, InvalidCbor> {
     CborReader::new(bytes).whole()
 }

@@ -1,4 +1,4 @@
-//! Finds the family for the name and version in a transaction's header.
+//! Looks up a family by the name and version in a transaction's header.
 
 use ledger_types::family::{FamilyDescription, FamilyRegistry, TransactionFamily};
 

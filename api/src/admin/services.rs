@@ -11,7 +11,7 @@ use thiserror::Error;
 use super::name::SafeName;
 use super::role::OperatorRole;
 
-/// The node's side of the admin port. Cheap to clone.
+/// The services that the node provides through the admin port. Cheap to clone.
 #[derive(Clone)]
 pub struct AdminServices {
     pub levels: Arc<dyn LogLevels>,
@@ -37,7 +37,7 @@ pub trait LogLevels: Send + Sync + 'static {
     fn set_filter(&self, filter: &str) -> Result<(), String>;
 }
 
-/// The operators of a node. All methods may block.
+/// The store of a node's operator accounts. All methods may block.
 pub trait OperatorStore: Send + Sync + 'static {
     fn authenticate(&self, token: Option<&str>) -> Result<Authentication, AdminError>;
 

@@ -14,7 +14,7 @@ use prometheus_client::registry::{Registry, Unit};
 use super::common::{ValidatorLabels, durations};
 use super::views::ViewLog;
 
-/// A stage between a client's request and a readable block.
+/// A processing stage on the way from a client's request to a readable block.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stage {
     /// A submitted list waits for a thread and has its signatures verified.
@@ -30,7 +30,7 @@ pub enum Stage {
     Notarize,
     /// From the notarization until this node has stored a finalization durably.
     Finalize,
-    /// From storing the finalization until the block is written and readable.
+    /// From the moment the finalization is stored until the block is written and readable.
     Commit,
 }
 
@@ -147,7 +147,8 @@ impl Pipeline {
             registry.register(name, help, counter.clone());
         }
         registry.register("views_ended", "Views that ended, by outcome", views);
-        let about = "Views in which this node received votes from a quorum, but none from this validator";
+        let about =
+            "Views in which this node received votes from a quorum, but none from the named validator";
         registry.register("votes_missed", about, missed);
         Arc::new(pipeline)
     }
@@ -193,7 +194,7 @@ impl Pipeline {
         self.transactions.get()
     }
 
-    /// Counts a commit whose blocks are now readable.
+    /// Updates the counters for a commit, once its blocks are readable.
     pub fn committed(&self, committed: CommitContents) {
         self.blocks.inc_by(committed.blocks);
         self.batches.inc_by(committed.batches);

@@ -41,7 +41,7 @@ const GAUGES: &[Read<u64>] = &[
     ("fault", "Whether a fault keeps the node out of the network", |it| it.has_fault.into()),
     ("pool_batches", "Batches in the pool", |it| it.status.pool_batches as u64),
     ("links", "Links to the other validators, up or down", |it| it.status.links.len() as u64),
-    ("links_up", "Links to the other validators that are up", |it| it.status.peers().count() as u64),
+    ("links_up", "Established links to other validators", |it| it.status.peers().count() as u64),
     ("validators", "Validators in the network", |it| it.validators as u64),
     ("quorum", "Votes needed for a decision", |it| it.status.quorum.into()),
     ("offenders", "Validators with a proven equivocation", |it| it.status.offenders.len() as u64),
@@ -88,8 +88,8 @@ struct NodeLabels {
     version: &'static str,
 }
 
-/// The current metrics. They are rebuilt for each scrape, so a value that has become unknown is omitted rather than
-/// stale. `head` is the height of the newest readable block.
+/// Returns the current metrics. They are rebuilt for each scrape, so a value that is no longer known is omitted instead
+/// of going stale. `head` is the height of the newest readable block.
 pub(super) fn read(
     head: u64,
     query_height: Option<u64>,

@@ -130,9 +130,13 @@ impl Parameter {
                 let schema = json!({"type": "string", "enum": ["", "false", key]});
                 ("query", "reverse", false, schema, "Reverses the order of the list.")
             }
-            Ids => {
-                ("query", "id", false, ids(), "Return only the items with these ids, separated by commas.")
-            }
+            Ids => (
+                "query",
+                "id",
+                false,
+                ids(),
+                "Comma-separated ids. Only the items with these ids are returned.",
+            ),
             IdsRequired => ("query", "id", true, ids(), "The ids, separated by commas."),
             Wait => {
                 let schema = json!({"type": "integer", "minimum": 0});
@@ -152,7 +156,7 @@ impl Parameter {
                     "address",
                     false,
                     schema,
-                    "Return only addresses with this prefix: whole bytes in lower-case hex.",
+                    "Return only addresses with this prefix, given as whole bytes in lower-case hex.",
                 )
             }
             Prefixes => {
@@ -272,7 +276,7 @@ pub(super) const OPERATIONS: &[Operation] = &[
         json("CertificateAnswer", "The certificate as JSON and in its canonical encoding."),
         &[InvalidResourceId, BlockNotFound, CertificateNotFound, EpochInvalid]),
     get("/blocks/{id}/rejections", "getRejections", "The batches that a block rejected", &[PathId],
-        json("Rejections", "All rejections of the block, in order. ledger/FORMAT.md lists the reason codes."),
+        json("Rejections", "The block's rejected batches, in order. ledger/FORMAT.md lists the reason codes."),
         &[InvalidResourceId, BlockNotFound]),
     get("/containers", "getContainers", "The containers, sorted by address", &[Head, Start, Limit, After],
         json("ContainerList", "A page of definitions. It may be short or empty and still have `paging.next`."),

@@ -347,7 +347,7 @@ fn pinned(item: &str) -> Value {
     object(json!({"data": reference(item), "head": id(), "link": text()}))
 }
 
-/// An envelope with a page of items.
+/// The schema of a response envelope that holds one page of items.
 fn list(item: &str) -> Value {
     object(
         json!({"data": array(reference(item)), "head": id(), "link": text(), "paging": reference("Paging")}),

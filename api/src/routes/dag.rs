@@ -75,7 +75,7 @@ fn graphviz(page: &Page<Vertex>) -> String {
     text
 }
 
-/// A block with its child.
+/// A block, and the id of its child if it has one.
 pub(crate) struct Vertex {
     id: BlockId,
     header: BlockHeader,

@@ -25,7 +25,7 @@ use sampler::LiveEvents;
 const HEADERS: [(&str, &str); 3] = [
     ("content-type", "text/event-stream"),
     ("cache-control", "no-store"),
-    // Otherwise nginx holds events back until its buffer is full.
+    // Without this header, nginx holds events back until its buffer is full.
     ("x-accel-buffering", "no"),
 ];
 

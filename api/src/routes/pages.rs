@@ -61,7 +61,8 @@ pub(crate) async fn elsewhere(
         .into_response()
 }
 
-/// Redirects to `location`. It must be relative, because a proxy may have stripped a prefix from the request path.
+/// Redirects to `location`, which must be a relative URL, because a proxy may have stripped a prefix from the request
+/// path.
 fn redirect(location: &'static str) -> Response {
     (StatusCode::FOUND, [(LOCATION, location)]).into_response()
 }

@@ -44,7 +44,7 @@ pub(crate) async fn of_receipt(State(shared): State<Arc<ApiContext>>, call: Call
     of_inclusion(shared, call, kind).await
 }
 
-/// What differs between the inclusion proofs of transactions and those of receipts.
+/// The parameters that distinguish a transaction's inclusion proof from a receipt's.
 struct InclusionKind {
     domain: &'static [u8],
     root: &'static str,

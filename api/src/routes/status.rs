@@ -48,7 +48,7 @@ enum NetworkState {
     InitWait,
     /// All validators are reachable.
     Stable,
-    /// A quorum is reachable, but not all validators.
+    /// A quorum is reachable, but some validators are not.
     Unstable,
     /// The quorum was lost.
     Wait,

@@ -52,7 +52,7 @@ pub(crate) async fn upgrade(
 struct SubscriptionRequest {
     action: Option<String>,
     block_id: Option<String>,
-    /// Absent or `null` for all addresses.
+    /// If this is absent or `null`, the subscription covers all addresses.
     address_prefixes: Option<Vec<String>>,
 }
 

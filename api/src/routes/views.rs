@@ -70,7 +70,7 @@ impl ViewShape {
     }
 }
 
-/// Converts to fractional milliseconds, because many votes arrive within one millisecond.
+/// Converts a duration to milliseconds. The fraction is kept, because many votes arrive within one millisecond.
 pub(crate) fn milliseconds(time: Duration) -> f64 {
     time.as_micros() as f64 / 1_000.0
 }

@@ -197,6 +197,9 @@ async fn a_request_with_an_incomplete_header_times_out() {
         }
     });
     let answer = tokio::time::timeout(Duration::from_secs(20), node.get("/status"));
-    assert_eq!(answer.await.expect("the slow client still blocks the only slot").status, 200);
-    tokio::time::timeout(Duration::from_secs(20), dripping).await.expect("the socket is still open").unwrap();
+    assert_eq!(answer.await.expect("the slow client must lose the only slot").status, 200);
+    tokio::time::timeout(Duration::from_secs(20), dripping)
+        .await
+        .expect("the node should close the socket")
+        .unwrap();
 }

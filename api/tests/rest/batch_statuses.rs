@@ -1,4 +1,4 @@
-//! Submitted batches and their statuses.
+//! Tests of batch submission and batch statuses.
 
 use std::time::Duration;
 

@@ -1,4 +1,5 @@
-//! The routes under `/containers` on a ledger without containers. The `containers` test covers them on a real node.
+//! Tests the routes under `/containers` on a ledger without containers. The `containers` test suite covers these routes
+//! on a real node.
 
 use api::{ContainerError, ContainerSource, JsonPage, PageBounds, RowClaim, RowSelection, StateAtHeight};
 use serde_json::{Value, json};

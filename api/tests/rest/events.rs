@@ -120,7 +120,7 @@ async fn messages_to_subscribers_share_a_memory_budget() {
     let mut waiting = async {
         loop {
             let (_, mut stream) = Stream::open(node.address, "/events?address=ff", "").await;
-            // Open streams until one has to wait for memory. None has to wait until the `stuck` stream has stalled.
+            // Open streams until one has to wait for memory. That happens only after the `stuck` stream has stalled.
             if tokio::time::timeout(Duration::from_millis(300), stream.next()).await.is_err() {
                 return stream;
             }

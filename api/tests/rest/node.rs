@@ -127,7 +127,7 @@ impl BatchIntake for Held {
 /// A stub for the node's engine that reports the values set by the test.
 pub(crate) struct Engine {
     pub(crate) fault: Mutex<Option<String>>,
-    /// If set, the reason why the node refuses batches even though it has no fault, such as a lost quorum.
+    /// If set, the reason (such as a lost quorum) why the node refuses batches even though it has no fault.
     shortage: Mutex<Option<String>>,
     pub(crate) status: Mutex<NodeStatus>,
     pub(crate) certificates: Mutex<BTreeMap<u64, Certificate>>,

@@ -97,6 +97,6 @@ async fn the_documentation_page_is_self_contained() {
     assert!(answer.head.contains("content-security-policy: default-src 'none'"), "{}", answer.head);
     assert!(
         !answer.body.contains("http://") && !answer.body.contains("https://"),
-        "the page refers to another site"
+        "the page must not refer to another site"
     );
 }

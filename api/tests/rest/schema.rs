@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-/// Validates a value. Supports the parts of JSON Schema that the description uses.
+/// Validates a value. Supports only the parts of JSON Schema that the OpenAPI description uses.
 pub(crate) fn check(document: &Value, schema: &Value, value: &Value, at: &str) {
     assert!(matches(document, schema, value), "{at}: {value}\ndoes not match\n{schema}");
     let schema = resolve(document, schema);

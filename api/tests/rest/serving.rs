@@ -18,7 +18,7 @@ async fn a_connection_beyond_the_limit_waits_for_a_slot() {
     let address = node.address;
     let mut waiting = tokio::spawn(async move { client::send(address, "GET", "/status", "", b"").await });
     let early = tokio::time::timeout(Duration::from_millis(100), &mut waiting).await;
-    assert!(early.is_err(), "the request was served while another connection had the only slot");
+    assert!(early.is_err(), "the request must wait while another connection has the only slot");
     drop(held);
     assert_eq!(waiting.await.unwrap().status, 200);
 }

@@ -19,7 +19,7 @@ impl Core {
         self.ends_epoch(&self.blocks.head().header)
     }
 
-    /// The block that a leader would build on, if that block is a boundary. The returned view is the view of the
+    /// The block that a leader would build on, if that block is a boundary. The candidate's `view` is that of the
     /// block's newest notarization.
     pub(super) fn open_boundary(&self) -> Option<Candidate> {
         let tip = self.best_parent();

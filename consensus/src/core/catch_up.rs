@@ -27,7 +27,8 @@ const WAITING_PROPOSALS: usize = 64;
 pub(super) struct Asked {
     /// The peers that were asked and have not answered yet. A run from any other peer is ignored.
     peers: BTreeSet<ValidatorId>,
-    /// Selects the next peer. Starts at a value derived from this node's id and grows with each request.
+    /// A counter that selects the next peer to ask. It starts at a value derived from this node's id and increases with
+    /// each request.
     count: usize,
     /// Whether any request was sent for the current goal.
     is_sent: bool,
@@ -36,7 +37,7 @@ pub(super) struct Asked {
 }
 
 impl Core {
-    /// Requests the final blocks above the head if some of them are unknown.
+    /// Requests the final blocks above the head if this node is missing any of them.
     pub(super) fn catch_up(&mut self) -> bool {
         self.forget_overtaken();
         let Some(sources) = self.who_has_more() else {
@@ -71,8 +72,8 @@ impl Core {
         self.asked.as_ref().is_some_and(|asked| asked.is_sent)
     }
 
-    /// The peers to ask for the blocks that this node is missing, up to the highest finalization or the origin. Returns
-    /// `None` if no block is missing.
+    /// The peers to ask for missing blocks. This node needs every block up to the highest finalization or the origin.
+    /// Returns `None` if no block is missing.
     fn who_has_more(&self) -> Option<Vec<ValidatorId>> {
         if let Some(goal) = self.missed_goal() {
             let signers: Vec<_> = goal.signers().filter(|signer| *signer != self.own).collect();
@@ -92,7 +93,8 @@ impl Core {
         let is_above = candidate.height > self.blocks.head().header.height;
         let is_missing = || match self.blocks.path(candidate) {
             Path::Missing(_) => true,
-            // Missing entries count too: if no peer sends them, a run will deliver the whole block.
+            // A block with missing entries also counts as missing: if no peer sends the entries, a run will deliver the
+            // whole block.
             Path::Complete(path) => path.first().is_some_and(|next| self.gathers.contains(next)),
             Path::Conflict => false,
         };
@@ -168,7 +170,7 @@ impl Core {
         }
     }
 
-    /// When to ask the next peer.
+    /// The deadline after which this node asks the next peer for blocks.
     pub(super) fn catch_up_deadline(&self) -> Option<u64> {
         self.asked.as_ref().filter(|_| !self.blocks.has_run()).map(|asked| asked.due_ms)
     }

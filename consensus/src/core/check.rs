@@ -123,8 +123,8 @@ impl Core {
     }
 
     /// Discards a proposal that has invalid refs, and requests the proposal again from the signers of the block's
-    /// certificate. From then on only their responses are accepted, because the proposer can sign any number of
-    /// proposals with invalid refs.
+    /// certificate. From then on, only responses from those signers are accepted, because the proposer can sign any
+    /// number of proposals with invalid refs.
     fn fetch_anew(&mut self, id: BlockId) {
         self.gathers.remove(&id);
         self.blocks.forget(&id);

@@ -41,7 +41,10 @@ impl Core {
         if candidate.height <= held.unwrap_or(0).max(self.blocks.head().header.height) {
             // A block finalized in a later view descends from all earlier final blocks, so its height must be greater.
             let certificates = self.finalizations.values().cloned().chain([certificate]).collect();
-            self.halt("the finalization of a later view is not for a higher block", certificates);
+            self.halt(
+                "a later view finalized a block that is not higher than earlier final blocks",
+                certificates,
+            );
             return Err(Ignored::Conflicting);
         }
         self.journal.put(Record::Certificate(certificate.clone()));

@@ -57,7 +57,7 @@ impl Core {
         self.open_tip().is_some() && self.timers.tip_deadline() <= self.now.monotonic_ms
     }
 
-    /// The time at which this node will give up the current view, or `None` if it already has.
+    /// The time at which this node will give up on the current view, or `None` if it already has.
     pub(super) fn view_deadline(&self) -> Option<u64> {
         let is_given_up = self.safety.has_voted(VoteKind::Nullify, self.view);
         if is_given_up || self.safety.locked_up_to(self.view) >= self.view {

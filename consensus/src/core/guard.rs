@@ -33,7 +33,7 @@ enum Phase {
     /// either.
     Asking,
     /// The node has lost vote history. It signs nothing until enough voting peers have reported their marks. A peer's
-    /// mark is the highest view in which it may have signed.
+    /// mark is the highest view in which that peer may have signed something.
     Forgot,
     /// The node cannot prove that its vote store is current. It abstains in all views up to a provisional bound, unless
     /// the other nodes fail to finish one of those views in time.
@@ -49,7 +49,7 @@ struct PeerAnswer {
     mark: u64,
 }
 
-/// A peer's latest signed messages, which are sent back to it in guard answers.
+/// The latest signed messages seen from a peer. Guard answers send them back to that peer.
 #[derive(Clone, Copy, Debug, Default)]
 struct Seen {
     request: Option<GuardRequest>,
@@ -70,7 +70,7 @@ pub(super) struct Guard {
     /// The value of `foreign` when the bound was set. The bound already accounts for that incarnation and all earlier
     /// ones.
     forgiven: Option<Incarnation>,
-    /// The highest view in which a peer has shown this node one of its own lost votes or proposals.
+    /// The highest view of any of this node's lost votes or proposals that a peer has shown it.
     shown: u64,
     /// The current guard request and its hash.
     question: Option<(GuardRequest, Hash)>,
@@ -243,8 +243,8 @@ impl Core {
             self.guard.bound = quiet;
             self.journal.put(Record::Guard { epoch: self.committee.epoch(), bound: Some(quiet) });
         }
-        // If another process used this node's key, record a counter higher than that process's. Peers report only the
-        // highest incarnation that they have seen, and it must be this node's own.
+        // If another process used this node's key, record a counter that is higher than that process's counter. Peers
+        // report only the highest incarnation that they have seen, so this node's incarnation must be the highest.
         let above = foreign.filter(|life| life.counter >= start.current.counter);
         let counter = above.map_or(start.current.counter, |life| life.counter.saturating_add(1));
         if above.is_some() || start.standing == Standing::Unproven {
@@ -309,14 +309,14 @@ impl Core {
         self.held.retain(|held| !held.is(Held::is_signed));
     }
 
-    /// Called when a peer sends this node one of its own votes. Checks that the vote is in the vote store.
+    /// Called when a peer sends back a vote that this node signed. Checks that the vote is in the vote store.
     pub(super) fn check_own_vote(&mut self, vote: &Vote) {
         if self.safety.has_forgotten(&vote.statement) {
             self.on_forgotten_in(vote.statement.view());
         }
     }
 
-    /// Called when a peer sends this node one of its own proposals. Checks that the proposal is in the vote store.
+    /// Called when a peer sends back a proposal that this node made. Checks that the proposal is in the vote store.
     pub(super) fn check_own_proposal(&mut self, shown: Candidate) {
         if self.safety.has_forgotten_proposal(shown.view, shown.block) {
             self.on_forgotten_in(shown.view);
@@ -414,14 +414,15 @@ impl Core {
         if answer.asker != self.own || answer.signer == self.own {
             return Err(Ignored::Unasked);
         }
-        // Even a stale answer can prove lost vote history, because it may contain this node's own signatures.
+        // Even a stale answer can prove that this node has lost vote history, because it may contain the node's own
+        // signatures.
         if answer.seen_request.is_some_and(|request| self.guard.is_foreign(&request)) {
             self.on_forgotten();
         }
         if let Some(vote) = answer.seen_vote {
             self.check_own_vote(&vote);
         }
-        // Only answers to the current request count: any other answer may predate the lost votes.
+        // Accept only answers to the current request. Any other answer may predate the lost votes.
         if !is_asked || self.guard.question.is_none() {
             return Err(Ignored::Unasked);
         }

@@ -19,7 +19,7 @@ const SILENCE_MS: u64 = 5_000;
 /// view up to which the peer must not vote.) The delay is long enough for several nodes to start together on a busy
 /// machine.
 const DOUBT_MS: u64 = 15_000;
-/// If a peer stops asking for its vote bound for this many milliseconds, it is assumed to have learned the bound.
+/// A peer is assumed to have learned its own vote bound once this many milliseconds have passed since it last asked.
 const ASKED_MS: u64 = 3_000;
 /// A peer that lags by more than this many views is sent certificates to help it catch up, even while the network is
 /// busy.
@@ -103,8 +103,8 @@ impl Core {
         }
     }
 
-    /// How long a peer counts as not voting after its latest request. This must exceed the interval at which the peer
-    /// repeats the request, which is twice the estimated message delay.
+    /// How long after its latest request a peer still counts as not voting. This must exceed the interval at which the
+    /// peer repeats the request, which is twice the estimated message delay.
     fn asked_ms(&self) -> u64 {
         ASKED_MS.max(self.timing.delta_max_ms.saturating_mul(3))
     }
@@ -117,8 +117,9 @@ impl Core {
         from_view == to_view && to_view >= view
     }
 
-    /// Whether this node would skip the current view for a peer that is not allowed to vote in it. Only an idle view is
-    /// skipped. A view with pending work ends by itself, and the peer's request must not cut off a slow leader.
+    /// Whether this node would skip the current view to help a peer that is not allowed to vote in that view. Only an
+    /// idle view is skipped. A view with pending work ends by itself, and the peer's request must not cut off a slow
+    /// leader.
     pub(super) fn would_leave_idle_view(&self) -> bool {
         let is_idle = self.pending_since_ms.is_none() && !self.is_tip_overdue();
         let is_quiet = self.timers.entered_ms().saturating_add(HEARTBEAT_MS) <= self.now.monotonic_ms;
@@ -238,7 +239,7 @@ impl Core {
         id == self.own || self.peers.known.get(&id).is_some_and(lately)
     }
 
-    /// The reachable validators in order, including this one.
+    /// The reachable validators, including this node, in committee order.
     pub fn heard(&self) -> impl Iterator<Item = ValidatorId> + '_ {
         self.committee.topology().validators().map(|(id, _)| id).filter(|id| self.is_heard(*id))
     }
@@ -258,7 +259,7 @@ impl Core {
     /// block.
     pub(super) fn is_view_hopeless(&self, is_proposed: bool) -> bool {
         let leader = self.committee.leader(self.view);
-        // Validators can repeat their vote for a boundary without a leader (SPEC 3.16 E3).
+        // Validators do not need a leader to repeat their vote for a boundary (SPEC 3.16 E3).
         if !self.has_listened() || !self.is_quorum_heard() || self.open_boundary().is_some() {
             return false;
         }
@@ -267,7 +268,7 @@ impl Core {
         members < least || (!is_proposed && !self.is_heard(leader))
     }
 
-    /// The status of every peer that was ever heard from, in order.
+    /// The status of every peer that this node has ever heard from, ordered by validator id.
     pub fn peers(&self) -> impl Iterator<Item = (ValidatorId, PeerStatus)> + '_ {
         self.peers.known.iter().map(|(id, peer)| (*id, *peer))
     }

@@ -16,7 +16,7 @@ use crate::safety::Unsigned;
 /// What the leader has requested in the current view.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Building {
-    /// No request yet, or none since the pool last changed.
+    /// No block has been requested in this view, or the pool has changed since the shell found nothing to propose.
     Idle,
     /// The leader asked the shell to build a block.
     Asked { parent: Candidate, time_ms: u64, allow_empty: bool },

@@ -19,9 +19,9 @@ use crate::views::{PROPOSAL_WINDOW, VOTE_WINDOW};
 const ANSWER_CERTIFICATES: usize = 16;
 /// The maximum number of requests answered per peer within one delta (the estimated message delay).
 const QUESTIONS_PER_DELTA: u32 = 16;
-/// A request for entries or blocks counts as this many requests, because the answer may be megabytes long.
+/// One request for entries or blocks counts as this many ordinary requests, because the answer may be megabytes long.
 const LARGE_ANSWER: u32 = 4;
-/// The cost of a request for a proposal rises by one each time the proposal's `refs` grow by this many bytes.
+/// A request for a proposal counts as one extra request for each chunk of this size in the proposal's `refs`.
 const BYTES_PER_QUESTION: usize = 256 * 1024;
 
 impl Core {
@@ -92,7 +92,8 @@ impl Core {
             Wanted::Entries { .. } | Wanted::Blocks { .. } => LARGE_ANSWER,
             Wanted::Proposal { block } => {
                 let refs = self.blocks.proposal(block).map_or(0, |propose| propose.refs.len());
-                // Cap the cost at a peer's limit for one window. Otherwise nobody could fetch the largest proposals.
+                // Cap the cost at what a peer may spend in one window. Otherwise nobody could fetch the largest
+                // proposals.
                 u32::try_from(1 + refs / BYTES_PER_QUESTION)
                     .map_or(QUESTIONS_PER_DELTA, |cost| cost.min(QUESTIONS_PER_DELTA))
             }

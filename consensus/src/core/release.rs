@@ -1,5 +1,5 @@
-//! Releases held messages and commits once their records are durable. A released message is sent to the peers, and this
-//! node also handles it like a message from a peer.
+//! Releases the messages and `Commit` effects that were held back until their records became durable. A released
+//! message is sent to the peers, and this node also handles it like a message from a peer.
 
 use ledger_types::certificate::Certificate;
 use ledger_types::{BlockHeader, BlockId};
@@ -24,7 +24,7 @@ impl Held {
 }
 
 impl Core {
-    /// Releases everything that is durable, in order.
+    /// Releases held messages and commits in order, stopping at the first one whose record is not durable yet.
     pub(super) fn release(&mut self) -> bool {
         let synced = self.journal.synced();
         let mut has_released = false;
@@ -45,7 +45,7 @@ impl Core {
         match held {
             Held::Message(message) => {
                 self.send(Recipients::Others, (*message).clone());
-                // This node's own message may be stale by now. That is harmless, just as it is for a peer's message.
+                // This node's own message may be stale by now. That is harmless, as with a stale message from a peer.
                 let _ignored = self.on_message(VerifiedMessage::own(*message).into_message());
             }
             Held::Commit { block, header, certificate } => {

@@ -65,10 +65,10 @@ pub struct Core {
     pub(super) asked: Option<Asked>,
     pub(super) guard: Guard,
     pub(super) peers: Peers,
-    /// The first evidence against each faulty validator.
+    /// The first piece of evidence recorded against each faulty validator.
     pub(super) evidence: BTreeMap<ValidatorId, Evidence>,
-    /// The start of each peer's current rate-limit window, and the cost of its requests so far. At most one entry per
-    /// validator.
+    /// For each peer, the start time of its current rate-limit window and the cost of its requests so far. At most one
+    /// entry per validator.
     pub(super) questions: BTreeMap<ValidatorId, (u64, u32)>,
     /// When each lagging peer was last sent certificates. At most one entry per validator.
     pub(super) answered_ms: BTreeMap<ValidatorId, u64>,

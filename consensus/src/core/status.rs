@@ -5,7 +5,7 @@ use ledger_types::{BlockHeader, BlockId, ValidatorId};
 use super::state::Core;
 use crate::evidence::Evidence;
 
-/// The committed head from which a core starts; genesis at the first start.
+/// The committed head that a core starts from. On a node's first start, this is the genesis block.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CommittedHead {
     pub height: u64,
@@ -30,10 +30,10 @@ pub enum Duty {
     /// reported the highest view in which they voted. If this state persists, it means that too many nodes lost vote
     /// history at once.
     Forgot,
-    /// The node signs nothing in this view or below.
+    /// The node signs nothing in any view up to and including the given one.
     SilentUpTo(u64),
     /// The node does not have the origin block yet (SPEC 3.15), or its vote store is in a later epoch than its block
-    /// store. It catches up and signs nothing.
+    /// store. The node is catching up and signs nothing.
     Follows,
     /// The node's vote store is damaged. The node follows the chain and signs nothing until the operator intervenes.
     Observes,

@@ -15,13 +15,13 @@ use crate::views::ViewState;
 /// How long a proposal may take to arrive, in milliseconds, in addition to the maximum duration of a view.
 const TRANSIT_MS: u64 = 10_000;
 
-/// The result of checking the current view's proposal against V2.
+/// The result of checking the current view's proposal against rule V2 (SPEC 3.5).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Verdict {
     Accept,
     /// A precondition is not met yet, such as having the block's body or a certificate.
     Wait,
-    /// The timestamp is too far ahead. The proposal becomes acceptable at the given monotonic time.
+    /// The timestamp is too far in the future. The proposal becomes acceptable at the given monotonic time.
     WaitUntil(u64),
     /// The timestamp is too far in the past.
     Outdated,
@@ -30,7 +30,7 @@ enum Verdict {
 }
 
 impl Core {
-    /// Votes NOTARIZE for the current view's proposal if V2 allows it.
+    /// Votes NOTARIZE for the current view's proposal if rule V2 allows it.
     pub(super) fn notarize(&mut self) -> bool {
         let Some(block) = self.current_proposal() else { return false };
         let candidate = block.candidate();
@@ -94,16 +94,16 @@ impl Core {
         if is_ready { Verdict::Accept } else { Verdict::Wait }
     }
 
-    /// Whether a block's timestamp is too old to be explained by network delay. Expiry is checked against the block's
-    /// time, so a backdated block would make expired batches valid again.
+    /// Whether a block's timestamp is older than network delay can explain. Expiry is checked against the block's time,
+    /// so a backdated block would make expired batches valid again.
     fn is_outdated(&self, header: &BlockHeader) -> bool {
         let delay_ms = TRANSIT_MS.saturating_add(self.timers.longest_view_ms());
         let oldest_ms = self.now.wall_ms.saturating_sub(self.timing.drift_ms).saturating_sub(delay_ms);
         header.time_ms < oldest_ms
     }
 
-    /// Whether this node can conclude that its own clock is ahead. This is the case once so many leaders have proposed
-    /// seemingly outdated blocks that at least one of them must be honest.
+    /// Whether this node can conclude that its own clock is ahead. It can once seemingly outdated blocks have come from
+    /// so many leaders that at least one of those leaders must be honest.
     fn is_own_clock_ahead(&self) -> bool {
         self.committee.quorum().has_honest(self.outdated.iter().copied())
     }
@@ -132,7 +132,7 @@ impl Core {
         };
         let ready = |(view, slot): (u64, &ViewState)| {
             let candidate = slot.notarized()?;
-            // SPEC 3.5 V3. The bodies of the ancestors were recorded before this block could be executed.
+            // SPEC 3.5 V3. The ancestors need no check: a block is executed only after their bodies are recorded.
             let may_vote = self.safety.may_finalize(view) && is_done(&candidate.block);
             may_vote.then(|| slot.notarization.clone())?
         };
@@ -143,7 +143,7 @@ impl Core {
         })
     }
 
-    /// Arms the view's timers. Gives up the view if a timer has expired or the proposal cannot succeed.
+    /// Arms the view's timers. Gives up on the view if a timer has expired or the proposal cannot succeed.
     pub(super) fn give_up(&mut self) -> bool {
         let is_proposed = self.views.get(self.view).is_some_and(|slot| slot.proposal.is_some());
         let is_needed = self.pending_since_ms.is_some() || is_proposed || self.is_tip_overdue();
@@ -157,8 +157,8 @@ impl Core {
         (is_late || is_lost) && self.nullify(self.view)
     }
 
-    /// Votes NULLIFY for a range of views that ends at `view`. The range starts just after the last view that produced
-    /// a block to build on.
+    /// Votes NULLIFY for a range of views that ends at `view`. The range starts just after the most recent view that
+    /// produced a usable parent block.
     pub(super) fn nullify(&mut self, view: u64) -> bool {
         let usable = self.views.iter().rev().find(|(notarized, slot)| {
             let is_usable = |block: Candidate| self.blocks.is_executed(&block.block);

@@ -15,7 +15,7 @@ use crate::guard::Incarnation;
 
 /// The first byte of a frame in epoch 0, and of an unframed message.
 const MESSAGE_VERSION: u8 = 1;
-/// The first byte of a frame in any later epoch. It is followed by the epoch number.
+/// The first byte of a frame in any epoch after the first. The epoch number follows this byte.
 const EPOCH_VERSION: u8 = 2;
 /// The size of the longest possible message: a PROPOSE with nine certificates of 4096 signers each. A RUN is shorter:
 /// it has more headers, but only one certificate.
@@ -64,7 +64,7 @@ impl Message {
     /// Decodes a message. Callers should refuse frames longer than [`MESSAGE_BYTES`] without reading them.
     ///
     /// # Errors
-    /// When the bytes are not the exact encoding of a message.
+    /// Fails unless the bytes are exactly the encoding of one message.
     pub fn decode(bytes: Bytes) -> Result<Self, CodecError> {
         let mut reader = Decoder::new(bytes);
         if reader.u8("message version")? != MESSAGE_VERSION {

@@ -93,7 +93,7 @@ pub enum Wanted {
     /// Entries of a proposed block.
     Entries {
         block: BlockId,
-        /// Indices in the block, ascending; at least one.
+        /// The indices of entries in the block, in ascending order. Never empty.
         indices: Vec<u32>,
     },
     /// Final blocks, starting at `from_height`.
@@ -104,7 +104,7 @@ pub enum Wanted {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Entries {
     pub block: BlockId,
-    /// Opaque to the core, at most [`ledger_types::limits::BLOCK_BYTES`].
+    /// Opaque to the core. The length is at most [`ledger_types::limits::BLOCK_BYTES`].
     pub entries: Bytes,
 }
 
@@ -169,7 +169,7 @@ pub struct GuardAnswer {
     pub mark: u64,
     /// Evidence for `mark`: a certificate for view `mark - 2` or later. Not needed if `mark` is at most 2.
     pub proof: Option<Certificate>,
-    /// The asker's newest guard request (by incarnation) that the signer has seen.
+    /// The newest guard request (by incarnation) that the signer has seen from the asking node.
     pub seen_request: Option<GuardRequest>,
     /// The asker's newest vote (by view) that the signer has seen.
     pub seen_vote: Option<Vote>,

@@ -17,7 +17,7 @@ pub fn key(node: usize) -> PrivateKey {
         Curve::Ed25519,
         [u8::try_from(node).expect("the node's number fits in u8") + 1; 32],
     )
-    .expect("any bytes are a valid key")
+    .expect("any bytes should be a valid key")
 }
 
 pub fn signer(node: usize) -> Box<Ed25519Signer> {
@@ -30,7 +30,7 @@ pub fn topology(shape: &[usize]) -> Topology {
     let mut validator = || {
         let PublicKey::Ed25519(vote_key) = key(index).public_key() else { unreachable!("an ed25519 key") };
         index += 1;
-        let number = u8::try_from(index).expect("the node's number fits in u8");
+        let number = u8::try_from(index).expect("the node's number should fit in a u8");
         let name = format!("n{index}");
         Validator { name, vote_key: VoteKey(vote_key), net_key: NetKey([number; 32]), delegate: true }
     };
@@ -38,7 +38,7 @@ pub fn topology(shape: &[usize]) -> Topology {
         name: format!("c{cluster}"),
         validators: (0..*size).map(|_| validator()).collect(),
     });
-    Topology::new(clusters.collect()).expect("the cluster sizes form a valid topology")
+    Topology::new(clusters.collect()).expect("the cluster sizes should form a valid topology")
 }
 
 /// A committee with clusters of these sizes, and its validators in order.

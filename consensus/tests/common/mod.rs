@@ -30,7 +30,7 @@ pub use subject::{BODY, Subject, Votes, candidate, signer_of};
 /// The keys and values of a vote store.
 pub type Store = BTreeMap<Vec<u8>, Vec<u8>>;
 
-/// The wall clock at monotonic time zero.
+/// The wall-clock time when the monotonic clock reads zero.
 const WALL_START_MS: u64 = 1_700_000_000_000;
 
 /// A committed block in a node's block store.
@@ -199,8 +199,10 @@ impl World {
         match kind {
             0 => self.sync(node),
             1 => {
-                let input =
-                    self.nodes[node].answers.pop_front().expect("the chosen node has a pending answer");
+                let input = self.nodes[node]
+                    .answers
+                    .pop_front()
+                    .expect("the chosen node should have a pending answer");
                 self.feed(node, input);
             }
             _ => {
@@ -257,7 +259,7 @@ impl World {
         assert!(!self.step_or_wait(), "still busy: {:?}", self.statuses());
     }
 
-    /// Runs for this much simulated time.
+    /// Runs for `ms` milliseconds of simulated time.
     pub fn run_for(&mut self, ms: u64) {
         let end_ms = self.now_ms + ms;
         while self.now_ms < end_ms && self.step_or_wait() {}
@@ -312,7 +314,7 @@ impl World {
     /// Makes a node's oldest unsynced write durable without notifying its core.
     pub fn write(&mut self, node: usize) -> PersistId {
         let shell = &mut self.nodes[node];
-        let (id, changes) = shell.unsynced.pop_front().expect("the node has an unsynced write");
+        let (id, changes) = shell.unsynced.pop_front().expect("the node should have an unsynced write");
         shell.syncs += 1;
         write(&mut shell.store, &changes);
         id
@@ -366,7 +368,7 @@ pub fn write(store: &mut Store, changes: &[Change]) {
 
 pub fn records(store: &Store) -> Vec<Record> {
     let read = |(key, value): (&Vec<u8>, &Vec<u8>)| {
-        Record::decode(key, value.clone().into()).expect("a stored record is readable")
+        Record::decode(key, value.clone().into()).expect("a stored record should be readable")
     };
     store.iter().map(read).collect()
 }

@@ -11,8 +11,9 @@ use super::{Committed, World};
 
 impl World {
     pub(super) fn receive(&mut self, node: usize, from: ValidatorId, bytes: Bytes) {
-        let message = Message::decode(bytes).expect("peers send valid encodings");
-        let message = message.verify(&self.committee, &Ed25519Verifier).expect("peers send valid messages");
+        let message = Message::decode(bytes).expect("peers should send valid encodings");
+        let message =
+            message.verify(&self.committee, &Ed25519Verifier).expect("peers should send valid messages");
         self.feed(node, Input::Message { from, message });
     }
 
@@ -187,7 +188,7 @@ impl World {
         let verdict = consensus::certificates::check(&certificate, &self.committee, &Ed25519Verifier);
         assert_eq!(verdict, Ok(()), "a commit must have a valid certificate");
         let shell = &mut self.nodes[node];
-        let head = shell.chain.last().expect("the chain begins with genesis");
+        let head = shell.chain.last().expect("the chain should contain at least the genesis block");
         assert_eq!(
             (header.height, header.parent),
             (head.header.height + 1, head.id),

@@ -30,7 +30,11 @@ impl Answer {
 
 impl Subject {
     pub fn key_of(&self, place: ValidatorId) -> PrivateKey {
-        key(self.members.iter().position(|member| *member == place).expect("the place is in the committee"))
+        key(self
+            .members
+            .iter()
+            .position(|member| *member == place)
+            .expect("the place must be in the committee"))
     }
 
     fn sign(&self, signer: ValidatorId, kind: u8, fields: &[&[u8]]) -> Signature {

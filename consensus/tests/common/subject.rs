@@ -61,7 +61,7 @@ impl Subject {
         store: Store,
     ) -> Self {
         let (committee, members) = committee(shape);
-        let own = *members.iter().find(|place| fits(&committee, **place)).expect("a seat satisfies `fits`");
+        let own = *members.iter().find(|place| fits(&committee, **place)).expect("no seat satisfies `fits`");
         let tip = genesis(committee.topology()).header;
         let now = Now { monotonic_ms: 0, wall_ms: tip.time_ms + 1_000 };
         let start = Start { previous: None, current: Incarnation { counter: 1, nonce: [1; 16] }, standing };
@@ -154,8 +154,9 @@ impl Subject {
     /// Delivers a message to the node, with `from` as the sender.
     pub fn hear_from(&mut self, from: ValidatorId, message: impl Said) -> Votes {
         let bytes = message.said().encode();
-        let message = Message::decode(bytes.into()).expect("a valid encoding");
-        let message = message.verify(&self.committee, &Ed25519Verifier).expect("a valid signature");
+        let message = Message::decode(bytes.into()).expect("the message should decode");
+        let message =
+            message.verify(&self.committee, &Ed25519Verifier).expect("the signature should be valid");
         self.feed(Input::Message { from, message })
     }
 
@@ -222,7 +223,7 @@ impl Subject {
     pub fn stored(&self, key: &RecordKey) -> Option<Record> {
         let key = key.encode();
         let value = self.store.get(&key)?;
-        Some(Record::decode(&key, value.clone().into()).expect("a stored record is readable"))
+        Some(Record::decode(&key, value.clone().into()).expect("a stored record should be readable"))
     }
 
     /// A child of `parent`, proposed at the current time by the leader of `view`.
@@ -328,7 +329,7 @@ pub fn candidate(header: &BlockHeader) -> Candidate {
     Candidate { view: header.view, height: header.height, block: header.id() }
 }
 
-/// The signer of a message, if it has a single one.
+/// The signer of a message, if the message has exactly one signer.
 pub fn signer_of(message: &Message) -> Option<ValidatorId> {
     match message {
         Message::Propose(propose) => Some(propose.header.proposer),
@@ -351,7 +352,7 @@ fn restore(
     now: Now,
 ) -> (Core, Vec<Effect>) {
     let params = Params { committee: Arc::clone(committee), own, timing: Timing::LAN, start };
-    let index = members.iter().position(|place| *place == own).expect("the node is in the committee");
+    let index = members.iter().position(|place| *place == own).expect("the node must be in the committee");
     let tip = CommittedHead { height: tip.height, block: tip.id(), header: tip.clone() };
     let live = records(store).into_iter().filter(|record| record.key().encode()[0] < ARCHIVE_TAG);
     Core::restore(params, signer(index), live, tip, now)

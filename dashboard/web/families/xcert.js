@@ -1,4 +1,4 @@
-// The xcert family: X.509 certificates by owner.
+// The xcert family: X.509 certificates, keyed by owner.
 
 import { decodeCbor } from '../codec/cbor.js';
 import { guess } from '../codec/guess.js';

@@ -20,7 +20,7 @@ export function check(visit) {
   const change = (/** @type {any} */ { target }) => {
     const [file] = target.files;
     if (!file) return;
-    // Clear the input, or the same file could not be chosen again.
+    // Clear the input, so that the same file can be chosen again.
     target.value = '';
     replace(
       result,

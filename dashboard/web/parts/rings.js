@@ -1,4 +1,4 @@
-// Draws a view at one point in time. The leader's cluster is the inner ring; the other clusters share the outer ring.
+// Draws a consensus view at one moment. The leader's cluster is the inner ring; the other clusters share the outer one.
 
 import { byPlace } from '../node/ledger.js';
 import { rings as words } from '../words/en.js';

@@ -20,7 +20,7 @@ pub enum LedgerError {
     Missing { missing: &'static str, present: String, advice: &'static str },
     #[error("there is no ledger in {}", .0.display())]
     NoLedger(PathBuf),
-    /// A file is at a greater height than the block store.
+    /// Another store's file is ahead of the block store.
     #[error(
         "{file} is at height {height}, ahead of the block file at {blocks}: was an older block file restored? \
          `dgt start --rebuild` rebuilds state and receipts from the stored blocks"
@@ -34,7 +34,7 @@ pub enum LedgerError {
         rollback.block
     )]
     NotRolledBack {
-        /// The first rollback that the block store lacks.
+        /// The first rollback that has not been applied to the block store.
         rollback: Box<Rollback>,
     },
     /// This node's files were rolled back, but the network file does not contain the rollback.
@@ -82,7 +82,7 @@ pub enum LedgerError {
     /// The entries of a proposal do not match its header. The header may still be valid with other entries.
     #[error("the entries do not match the header")]
     OtherEntries,
-    /// Execution gives a different block.
+    /// Executing the block gives a result that differs from what the block claims.
     #[error("{0}")]
     Check(String),
     #[error("block {height} does not follow the head at {head}")]

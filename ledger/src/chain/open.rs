@@ -16,7 +16,7 @@ use crate::reader::CommittedStores;
 use crate::store::{FileLock, StoreError};
 
 impl Ledger {
-    /// Opens the ledger of a data directory, or creates it, and completes whatever a crash interrupted.
+    /// Opens or creates the ledger in a data directory, and completes any work that a crash interrupted.
     pub fn open(options: &OpenOptions) -> Result<Self, LedgerError> {
         let directory = &options.directory;
         std::fs::create_dir_all(directory)

@@ -9,7 +9,7 @@ use ledger_types::{Batch, ConfigHash, Lineage, Verified};
 /// The contents of block 0.
 #[derive(Clone)]
 pub struct GenesisBlock {
-    /// The network's ids. Block 0 has the first id, and each agreed rollback adds another.
+    /// The network's ids. Block 0 contains the original id, and each agreed rollback adds another.
     pub lineage: Lineage,
     /// Identifies the first committee.
     pub cfg_hash: ConfigHash,

@@ -21,7 +21,7 @@ pub(super) fn check_before_opening(
     for name in names {
         let path = name.path_in(directory);
         match size(name) {
-            // An empty file counts as damaged, unless the block store is empty too. In that case, the node's first
+            // An empty file counts as damaged unless the block store is empty too, which means that the node's first
             // start was interrupted.
             0 if size(FileName::first(FileKind::Block)) == 0 && !FileName::has_later_pairs(directory) => {}
             _ if kind == FileKind::Consensus => _ = pages::check_structure(&path)?,
@@ -33,7 +33,7 @@ pub(super) fn check_before_opening(
 }
 
 impl Ledger {
-    /// Checks the newest file of each store that was too large to check before opening. Blocks may be committed
+    /// For each store that was too large to check before opening, checks its newest file. Blocks may be committed
     /// meanwhile, but no freed page is reused until the check ends. `go_on` is called for every record; if it returns
     /// `false`, the check stops with an `Interrupted` error.
     pub fn check_large_files(&self, check_bytes: u64, go_on: &dyn Fn() -> bool) -> Result<(), StoreError> {
@@ -44,7 +44,7 @@ impl Ledger {
         Ok(())
     }
 
-    /// The closed files of the stores that were too large to check before opening.
+    /// The closed files of each store that was too large to check before opening.
     pub fn unchecked_closed_files(&self, check_bytes: u64) -> Vec<&File> {
         self.large_stores(check_bytes).flat_map(|files| files.into_iter().rev().skip(1)).collect()
     }

@@ -91,7 +91,7 @@ fn remove_derived(directory: &Path) -> std::io::Result<()> {
     receipts.try_for_each(|name| name.remove_from(directory))
 }
 
-/// Requires that all four stores exist. With `rebuild`, state and receipts may be missing.
+/// Checks that all four stores exist. With `rebuild`, the state store and the receipt store may be missing.
 pub(super) fn check_presence(directory: &Path, options: &OpenOptions) -> Result<(), LedgerError> {
     let refuse = |missing: FileKind, advice| {
         let present =

@@ -1,5 +1,5 @@
-//! Commits final blocks: writes the block store first, then receipts, then state. Only then is the new head visible to
-//! readers.
+//! Commits final blocks by writing the block store, then the receipt store, then the state store. The new head becomes
+//! visible to readers only after all three are written.
 
 use std::sync::Arc;
 
@@ -14,8 +14,8 @@ use crate::store::{File, StoreError, Writer, epochs, schema};
 /// such transaction. Recovery then re-executes the write's blocks, which requires their parents' states. Those states
 /// still exist, because at least 64 states are always kept.
 const BLOCKS_PER_WRITE: usize = 32;
-/// Blocks are added to a write until it has this many transactions. Larger writes would save little per transaction,
-/// but need a lot of free disk space at once.
+/// Blocks are added to a write until it contains this many transactions. Larger writes would barely reduce the cost per
+/// transaction, and would need a lot of free disk space at once.
 const TRANSACTIONS_PER_WRITE: u64 = 2_000;
 /// A write also ends once its blocks reach this total size.
 const BYTES_PER_WRITE: usize = 4 << 20;
@@ -121,9 +121,9 @@ fn blocks_of_next_write(blocks: &[Arc<Executed>]) -> usize {
     is_full.map_or(blocks.len().min(BLOCKS_PER_WRITE), |last| last + 1)
 }
 
-/// The blocks above a file's head. After a power loss, the receipt store and the state store may have different heads.
-/// A store that already has a block must skip it; writing the block to the state store again would prune the state
-/// twice.
+/// Returns those of `blocks` that are above the file's head. After a power loss, the receipt store and the state store
+/// may have different heads. A store that already has a block must skip it; writing the block to the state store again
+/// would prune the state twice.
 fn above_head<'a>(file: &File, blocks: &'a [Arc<Executed>]) -> Result<&'a [Arc<Executed>], StoreError> {
     let head = Head::of(file)?.map(|head| head.height);
     let held = blocks.partition_point(|executed| Some(executed.header().height) <= head);

@@ -38,15 +38,15 @@ pub(super) struct Ahead {
 /// skipped for the next list of batches (usually one block). Each further single-group plan doubles the number of lists
 /// skipped.
 pub(super) struct Pause {
-    /// The maximum backoff, in batch lists.
+    /// The maximum backoff, as a number of batch lists.
     most: u32,
     lists: Mutex<Lists>,
 }
 
 struct Lists {
-    /// How many lists are still to be skipped.
+    /// How many more batch lists to execute without planning.
     left: u32,
-    /// How many lists to skip after the next plan with a single group.
+    /// How many batch lists to execute without planning after the next plan that has only one group.
     next: u32,
 }
 
@@ -61,7 +61,7 @@ impl Pause {
         left.checked_sub(1).map(|less| *left = less).is_none()
     }
 
-    /// Updates the backoff after a plan with this many groups.
+    /// Updates the backoff, given the number of groups in the latest plan.
     fn record(&self, groups: usize) {
         let mut lists = self.lists.lock();
         *lists = match groups < 2 {
@@ -71,8 +71,8 @@ impl Pause {
     }
 }
 
-/// The maximum backoff, in batch lists. Planning takes about 5% as long as execution, so a longer pause would save
-/// little and would delay the return to parallel execution.
+/// The maximum backoff: the most batch lists in a row for which planning is skipped. Planning takes about 5% as long as
+/// execution, so a longer pause would save little and would delay the return to parallel execution.
 pub(super) const LONGEST_PAUSE: u32 = 4;
 
 /// The minimum number of transactions for parallel execution. Executing this many takes about a millisecond, while
@@ -85,7 +85,7 @@ pub(super) struct Ground<'a> {
     pub(super) parent: &'a ParentView,
     /// The effects of the block's earlier batches.
     pub(super) done: &'a Effects,
-    /// The block's work so far, on all threads.
+    /// The total work that all threads have done on the block so far.
     pub(super) work: Mutex<Work>,
 }
 
@@ -158,7 +158,7 @@ impl Ground<'_> {
         Ok(outcomes)
     }
 
-    /// Executes groups on a thread of the pool.
+    /// Executes groups on one of the thread pool's threads.
     fn help(
         &self,
         batches: &[&Batch],
@@ -181,7 +181,8 @@ impl Ground<'_> {
         groups: &[Group],
         next: &AtomicUsize,
     ) -> Result<Placed, StoreError> {
-        // Twice the limit, because a nearly full block can still take a batch that does the maximum work.
+        // Allow twice the limit, because a block that is nearly full can still accept a batch that does the maximum
+        // amount of work.
         let limit = Work::limit(self.scope.rules.protocol).doubled();
         let mut outcomes = Vec::new();
         while let Some(group) = groups.get(next.fetch_add(1, Ordering::Relaxed)) {

@@ -1,4 +1,4 @@
-//! Execution of one batch on top of the block so far. Either all of its transactions take effect, or none.
+//! Executes one batch on top of the block's earlier batches. Either all of its transactions take effect, or none does.
 
 use std::collections::HashSet;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -65,7 +65,7 @@ impl Execution<'_> {
     fn apply_all(&mut self, batch: &Batch) -> Result<Result<(), Box<Rejection>>, StoreError> {
         if batch.encoded_len() + 1 > self.scope.rules.max_bytes {
             let message = format!("The batch exceeds the {} bytes of a block", self.scope.rules.max_bytes);
-            // An empty batch is never this large, so the zero id is never used.
+            // An empty batch cannot exceed the limit, so the fallback to the zero id is never used.
             let first = batch.transactions.first().map_or(TransactionId::ZERO, |first| first.id);
             return Ok(Err(reject(batch, first, Invalid::new(RejectionReason::Limit, message))));
         }
@@ -73,8 +73,8 @@ impl Execution<'_> {
             let invalid = Invalid::new(RejectionReason::SignerNotPermitted, denial.message);
             return Ok(Err(reject(batch, denial.transaction, invalid)));
         }
-        // Check all dependencies before executing anything. A batch with a missing dependency may be left out of the
-        // block to wait, and must then add nothing to the block's work.
+        // Check all dependencies before executing anything. A batch with a missing dependency may be deferred to a
+        // later block, in which case it must add nothing to this block's work.
         if self.scope.rules.protocol >= Protocol::V2
             && let Err(rejection) =
                 for_each_transaction(batch, |earlier, next| self.check_dependencies(earlier, next))?

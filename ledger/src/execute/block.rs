@@ -15,15 +15,15 @@ use crate::roots::EntryList;
 use crate::store::StoreError;
 
 pub(crate) struct Built {
-    /// The built block, which may have no entries.
+    /// The block that was built. It may be empty.
     pub(crate) executed: Executed,
     /// The candidates whose dependencies are not committed yet.
     pub(crate) deferred: Vec<BatchId>,
 }
 
 impl Executor {
-    /// Builds a block from the candidates, in order, until it is full or has `max_transactions`. Skips candidates that
-    /// are already decided. Fails only on a local storage fault.
+    /// Builds a block from the candidates, in order, until the block is full or contains `max_transactions`
+    /// transactions. Skips candidates that are already decided. Fails only on a local storage fault.
     pub(crate) fn build(
         &self,
         parent: &ParentView,
@@ -102,8 +102,8 @@ impl Executor {
         }
     }
 
-    /// Replays a final block. Its rejections are not rechecked, since the rejected batches are not stored. If
-    /// execution gives a different block, the files are damaged.
+    /// Replays a final block. The batch rejections recorded in it are not rechecked, since the rejected batches are not
+    /// stored. If execution produces a different block, the files are damaged.
     pub(crate) fn replay(&self, parent: &ParentView, block: &Block) -> Result<Executed, CheckError> {
         let past = parent.open()?;
         let mut run = BlockBuilder::new(self, &past, (&block.header).into())?.without_limits();

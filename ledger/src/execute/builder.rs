@@ -105,7 +105,8 @@ impl<'a> BlockBuilder<'a> {
         })
     }
 
-    /// Stops accepting batches once the block has this many transactions. Transactions in rejected batches count too.
+    /// Sets the transaction limit: the builder stops accepting batches once the block has this many transactions.
+    /// Transactions in rejected batches count too.
     pub(super) fn with_at_most(mut self, transactions: usize) -> Self {
         self.limits.transactions = transactions;
         self
@@ -129,7 +130,7 @@ impl<'a> BlockBuilder<'a> {
         self.limits.have_room(self.size, batch)
     }
 
-    /// Whether the batch is committed, or decided earlier in this block.
+    /// Whether the batch is already committed, or was decided earlier in this block.
     pub(super) fn has_batch(&self, id: &BatchId) -> Result<bool, StoreError> {
         Ok(self.decided.contains(id) || self.past.has_batch(id)?)
     }

@@ -16,7 +16,7 @@ pub(super) struct TransactionContext<'a> {
     /// All inputs, followed by all outputs.
     declared: Vec<AddressPrefix>,
     input_count: usize,
-    /// The changes of the batch's earlier transactions.
+    /// The state changes made by the batch's earlier transactions.
     batch: &'a StateChanges,
     before: &'a Before<'a>,
     scope: &'a BlockScope<'a>,

@@ -1,4 +1,4 @@
-//! The effects of executed batches that are visible to later batches.
+//! Tracks what executed batches have changed, so that later batches can see it.
 
 use std::collections::{BTreeMap, HashSet};
 
@@ -57,7 +57,7 @@ pub(super) struct Effects {
 }
 
 impl Effects {
-    /// Adds the next batch.
+    /// Adds the effects of the next batch.
     pub(super) fn add(&mut self, batch: &Batch, changes: StateChanges) {
         self.changes.extend(changes);
         self.transactions.extend(batch.transactions.iter().map(|transaction| transaction.id));

@@ -64,8 +64,8 @@ impl ProposedEntry {
 /// Why a proposed or stored block is invalid.
 #[derive(Debug, Error)]
 pub enum CheckError {
-    /// The entries do not match the header, which may still be valid with other entries. Detected before anything is
-    /// executed.
+    /// The entries do not match the header. The header itself may still be valid with other entries. Detected before
+    /// anything is executed.
     #[error("the entries do not match the header")]
     OtherEntries,
     /// Execution gives a different block.
@@ -75,7 +75,7 @@ pub enum CheckError {
         /// A description of the mismatch.
         what: String,
     },
-    /// This node's storage failed, which says nothing about the block.
+    /// This node's storage failed. That does not mean that the block is invalid.
     #[error(transparent)]
     Store(#[from] StoreError),
 }

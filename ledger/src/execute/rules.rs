@@ -1,4 +1,4 @@
-//! The network settings and permissions that apply to one block. They are read from its parent's state.
+//! The network settings and permissions that apply to one block. They are read from the state of the parent block.
 
 use std::num::NonZeroU64;
 

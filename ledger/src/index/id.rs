@@ -8,12 +8,12 @@ use ledger_types::{BatchId, Hash, TransactionId};
 use crate::place::{BatchPlace, TransactionPlace};
 use crate::store::schema::{self, StoreKey};
 
-/// The number of slices. The first byte of an id selects its slice. An id's index record is written at most `SLICES -
-/// 1` blocks after the block that contains the id. `SLICES` is part of the file format, since all nodes must have
+/// The number of slices. The first byte of an id selects its slice. An id's index record is written fewer than `SLICES`
+/// blocks after the block that contains the id. `SLICES` is part of the file format, since all nodes must have
 /// identical files.
 pub(crate) const SLICES: u64 = 64;
 
-/// Given an id in the block at `height`, returns the height at which its index record is written.
+/// Returns the height at which the index record is written for an id that appears in the block at `height`.
 pub(crate) fn written_at(height: u64, id: &impl Id) -> u64 {
     let turns = (id.slice() + SLICES - height % SLICES) % SLICES;
     height.saturating_add(turns)

@@ -1,4 +1,4 @@
-//! The in-memory part of the index, which includes the records that are not written to disk yet.
+//! The in-memory part of the index. It includes the records that have not been written to disk yet.
 
 use std::collections::HashMap;
 use std::ops::RangeInclusive;
@@ -11,7 +11,7 @@ use super::prefix::IdPrefix;
 use crate::place::{BatchPlace, Head, TransactionPlace};
 use crate::store::{NumberedStore, StoreError};
 
-/// The index of the newest blocks.
+/// An index over the newest blocks.
 #[derive(Default)]
 pub(crate) struct Recent(RwLock<Places>);
 
@@ -87,9 +87,9 @@ impl Recent {
         places.contents.for_each(heights, &mut put)
     }
 
-    /// Each height is one slice's turn to be written. For each of `heights`, evicts the records that were written on
-    /// that slice's earlier turns. The records just written stay in memory until the slice's next turn, since clients
-    /// mostly query recent batches.
+    /// The index's slices take turns being written, one slice per height. For each of `heights`, this function evicts
+    /// the records that the height's slice wrote on its earlier turns. The records just written stay in memory until
+    /// the slice's next turn, since clients mostly query recent batches.
     pub(crate) fn forget(&self, heights: RangeInclusive<u64>) {
         for height in heights {
             // The lock is released after each height, to let readers in.

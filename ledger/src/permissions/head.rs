@@ -1,4 +1,4 @@
-//! The permissions after the newest committed block.
+//! The permissions in force as of the newest committed block.
 
 use std::sync::Arc;
 
@@ -8,8 +8,8 @@ use parking_lot::Mutex;
 use super::check::{Denial, Permissions};
 use crate::reader::{ReadError, Reader};
 
-/// Checks batches against the permissions at the current head. Roles and policies are read once per block, however many
-/// batches are checked.
+/// Checks batches against the permissions at the current head. Roles and policies are read only once per block, no
+/// matter how many batches are checked.
 pub struct HeadPermissions {
     reader: Reader,
     /// The cached permissions, and the height to which they apply.

@@ -1,4 +1,4 @@
-//! A policy, indexed so that checking a key does not scan its entries.
+//! An indexed form of a policy, so that a key can be checked without scanning the policy's entries.
 
 use std::collections::HashMap;
 

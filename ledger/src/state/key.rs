@@ -60,7 +60,7 @@ impl NodeKey {
         Self { version, depth: self.depth + 1, path }
     }
 
-    /// The key of another version's node at the same position.
+    /// The key of the tree node at the same position in another version.
     pub(super) fn of_version(&self, version: u64) -> Self {
         Self { version, ..*self }
     }

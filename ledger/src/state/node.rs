@@ -8,9 +8,9 @@
 //! | 1 the tree's only leaf, only at a root | leaf |
 //! | 2 branch | bitmap of children (2), bitmap of leaf children (2), then the children in nibble order |
 //!
-//! Bit `n` of a bitmap stands for nibble `n`. A child branch is encoded as age, hash (32). A leaf is encoded as age,
-//! key hash (32), value hash (32). The age is the node's own version minus the version that wrote the child. It is
-//! encoded in LEB128 and usually takes one or two bytes.
+//! Bit `n` of a bitmap stands for nibble `n`. A child branch is encoded as its age and its 32-byte hash. A leaf is
+//! encoded as its age, its key hash and its value hash (32 bytes each). The age is the node's own version minus the
+//! version that wrote the child. It is encoded in LEB128 and usually takes one or two bytes.
 //!
 //! A node's hash does not cover the version numbers of its children. Those numbers are protected by the record's
 //! checksum (called its seal; see `store`).
@@ -25,7 +25,7 @@ use super::error::StateError;
 use super::hashing::{EMPTY_ROOT, NIBBLES};
 use super::key::NodeKey;
 
-/// A tree node. `B` is how its branch is held: by value, by reference or by index.
+/// A tree node. `B` determines how a branch is held: by value, by reference or by index.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum TreeNode<B = Arc<Branch>> {
     Empty,

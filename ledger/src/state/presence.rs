@@ -61,7 +61,7 @@ pub fn encode(is_present: bool) -> [u8; 1] {
     [u8::from(is_present)]
 }
 
-/// Decodes a record: whether the address has a value.
+/// Decodes a presence record, and returns whether the address has a value.
 pub fn decode(key: &[u8], record: &[u8]) -> Result<bool, StateError> {
     match record {
         [0] => Ok(false),

@@ -15,12 +15,12 @@ use super::source::{NodeSource, load_branch, load_root};
 /// What is at the end of an address's path through the tree.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ProofEnd {
-    /// The address's own leaf: it has a value.
+    /// The leaf for this address: the address has a value.
     Present,
     /// An empty subtree: the address has no value.
     Vacant,
-    /// The leaf of another address, so this address has no value. The leaf is the only one in the subtree where this
-    /// address would be.
+    /// The path ends at the leaf of another address, so this address has no value. That leaf is the only one in the
+    /// subtree where this address would be.
     Other {
         /// SHA-256 of the other address.
         key_hash: Hash,

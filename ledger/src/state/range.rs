@@ -11,7 +11,7 @@ use super::presence::{self, KEY_BYTES, PresenceCursor};
 pub struct StateQuery {
     /// Only addresses with this prefix.
     pub prefix: AddressPrefix,
-    /// Reads the state after the block at this height.
+    /// The scan sees the state as it was after the block at this height.
     pub height: u64,
     /// The address at which the scan starts, inclusive. In a reverse scan it is the upper bound.
     pub start: Option<Address>,

@@ -44,7 +44,7 @@ impl LoadedBranch<'_> {
 
 /// A store of tree nodes.
 pub trait NodeSource {
-    /// The record of a node; `None` if there is none.
+    /// Returns the stored record of a tree node, or `None` if there is none.
     fn record(&self, key: &NodeKey) -> Result<Option<&[u8]>, StateError>;
 
     /// Returns the node if it is in memory, either because this process wrote it or because it was already read and

@@ -25,7 +25,7 @@ pub(super) fn holds(key: &NodeKey) -> bool {
     key.depth() < LEVELS
 }
 
-/// The cached nodes. The function `place` gives each node's index.
+/// The cached tree nodes. The function `place` computes each node's index in the vector.
 pub struct Top(RwLock<Vec<VersionedBranch>>);
 
 /// A cached node and the version that wrote it; `None` if no node is cached at this position.

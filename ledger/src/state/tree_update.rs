@@ -1,4 +1,4 @@
-//! The result of applying a block's changes to the tree, before it is stored.
+//! The result of applying a block's changes to the tree. The result is not stored yet.
 
 use std::ops::Range;
 
@@ -31,8 +31,8 @@ pub struct TreeUpdate {
     /// If `k` is the oldest version kept ([`super::tree::oldest_kept`]), the stale nodes of versions `1..=k` can be
     /// deleted. This leaves exactly the nodes reachable from versions `k` and above.
     pub stale: Vec<NodeKey>,
-    /// The values that are in version `version - 1` but not in `version`, in ascending order. Each is identified by the
-    /// version that wrote it and its address.
+    /// The values that are in version `version - 1` but not in `version`, in ascending order. Each is a pair: the
+    /// version that wrote the value, and the value's address.
     pub stale_values: Vec<(u64, Address)>,
     /// Addresses that gained a value (`true`) or lost their value (`false`).
     pub presence: Vec<(Address, bool)>,

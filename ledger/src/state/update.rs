@@ -140,7 +140,7 @@ impl Update<'_> {
         Ok(copy)
     }
 
-    /// Copies a branch into the update and returns its index. The copy is cloned directly into the vector, without a
+    /// Copies a branch into the update and returns its index. The branch is cloned directly into the vector, without a
     /// temporary.
     fn take(&mut self, branch: &Branch) -> usize {
         self.made.branches.extend_from_slice(std::slice::from_ref(branch));

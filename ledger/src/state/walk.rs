@@ -14,7 +14,7 @@ use super::source::{LoadedBranch, NodeSource, load_branch, load_root};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct VersionChange {
     pub(crate) root: Hash,
-    /// The number of nodes that the version wrote.
+    /// The number of tree nodes that were written for this version.
     pub(crate) written: u64,
     /// Keys of the nodes reachable from the previous version but not from this one.
     pub(crate) stale: BTreeSet<NodeKey>,

@@ -17,8 +17,8 @@ use crate::store::{Snapshot, StoreError, Writer, schema};
 /// reasons: after a power loss, the node re-executes its last blocks, and a block may be executed on a parent below the
 /// head.
 const LEAST_KEPT: NonZeroU64 = NonZeroU64::new(64).unwrap();
-/// The maximum number of versions pruned per block. Each block adds one version, so pruning two clears the backlog in
-/// reasonable time after the number of kept versions is lowered.
+/// The maximum number of versions pruned per block. Each block adds one version. If the number of kept versions is
+/// lowered, pruning two versions per block clears the backlog in reasonable time.
 const STEPS_PER_BLOCK: u32 = 2;
 
 /// The oldest version in the state store.

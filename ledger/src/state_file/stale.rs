@@ -25,7 +25,7 @@ const PRESENCE: u8 = 2;
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Stale {
     pub(crate) nodes: Vec<NodeKey>,
-    /// Each value, identified by the version that wrote it and by its address.
+    /// The unreachable values. Each is identified by its address and the version that wrote it.
     pub(crate) values: Vec<(u64, Address)>,
     /// Addresses whose older presence records may no longer be needed.
     pub(crate) presence: Vec<Address>,
@@ -40,7 +40,7 @@ impl Stale {
         }
     }
 
-    /// Encodes the list as parts. An empty list has no parts.
+    /// Encodes the list, split into parts. An empty list produces no parts.
     pub(crate) fn encode(&self) -> Vec<Vec<u8>> {
         let mut parts = EncodedParts(Vec::new());
         for key in &self.nodes {

@@ -77,8 +77,8 @@ impl Chain {
         digest(&self.folder.path().join(FileKind::Merkle.file_name())).unwrap()
     }
 
-    /// Checks all reads at all heights: kept heights must return their full state, and pruned ones must return
-    /// `NoState`.
+    /// Checks every kind of read at every height. Reads at retained heights must return the full state, and reads at
+    /// pruned heights must return `NoState`.
     fn check_reads(&self, oldest: u64) {
         let ledger = self.open();
         let reader = ledger.reader();
@@ -129,7 +129,8 @@ impl Chain {
 #[test]
 fn only_kept_versions_are_readable_and_they_are_complete() {
     let chain = Chain::new(100, (1, 16));
-    // A setting below 64 is treated as 64. The setting takes effect with the next block.
+    // The number of kept versions is set to 16, but any value below 64 is treated as 64. The setting takes effect with
+    // the next block.
     chain.check_reads(37);
     let summary = chain.verify().unwrap();
     assert_eq!((summary.state_oldest, summary.executed_height), (37, Some(100)));
@@ -157,7 +158,8 @@ fn the_same_chain_always_makes_the_same_state_file() {
     let expected = chain.digest();
     drop(Ledger::open(&OpenOptions { rebuild: true, ..options(chain.folder.path()) }).unwrap());
     assert_eq!(chain.digest(), expected, "rebuilt");
-    // When one write transaction commits many blocks, pruning must read stale lists that are not yet committed.
+    // When one write transaction commits many blocks, pruning must read lists of stale records that the transaction has
+    // not committed yet.
     let folder = tempfile::tempdir().unwrap();
     let ledger = Ledger::open(&options(folder.path())).unwrap();
     for group in chain.blocks.chunks(80) {
@@ -191,8 +193,8 @@ fn receipts_that_lag_behind_are_rebuilt_while_the_state_is_kept() {
 
 #[test]
 fn a_state_ahead_of_the_receipts_is_not_pruned_twice() {
-    // The setting is made late, so there is a pruning backlog and every later block prunes the maximum number of
-    // versions.
+    // The number of kept versions is set late in the chain, so there is a pruning backlog and every later block prunes
+    // the maximum number of versions.
     let chain = Chain::new(90, (80, 64));
     let short = Chain::new(85, (80, 64));
     let expected = chain.digest();
@@ -218,7 +220,7 @@ fn a_block_is_executed_although_its_base_state_is_pruned_meanwhile() {
         let begun_on = std::cell::RefCell::new(Vec::new());
         let execute = |view: &ParentView| {
             begun_on.borrow_mut().push(view.base_height());
-            // Commit all blocks in the middle of the first execution, which prunes its base state.
+            // While the first execution is running, commit all blocks. The commit prunes that execution's base state.
             if ledger.head().height == 0 {
                 ledger.commit(&executed)?;
             }

@@ -9,7 +9,7 @@ use super::{File, FileKind, FileName, Snapshot, StoreError, Writer};
 /// The size of one of the ledger's files.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FileUse {
-    /// The file name without folders.
+    /// The file's name, without the directory part.
     pub name: String,
     pub bytes: u64,
     /// The size of the memory map, which grows with the file.
@@ -24,7 +24,7 @@ impl FileUse {
     }
 }
 
-/// LMDB's statistics of a file.
+/// LMDB's statistics for a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FileStats {
     /// The map size stored in the file.
@@ -35,7 +35,7 @@ pub struct FileStats {
     pub page_bytes: u32,
     pub last_page: usize,
     pub last_transaction: usize,
-    /// Levels of the B-tree.
+    /// The number of levels in the B-tree.
     pub depth: u32,
     pub branch_pages: usize,
     pub leaf_pages: usize,

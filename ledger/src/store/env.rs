@@ -25,8 +25,8 @@ pub enum Durability {
     EveryCommit,
     /// Each commit keeps the file consistent, but a power loss may undo the commits since the last [`File::sync`].
     UntilSync,
-    /// A power loss before [`File::sync`] may leave the file inconsistent. Use this only for files that nothing else
-    /// uses until they are synced.
+    /// A power loss before [`File::sync`] may leave the file inconsistent. Use this only if nothing else uses the file
+    /// before it is synced.
     OnlySync,
 }
 
@@ -40,7 +40,7 @@ pub struct FileOptions {
 }
 
 impl FileOptions {
-    /// Opens an existing file with the map size stored in it.
+    /// Options for opening an existing file, using the map size stored in the file.
     pub const EXISTING: Self = Self { durability: Durability::EveryCommit, map_bytes: 0, must_exist: true };
 }
 
@@ -151,7 +151,7 @@ impl File {
         self.env.read_txn().map(PageHold).map_err(|source| self.error("reading", source))
     }
 
-    /// The size of all pages, free ones included.
+    /// The total size of all pages, including free pages.
     pub(crate) fn bytes(&self) -> u64 {
         let _pass = self.gate.enter();
         self.used_bytes() as u64
@@ -169,7 +169,7 @@ impl File {
     /// refused.
     pub fn sync(&self) -> Result<(), StoreError> {
         self.check_intact()?;
-        // Syncing accesses the map.
+        // A sync accesses the memory map, so it must pass the gate.
         let _pass = self.gate.enter();
         self.env.force_sync().map_err(|source| {
             self.refuse_writes();
@@ -213,16 +213,16 @@ impl File {
     /// Fails if the process cannot get that much address space. The map is then unchanged.
     #[allow(unsafe_code)]
     pub(super) fn remap(&self, bytes: usize) -> Result<(), Errno> {
-        // LMDB unmaps the old map before it requests the new one, and has no map if that fails. So check first that the
-        // address space is available.
+        // LMDB unmaps the old map before it requests the new one, so it is left without a map if the request fails.
+        // Check first that the address space is available.
         // SAFETY: this creates a mapping at an address that the system chooses, and removes it before anything uses it.
         unsafe {
             let place = mmap_anonymous(std::ptr::null_mut(), bytes, ProtFlags::empty(), MapFlags::PRIVATE)?;
             munmap(place, bytes)?;
         }
-        // SAFETY: no transaction of this process may access the map meanwhile. Writers hold `turn` and readers hold a
-        // gate pass; this module ensures that all of them do. A [`PageHold`] is a transaction too, but it cannot read, and
-        // ending it changes only the reader table (`mdb_txn_end`).
+        // SAFETY: no transaction in this process may access the map during the resize. This module ensures that every
+        // writer holds `turn` and every reader holds a gate pass. A [`PageHold`] is a transaction too, but it cannot
+        // read, and ending it changes only the reader table (`mdb_txn_end`).
         if let Err(error) = unsafe { self.env.resize(bytes) } {
             // Any further access to the map would be invalid. Aborting is safe: it leaves the file consistent.
             tracing::error!(file = self.name, %error, "cannot resize the memory map; aborting");
@@ -233,11 +233,11 @@ impl File {
     }
 }
 
-/// Keeps the pages of one state of the file from being overwritten.
+/// Prevents the pages of one version of the file from being overwritten.
 pub(super) struct PageHold<'a>(RoTxn<'a, WithoutTls>);
 
 impl PageHold<'_> {
-    /// The id of the transaction that wrote this state.
+    /// The id of the LMDB transaction that wrote the held state of the file.
     pub(super) fn transaction_id(&self) -> u64 {
         self.0.id() as u64
     }

@@ -34,7 +34,7 @@ pub fn newest_in(directory: &Path) -> Result<Option<Epoch>, StoreError> {
     after(blocks.newest(), &blocks.read_block(head.height)?.header)
 }
 
-/// The epoch that the children of a stored block belong to. `None` means epoch 0.
+/// Returns the epoch to which a child of the given stored block belongs. `None` means epoch 0.
 pub(crate) fn after(file: &File, header: &BlockHeader) -> Result<Option<Epoch>, StoreError> {
     let number = header.next_epoch();
     (number > 0).then(|| read(file, number)).transpose()

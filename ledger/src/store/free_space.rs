@@ -5,7 +5,8 @@ use std::path::Path;
 use super::{File, StoreError};
 
 /// The disk space that must stay free, in bytes. It leaves room for two concurrent writes: one to the vote store and
-/// one to another store. A write larger than half the reserve needs free space for its own size plus half the reserve.
+/// one to another store. If a write is larger than half the reserve, the free space must be at least the size of the
+/// write plus half the reserve.
 pub const RESERVE_BYTES: u64 = 32 << 20;
 
 /// The number of free bytes that this process's user can use on the disk containing `folder`.

@@ -117,7 +117,7 @@ impl ReaderTable {
     }
 
     /// Whether another process has the data file open. The calling process must not have the data file open: this
-    /// method opens and closes the table, which would release the caller's fcntl locks on it.
+    /// method opens and closes the reader table, which would release the caller's fcntl locks on that table.
     pub(super) fn is_held(&self) -> std::io::Result<bool> {
         let table = match OpenOptions::new().read(true).write(true).open(&self.0) {
             // On a read-only file system no process can have a reader table.

@@ -14,7 +14,7 @@ pub enum FileKind {
     Merkle = 2,
     /// The receipt store: receipts and rejections.
     Receipts = 3,
-    /// The vote store: this node's votes, certificates, and bodies of blocks that are not committed yet.
+    /// The vote store. It holds this node's votes, the certificates, and the bodies of uncommitted blocks.
     Consensus = 4,
 }
 
@@ -47,7 +47,8 @@ pub struct FileName {
 }
 
 impl FileName {
-    /// The highest file number. The files with this number are never closed, since no pair can follow them.
+    /// The highest file number. The block file and the receipts file with this number are never closed, since no files
+    /// can follow them.
     pub const LAST_NUMBER: u16 = 256;
 
     pub fn first(kind: FileKind) -> Self {
@@ -82,7 +83,8 @@ impl FileName {
         Self::all_in(directory).ok()?.into_iter().find(|name| name.path_in(directory).exists())
     }
 
-    /// The name of a store's highest-numbered file, or of its first file if none is found.
+    /// The name of the highest-numbered file of this kind. If none is found, returns the name that the first file would
+    /// have.
     pub fn newest_in(directory: &Path, kind: FileKind) -> Self {
         let names = Self::all_in(directory).unwrap_or_default();
         names.into_iter().rfind(|name| name.kind == kind).unwrap_or(Self::first(kind))
@@ -93,9 +95,9 @@ impl FileName {
         Self::all_in(directory).is_ok_and(|names| names.iter().any(|name| name.number > 1))
     }
 
-    /// The stores whose first file is missing from a directory. If there are several pairs of files, the block and
-    /// receipt stores are left out: opening those stores gives a better error, which names the heights in the missing
-    /// file.
+    /// Lists the stores whose first file is missing from a directory. If there are several pairs of files, the block
+    /// and receipt stores are not listed, because opening them gives a better error: it names the heights that the
+    /// missing file held.
     pub fn missing_stores(directory: &Path) -> Vec<FileKind> {
         let has_later_pairs = Self::has_later_pairs(directory);
         let kinds = FileKind::ALL.into_iter().filter(|kind| !(has_later_pairs && kind.is_numbered()));

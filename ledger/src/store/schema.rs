@@ -1,5 +1,5 @@
-//! Keys and small values of the four stores (`ledger/FORMAT.md`). Each key is a tag byte that selects a table, followed
-//! by the key within that table. Integers are big-endian.
+//! The encodings of the keys and small values in the four stores (`ledger/FORMAT.md`). Each key is a tag byte that
+//! selects a table, followed by the key within that table. Integers are big-endian.
 
 use std::ops::{Deref, Range};
 
@@ -37,7 +37,7 @@ pub(crate) const EPOCH: u8 = 0x08;
 pub(super) const INHERITED: [u8; 4] = [META[0], HEAD[0], ROLLBACK, EPOCH];
 
 pub(crate) const REJECTION: u8 = 0x02;
-/// This is the receipt store's highest tag, so that new receipts are appended at the end of the B-tree.
+/// This tag is the highest in the receipt store, so that new receipts are appended at the end of the B-tree.
 pub(crate) const RECEIPT: u8 = 0x03;
 
 pub(crate) const STATE_OLDEST: &[u8] = &[0x02];

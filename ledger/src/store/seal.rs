@@ -1,9 +1,9 @@
 //! The seal of a record: a checksum of its key and value, stored at the end of the value. LMDB's pages have no
 //! checksums, so without seals a byte corrupted on disk would be served as valid data.
 //!
-//! A CRC-32 detects every change confined to 32 consecutive bits, and misses only one in 4 billion other changes.
-//! Protection against tampering comes from elsewhere: hashes tie blocks, receipts and state to the headers, and
-//! signatures protect votes.
+//! A CRC-32 detects every change confined to 32 consecutive bits. Of all other changes, it misses only one in 4
+//! billion. Protection against tampering comes from elsewhere: hashes tie blocks, receipts and state to the headers,
+//! and signatures protect votes.
 
 const LEN: usize = 4;
 /// The key of the meta record. It is the only record without a seal, because it identifies the file's format.

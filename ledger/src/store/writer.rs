@@ -1,4 +1,4 @@
-//! Write transactions.
+//! LMDB write transactions.
 
 use std::io::Write as _;
 
@@ -21,16 +21,16 @@ pub struct Writer<'a> {
 
 /// An upper bound on the disk space that a write needs. All fields are in bytes.
 struct WriteSize {
-    /// Keys and values written.
+    /// The total size of the keys and values written.
     bytes: usize,
-    /// Existing pages that the write may have modified.
+    /// The size of the existing pages that the write may have modified.
     changed: usize,
-    /// All existing pages.
+    /// The size of all existing pages.
     changeable: usize,
 }
 
 impl WriteSize {
-    /// The estimated total: the new pages, assumed to be half full, plus the copies of modified pages.
+    /// The estimated size of the write: the new pages, assumed to be half full, plus the copies of modified pages.
     fn all(&self) -> u64 {
         self.bytes.saturating_mul(2).saturating_add(self.changed.min(self.changeable)) as u64
     }

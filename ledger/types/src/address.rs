@@ -81,7 +81,7 @@ mod tests {
 
     #[test]
     fn prefixes_are_whole_lower_case_bytes() {
-        assert!("1cf126".parse::<Address>().is_err(), "a bare namespace is not an address");
+        assert!("1cf126".parse::<Address>().is_err(), "a bare namespace must not parse as an address");
         let address = Address::from_parts("1cf126", &"0".repeat(64)).unwrap();
         for good in ["", "1c", "1cf126", &address.to_string()] {
             assert!(good.parse::<AddressPrefix>().unwrap().covers(&address), "{good}");

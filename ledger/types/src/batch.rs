@@ -108,7 +108,7 @@ impl Batch {
         let header =
             proto::BatchHeader::decode(header_bytes.clone()).map_err(|_| BatchError::HeaderNotDecodable)?;
         let signer = header.signer_public_key.parse().map_err(BatchError::SignerKey)?;
-        // Avoids `collect`: collecting `Result`s loses the size hint, so the vector would reallocate as it grows.
+        // Do not use `collect`: collecting `Result`s loses the size hint, so the vector would reallocate as it grows.
         let mut checked = Vec::with_capacity(transactions.len());
         for (index, transaction) in transactions.enumerate() {
             let transaction = transaction.map_err(|error| BatchError::Transaction { index, error })?;

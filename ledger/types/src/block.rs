@@ -111,7 +111,8 @@ impl BlockHeader {
     }
 }
 
-/// Why a batch was not committed. It is part of the block, so all nodes agree on it permanently.
+/// The reason why a batch was not committed. The rejection is stored in the block, so all nodes agree on it
+/// permanently.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Rejection {
     pub batch: BatchId,
@@ -149,7 +150,7 @@ pub enum RejectionReason {
 }
 
 impl RejectionReason {
-    /// The reason with this stored number.
+    /// Converts a stored numeric code to a reason.
     pub fn from_code(code: u16) -> Option<Self> {
         use RejectionReason as R;
         [

@@ -142,8 +142,8 @@ impl Certified {
     }
 
     /// Reconstructs the statement that a signer signed, given that signer's `from_view`. Returns `None` if no honest
-    /// validator would sign it: `from_view` must equal the view in a vote for a block, and must not exceed the view in
-    /// a NULLIFY.
+    /// validator would sign it. In a vote for a block, `from_view` must equal the view. In a NULLIFY, it must not
+    /// exceed the view.
     pub fn statement(&self, from_view: u64) -> Option<Statement> {
         match *self {
             Self::Notarization(candidate) => {
@@ -233,7 +233,7 @@ impl Certificate {
     }
 
     /// The first view that the certificate covers. A nullification covers only the views that all signers abandoned, so
-    /// this is their highest `from_view`. For other certificates, it is the certificate's view.
+    /// it starts at the highest `from_view` among their votes. Any other certificate starts at its own view.
     pub fn from_view(&self) -> u64 {
         self.votes.values().map(|vote| vote.from_view).max().unwrap_or(self.view())
     }
@@ -246,7 +246,7 @@ impl Certificate {
         is_its_view && height == header.height && block == header.id()
     }
 
-    /// Whether this is a nullification that covers the view.
+    /// Whether this is a nullification that covers `view`.
     pub fn nullifies(&self, view: u64) -> bool {
         matches!(self.certified, Certified::Nullification { .. })
             && (self.from_view()..=self.view()).contains(&view)

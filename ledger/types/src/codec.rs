@@ -73,11 +73,11 @@ impl Encoder {
         self.u32(len).raw(bytes)
     }
 
-    /// Appends a `u32` length and whatever the closure writes.
+    /// Appends whatever the closure writes, prefixed with its length as a `u32`.
     pub fn framed(&mut self, write: impl FnOnce(&mut Self)) -> &mut Self {
         let at = self.u32(0).0.len();
         write(self);
-        let len = u32::try_from(self.0.len() - at).expect("invariant: no field reaches 4 GiB");
+        let len = u32::try_from(self.0.len() - at).expect("invariant: every field is shorter than 4 GiB");
         self.0[at - 4..at].copy_from_slice(&len.to_be_bytes());
         self
     }
@@ -163,7 +163,7 @@ impl Decoder {
         Err(CodecError::BadValue { at: self.at, what })
     }
 
-    /// Refuses trailing bytes.
+    /// Fails if any input remains unread.
     pub fn finish(self) -> Result<(), CodecError> {
         match self.input.len() - self.at {
             0 => Ok(()),

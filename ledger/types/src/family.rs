@@ -29,7 +29,7 @@ pub trait TransactionFamily: Send + Sync {
 pub struct FamilyDescription {
     /// The family's names: the primary name first, then any aliases.
     pub names: &'static [&'static str],
-    /// The only version implemented.
+    /// The family's version. Only this one version is implemented.
     pub version: &'static str,
     /// The namespaces that the family writes, 6 hex characters each.
     pub namespaces: &'static [&'static str],
@@ -49,7 +49,7 @@ pub trait FamilyRegistry: Send + Sync {
     fn describe_all(&self) -> Vec<FamilyDescription>;
 }
 
-/// A transaction's access to the state and to its own receipt.
+/// The interface through which a transaction accesses the state and its own receipt.
 pub trait Context {
     /// Reads the value at an address. The transaction's declared inputs must cover the address.
     fn get(&mut self, address: &Address) -> Result<Option<Bytes>, ContextError>;

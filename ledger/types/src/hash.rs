@@ -1,4 +1,4 @@
-//! The hash functions of the ledger, and a 32-byte digest.
+//! The ledger's hash functions, and a type for 32-byte digests.
 
 use ring::digest::{Algorithm, Context, SHA256, SHA512, SHA512_256};
 use sha2::block_api::compress256;
@@ -38,8 +38,8 @@ fn sha2(parts: &[&[u8]]) -> [u8; 32] {
 const INITIAL: [u32; 8] =
     [0x6a09_e667, 0xbb67_ae85, 0x3c6e_f372, 0xa54f_f53a, 0x510e_527f, 0x9b05_688c, 0x1f83_d9ab, 0x5be0_cd19];
 
-/// The longest message that fits into two 64-byte blocks. Padding takes at least 9 bytes: the byte 0x80 and the 8-byte
-/// message length.
+/// The length of the longest message that fits into two 64-byte blocks. Padding takes at least 9 bytes: the byte 0x80
+/// and the 8-byte message length.
 const SHORT: usize = 2 * 64 - 9;
 
 /// Pads and hashes a message of at most [`SHORT`] bytes in one call. Returns `None` for a longer message. Every Merkle

@@ -14,7 +14,7 @@ pub const ROLE_PREFIX: &str = "00001d01";
 
 /// The setting with the public keys that may change policies and roles, comma-separated.
 pub const ALLOWED_KEYS: &str = "sawtooth.identity.allowed_keys";
-/// The wildcard that matches every key in a policy entry.
+/// The wildcard for policy entries. It matches every key.
 pub const ANY_KEY: &str = "*";
 /// The policy that is used when no role applies.
 pub const DEFAULT_POLICY: &str = "default";
@@ -52,7 +52,7 @@ pub fn role_address(name: &str) -> Address {
     address(ROLE_PREFIX, [14, 16, 16, 16].map(|length| (parts.next().unwrap_or(""), length)))
 }
 
-/// The prefix, followed by the given number of hex characters from the SHA-256 of each part.
+/// Builds an address from `prefix` and the SHA-256 hash of each part, truncated to the given number of hex characters.
 fn address<const N: usize>(prefix: &str, parts: [(&str, usize); N]) -> Address {
     let mut address = prefix.to_owned();
     for (part, length) in parts {

@@ -1,4 +1,4 @@
-//! Typed identifiers of fixed length. People and clients see them as lower-case hex.
+//! Typed, fixed-length identifiers. They are shown to users and clients as lower-case hex.
 
 use thiserror::Error;
 
@@ -6,7 +6,7 @@ use thiserror::Error;
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 #[error("expected {expected} lower-case hex characters")]
 pub struct ParseIdError {
-    /// The number of hex characters.
+    /// The expected number of hex characters.
     pub expected: usize,
 }
 
@@ -83,11 +83,11 @@ fixed_bytes! {
     BatchId, 64
 }
 fixed_bytes! {
-    /// SHA-512 of `"dgt-block"` and the encoded header.
+    /// SHA-512 of `"dgt-block"` followed by the encoded header.
     BlockId, 64
 }
 fixed_bytes! {
-    /// SHA-512/256 of `"dgt-net"` and the canonical network file.
+    /// SHA-512/256 of `"dgt-net"` followed by the canonical network file.
     NetworkId, 32
 }
 fixed_bytes! {

@@ -4,7 +4,8 @@ pub const REST_BODY_BYTES: usize = 10 * 1024 * 1024;
 pub const BATCHES_PER_LIST: usize = 1_000;
 pub const TRANSACTIONS_PER_BATCH: usize = 1_000;
 pub const PAYLOAD_BYTES: usize = 1024 * 1024;
-/// Applies to inputs, outputs and dependencies separately.
+/// The maximum number of inputs in a transaction. The same limit applies separately to its outputs and to its
+/// dependencies.
 pub const ADDRESSES_PER_TRANSACTION: usize = 1_000;
 /// The maximum length of an input, output or dependency. A dependency has 128 characters, and an address has 70.
 pub const ADDRESS_BYTES: usize = 128;
@@ -26,7 +27,7 @@ pub const BLOCK_BYTES: usize = 8 * 1024 * 1024;
 pub const POOL_BYTES: usize = 64 * 1024 * 1024;
 /// The maximum number of batches in the pool.
 pub const POOL_BATCHES: usize = 20_000;
-/// The maximum number of batches in the pool that wait for a dependency.
+/// The maximum number of pool batches that may be waiting for a dependency.
 pub const POOL_WAITING_BATCHES: usize = 10_000;
 /// How long a batch waits for a missing dependency before it is rejected.
 pub const DEPENDENCY_WAIT_MS: u64 = 1_200_000;

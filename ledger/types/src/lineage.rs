@@ -55,7 +55,7 @@ impl Lineage {
         Self { first: self.first, rollbacks: self.rollbacks.iter().take(rollbacks).copied().collect() }
     }
 
-    /// The id that comes from the network file.
+    /// The network's original id, which is derived from the network file.
     pub fn first(&self) -> NetworkId {
         self.first
     }
@@ -65,7 +65,7 @@ impl Lineage {
         self.rollbacks.last().map_or(self.first, |(_, id)| *id)
     }
 
-    /// The rollbacks in order, each with the network's id after it.
+    /// The rollbacks in order, each paired with the network id that resulted from it.
     pub fn rollbacks(&self) -> &[(Rollback, NetworkId)] {
         &self.rollbacks
     }
@@ -118,7 +118,11 @@ mod tests {
         let bytes = [&b"dgt-rollback"[..], &[7; 32], &[0, 0, 0, 0, 0, 0, 1, 2], &[9; 64]].concat();
         assert_eq!(lineage.current().0, sha512_256(&[&bytes]).0);
         let again = lineage.clone().then(to(258, 9));
-        assert_ne!(again.current(), lineage.current(), "a second rollback to the same block makes a new id");
+        assert_ne!(
+            again.current(),
+            lineage.current(),
+            "rolling back to the same block again must change the id"
+        );
         assert_eq!(again.up_to(1), lineage);
         assert!(lineage.is_begin_of(&again) && !again.is_begin_of(&lineage));
     }

@@ -25,7 +25,7 @@ pub enum Protocol {
     Protocol::NEWEST
 )]
 pub struct UnknownProtocol {
-    /// The value of the setting, which applies to the next block.
+    /// The protocol version that the setting requires for the next block.
     pub needed: u64,
 }
 
@@ -33,7 +33,7 @@ impl Protocol {
     /// The newest rules that this program supports.
     pub const NEWEST: Self = Self::V2;
 
-    /// The value of the setting that selects these rules.
+    /// The version number that selects these rules in the `dgt.protocol` setting.
     pub fn number(self) -> u64 {
         match self {
             Self::V1 => 1,

@@ -23,7 +23,7 @@ pub const fn flat_quorum(size: usize) -> usize {
     2 * size / 3 + 1
 }
 
-/// The thresholds of a committee.
+/// The quorum thresholds of a committee.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Quorum {
     rule: QuorumRule,
@@ -123,7 +123,7 @@ impl Quorum {
     pub fn may_fail(&self, up: impl IntoIterator<Item = ValidatorId>) -> Option<usize> {
         let counts = self.counts(up);
         let in_total = counts.iter().sum::<usize>().checked_sub(self.flat_quorum)?;
-        // For each cluster that has its node quorum, how many failures would break that quorum.
+        // For each cluster that meets its node quorum, the number of node failures that would break that quorum.
         let mut margins: Vec<usize> = counts
             .iter()
             .zip(&self.node_quorums)

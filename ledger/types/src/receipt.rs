@@ -12,7 +12,7 @@ pub struct Receipt {
     pub transaction: TransactionId,
     /// All writes in address order, then all deletions in address order.
     pub state_changes: Vec<StateChange>,
-    /// In the order in which the family added them.
+    /// Events, in the order in which the family added them.
     pub events: Vec<Event>,
     /// Opaque data, in the order in which the family added it.
     pub data: Vec<Bytes>,

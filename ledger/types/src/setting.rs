@@ -11,7 +11,7 @@ use crate::proto::families::Setting;
 pub const NAMESPACE: &str = "000000";
 /// The public keys that may propose and vote, comma-separated.
 pub const AUTHORIZED_KEYS: &str = "sawtooth.settings.vote.authorized_keys";
-/// How many accepting votes a proposal needs.
+/// How many votes in favour a proposal needs.
 pub const APPROVAL_THRESHOLD: &str = "sawtooth.settings.vote.approval_threshold";
 /// The open proposals. Only the settings family writes them.
 pub const PROPOSALS: &str = "sawtooth.settings.vote.proposals";
@@ -32,7 +32,7 @@ pub const DEC_FAUCET: &str = "dgt.dec.faucet";
 pub const CONTAINER_ADMINS: &str = "dgt.container.admins";
 /// How many versions of the state are kept.
 pub const KEEP_VERSIONS: &str = "dgt.state.keep_versions";
-/// The rules by which the next block is executed ([`Protocol`](crate::Protocol)).
+/// The version of the rules under which the next block is executed ([`Protocol`](crate::Protocol)).
 pub const PROTOCOL: &str = "dgt.protocol";
 /// The previous value of [`PROTOCOL`]. This entry is stored at the address of [`PROTOCOL`], not at the address derived
 /// from its own key. A direct vote on this key would write to the derived address, so no vote can forge the entry.

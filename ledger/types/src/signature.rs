@@ -24,7 +24,7 @@ pub enum SignatureError {
     /// The bytes are not a point on the curve.
     #[error("the public key is not a valid {0} key")]
     KeyInvalid(Curve),
-    /// For secp256k1, this includes a high S.
+    /// Also returned for a secp256k1 signature with a high S value.
     #[error("the {0} signature does not verify")]
     Invalid(Curve),
 }
@@ -33,7 +33,7 @@ pub enum SignatureError {
 pub enum Curve {
     /// ECDSA over secp256k1, which existing clients use.
     Secp256k1,
-    /// The default of `dgt`'s own tools.
+    /// The curve that `dgt`'s own tools use by default.
     Ed25519,
 }
 

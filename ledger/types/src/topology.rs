@@ -44,7 +44,7 @@ impl std::fmt::Display for ValidatorId {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Validator {
-    /// Unique among all clusters and validators.
+    /// The validator's name. No other validator or cluster may have the same name.
     pub name: String,
     pub vote_key: VoteKey,
     pub net_key: NetKey,
@@ -238,7 +238,7 @@ impl Topology {
         }
     }
 
-    /// Identifies the committee.
+    /// The hash that identifies the committee.
     pub fn cfg_hash(&self) -> ConfigHash {
         let mut writer = Encoder::new();
         self.encode(&mut writer);

@@ -98,14 +98,18 @@ fn check_limits(header: &proto::TransactionHeader, payload: &Bytes) -> Result<()
     let each = |items: &[String]| items.iter().map(String::len).max().unwrap_or(0);
     let longest = each(&header.inputs).max(each(&header.outputs)).max(each(&header.dependencies));
     for (value, limit, what) in [
-        (payload.len(), limits::PAYLOAD_BYTES, "payload, in bytes,"),
+        (payload.len(), limits::PAYLOAD_BYTES, "the size of the payload, in bytes,"),
         (header.inputs.len(), limits::ADDRESSES_PER_TRANSACTION, "the number of inputs"),
         (header.outputs.len(), limits::ADDRESSES_PER_TRANSACTION, "the number of outputs"),
         (header.dependencies.len(), limits::ADDRESSES_PER_TRANSACTION, "the number of dependencies"),
-        (longest, limits::ADDRESS_BYTES, "an input, output or dependency, in bytes,"),
-        (header.nonce.len(), limits::NONCE_BYTES, "nonce, in bytes,"),
-        (header.family_name.len(), limits::FAMILY_NAME_BYTES, "family_name, in bytes,"),
-        (header.family_version.len(), limits::FAMILY_VERSION_BYTES, "family_version, in bytes,"),
+        (longest, limits::ADDRESS_BYTES, "the length of an input, output or dependency, in bytes,"),
+        (header.nonce.len(), limits::NONCE_BYTES, "the length of the nonce, in bytes,"),
+        (header.family_name.len(), limits::FAMILY_NAME_BYTES, "the length of family_name, in bytes,"),
+        (
+            header.family_version.len(),
+            limits::FAMILY_VERSION_BYTES,
+            "the length of family_version, in bytes,",
+        ),
     ] {
         if value > limit {
             return Err(TransactionError::Limit { what, limit });

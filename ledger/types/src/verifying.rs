@@ -57,7 +57,7 @@ const SMALL_ORDER: [[u8; 32]; 8] = {
     ]
 };
 
-/// A public key whose bytes are a point on the curve.
+/// A public key whose bytes are known to encode a point on the curve.
 #[derive(Clone, Copy)]
 pub(crate) struct Ed25519Key {
     bytes: [u8; 32],
@@ -88,14 +88,14 @@ pub(crate) fn secp256k1_key(bytes: &[u8; 33]) -> Option<secp256k1::PublicKey> {
 /// and s is reduced.
 #[derive(Default)]
 pub(crate) struct Strict {
-    /// The R that each verification equation expects: sB - kA.
+    /// For each signature, the point R that the verification equation expects: sB - kA.
     expected: Vec<EdwardsPoint>,
-    /// For each signature, the bytes of its R and the index that the caller gave it.
+    /// For each signature: the bytes of its R component, and the index that the caller assigned to the signature.
     claimed: Vec<([u8; 32], usize)>,
 }
 
 impl Strict {
-    /// Adds a signature. Returns `false` if the signature is invalid whether or not its equation holds.
+    /// Adds a signature. Returns `false` if it can be seen to be invalid without checking its equation.
     #[must_use]
     pub(crate) fn add(
         &mut self,
@@ -121,8 +121,8 @@ impl Strict {
         self.expected.len()
     }
 
-    /// The index of the first signature whose equation does not hold. R is compared byte by byte, so non-canonical
-    /// encodings are rejected.
+    /// The index of the first signature that fails the verification equation. R is compared byte by byte, so
+    /// non-canonical encodings are rejected.
     pub(crate) fn first_bad(&self) -> Option<usize> {
         if self.expected.is_empty() {
             // `compress_batch_alloc` would compute an inversion even for an empty list.
@@ -146,7 +146,8 @@ impl<const N: usize, K: Copy> Parsed<N, K> {
     }
 
     fn get(&self, bytes: &[u8; N], parse: impl FnOnce(&[u8; N]) -> Option<K>) -> Option<K> {
-        // Skips the first byte, which hardly varies in a compressed point, and the last, which holds a sign bit.
+        // The slot is chosen without the first byte, which hardly varies in a compressed point, or the last, which
+        // holds a sign bit.
         let slot = &self.0[usize::from(u16::from_be_bytes([bytes[1], bytes[2]])) % SLOTS];
         // If the slot is locked, parse the key instead of waiting.
         if let Ok(held) = slot.try_lock()
@@ -339,7 +340,7 @@ mod tests {
         get([1, 0, 0, 1], false);
         get([2, 0, 0, 1], true);
         get([1, 0, 0, 1], true);
-        assert_eq!(parsed.get(&[9; 4], |_| None), None, "an invalid key is not cached");
+        assert_eq!(parsed.get(&[9; 4], |_| None), None, "an invalid key must not be cached");
         assert_eq!(parsed.0.len(), SLOTS);
     }
 }

@@ -141,7 +141,7 @@ fn with_header(header: &proto::BatchHeader, transactions: Vec<proto::Transaction
     proto::Batch { header: header.into(), header_signature, transactions, trace: true, timestamp: 7 }
 }
 
-/// Checks a batch of one transaction whose header is changed before it is signed.
+/// Builds and verifies a batch with one transaction. `change` is applied to the transaction's header before signing.
 fn with(change: impl FnOnce(&mut proto::TransactionHeader)) -> Result<Verified<Batch>, BatchError> {
     let mut header = sound_header(b"payload");
     change(&mut header);
@@ -268,11 +268,15 @@ fn transactions_are_accepted_up_to_each_limit() {
         ("the number of inputs", 1_000, |h, n| h.inputs = vec!["00".into(); n]),
         ("the number of outputs", 1_000, |h, n| h.outputs = vec!["00".into(); n]),
         ("the number of dependencies", 1_000, |h, n| h.dependencies = vec!["00".into(); n]),
-        ("an input, output or dependency, in bytes,", 128, |h, n| h.inputs = vec!["0".repeat(n)]),
-        ("an input, output or dependency, in bytes,", 128, |h, n| h.dependencies = vec!["0".repeat(n)]),
-        ("nonce, in bytes,", 256, |h, n| h.nonce = "n".repeat(n)),
-        ("family_name, in bytes,", 128, |h, n| h.family_name = "f".repeat(n)),
-        ("family_version, in bytes,", 32, |h, n| h.family_version = "1".repeat(n)),
+        ("the length of an input, output or dependency, in bytes,", 128, |h, n| {
+            h.inputs = vec!["0".repeat(n)]
+        }),
+        ("the length of an input, output or dependency, in bytes,", 128, |h, n| {
+            h.dependencies = vec!["0".repeat(n)]
+        }),
+        ("the length of the nonce, in bytes,", 256, |h, n| h.nonce = "n".repeat(n)),
+        ("the length of family_name, in bytes,", 128, |h, n| h.family_name = "f".repeat(n)),
+        ("the length of family_version, in bytes,", 32, |h, n| h.family_version = "1".repeat(n)),
     ];
     for (what, limit, fill) in cases {
         assert_eq!(refused(with(|header| fill(header, limit))), None, "{what}");
@@ -283,7 +287,7 @@ fn transactions_are_accepted_up_to_each_limit() {
         check(batch_of(vec![signed(&sound_header(&payload), payload)]))
     };
     assert_eq!(refused(payload(1024 * 1024)), None);
-    assert_eq!(refused(payload(1024 * 1024 + 1)), Some(("payload, in bytes,", 1024 * 1024)));
+    assert_eq!(refused(payload(1024 * 1024 + 1)), Some(("the size of the payload, in bytes,", 1024 * 1024)));
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Detects a file's character encoding and converts it to UTF-8.
+//! Detects a file's character encoding and converts the text to UTF-8.
 
 use std::fmt;
 use std::io::{self, BufRead, BufReader, Read, Seek};

@@ -11,7 +11,7 @@ use crate::records::{CsvRecord, CsvRecords, Dialect};
 use crate::source::{ImportError, quoted};
 
 const SEPARATORS: [u8; 4] = *b",;\t|";
-/// How many records to search for the header. The header need not be the first record, because a title may precede it.
+/// The header must be among this many leading records. It need not be the first record, because a title may precede it.
 const SEARCHED: usize = 20;
 
 /// How the cells under a heading are used.
@@ -27,7 +27,7 @@ pub(crate) struct CsvHeader {
     pub(crate) dialect: Dialect,
     /// `None` if the user has supplied the headings.
     pub(crate) record: Option<CsvRecord>,
-    /// How each cell of a line is used, up to the last non-empty heading.
+    /// How the cells of a line are used: one entry per column, up to the last non-empty heading.
     pub(crate) uses: Vec<CellUse>,
     /// Whether a space follows each separator in the header. If so, all lines are assumed to be padded this way.
     pub(crate) is_padded: bool,

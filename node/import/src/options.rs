@@ -16,7 +16,7 @@ pub struct CsvOptions {
     pub nulls: Vec<String>,
     /// The headings to use for a file that has no header.
     pub headings: Vec<String>,
-    /// Maps a heading to a column with a different name.
+    /// Maps headings to columns, for columns whose name differs from the heading.
     pub mapped: Vec<(String, Identifier)>,
     /// Headings whose cells are not imported.
     pub ignored: Vec<String>,

@@ -54,7 +54,7 @@ impl<'a> CsvTable<'a> {
             .map(|header| format!("the header is on line {}; skipping the text above it", header.line));
         let missing = self
             .missing_columns()
-            .map(|it| format!("the file has no column {}, so it will be NULL", it.name));
+            .map(|it| format!("the file has no column {}, so that column will be NULL", it.name));
         let multiline =
             self.first_multiline.map(|line| format!("a quoted cell in line {line} spans several lines"));
         encoding.into_iter().chain(title).chain(multiline).chain(missing).collect()
@@ -73,8 +73,8 @@ impl<'a> CsvTable<'a> {
         Ok(self.records(file)?.map(move |record| record.map(row)))
     }
 
-    /// Returns the records below the header. Skips records whose cells are all empty. Also skips lines that contain
-    /// only spaces, unless the file has a single column, in which case the spaces could be a value.
+    /// Returns the records that follow the header. Skips records whose cells are all empty. Also skips lines that
+    /// contain only spaces, unless the file has a single column, in which case the spaces could be a value.
     fn records(
         &self,
         file: &mut (impl Read + Seek),

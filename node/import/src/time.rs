@@ -28,7 +28,7 @@ pub struct TimeOptions {
     pub order: Option<DateOrder>,
     /// The time zone for times that do not specify one. The default is UTC.
     pub zone: Option<LocalZone>,
-    /// Whether to truncate times with sub-millisecond precision instead of refusing them.
+    /// Whether times that are more precise than a millisecond are truncated instead of refused.
     pub truncates: bool,
 }
 
@@ -53,7 +53,7 @@ impl TimeOptions {
         }
     }
 
-    /// Parses only the date in `text`, with day, month and year in the given order.
+    /// Parses the date part of `text` and ignores the time. `order` gives the order of day, month and year.
     pub(crate) fn day(&self, text: &str, order: DateOrder) -> Option<i64> {
         timestamp::parse(&self.iso_date(split(text).0, order).ok()?)
     }
@@ -103,7 +103,7 @@ impl TimeOptions {
     }
 }
 
-/// Splits a text into date and time. The time begins with the digits before the first colon.
+/// Splits a string into its date and time parts. The time starts at the digits just before the first colon.
 fn split(text: &str) -> (&str, &str) {
     let Some((before, _)) = text.split_once(':') else { return (text, "00:00") };
     let date = before.trim_end_matches(|it: char| it.is_ascii_digit());

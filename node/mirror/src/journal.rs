@@ -1,4 +1,4 @@
-//! Writes container changes to the tables in sql/journal.sql.
+//! Writes container changes to the tables that sql/journal.sql defines.
 
 use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;

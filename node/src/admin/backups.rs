@@ -23,7 +23,7 @@ pub(crate) struct LiveBackups {
     home: Home,
     ledger: Arc<Ledger>,
     lineage: Lineage,
-    /// Held while a set is created or deleted.
+    /// Held while a backup set is being created or deleted.
     changing: Mutex<()>,
     progress: Mutex<Option<BackupProgress>>,
 }

@@ -1,4 +1,4 @@
-//! The node's implementation of the admin port's operator accounts and live backups.
+//! Implements two features of the admin port: operator accounts and live backups.
 
 mod backups;
 mod operators;

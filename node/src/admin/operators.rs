@@ -92,8 +92,8 @@ impl OperatorFile {
     fn write(&self, list: &OperatorList) -> Result<()> {
         let mut file = TempFile::create(&self.0, 0o600)?;
         write!(file, "{HEADING}\n{}", toml::to_string(list)?)?;
-        // Make the file world-readable, so that the node can read it even if root wrote it with a strict umask. It
-        // contains no secrets.
+        // Make the file world-readable, so that the node can read it even if root wrote it with a strict umask. The
+        // file contains no secrets.
         std::fs::set_permissions(file.path(), Permissions::from_mode(0o644))?;
         Ok(file.publish()?)
     }

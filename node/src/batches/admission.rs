@@ -1,4 +1,4 @@
-//! Admission to the pool. Nothing else adds batches to it.
+//! Admission to the pool. This is the only module that adds batches to the pool.
 
 use std::sync::Arc;
 

@@ -1,5 +1,5 @@
-//! Batches from peers whose signatures are not verified yet. If a proposal refers to such a batch, the execution thread
-//! verifies it immediately instead of requesting it from a peer.
+//! Batches that peers have sent and that are still waiting for signature verification. If a proposal refers to such a
+//! batch, the execution thread verifies it immediately instead of requesting it from a peer.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

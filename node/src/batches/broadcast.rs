@@ -11,7 +11,7 @@ use parking_lot::Mutex;
 
 use crate::network::{Links, StreamKind};
 
-/// Maximum bytes of batches per frame. A larger batch gets a frame of its own.
+/// The maximum total size of the batches in one frame, in bytes. A larger batch gets a frame of its own.
 const FRAME_BYTES: usize = 1 << 20;
 
 /// How long a batch must be pending before it is resent, in milliseconds. Also the interval between resends.
@@ -41,9 +41,9 @@ impl Broadcast {
         }
     }
 
-    /// Resends batches that have been pending for a long time to all peers, even batches that came from a peer.
-    /// Otherwise a peer that lost them would see no pending work, and would never vote to replace an idle leader. Does
-    /// nothing unless a resend is due.
+    /// Resends long-pending batches to all peers, including batches that came from a peer. Otherwise a peer that lost
+    /// them would see no pending work, and would never vote to replace an idle leader. Does nothing unless a resend is
+    /// due.
     pub(crate) fn repeat(&self, now_ms: u64) {
         let is_old = |since_ms: u64| since_ms.saturating_add(REPEAT_MS) <= now_ms;
         let mut repeated_ms = self.repeated_ms.lock();
@@ -132,9 +132,9 @@ mod tests {
             broadcast.repeat(now_ms);
             links.waiting(validator(2), StreamKind::Batches)
         };
-        assert_eq!(waiting(1_000 + REPEAT_MS - 1), 0, "the batch is too new to be resent");
+        assert_eq!(waiting(1_000 + REPEAT_MS - 1), 0, "the batch should not be resent yet");
         assert_eq!(waiting(1_000 + REPEAT_MS), 1);
-        assert_eq!(waiting(1_000 + 2 * REPEAT_MS - 1), 1, "the next resend is not due yet");
+        assert_eq!(waiting(1_000 + 2 * REPEAT_MS - 1), 1, "the next resend should not be due yet");
         assert_eq!(waiting(1_000 + 2 * REPEAT_MS), 2);
         pool.remove(&[batch(1).id]);
         assert_eq!(waiting(1_000 + 9 * REPEAT_MS), 2, "nothing should be resent once the pool is empty");

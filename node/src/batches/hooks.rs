@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-/// Calls into the engine. Cheap to clone.
+/// Callbacks into the engine. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct EngineHooks {
     /// Reports that the pool has new batches.
     pub(crate) pool_changed: Arc<dyn Fn() + Send + Sync>,
-    /// Returns the reason if the node is currently refusing client batches.
+    /// If the node is currently refusing client batches, returns the reason.
     pub(crate) not_ready: Arc<dyn Fn() -> Option<String> + Send + Sync>,
     /// Shuts the process down gracefully after a fatal error.
     pub(crate) fail: Arc<dyn Fn(String) + Send + Sync>,

@@ -22,7 +22,7 @@ use crate::thread::Joined;
 /// Per-peer limits on the number and total size of unverified frames.
 pub(super) const ARRIVING_FRAMES: usize = 512;
 const ARRIVING_BYTES: usize = 2 << 20;
-/// Maximum bytes of batches per verification job, unless a single batch is larger.
+/// The maximum total size of the batches in one verification job, unless a single batch is larger.
 const PIECE_BYTES: usize = 8 << 10;
 /// Frames larger than this are decoded on a blocking thread.
 pub(super) const SMALL_FRAME_BYTES: usize = 32 << 10;
@@ -30,8 +30,8 @@ pub(super) const SMALL_FRAME_BYTES: usize = 32 << 10;
 pub(crate) struct PeerIntake {
     quotas: PeerQuotas,
     batches: Arc<PeerBatches>,
-    // Must be declared after `batches`, so that it is dropped later. Dropping this field joins the admission thread,
-    // and that thread exits only once `batches` is gone.
+    // This field must be declared after `batches`, so that `batches` is dropped first. Dropping this field joins the
+    // admission thread, and that thread exits only once `batches` is gone.
     _admission: Joined,
 }
 
@@ -154,7 +154,7 @@ fn admit_all(checked: &Receiver<Vec<VerifiedBatch>>, admission: &Admission, engi
 fn unknown(frame: Bytes, admission: &Admission) -> Result<Vec<Batch>, String> {
     let mut batches = batch_list::decode(frame).map_err(|error| format!("invalid batch list: {error}"))?;
     if batches.len() > BATCHES_PER_LIST {
-        return Err(format!("{} batches in one frame exceed the limit", batches.len()));
+        return Err(format!("a frame has {} batches, which exceeds the limit", batches.len()));
     }
     batches.retain(|batch| {
         let decided = admission.is_decided(&batch.id).inspect_err(unreadable);

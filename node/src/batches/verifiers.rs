@@ -110,7 +110,7 @@ impl Queues {
             (false, false) if self.lead_of_clients <= 0 => BatchSource::Client,
             (false, false) => BatchSource::Peer,
             (is_empty, _) => {
-                // Neither side accumulates credit while one of them is idle.
+                // While either queue is empty, neither clients nor peers accumulate credit.
                 self.lead_of_clients = 0;
                 if is_empty { BatchSource::Peer } else { BatchSource::Client }
             }

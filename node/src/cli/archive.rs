@@ -18,7 +18,8 @@ const POLL: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Args)]
 pub(super) struct Archive {
-    /// The folder for the archive files. An existing archive is resumed, even if its files were moved elsewhere.
+    /// The folder for the archive files. If it already holds an archive, archiving resumes where it stopped, even if
+    /// the finished files have been moved out of the folder.
     #[arg(value_name = "DIR")]
     folder: PathBuf,
     /// The sources to copy from, separated by commas. Each is a node's URL or another archive's folder.

@@ -16,7 +16,7 @@ use crate::config::Settings;
 use crate::http;
 
 pub(super) const DEFAULT_URL: &str = "http://127.0.0.1:8108";
-/// Timeout of a request, in addition to the time that the node is asked to wait.
+/// The request timeout. Any time that the request asks the node to wait is added to it.
 pub(super) const PATIENCE: Duration = Duration::from_secs(30);
 /// Maximum size of a response body.
 const ANSWER_BYTES: u64 = 64 << 20;
@@ -25,7 +25,7 @@ const STATE_NOT_FOUND: u64 = 75;
 /// The error code returned when a node is not accepting batches. Older nodes start the error message with generic text,
 /// followed by [`REASON`].
 const NOT_READY: u64 = 15;
-/// Precedes the reason in an error message.
+/// The text that precedes the reason in an error message.
 const REASON: &str = "Reason: ";
 
 /// The address at which local clients reach a node that listens on `api`. A wildcard address becomes loopback.
@@ -36,7 +36,7 @@ pub(super) fn reached(mut api: SocketAddr) -> SocketAddr {
     api
 }
 
-/// The URL of a node's REST interface for clients on the same machine.
+/// The URL at which a client on the same machine can reach a node's REST interface.
 pub(super) fn rest_url(settings: &Settings) -> String {
     let scheme = if settings.tls_certificate.is_some() { "https" } else { "http" };
     format!("{scheme}://{}", reached(settings.api))

@@ -31,7 +31,7 @@ struct Cli {
 enum Command {
     /// Create a node's folder with a settings file and keys, without starting the node.
     Init(init::Init),
-    /// Prepare a node's folder to join a running network, or to replace one of its machines.
+    /// Prepare a node's folder to join a running network, or to replace one of the network's machines.
     Join(join::Join),
     /// Run a node. Without options, this runs a single-node network in ./dgt_clust/c1/dgt1.
     Start(start::Start),
@@ -79,10 +79,10 @@ enum Command {
     Status(status::Status),
     /// Show or change the log level of a running node.
     Log(log_filter::LogFilter),
-    /// Control who may use a node's admin port, with tokens and roles.
+    /// Manage the tokens and roles that control access to a node's admin port.
     #[command(subcommand)]
     Operator(operator::Operators),
-    /// Open, change and list wallets of demo tokens.
+    /// Create, update and list wallets that hold demo tokens.
     #[command(subcommand)]
     Bgt(bgt::Bgt),
     /// Create tables on the ledger, and write, import, read and export their rows.

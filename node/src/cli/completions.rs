@@ -9,7 +9,7 @@ use clap_complete::Shell;
 
 #[derive(Debug, Args)]
 pub(super) struct Completions {
-    /// The shell.
+    /// The shell to generate completions for.
     #[arg(value_enum)]
     shell: Shell,
 }
@@ -26,7 +26,7 @@ impl Completions {
 
 #[derive(Debug, Args)]
 pub(super) struct Man {
-    /// The folder for the pages, one per command. Existing pages are replaced.
+    /// The output folder. One man page is written per command, replacing any existing page.
     directory: PathBuf,
 }
 

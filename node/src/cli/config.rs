@@ -74,8 +74,8 @@ fn check_peers(home: &Home, settings: &Settings) -> Result<()> {
     let own = VoteKeys::read(home).ok().and_then(|keys| Some(keys.seat_in(topology)?.0));
     let is_complete = topology.validators().all(|(id, _)| Some(id) == own || addresses.contains_key(&id));
     match peers::refuse_strangers(&strangers) {
-        // As in `dgt start`, unknown names only cause a warning if every validator has an address: they may belong to
-        // nodes that are about to join.
+        // As in `dgt start`, if every validator has an address, unknown names cause a warning rather than an error.
+        // They may belong to nodes that are about to join.
         Err(error) if is_complete => eprintln!("warning: {error}"),
         checked => checked?,
     }

@@ -12,7 +12,7 @@ use crate::home::Home;
 /// A node's folder, and flags that override its settings file.
 #[derive(Clone, Debug, Args)]
 pub(super) struct NodeFlags {
-    /// The node's folder, which contains etc, keys, data, logs and backup.
+    /// The node's folder, which contains the subfolders etc, keys, data, logs and backup.
     #[arg(long, env = "DGT_HOME", default_value = "dgt_clust/c1/dgt1", value_name = "DIR")]
     pub(super) home: PathBuf,
     /// The settings file [default: etc/dgt.toml in the node's folder, if it exists].

@@ -9,7 +9,7 @@ use super::output::{Format, terminal_width};
 
 /// Items per request.
 const PAGE: u64 = 100;
-/// How many items a terminal shows by default.
+/// How many items are shown by default when the output is a terminal.
 const SHOWN: u64 = 20;
 
 /// The part of a list to read.
@@ -59,7 +59,7 @@ impl Window {
 pub(super) struct End {
     /// The id of the block as of which the list was read.
     pub(super) head: Option<String>,
-    /// The value of `--start` that continues the list.
+    /// The value to pass as `--start` to get the rest of the list.
     next: Option<String>,
     /// For a history query, the height below which the state was pruned.
     oldest_state: Option<String>,

@@ -29,7 +29,7 @@ impl Progress {
         self.shown = Some(Instant::now());
     }
 
-    /// Removes the line.
+    /// Erases the progress line.
     pub(super) fn clear(&self) {
         if self.shown.is_some() {
             eprint!("\r\x1b[2K");

@@ -58,8 +58,8 @@ impl QuorumChoice {
         network.with_rule(rule)
     }
 
-    /// The `--quorum` flag prefixed with `separator`, for repeating the choice in another command. Empty if the flag
-    /// was not given.
+    /// Formats the `--quorum` flag, prefixed with `separator`, so that it can be included in another command line.
+    /// Returns an empty string if the flag was not given.
     pub(super) fn flag(self, separator: &str) -> String {
         self.quorum.map(|by| format!("{separator}--quorum={}", rule_name(by.into()))).unwrap_or_default()
     }
@@ -76,8 +76,8 @@ pub(super) fn print_quorum(out: &mut dyn Write, topology: &Topology) -> Result<(
     print_advice(out, topology)
 }
 
-/// Prints a comparison of the two quorum rules if the one not in use has an advantage. Also warns if a single failure
-/// would stop the network.
+/// Prints a comparison of the two quorum rules if the rule that is not in use would have an advantage. Also warns if a
+/// single failure would stop the network.
 pub(super) fn print_advice(out: &mut dyn Write, topology: &Topology) -> Result<()> {
     if let Some(choice) = choice(topology) {
         writeln!(out, "{choice}")?;
@@ -117,7 +117,7 @@ fn choice(topology: &Topology) -> Option<String> {
         )
     } else {
         (
-            "; a fork must also overcome the clusters' own quorums",
+            "; a fork also needs quorums within the clusters",
             format!("any {overlap} faulty nodes can fork the chain"),
         )
     };

@@ -26,7 +26,7 @@ pub(super) fn annotate(document: &mut Value) {
     }
 }
 
-/// A block's time in UTC. Older nodes do not report it.
+/// A block's time in UTC, or `None` if the node is an older version that does not report it.
 pub(super) fn time_of(block: &Value) -> Option<String> {
     block.get("time_ms")?.as_str()?.parse().ok().map(utc)
 }

@@ -31,7 +31,7 @@ pub(super) struct Rollback {
     /// The network's id before the rollback. Needed only to roll back to the same block a second time.
     #[arg(long, value_name = "ID")]
     from_network: Option<NetworkId>,
-    /// Print what would be undone without changing anything.
+    /// Print what would be undone, but change nothing.
     #[arg(long)]
     dry_run: bool,
 }
@@ -42,7 +42,7 @@ enum Step {
     /// The rollback is already complete.
     None,
     Whole,
-    /// An earlier run was interrupted.
+    /// An earlier attempt at this rollback was interrupted.
     Rest,
 }
 
@@ -264,6 +264,6 @@ mod tests {
         assert_eq!(step(&once, &once, &to(5), Some(once.current())).unwrap(), Step::Whole);
         assert_eq!(step(&once, &once, &to(4), None).unwrap(), Step::Whole);
         assert_eq!(step(&once, &twice, &to(5), None).unwrap(), Step::Rest);
-        assert_eq!(step(&never, &twice, &to(5), None).unwrap(), Step::Rest, "rollbacks run in order");
+        assert_eq!(step(&never, &twice, &to(5), None).unwrap(), Step::Rest, "rollbacks must run in order");
     }
 }

@@ -77,7 +77,8 @@ impl Settings {
 fn collect(value: &Value, filter: &str, found: &mut Vec<(String, String)>) -> Result<()> {
     let setting =
         Setting::decode(&bytes_at(value, "/data")?[..]).context("the value is not an encoded setting")?;
-    // Skip the setting that stores the open proposals: its value is encoded, and `dgt proposal list` shows them.
+    // Skip the setting that stores the open proposals. Its value is encoded, and `dgt proposal list` shows the
+    // proposals.
     let shown =
         setting.entries.into_iter().filter(|entry| entry.key != PROPOSALS && entry.key.starts_with(filter));
     found.extend(shown.map(|entry| (entry.key, entry.value)));

@@ -7,7 +7,7 @@ use super::client::Connection;
 use super::item::text_at;
 use super::pages::{Window, read_list};
 
-/// The length of a full id of a block, batch or transaction.
+/// The length of a full block, batch or transaction id.
 const ID_CHARS: usize = 128;
 const ADDRESS_CHARS: usize = 70;
 /// The minimum length of an abbreviated id. Anything shorter is more likely a typo.
@@ -50,7 +50,7 @@ pub(super) fn whole_id(connection: &Connection, kind: Kind, given: &str) -> Resu
     the_one(found, name, given, &format!(" among the newest {SEARCHED}"))
 }
 
-/// Expands an abbreviated address, using the state at block `head` or at the newest block.
+/// Expands an abbreviated address, using the state at block `head`. If `head` is `None`, uses the newest block.
 ///
 /// # Errors
 /// If no address matches, or more than one does.

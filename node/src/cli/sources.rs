@@ -70,7 +70,7 @@ impl SourceTracker {
     }
 
     /// Whether the sources have no more blocks. A busy network may never stop producing blocks, so this is also true
-    /// once a fetched block is newer than this tracker.
+    /// once a fetched block's time is later than the time at which this tracker was created.
     pub(super) fn has_reached_end(&self) -> bool {
         self.requests_without_blocks >= self.sources.len() || self.newest_block_ms > self.began_ms
     }

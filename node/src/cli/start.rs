@@ -96,8 +96,8 @@ fn suggest(out: &mut dyn Write, started: &Started<'_>) -> std::io::Result<()> {
     let Started { topology, seat, api, scheme, height, heard, is_quorum_heard, refusal, .. } = started;
     let program = std::env::args().next().unwrap_or_else(|| "dgt".to_owned());
     let api = reached(*api);
-    // With TLS, suggest curl instead of dgt. A certificate is rarely valid for the local address, and only curl can be
-    // told to ignore the mismatch.
+    // With TLS, suggest curl instead of dgt. A TLS certificate is rarely valid for the local address, and only curl can
+    // be told to ignore the mismatch.
     let is_plain = *scheme == "http";
     let url = match api.port() {
         8108 => String::new(),

@@ -80,7 +80,7 @@ fn print_status(out: &mut dyn Write, status: &Value) -> Result<()> {
     Ok(())
 }
 
-/// Status lines for the epoch and for a pending committee change. Older nodes omit these fields.
+/// Status lines for the epoch and for a pending committee change. Nodes that run an older release omit these fields.
 fn membership_lines(node: &Value) -> impl Iterator<Item = (&'static str, String)> {
     let text = |name| Some((name, node[name].as_str()?.to_owned()));
     let transition =

@@ -13,7 +13,7 @@ use serde_json::Value;
 use super::batch::statuses;
 use super::client::Connection;
 
-/// Size limit for the batches in one request. It is below the default request body limit of a node.
+/// The maximum total size of the batches in one request. It is below a node's default limit on request bodies.
 const REQUEST_BYTES: usize = 8 << 20;
 /// Size limit of the input file.
 const FILE_BYTES: u64 = 1 << 30;

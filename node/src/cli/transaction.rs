@@ -99,7 +99,7 @@ impl Transaction {
     }
 }
 
-/// Builds a proof with everything that `dgt verify-proof` needs except the network's id.
+/// Builds a proof that contains everything `dgt verify-proof` needs, except for the network id.
 fn proof(node: &Connection, id: &str, network: &Path) -> Result<Value> {
     let fetch = |resource| {
         Ok::<_, anyhow::Error>(node.get(&(path_of(resource, id)? + "/proof"), &[])?["data"].take())

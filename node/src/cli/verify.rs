@@ -31,7 +31,7 @@ pub(super) struct Verify {
     /// Check only hashes, certificates, receipts, state and indexes, without executing the blocks again.
     #[arg(long)]
     quick: bool,
-    /// The network file, if it is not in ../etc.
+    /// The path of the network file, if it is not in `DATA_DIR/../etc`.
     #[arg(skip)]
     network_file: Option<PathBuf>,
 }

@@ -31,7 +31,7 @@ pub(crate) enum Field<'a> {
 }
 
 impl Field<'_> {
-    /// Whether the value is an integer in TOML.
+    /// Whether the value is written as an integer in TOML.
     pub(super) fn is_number(&self) -> bool {
         matches!(self, Self::Number(_) | Self::Millis(_))
     }
@@ -117,7 +117,7 @@ fn parse_cors(text: &str) -> Result<Cors, String> {
     }
 }
 
-/// Whether text is an origin as browsers send it: a scheme, a host and an optional port.
+/// Whether `text` is an origin in the form that browsers send: a scheme, a host and an optional port.
 fn is_origin(text: &str) -> bool {
     let host = text.strip_prefix("https://").or_else(|| text.strip_prefix("http://"));
     host.is_some_and(|host| {

@@ -29,7 +29,7 @@ pub(crate) fn file_values(path: &Path) -> Result<FileValues, ConfigError> {
     Ok(read(path)?.into_iter().map(|value| (value.key.name, value.text)).collect())
 }
 
-/// Reads the values of a file, sorted by name.
+/// Reads the settings in a file and returns them sorted by name.
 pub(super) fn read(path: &Path) -> Result<Vec<FileValue>, ConfigError> {
     let text = File::open(path).and_then(|file| read_text(file, LARGEST));
     let text = text.map_err(|source| ConfigError::Read { path: path.to_owned(), source })?;

@@ -153,7 +153,7 @@ pub(crate) const KEYS: &[SettingKey] = &[
     ),
     SettingKey::number(
         "api.limits.idle_timeout_ms",
-        "How long a connection may stay open between two requests.",
+        "How long a connection may stay idle between two requests.",
         1..=HOUR_MS,
         |it| Field::Millis(&mut it.limits.idle_timeout),
     ),
@@ -247,7 +247,7 @@ pub(crate) const KEYS: &[SettingKey] = &[
     }),
     SettingKey::text(
         "log.level",
-        "The log level: error, warn, info, debug, trace or off, or a list by target such as info,api=debug.",
+        "The log level: error, warn, info, debug, trace or off, or a list of per-target levels such as info,api=debug.",
         |it| Field::Level(&mut it.log.level),
     ),
     SettingKey::text(
@@ -275,7 +275,7 @@ pub(crate) const KEYS: &[SettingKey] = &[
     }),
     SettingKey::number(
         "query.request_bytes",
-        "The size limit of a query with its parameters.",
+        "The size limit of a query, including its parameters.",
         1024..=MIB,
         |it| Field::Number(&mut it.limits.sql_bytes),
     ),

@@ -3,8 +3,8 @@
 use ledger_types::ValidatorId;
 use txfamilies::topology::is_endpoint;
 
-/// Parses a list of validators and their endpoints. Empty text is an empty list. The names are checked later,
-/// against the network file.
+/// Parses a list of validators and their endpoints. An empty string yields an empty list. The names are checked against
+/// the network file later.
 pub(crate) fn parse_peers(text: &str) -> Result<Vec<(String, String)>, String> {
     let mut peers: Vec<(String, String)> = Vec::new();
     for part in text.split(',').filter(|_| !text.is_empty()) {

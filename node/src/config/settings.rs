@@ -54,7 +54,7 @@ pub(crate) struct Settings {
 #[derive(Clone, Debug)]
 pub(crate) struct LogSettings {
     pub(crate) format: LogFormat,
-    /// A level, or levels by target: `info`, `info,consensus=debug`.
+    /// A log level, such as `info`, optionally with levels for individual targets, as in `info,consensus=debug`.
     pub(crate) level: String,
     /// The folder of the audit log, relative to the node's folder.
     pub(crate) audit: Option<PathBuf>,
@@ -62,7 +62,7 @@ pub(crate) struct LogSettings {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub(crate) enum LogFormat {
-    /// Readable lines
+    /// Human-readable lines
     Text,
     /// One JSON object per line
     Json,

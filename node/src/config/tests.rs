@@ -56,7 +56,7 @@ fn others(key: &SettingKey) -> [String; 3] {
     texts.map(str::to_owned)
 }
 
-/// A TOML line that sets a value.
+/// A TOML line that sets `key` to `text`.
 fn line(key: &SettingKey, text: &str) -> String {
     let is_string = key.field(&mut Settings::default()).is_string();
     let value = if is_string { format!("{text:?}") } else { text.to_owned() };

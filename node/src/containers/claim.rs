@@ -1,9 +1,9 @@
 //! Looks up a row by its key. A node runs the lookup on its state, and `dgt verify-proof` repeats it on the values in a
 //! proof.
 //!
-//! The lookup also needs the container's definition, for two reasons. Only the definition has the names and types of
-//! the columns. It is also needed to recognize expired rows and rows of dropped containers, which stay in the state
-//! until they are swept.
+//! The lookup also needs the container's definition, for two reasons. First, only the definition has the names and
+//! types of the columns. Second, the definition is needed to recognize expired rows and rows of dropped containers,
+//! which stay in the state until they are swept.
 
 use api::ContainerError;
 use bytes::Bytes;

@@ -81,8 +81,8 @@ impl RowRange<'_> {
         Ok(page.finish(None))
     }
 
-    /// Reads the next group, and returns those of its rows that are in the range, sorted. Returns `None` if the group
-    /// exceeds the remaining budget and is left for the next request.
+    /// Reads the next group of rows and returns those in the range, sorted. Returns `None` if the group exceeds the
+    /// remaining budget and is left for the next request.
     fn read_group(
         &self,
         values: &mut Peekable<impl Iterator<Item = ScannedValue>>,

@@ -50,8 +50,8 @@ pub(super) fn ascending(
         .take_while(move |found| found.as_ref().map_or(true, |(address, _)| range.contains(address)))
 }
 
-/// Like [`ascending`], but in reverse order. It first looks up the lowest address in use and ends the scan there. In a
-/// time series, a seek below that address would have to skip over every row that was ever swept.
+/// Like [`ascending`], but in reverse order. Looks up the lowest address in use first, so that the scan can stop there.
+/// In a time series, a seek below that address would have to skip over every row that was ever swept.
 pub(super) fn descending(
     state: ScannedState<'_>,
     prefix: AddressPrefix,

@@ -114,13 +114,13 @@ mod tests {
             missed.extend(attendance.entered(view));
             attendance.voted(&notarize(validator(2), view));
         }
-        // Two voters out of four are not a quorum, so no vote counts as missed: this node may have been cut off.
+        // Two voters out of four are not a quorum. This node may have been cut off, so no vote counts as missed.
         assert_eq!(missed, []);
         for other in 2..=3 {
             (1_000..1_010).for_each(|view| attendance.voted(&notarize(validator(other), view)));
         }
         missed.extend(attendance.entered(1_005));
-        assert_eq!(missed, [], "skipped views do not count");
+        assert_eq!(missed, [], "skipped views should not count as missed");
     }
 
     #[test]

@@ -40,8 +40,8 @@ impl BlockSizer {
     fn adapt(&mut self, executed: usize, took: Duration) {
         let affordable = (executed as f64 * self.budget.div_duration_f64(took)) as usize;
         let affordable = affordable.clamp(1, MAX_TRANSACTIONS);
-        // Fixed costs make a small block look slow per transaction, so a block within the budget never lowers the
-        // limit.
+        // Fixed costs inflate the time per transaction of a small block, so never lower the limit after a block that
+        // stayed within the budget.
         self.transactions = if took > self.budget { affordable } else { affordable.max(self.transactions) };
     }
 }

@@ -68,8 +68,8 @@ impl Driver {
         let ended = ended.and_then(|()| self.turns(events));
         // After a fault, the other threads exit, so sending to them fails. Do not report that error as a second fault.
         if let Some(error) = ended.err().filter(|_| self.fault.get().is_none()) {
-            // A full disk is not fatal: no message that depends on the failed write has been sent, so the node can
-            // continue once space is freed and it is restarted.
+            // A full disk is not fatal. No message that depends on the failed write has been sent, so the node can
+            // continue after the operator frees space and restarts it.
             match error.downcast_ref::<StoreError>().is_some_and(StoreError::is_out_of_space) {
                 true => self.fault.set(reason(&error)),
                 false => self.fault.set_fatal(reason(&error)),

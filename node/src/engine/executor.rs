@@ -33,7 +33,7 @@ pub(super) enum Task {
 }
 
 enum Assembled {
-    /// All entries.
+    /// The complete list of entries: no batch is missing.
     Whole(Vec<ProposedEntry>),
     /// The indices of the batches that are missing. Empty if the refs do not belong to the block.
     Missing(Vec<u32>),
@@ -161,7 +161,7 @@ impl ExecutionThread {
         Ok(())
     }
 
-    /// Collects the proposal's batches. `entries` contains any that a peer has sent.
+    /// Collects the proposal's batches. `entries` holds the batches that a peer has already sent, if any.
     fn assemble(&self, header: &BlockHeader, refs: Bytes, entries: Bytes) -> Result<Assembled, LedgerError> {
         let Ok(refs) = refs::decode(refs, header.entry_count) else {
             return Ok(Assembled::Missing(Vec::new()));
@@ -223,7 +223,7 @@ impl ExecutionThread {
     }
 }
 
-/// Waits for an item, then takes all others that are queued. `None` when all senders are gone.
+/// Waits for an item, then takes all other queued items too. Returns `None` once all senders are gone.
 fn take_all<T>(receiver: &Receiver<T>) -> Option<Vec<T>> {
     let first = receiver.recv().ok()?;
     Some(std::iter::once(first).chain(receiver.try_iter()).collect())

@@ -34,7 +34,7 @@ impl HaltFile {
         Self { path: keys.join("halted.json"), network_id }
     }
 
-    /// Fails if this node has halted in this network.
+    /// Fails if a fork has halted this node under the current network id.
     pub(super) fn check(&self) -> Result<()> {
         let text = match std::fs::read_to_string(&self.path) {
             Ok(text) => text,

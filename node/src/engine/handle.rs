@@ -109,7 +109,7 @@ impl EngineHandle {
     pub(crate) fn refusal(&self) -> Option<String> {
         self.fault.get().or_else(|| {
             let own = self.why_not_voting()?;
-            // Omit the advice to roll back in a network of one, which has no peers to roll back with.
+            // Do not advise a rollback in a single-node network, since there are no peers to agree on one.
             let has_peers = self.committee.topology().validators().nth(1).is_some();
             Some(match self.too_many_forgot().filter(|_| has_peers) {
                 Some(all) => format!("{own}. {all}"),
@@ -176,7 +176,7 @@ impl EngineHandle {
     }
 }
 
-/// The reason given when a quorum is reachable but too few validators may vote.
+/// The reason given when a quorum is reachable but too few validators are allowed to vote.
 fn too_few_vote(doubtful: &[ValidatorId], committee: &Committee) -> String {
     let names: Vec<String> = doubtful.iter().map(ValidatorId::to_string).collect();
     format!(

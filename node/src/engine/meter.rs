@@ -17,7 +17,7 @@ const BLOCKS: usize = 64;
 
 pub(super) struct BlockTimer {
     pipeline: Arc<Pipeline>,
-    /// The known proposals, the newest last.
+    /// The known proposals, oldest first.
     blocks: VecDeque<Timed>,
     attendance: Attendance,
     views: ViewRecorder,
@@ -72,8 +72,8 @@ impl BlockTimer {
         }
     }
 
-    /// Starts timing a block, unless it is already being timed. That happens when a proposal is checked again after its
-    /// missing entries arrive.
+    /// Starts timing a block, unless it is already being timed. A block can be reported twice, because a proposal is
+    /// checked again after its missing entries arrive.
     fn proposed(&mut self, block: BlockId) {
         if self.find(&block).is_none() {
             let timed = Timed { block, proposed: Instant::now(), notarized: None };

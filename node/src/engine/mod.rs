@@ -77,8 +77,8 @@ pub(crate) struct Engine {
     threads: Vec<JoinHandle<()>>,
 }
 
-/// Predicts whether a stopped node will vote right after its next start. Returns `None` if it will, otherwise the
-/// reason.
+/// Predicts whether a stopped node will vote right after its next start. Returns `None` if it will, or the reason why
+/// it will not.
 ///
 /// # Errors
 /// Fails if the node would refuse to start.
@@ -101,7 +101,7 @@ impl Engine {
         let (work, tasks) = channel();
         let (decided, commits) = channel();
 
-        let keys = vote_generation.parent().context("the path of the vote-generation file has no folder")?;
+        let keys = vote_generation.parent().context("the vote-generation file has no parent folder")?;
         let halt_file = halt::HaltFile::new(keys, committee.network_id());
         halt_file.check()?;
         let signer = Ed25519Signer::new(vote_key).context("the vote key is not an ed25519 key")?;
@@ -208,7 +208,7 @@ impl Drop for Engine {
 
 fn committed_head(ledger: &Ledger) -> Result<CommittedHead> {
     let head = ledger.head();
-    let header = ledger.reader().header(head.height)?.context("the head has no header")?;
+    let header = ledger.reader().header(head.height)?.context("the head block's header is missing")?;
     Ok(CommittedHead { height: head.height, block: head.id, header })
 }
 

@@ -34,7 +34,7 @@ impl VoteStore for Untouched<'_> {
 /// Why a node starts a new [`Incarnation`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Occasion {
-    /// The process starts. The value is what the operator has declared about the vote store.
+    /// The process is starting. Holds what the operator has declared about the vote store.
     Launch(Operator),
     /// The running process enters the next epoch.
     Boundary,
@@ -80,8 +80,8 @@ pub(super) fn foresee(
     let host = host(votes, file, network_id, has_peers(topology), 0)?;
     let (start, loaded) =
         begin(&mut Untouched(votes), &host, Operator::Silent).context("loading the vote store")?;
-    // A replica's folder looks like that of a validator that has lost its vote history. Do not report a loss, because a
-    // replica has never voted.
+    // A replica's folder looks like that of a validator that has lost its vote history. But a replica has never voted,
+    // so do not report a loss.
     let is_replica = start.previous.is_none() && loaded.damaged.is_empty() && host.file.is_none();
     Ok(doubt(&start, &loaded, topology).filter(|_| !is_replica))
 }
@@ -104,7 +104,7 @@ fn has_peers(topology: &Topology) -> bool {
     topology.validators().nth(1).is_some()
 }
 
-/// An explanation for the operator if the node cannot vote right after this start.
+/// If the node cannot vote immediately after starting, returns an explanation for the operator.
 pub(super) fn doubt(start: &Start, loaded: &LoadedRecords, topology: &Topology) -> Option<String> {
     let is_guarded = |record: &Record| matches!(record, Record::Guard { bound: None, .. });
     match start.standing {
@@ -119,7 +119,8 @@ pub(super) fn doubt(start: &Start, loaded: &LoadedRecords, topology: &Topology) 
             ))
         }
         _ if start.standing == Standing::Old || loaded.records.iter().any(is_guarded) => {
-            let cause = "pbft_consensus-01.lmdb is older than this node's last votes, as after a restore";
+            let cause =
+                "pbft_consensus-01.lmdb is older than this node's last votes, as happens after a restore";
             Some(match has_peers(topology) {
                 true if !clusters::has_spare(topology) => format!(
                     "{cause}: this node does not vote. Its peers cannot tell how far it may have voted, \

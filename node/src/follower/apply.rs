@@ -25,8 +25,8 @@ pub(super) struct Applier {
     pub(super) ledger: Arc<Ledger>,
     pub(super) certificates: CertificateWriter,
     pub(super) pending: Arc<ForwardedBatches>,
-    /// `None` in a replica. Only a joining or leaving node follows with a pool. Such a node may have a seat in the next
-    /// committee, so it stops following at a boundary.
+    /// `None` in a replica. The only followers that have a pool are nodes that are joining or leaving. Such a node may
+    /// have a seat in the next committee, so it stops following at a boundary.
     pub(super) pool: Option<Arc<Pool>>,
     pub(super) status: Arc<FollowerStatus>,
     pub(super) head: watch::Sender<u64>,

@@ -22,7 +22,7 @@ const CONCURRENT: usize = 16;
 /// A source that is a node rather than a folder.
 #[derive(Clone)]
 struct ForwardTarget {
-    /// Its index among all sources.
+    /// This target's index among all sources.
     index: usize,
     name: String,
     node: RemoteNode,

@@ -1,4 +1,4 @@
-//! How far a replica is behind, and the state of its sources.
+//! Tracks how far behind a replica is, and the state of its sources.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -50,7 +50,8 @@ impl FollowerStatus {
         sources: impl Iterator<Item = String>,
         fault: Arc<Fault>,
     ) -> Result<Self> {
-        let head = ledger.reader().header(ledger.head().height)?.context("the head has no header")?;
+        let head =
+            ledger.reader().header(ledger.head().height)?.context("the head block's header is missing")?;
         let sources = sources.map(|name| SourceState { name, last: None }).collect();
         let state = FollowerState { head, sources, current_at: None, watch: Watch::default(), rate: None };
         Ok(Self { ledger, epochs, fault, state: Mutex::new(state) })
@@ -81,7 +82,7 @@ impl FollowerStatus {
 }
 
 impl SourceState {
-    /// Stores the result. Only changes are logged, because a failing source is polled several times a second.
+    /// Stores the result of a poll. Only changes are logged, because a failing source is polled several times a second.
     fn update(&mut self, result: Result<u64, String>) {
         match (&self.last, &result) {
             (None | Some(Err(_)), Ok(height)) => tracing::info!(source = self.name, height, "following"),

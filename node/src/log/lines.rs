@@ -1,4 +1,4 @@
-//! A non-blocking queue for log lines. Their destination (a terminal, pipe or file) may stall.
+//! A non-blocking queue for log lines, needed because their destination (a terminal, pipe or file) may stall.
 
 use std::io::{self, Write};
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -36,7 +36,7 @@ struct Queue {
 struct Piece {
     bytes: Vec<u8>,
     lines: u64,
-    /// How many lines were dropped after these because the queue was full.
+    /// How many of the lines that followed these were dropped because the queue was full.
     dropped: u64,
 }
 

@@ -43,15 +43,15 @@ mod tests {
     fn exceeding_the_budget_requires_a_wait() {
         let mut budget = Budget::new(10.0, 2.0);
         let now = Instant::now();
-        assert_eq!(budget.take(20.0, now), Duration::ZERO, "a full burst needs no wait");
+        assert_eq!(budget.take(20.0, now), Duration::ZERO, "a full burst should need no wait");
         assert!(!budget.try_take(1.0, now));
         assert_eq!(budget.take(5.0, now), Duration::from_millis(500));
         let later = now + Duration::from_secs(1);
-        assert!(budget.try_take(4.0, later), "five tokens remain after the debt is repaid");
+        assert!(budget.try_take(4.0, later), "five tokens should remain after the debt is repaid");
         assert!(!budget.try_take(4.0, later));
         assert!(
             budget.try_take(20.0, later + Duration::from_secs(60)),
-            "the bucket refills to exactly the burst size"
+            "the bucket should refill to exactly the burst size"
         );
         assert!(!budget.try_take(0.5, later + Duration::from_secs(60)));
     }

@@ -14,7 +14,7 @@ use super::frames::SILENCE;
 /// A random id that a process picks at startup.
 pub(super) type ProcessId = [u8; 16];
 
-/// Records which process this node currently accepts for each peer.
+/// Records, for each peer, which process this node currently accepts as that peer.
 #[derive(Debug, Default)]
 pub(super) struct Claims(Mutex<BTreeMap<NetKey, Claim>>);
 
@@ -26,7 +26,8 @@ struct Claim {
 }
 
 impl Claims {
-    /// Accepts a process for a peer, unless another one is connected and has been active recently.
+    /// Accepts a process as `peer`, unless another process is already connected as that peer and has been active
+    /// recently.
     pub(super) fn claim(
         &self,
         peer: NetKey,
@@ -97,13 +98,16 @@ mod tests {
         assert!(!claims.claim(peer, [2; 16], c, begin));
         assert!(!claims.holds(peer, c));
         claims.release(peer, a);
-        assert!(!claims.claim(peer, [2; 16], c, begin), "the first process still has a connection");
+        assert!(!claims.claim(peer, [2; 16], c, begin), "must fail while the first process is connected");
         claims.release(peer, b);
-        assert!(claims.claim(peer, [2; 16], c, begin), "the first process has no connections left");
+        assert!(
+            claims.claim(peer, [2; 16], c, begin),
+            "the first process's claim must end with its last connection"
+        );
         let later = begin + SILENCE - moment;
         claims.heard(peer, later);
         assert!(!claims.claim(peer, [3; 16], a, later + SILENCE - moment));
-        assert!(claims.claim(peer, [3; 16], a, later + SILENCE), "a silent process loses its claim");
-        assert!(!claims.holds(peer, c), "the silent process is no longer accepted");
+        assert!(claims.claim(peer, [3; 16], a, later + SILENCE), "a silent process must lose its claim");
+        assert!(!claims.holds(peer, c), "the silent process must no longer be accepted");
     }
 }

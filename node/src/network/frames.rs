@@ -16,7 +16,8 @@ use super::traffic::{RateLimiter, Traffic};
 pub(super) const SILENCE: Duration = Duration::from_secs(5);
 /// How often a keep-alive is sent when there is nothing else to send.
 const LIFE: Duration = Duration::from_secs(1);
-/// The allocation step. Memory is allocated as data arrives, not up front for a frame's declared length.
+/// How many bytes are allocated at a time. Memory is allocated as data arrives, not up front for a frame's declared
+/// length.
 const CHUNK: usize = 64 << 10;
 /// Maximum bytes per read. The stream zeroes the read buffer on every call, so a larger buffer would be slower.
 const PIECE: usize = 16 << 10;

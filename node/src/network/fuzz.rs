@@ -82,7 +82,7 @@ fn read(pieces: Vec<Vec<u8>>) -> (Vec<Vec<u8>>, StreamError, usize) {
     let mut frames = Vec::new();
     let mut most = 0;
     loop {
-        let next = reader.next(|| {}).now_or_never().expect("this reader never has to wait");
+        let next = reader.next(|| {}).now_or_never().expect("this reader should never have to wait");
         most = most.max(reader.held());
         match next {
             Ok(frame) => frames.push(frame.to_vec()),

@@ -254,7 +254,7 @@ mod tests {
     };
 
     fn gate() -> ConnectionGate {
-        ConnectionGate::new([].into(), Names::new(None).expect("the protocol names are valid"))
+        ConnectionGate::new([].into(), Names::new(None).expect("the protocol names should be valid"))
     }
 
     fn ip(last: u8) -> Option<IpAddr> {
@@ -278,7 +278,7 @@ mod tests {
         assert_eq!(strangers, STRANGERS);
         assert_eq!(gate.pending.values().filter(|it| **it == ip(2)).count(), STRANGERS_PER_ADDRESS);
         assert_eq!(gate.admit(ip(200)), Err(ConnectionRefusal::Crowded));
-        assert_eq!(fill(&mut gate, ip(1)), PER_KNOWN_ADDRESS, "known addresses have reserved slots");
+        assert_eq!(fill(&mut gate, ip(1)), PER_KNOWN_ADDRESS, "known addresses should have reserved slots");
     }
 
     #[test]

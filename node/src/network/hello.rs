@@ -1,5 +1,5 @@
-//! The exchange at the start of a link, before any frame: the side that opens the stream sends its process
-//! id, and the other side accepts or refuses it.
+//! The handshake at the start of a link, before any frame. The side that opens the stream sends its `ProcessId`, and
+//! the other side accepts or refuses that process.
 
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use tokio::time::timeout;

@@ -18,8 +18,8 @@ pub(super) enum Overflow {
 /// How many bytes are dequeued and written per flush.
 const TAKEN_BYTES: usize = 256 << 10;
 
-/// A queue of frames, bounded in bytes. Pushing never blocks, and a peer that stops reading cannot make it
-/// grow beyond the limit.
+/// A queue of frames with a size limit in bytes. Pushing never blocks, and a peer that stops reading cannot make the
+/// queue grow beyond the limit.
 #[derive(Debug)]
 pub(super) struct Lane {
     frames: Mutex<Frames>,
@@ -64,7 +64,7 @@ impl Lane {
         }
         frames.bytes += frame.len();
         frames.queue.push_back(frame);
-        // The newest frame stays, whatever its size.
+        // Always keep the newest frame, however large it is.
         while frames.bytes > self.limit_bytes && frames.queue.len() > 1 {
             let Some(oldest) = frames.queue.pop_front() else { break };
             frames.bytes -= oldest.len();

@@ -21,7 +21,8 @@ use super::streams::StreamKind;
 
 /// Receives frames from peers. If `take` stalls, it holds up only frames of the same kind from the same peer.
 pub(crate) trait Inbox: Send + Sync + 'static {
-    /// Handles a frame, exactly as the peer sent it. Frames of one kind arrive in order, one at a time.
+    /// Handles a frame. The frame's bytes are exactly what the peer sent. Frames of one kind arrive in order, one at a
+    /// time.
     ///
     /// # Errors
     /// If the frame violates the protocol. The link is then dropped.
@@ -32,8 +33,8 @@ pub(crate) trait Inbox: Send + Sync + 'static {
         frame: Bytes,
     ) -> impl Future<Output = Result<(), String>> + Send;
 
-    /// Reports that the peers in `by` are connected to another process with this node's keys. They outnumber the
-    /// validators that can be faulty, so the report is true and this process must stop.
+    /// Reports that the peers in `by` are connected to another process that uses this node's keys. These peers
+    /// outnumber the validators that can be faulty, so the report is true and this process must stop.
     fn displaced(&self, by: &[ValidatorId]);
 }
 
@@ -57,7 +58,7 @@ pub(super) struct StreamId {
 /// Events for the connection manager.
 #[derive(Debug)]
 pub(super) enum News {
-    /// This node has accepted the peer's process on this connection.
+    /// On this connection, this node has accepted the peer's process identifier.
     Heard { peer: NetKey, connection: ConnectionId },
     /// The peer accepts this node's messages.
     Up { peer: NetKey },
@@ -83,7 +84,7 @@ pub(super) async fn guard<I>(shared: Arc<LinkContext<I>>, place: StreamId, work:
     }
 }
 
-/// Reads one stream of a peer into the inbox.
+/// Reads the frames that a peer sends on one stream and passes them to the inbox.
 pub(super) async fn read<I: Inbox>(
     shared: Arc<LinkContext<I>>,
     place: StreamId,
@@ -123,7 +124,7 @@ async fn admit<I>(
     }
     if !is_welcome {
         tracing::warn!(peer = %shared.links.name(&place.peer), "two processes use this peer's key: refused the second one");
-        // Wait for the peer to read the answer and close the connection.
+        // Wait until the peer has read the answer and closed the connection.
         let _ = timeout(SILENCE, stream.read_u8()).await;
     }
     Ok(is_welcome)

@@ -1,4 +1,4 @@
-//! The node's handle to its links. Senders use it to queue frames without blocking.
+//! The handle through which the node uses its peer links. Senders use it to queue frames without blocking.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -85,7 +85,7 @@ impl Links {
         Self::new(Transport::Tcp)
     }
 
-    /// Creates links that report being up but have no connection.
+    /// Creates links that appear to be up but have no real connection.
     #[cfg(test)]
     pub(crate) fn to(peers: impl IntoIterator<Item = ValidatorId>) -> Self {
         let config = |id: ValidatorId| PeerConfig {
@@ -157,7 +157,7 @@ impl Links {
         up.filter_map(|(key, entry)| Some((entry.config.place?, *key))).collect()
     }
 
-    /// Queues a message for validators.
+    /// Queues a message for the validators in `to`.
     pub(crate) fn send(&self, to: Recipients, message: &Message) {
         if self.has_peers() {
             self.put(to, StreamKind::of(message), &self.frame(message));

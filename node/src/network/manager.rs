@@ -1,5 +1,5 @@
-//! The task that keeps a link to every peer: it dials, accepts connections, and starts the tasks that read
-//! and write their streams.
+//! The task that maintains a link to every peer. It dials peers, accepts connections, and starts the tasks that read
+//! and write each connection's streams.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{SocketAddr, ToSocketAddrs as _};
@@ -260,7 +260,8 @@ impl<I: Inbox> ConnectionManager<I> {
         self.on_closed(connection);
     }
 
-    /// Opens the outbound streams on the oldest connection, unless this node is already sending on one.
+    /// Opens the outbound streams on the oldest connection to `peer`, unless a connection is already in use for
+    /// sending.
     fn choose(&mut self, peer: NetKey) {
         let Some(remote) = self.remotes.get_mut(&peer) else { return };
         if let Some(connection) = remote.choose() {
@@ -374,8 +375,8 @@ impl<I: Inbox> ConnectionManager<I> {
         stuck.into_iter().for_each(|id| self.close(id));
     }
 
-    /// Reports a second process with this node's keys once enough peers have been answering "busy" for long enough.
-    /// There must be more such peers than the maximum number of faulty validators.
+    /// Reports that a second process is using this node's keys, once enough peers have been answering "busy" for long
+    /// enough. These peers must outnumber the faulty validators that the network tolerates.
     fn look_for_a_second_process(&self) {
         let busy = self.remotes.iter().filter(|(_, remote)| remote.is_long_busy());
         let mut busy: Vec<_> = busy.filter_map(|(peer, _)| self.entries.get(peer)?.config.place).collect();

@@ -1,8 +1,8 @@
 //! Links to the other validators: libp2p over TCP with Noise and Yamux, or over QUIC.
 //!
-//! [`open()`] returns two halves. Senders queue frames in [`Links`] without blocking. The I/O side runs one task that
-//! maintains a link to every peer, plus the tasks that read and write the streams. Frames from peers go to an
-//! [`Inbox`].
+//! [`open()`] returns two halves: [`Links`], in which senders queue frames without blocking, and `Network`, which does
+//! the I/O. `Network` runs one task that maintains a link to every peer, plus the tasks that read and write the
+//! streams. Frames from peers go to an [`Inbox`].
 
 mod budget;
 mod claims;

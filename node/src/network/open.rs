@@ -1,4 +1,4 @@
-//! Opens the network: binds the port and checks the net key before any task is started.
+//! Sets up networking: binds the port and checks the net key before any task is started.
 
 use std::collections::BTreeSet;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
@@ -30,7 +30,7 @@ pub(crate) struct Config {
     pub(crate) address: SocketAddr,
 }
 
-/// The I/O side of the links, bound to its port but not yet started.
+/// Performs the network I/O for the links. It is bound to its port but has not started yet.
 pub(crate) struct Network {
     swarm: Swarm<ConnectionGate>,
     links: Links,

@@ -52,7 +52,7 @@ impl Track {
 }
 
 impl Peer {
-    /// Starts with the link down.
+    /// Creates a peer whose link is down.
     pub(super) fn new() -> Self {
         Self {
             is_up: watch::Sender::new(false),

@@ -131,8 +131,8 @@ impl Remote {
         }
     }
 
-    /// Adds a new connection. Returns `false` if the peer has too many, in which case the caller must close the new
-    /// one.
+    /// Adds a new connection. Returns `false` if the peer has too many connections, in which case the caller must close
+    /// the new one.
     pub(super) fn connected(&mut self, connection: ConnectionId) -> bool {
         if self.connections.len() + self.closing.len() >= CONNECTIONS {
             self.closing.insert(connection);
@@ -202,7 +202,7 @@ impl Remote {
         self.banned_until.take_if(|until| *until <= now).is_some()
     }
 
-    /// Records that the peer is connected to another process with this node's key.
+    /// Records that the peer is already connected to another process that uses this node's key.
     pub(super) fn busy(&mut self) {
         self.busy_since.get_or_insert_with(Instant::now);
     }
@@ -228,12 +228,12 @@ mod tests {
     #[test]
     fn dialling_backs_off_until_the_link_is_up() {
         let mut remote = remote();
-        assert!(remote.begin_dial(Instant::now()), "the first dial is immediate");
-        assert!(!remote.begin_dial(Instant::now()), "only one dial at a time");
+        assert!(remote.begin_dial(Instant::now()), "the first dial should be allowed immediately");
+        assert!(!remote.begin_dial(Instant::now()), "only one dial should run at a time");
         let waits = |remote: &mut Remote| {
             remote.retry();
             let due = remote.due().map(|due| due.saturating_duration_since(Instant::now()));
-            due.expect("a retry is scheduled").as_millis().next_multiple_of(50)
+            due.expect("a retry should be scheduled").as_millis().next_multiple_of(50)
         };
         let first = RETRY.as_millis();
         let planned = [(); 5].map(|()| waits(&mut remote));
@@ -243,7 +243,7 @@ mod tests {
         let connection = ConnectionId::new_unchecked(1);
         assert!(remote.connected(connection) && remote.due().is_none());
         remote.retry();
-        assert_eq!(remote.due(), None, "a connected peer is not dialled");
+        assert_eq!(remote.due(), None, "a connected peer should not be dialled");
     }
 
     #[test]
@@ -253,13 +253,13 @@ mod tests {
         let taken: Vec<bool> = ids.iter().map(|id| remote.connected(*id)).collect();
         assert_eq!(taken.iter().filter(|taken| **taken).count(), CONNECTIONS);
         assert_eq!(remote.choose(), Some(ids[0]));
-        assert_eq!(remote.choose(), None, "a connection is already chosen");
+        assert_eq!(remote.choose(), None, "only one connection should be chosen");
         assert!(remote.stuck(Instant::now()).is_none());
         remote.closing(ids[0]);
-        assert!(remote.forget(ids[0]), "this was the sending connection");
+        assert!(remote.forget(ids[0]), "this should have been the sending connection");
         assert_eq!(remote.choose(), Some(ids[1]));
         let next = ConnectionId::new_unchecked(99);
-        assert!(!remote.connected(next), "connections that are being closed still count towards the limit");
+        assert!(!remote.connected(next), "connections being closed should still count towards the limit");
         ids.iter().chain([&next]).for_each(|id| remote.closed(*id));
         assert!(remote.connected(next));
     }
@@ -275,9 +275,9 @@ mod tests {
             assert!(!remote.lift_expired_ban(begun + wait - RETRY));
             begun = Instant::now();
             assert!(remote.lift_expired_ban(begun + wait) && remote.wants_dial());
-            assert!(!remote.lift_expired_ban(begun + wait), "a ban is lifted only once");
+            assert!(!remote.lift_expired_ban(begun + wait), "a ban must be lifted only once");
         }
         (0..20).for_each(|_| remote.ban());
-        assert!(remote.lift_expired_ban(Instant::now() + BAN_MOST), "a ban lasts at most a minute");
+        assert!(remote.lift_expired_ban(Instant::now() + BAN_MOST), "a ban must last at most a minute");
     }
 }

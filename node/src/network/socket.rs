@@ -1,4 +1,4 @@
-//! A socket with a write timeout. Without it, closing a connection could hang if the peer stops reading.
+//! A socket with a write timeout. Without the timeout, closing a connection could hang if the peer stops reading.
 
 use std::io;
 use std::pin::Pin;

@@ -38,7 +38,7 @@ impl StreamKind {
     }
 }
 
-/// The protocol name of each kind of stream. The number is the version.
+/// The protocol name of each kind of stream. Each name ends with the protocol's version number.
 const NAMES: [(StreamKind, &str); 3] = [
     (StreamKind::Consensus, "/dgt/consensus/1"),
     (StreamKind::Blocks, "/dgt/blocks/1"),

@@ -138,7 +138,7 @@ async fn nodes_with_another_network_or_an_unknown_key_are_refused(transport: Tra
     }
     let is_third_up = |node: &Node| node.links.states().iter().any(|it| it.peer == place(2) && it.is_up);
     assert!(!is_third_up(&a) && !is_third_up(&b));
-    // A node with the right key and network id can link from the address that `foreign` used.
+    // A node with the right key and network id can connect from the address that `foreign` used.
     foreign.stop.cancel();
     drop(foreign);
     let right = town.start(2).await;
@@ -166,12 +166,12 @@ async fn the_reason_for_a_missing_link_is_reported(transport: Transport) {
     };
     let told = timeout(PATIENCE, async { (told(2).await, told(3).await) })
         .await
-        .expect("timed out waiting for the link problems");
+        .expect("timed out waiting for the link problems to be reported");
     assert!(told.0.contains("another net key"), "{told:?}");
     assert!(told.1.starts_with("no node answers at its address: "), "{told:?}");
     a.links_to(1).await;
     assert_eq!(a.links.states()[0].trouble, None);
-    // Node 2 dials this node, so the link comes up. The wrong address is still reported.
+    // Node 2 dials this node, so the link comes up. Even so, this node keeps reporting the wrong address.
     let _c = town.start(2).await;
     a.links_to(2).await;
     let link = a.links.states().into_iter().find(|state| state.peer == place(2)).unwrap();

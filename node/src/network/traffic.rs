@@ -14,8 +14,8 @@ const BURST: f64 = 4.0;
 /// How many bytes of a frame count as one unit of work. A unit is roughly the cost of verifying one signature, and each
 /// signature in a certificate takes up at least this many bytes.
 const UNIT_BYTES: usize = 72;
-/// Maximum units of work charged for a frame's length. The only consensus frames that exceed this cap are proposals,
-/// which are long because of their batch ids, not their signatures.
+/// The most units of work that a frame can be charged for its length. The only consensus frames that would exceed this
+/// cap are proposals, which are long because of their batch ids, not their signatures.
 const FRAME_UNITS: usize = 64;
 
 /// Limits what a peer may send on one kind of stream, over all of its connections.
@@ -26,8 +26,8 @@ pub(super) struct RateLimiter {
 }
 
 impl RateLimiter {
-    /// The rates for the consensus stream ensure that a peer's invalid messages cost at most a fifth of a CPU core.
-    /// Frames of blocks and batches are much larger, so on those streams the byte limit matters most.
+    /// The rate limits for the consensus stream ensure that a peer's invalid messages cost at most a fifth of a CPU
+    /// core. Frames that carry blocks or batches are much larger, so on those streams the byte limit matters most.
     pub(super) fn new(way: StreamKind) -> Self {
         let (units, bytes) = match way {
             StreamKind::Consensus => (4_000.0, 16e6),
@@ -37,7 +37,7 @@ impl RateLimiter {
         Self { units: Mutex::new(Budget::new(units, BURST)), bytes: Mutex::new(Budget::new(bytes, BURST)) }
     }
 
-    /// Counts a frame, and waits if the peer has sent too much.
+    /// Counts a frame, and waits if the peer has exceeded its rate limit.
     pub(super) async fn count(&self, length: usize) {
         let now = Instant::now();
         let units = 1 + (length / UNIT_BYTES).min(FRAME_UNITS);

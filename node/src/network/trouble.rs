@@ -12,7 +12,7 @@ pub(crate) enum LinkProblem {
     NoName(String),
     /// Nothing answers at the peer's address, or the program that answers is not a node.
     NotReached(String),
-    /// The handshake or the stream protocol names show that the peer belongs to another network.
+    /// The peer belongs to another network, as shown by the handshake or by the names of its stream protocols.
     Foreign,
     /// A node with a different key answers at the peer's address.
     OtherKey(PeerId),
@@ -20,7 +20,7 @@ pub(crate) enum LinkProblem {
     Own,
     /// The peer closes connections after the handshake.
     HangsUp,
-    /// The peer is connected to another process with this node's keys.
+    /// The peer is connected to another process that uses this node's keys.
     Busy,
     /// The peer is banned after a protocol violation.
     Banned(String),

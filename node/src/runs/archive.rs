@@ -14,7 +14,7 @@ use super::verify::{Cursor, VerifiedRun};
 use crate::network_file::write_whole;
 use crate::text_file::read_text_file;
 
-/// The size at which a file is full.
+/// A file is considered full once it reaches this size.
 const FILE_BYTES: usize = 64 << 20;
 const NEXT: &str = "next";
 

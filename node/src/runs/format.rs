@@ -39,7 +39,7 @@ impl EncodedRun {
     }
 }
 
-/// The unverified beginning of a run in a file: enough to find a block without reading any bodies.
+/// The first bytes of a run in a file, not yet verified. They are enough to find a block without reading any bodies.
 pub(super) struct RunPrefix {
     /// The heights of the blocks whose bodies the run claims to contain.
     pub(super) heights: RangeInclusive<u64>,
@@ -59,7 +59,8 @@ impl RunPrefix {
         Ok(Self { heights: first..=last, unread_message_bytes: message.limit() })
     }
 
-    /// Seeks to the end of the run and returns that offset. If the file is truncated, the offset may be past its end.
+    /// Seeks to the end of the run and returns that offset. In a truncated file, the offset may be past the end of the
+    /// file.
     pub(super) fn skip_rest(&self, input: &mut BufReader<impl Read + Seek>) -> io::Result<u64> {
         input.seek_relative(self.unread_message_bytes.cast_signed())?;
         let receipts = read_len(input, RECEIPTS_BYTES)?;

@@ -17,7 +17,7 @@ use crate::network::{Links, StreamKind};
 const ANSWER: Duration = Duration::from_secs(10);
 /// How often a waiting request checks that its link is still up.
 const LINK_CHECK: Duration = Duration::from_millis(100);
-/// How long a validator that did not answer stays at the back of the queue.
+/// How long a validator stays at the back of the queue after it fails to answer.
 const PENALTY: Duration = Duration::from_secs(60);
 
 /// Unsigned frames on the consensus stream. Their first byte is a tag. A consensus message begins with a version byte

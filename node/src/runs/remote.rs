@@ -1,4 +1,4 @@
-//! An HTTP client for a node that acts as a source. None of its responses are trusted.
+//! An HTTP client that reads from a source node. It does not trust any of the node's responses.
 
 use std::io::Read as _;
 use std::str::FromStr;

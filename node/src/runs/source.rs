@@ -43,7 +43,8 @@ fn has_password(text: &str) -> bool {
     text.split_once('@').is_some_and(|(user, _)| user.contains(':') && !user.contains('/'))
 }
 
-/// Omits the username and password from a URL, because sources appear in the log and in `/status`.
+/// Formats a source. URLs are shown without the username and password, because sources appear in the log and in
+/// `/status`.
 impl fmt::Display for ChainSource {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

@@ -63,7 +63,8 @@ impl Chain {
         self.network.lineage = self.network.lineage.clone().then(Rollback { height, block });
     }
 
-    /// Reads runs from a folder as far as possible. Returns the height reached and the error that stopped it, if any.
+    /// Reads as many runs as possible from a folder. Returns the height reached and the error that ended the reading,
+    /// if any.
     fn read(&self, path: &Path) -> (u64, Option<String>) {
         let mut folder = RunFolder::new(path.to_owned());
         let mut cursor = self.at(0);

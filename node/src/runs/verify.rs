@@ -46,7 +46,7 @@ impl Cursor {
     }
 }
 
-/// Final blocks that directly follow a cursor. Only a [`RunVerifier`] can create this type.
+/// Final blocks that directly follow a cursor. Only a [`RunVerifier`] can create a value of this type.
 pub(crate) struct VerifiedRun {
     /// Never empty.
     blocks: Vec<Block>,
@@ -96,7 +96,7 @@ impl VerifiedRun {
         self.encoded.as_ref()
     }
 
-    /// The next epoch, if the run ends at a boundary and has receipts.
+    /// The next epoch, if the run ends at an epoch boundary and includes receipts.
     pub(crate) fn next_epoch(&self) -> Option<&Epoch> {
         self.next_epoch.as_ref()
     }

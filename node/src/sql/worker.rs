@@ -32,8 +32,8 @@ pub(super) enum JobOutcome {
 
 pub(crate) fn serve(file: &Path, out: &mut dyn Write) -> Result<()> {
     let (lines, jobs) = mpsc::channel();
-    // Standard input closes when the node exits, even after kill -9. Exit then, so that an endless query cannot outlive
-    // the node.
+    // Standard input closes when the node exits, even after kill -9. Exit when it closes, so that an endless query
+    // cannot outlive the node.
     thread::detach("input", move || {
         let _ = stdin().lock().lines().map_while(Result::ok).try_for_each(|line| lines.send(line));
         std::process::exit(0);

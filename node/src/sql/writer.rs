@@ -30,7 +30,7 @@ pub(super) struct SqlWriter {
     tasks: mpsc::Sender<WriterTask>,
     hurry: Arc<Notify>,
     progress: watch::Receiver<SqlProgress>,
-    // Must be dropped before `_thread`, because it tells the thread to stop.
+    // Must be dropped before `_thread`: dropping this guard tells the thread to stop.
     _stop: DropGuard,
     _thread: Joined,
 }
@@ -48,7 +48,7 @@ impl SqlWriter {
             Ok(runtime) => runtime.block_on(state.run(head, queue, &hurried)),
             Err(error) => state.fail(&error.into()),
         };
-        let on_panic = |reason| tracing::error!("SQL is unavailable until the next start: {reason}");
+        let on_panic = |reason| tracing::error!("SQL is unavailable until the node restarts: {reason}");
         let thread = Joined::spawn("query", on_panic, run)?;
         Ok(Self { tasks, hurry, progress, _stop: stop.drop_guard(), _thread: thread })
     }
@@ -149,7 +149,8 @@ impl WriterState {
     }
 }
 
-/// Waits for a new block, then for [`COLLECT`] so that more can accumulate. Returns `None` if no more blocks will come.
+/// Waits for a new block, then sleeps for [`COLLECT`] so that more blocks can accumulate. Returns `None` if no more
+/// blocks will come.
 async fn collect_blocks(head: &mut watch::Receiver<u64>) -> Option<()> {
     head.changed().await.ok()?;
     sleep(COLLECT).await;

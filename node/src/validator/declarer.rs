@@ -23,10 +23,10 @@ const VALID_MS: u64 = 60_000;
 const RETRY: Duration = Duration::from_secs(1);
 /// How many blocks a node may be behind and still count as ready.
 const LAG: u64 = 2;
-/// A follower counts as ready only if it was known to be up to date within this many milliseconds.
+/// A follower counts as ready only if it was known to be up to date at most this many milliseconds ago.
 const BEHIND_MS: u64 = 5_000;
 
-/// The declarations of one epoch.
+/// Makes and tracks this node's declarations during one epoch.
 #[derive(Default)]
 pub(super) struct Declarer {
     /// The newest declaration for each change, by change id.

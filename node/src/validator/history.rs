@@ -35,8 +35,8 @@ impl HistoryServer {
         Self { role, links, boundary_at: Mutex::default() }
     }
 
-    /// Sends a run to a peer, then pauses. The peer's stream is not read in the meantime, which rate-limits its
-    /// requests.
+    /// Sends a run to a peer, then pauses. The peer's stream is not read during this call, which limits the rate of the
+    /// peer's requests.
     pub(super) async fn send_run(&self, peer: NetKey, from_height: u64) {
         let began = Instant::now();
         let run = match self.links.ended_handover(&peer) {

@@ -21,7 +21,7 @@ use crate::quota::PeerQuotas;
 use crate::role::RoleContext;
 use crate::runs::{FollowerFrame, LinkAnswer};
 
-/// When a peer's first frame of the next epoch arrives early, how long to wait for this node to enter that epoch.
+/// How long to wait for this node to enter the next epoch if a peer's first frame of that epoch arrives early.
 const EARLY: Duration = Duration::from_millis(500);
 /// Per-peer limits on the number and total size of messages queued for the driver.
 pub(crate) const WAITING_MESSAGES: usize = 256;
@@ -35,7 +35,8 @@ pub(crate) struct PeerInbox {
     batches: PeerIntake,
     history: HistoryServer,
     links: Links,
-    /// The epoch of each peer's most recent early frame. This node waits at most once per peer and epoch.
+    /// For each peer, the epoch of its most recent frame that arrived before this node reached that epoch. This node
+    /// waits for an epoch at most once per peer.
     awaited: Mutex<BTreeMap<NetKey, u64>>,
 }
 
@@ -143,7 +144,7 @@ impl Inbox for PeerInbox {
         let peers: Vec<String> = by.iter().map(ValidatorId::to_string).collect();
         let by = peers.join(", ");
         self.term.fail(format!(
-            "another process uses this node's keys and is linked to {by}: stop one of the two"
+            "another process uses this node's keys and is linked to {by}: stop one of the two processes"
         ));
     }
 }

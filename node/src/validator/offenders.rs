@@ -1,4 +1,4 @@
-//! Evidence against the validators of the current committee (SPEC 3.16 E9).
+//! Evidence of misbehaviour by validators in the current committee (SPEC 3.16 E9).
 
 use std::collections::BTreeMap;
 

@@ -37,7 +37,7 @@ impl Departure {
         Ok(None)
     }
 
-    /// Reports whether this node may be switched off. It is needed until a quorum of the next committee has the
+    /// Reports whether this node may be switched off. The node is needed until a quorum of the next committee has the
     /// boundary block (SPEC 3.16 E8).
     fn progress(&self, context: &ValidatorContext, source: &LinkedSource) -> Transition {
         let Epoch { height, topology, .. } = &*self.epoch;
@@ -63,8 +63,8 @@ impl Departure {
     }
 }
 
-/// The status of a node whose chain ends in an earlier epoch than the node had already reached. This happens after a
-/// restore.
+/// The status of a node that once reached epoch `reached`, but whose chain now ends in an earlier epoch. This happens
+/// after a restore.
 pub(super) fn of_restored(epoch: &Epoch, reached: u64) -> SeatStatus {
     let detail = format!(
         "this node had reached epoch {reached}, but its blocks end in epoch {}, so it is catching up. If it has no \

@@ -1,4 +1,5 @@
-//! The services that a validator provides to the REST interface, whether it votes or follows in the current epoch.
+//! The services that a validator provides to the REST interface, regardless of whether it votes or only follows the
+//! chain in the current epoch.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -20,8 +21,8 @@ use crate::engine::EngineHandle;
 use crate::network::LinkState;
 use crate::status::{catching_up, disk_free_bytes, files, quorum};
 
-/// Adds client batches to the pool and broadcasts them. A node without a seat forwards them to a source instead if it
-/// lacks links to a quorum, or if its handover period has ended.
+/// Adds client batches to the pool and broadcasts them. If the node has no seat, and either lacks links to a quorum or
+/// is past its handover period, the batches are forwarded to a source instead.
 pub(super) struct ValidatorIntake {
     pub(super) context: Arc<ValidatorContext>,
     pub(super) term: CurrentTerm,

@@ -11,8 +11,8 @@ use parking_lot::Mutex;
 /// Minimum cache capacity per signer. An honest signer produces fewer signatures than this in all open views combined.
 const REMEMBERED: usize = 256;
 
-/// A verifier that caches valid signatures. Each signer has its own cache, so a faulty one that signs a lot
-/// evicts only its own entries.
+/// A verifier that caches valid signatures. Each signer has its own cache, so a faulty signer that produces many
+/// signatures evicts only its own entries.
 pub(super) struct Remembering<V> {
     verifier: V,
     good: BTreeMap<VoteKey, Mutex<Good>>,

@@ -50,8 +50,8 @@ enum EpochWorker {
 
 struct EpochState {
     epoch: Arc<Epoch>,
-    /// The highest epoch that this node had ever entered, read when it enters `epoch`. After a restore, it may be
-    /// higher than `epoch`.
+    /// The highest epoch that this node has ever entered. The value is read on entering `epoch`. After a restore, it
+    /// may be higher than `epoch`.
     reached: u64,
     keys: VoteKeys,
     membership: Membership,
@@ -111,7 +111,7 @@ impl Supervisor {
         self.clear_guard_if_proven()?;
         if is_over {
             self.worker = None;
-            // Dropping the worker syncs the boundary block. If that failed, the next epoch must not start.
+            // Dropping the worker syncs the boundary block. If that sync failed, the next epoch must not start.
             if self.context.role.fault.get().is_some() {
                 return Ok(());
             }
@@ -207,7 +207,8 @@ impl Supervisor {
 }
 
 impl EpochState {
-    /// Reads the state for the epoch at the ledger's head. No block may be committed during the call.
+    /// Reads the state for the epoch at the ledger's head. The caller must ensure that no block is committed during the
+    /// call.
     fn read(context: &ValidatorContext, previous: Option<&Self>) -> Result<Self> {
         let epoch = context.role.epochs.current();
         let keys = VoteKeys::read(&context.home)?;
@@ -302,8 +303,8 @@ impl EpochState {
         );
         let is_listed = roster.peers.remove(&context.net_key).is_some();
         // Peers refuse a node that is not in the roster, so an unlisted node normally does not dial them. However, a
-        // later epoch may list this node. So it still dials if it knows that a later epoch exists, or if it has no
-        // other way to find out.
+        // later epoch may list this node. So the node still dials if it knows that a later epoch exists, or if it has
+        // no other way to learn of one.
         if !is_listed && !self.is_past() && (self.departure.is_some() || !context.settings.join.is_empty()) {
             roster.peers.clear();
         }

@@ -1,5 +1,5 @@
-//! A term is what a node does during one epoch: vote or follow. Threads that outlive an epoch access the current term
-//! through a handle.
+//! A term is a node's activity during one epoch: either voting or following. Threads that outlive an epoch access the
+//! current term through a handle.
 
 use std::sync::Arc;
 

@@ -1,7 +1,11 @@
-//! The throughput and latency of a network: `cargo bench -p tests --bench consortium [-- 1x4 2x4]`. To compare two
-//! builds: `cargo bench -p tests --bench consortium -- compare --base DGT --with DGT`. `docs/benchmark.md` explains the
-//! method and the figures.
-#![allow(clippy::print_stdout, clippy::panic, reason = "a benchmark prints and fails by panicking")]
+//! Benchmarks the throughput and latency of a network: `cargo bench -p tests --bench consortium [-- 1x4 2x4]`. To
+//! compare two builds: `cargo bench -p tests --bench consortium -- compare --base DGT --with DGT`. `docs/benchmark.md`
+//! explains the method and the figures.
+#![allow(
+    clippy::print_stdout,
+    clippy::panic,
+    reason = "a benchmark prints its results and panics on failure"
+)]
 
 mod compare;
 
@@ -19,14 +23,14 @@ use tests::measure::{
 const RUNS: u32 = 3;
 /// The default number of accounts. `DGT_BENCH_ACCOUNTS` overrides it.
 const ACCOUNTS: u32 = 200_000;
-/// The percentage of transactions that all update a single hot account.
+/// The percentage of transactions that update the same hot account.
 const HOT_SHARE: u32 = 5;
 /// The number of transactions in flight (the *window*) when measuring peak throughput. Each entry is (minimum batch
 /// size, window). [`Part::Window`] doubles the window, to show that a larger one does not raise the throughput.
 const IN_FLIGHT: [(u32, u32); 2] = [(100, 6_400), (1, 1_024)];
 /// Transactions per second for [`Part::Lone`]: slow enough that each is decided long before the next is sent.
 const LONE: u32 = 5;
-/// An upper bound on the rate, in transactions per second, of a client that waits for each commit.
+/// An upper bound on the transactions per second that a client can reach if it waits for each commit.
 const ONE_BY_ONE: f64 = 400.0;
 /// The number of state versions that a pruned network keeps.
 const KEPT: u64 = 100;
@@ -48,7 +52,7 @@ struct Full {
     /// Curve to use for all signatures
     #[arg(long = "curve", value_enum, default_values = ["ed25519", "secp256k1"])]
     curves: Vec<CurveName>,
-    /// Transactions in each batch
+    /// Number of transactions in each batch
     #[arg(long = "batch-size", default_values_t = [100, 1])]
     batch_sizes: Vec<u32>,
     /// Parts of the benchmark to run
@@ -68,7 +72,7 @@ struct Full {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum Part {
-    /// Peak throughput, with a fixed window of batches in flight
+    /// Peak throughput, with a fixed number of batches in flight (the window)
     Peak,
     /// One run of the peak measurement with twice the window
     Window,
@@ -143,7 +147,7 @@ impl Full {
         }
     }
 
-    /// The throughput that this machine could reach under its current load if it only verified signatures.
+    /// The throughput that this machine could reach under its current load if it did nothing but verify signatures.
     fn ceiling(&self, kind: Kind, output: &mut Output) -> f64 {
         let curve = Curve::from(kind.curve);
         let verifications =

@@ -42,8 +42,8 @@ pub(crate) fn postgres(rows: u32) -> (f64, [f64; 2]) {
     (rate, times)
 }
 
-/// Returns the rows imported per second, timed from the start of `dgt container import` until every node's SQL file has
-/// all rows.
+/// Returns the import rate in rows per second, timed from the start of `dgt container import` until every node's SQL
+/// file has all rows.
 pub(crate) fn import(network: &Testnet, rows: u32) -> f64 {
     let line = |(ms, meter, value)| format!("{},{meter},{value}\n", timestamp::format(ms));
     let lines: String = (0..rows).map(reading).map(line).collect();

@@ -1,6 +1,10 @@
 //! Compares dgt's containers (ledger tables) with PostgreSQL on the same machine: `cargo bench -p tests --bench
 //! containers`.
-#![allow(clippy::print_stdout, clippy::unwrap_used, reason = "a benchmark prints and fails by panicking")]
+#![allow(
+    clippy::print_stdout,
+    clippy::unwrap_used,
+    reason = "a benchmark prints its results and panics on failure"
+)]
 
 mod bulk;
 mod readings;

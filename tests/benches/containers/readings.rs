@@ -46,7 +46,7 @@ pub(crate) fn query(node: &Client, sql: &str) -> Json {
     serde_json::from_reader(request.send(sql).unwrap().into_body().into_reader()).unwrap()
 }
 
-/// The height of the node's SQL file.
+/// The block height that the node's SQL file has reached.
 pub(crate) fn sql_height(node: &Client) -> u64 {
     let metrics = node.try_get("/metrics").unwrap().text;
     metrics.lines().find_map(|line| line.strip_prefix("dgt_query_height ")).unwrap().parse().unwrap()
@@ -60,7 +60,7 @@ pub(crate) fn height(network: &Testnet, node: usize) -> u64 {
 pub(crate) fn profile(pids: &[i32], before: &CpuTimes, count: u32, unit: &str) -> CpuTimes {
     let used = CpuTimes::of_all(pids).since(before);
     println!(
-        "  CPU in us per {unit}: {:.0} ({})",
+        "  CPU microseconds per {unit}: {:.0} ({})",
         used.total() * 1e6 / f64::from(count),
         used.table(count.into())
     );

@@ -97,7 +97,7 @@ fn commit_times(network: &Testnet, phase: &str, span: Duration) -> Vec<f64> {
     }
     let [p50, p99] = [50, 99].map(|percent| percentile(&times, percent));
     println!(
-        "dgt 1x4, {} commits {phase} the endless queries: p50 {p50:.1} ms, p99 {p99:.1} ms",
+        "dgt 1x4, {} commits measured {phase} the endless queries: p50 {p50:.1} ms, p99 {p99:.1} ms",
         times.len()
     );
     profile(&network.pids(), &before, times.len().try_into().unwrap(), "commit");

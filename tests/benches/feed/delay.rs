@@ -21,7 +21,7 @@ pub(crate) fn sample(source: &Client, database: &str, load: impl FnOnce()) -> Ve
         let delays = scope.spawn(move || runtime.block_on(watch_mirror(database, committed)));
         load();
         drop(stop);
-        delays.join().expect("the sampling thread does not panic")
+        delays.join().expect("the sampling thread should not panic")
     })
 }
 
@@ -37,7 +37,7 @@ fn watch_source(source: &Client, stop: &Receiver<()>, commits: &mpsc::Sender<(i6
     while stop.recv_timeout(POLL) == Err(RecvTimeoutError::Timeout) {
         let (height, asked) = look();
         (known + 1..=height)
-            .for_each(|new| commits.send((new, known_at)).expect("the mirror watcher is running"));
+            .for_each(|new| commits.send((new, known_at)).expect("the mirror watcher should be running"));
         (known, known_at) = (height, asked);
     }
 }

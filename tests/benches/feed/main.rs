@@ -1,5 +1,9 @@
 //! Benchmarks the PostgreSQL mirror: `cargo bench -p tests --bench feed`. `docs/benchmark.md` explains the figures.
-#![allow(clippy::print_stdout, clippy::panic, reason = "a benchmark prints and fails by panicking")]
+#![allow(
+    clippy::print_stdout,
+    clippy::panic,
+    reason = "a benchmark prints its results and panics on failure"
+)]
 
 mod catch_up;
 mod delay;

@@ -1,4 +1,4 @@
-//! Measures changes of the committee at half of the peak load.
+//! Measures committee changes while the network runs at half its peak load.
 
 use std::sync::mpsc::channel;
 use std::time::{Duration, Instant};
@@ -55,14 +55,14 @@ fn under_load(
     let (tell, milestones) = channel();
     let runtime = Runtime::new().expect("creating the Tokio runtime");
     let load = std::thread::spawn(move || runtime.block_on(run_watched(options, move || _ = tell.send(()))));
-    milestones.recv().expect("the load begins");
+    milestones.recv().expect("the load should begin");
     let mut figures = change(network);
-    assert!(milestones.try_recv().is_err(), "the change took longer than the {seconds} s of load");
+    assert!(milestones.try_recv().is_err(), "the change outlasted the load, which ran for {seconds} s");
     let (report, _) =
-        load.join().expect("the load generator does not panic").expect("the load run completes");
+        load.join().expect("the load generator should not panic").expect("the load run should complete");
     assert_eq!((report.whole_run.rejected, report.whole_run.undecided), (0, 0), "{report}");
     figures.add("committed_per_second", report.measured.committed_per_second);
-    figures.add("latency_p99_ms", report.measured.latency.expect("the report includes latencies").p99_ms);
+    figures.add("latency_p99_ms", report.measured.latency.expect("the report should have latencies").p99_ms);
     figures.add("refusals", report.measured.refusals as f64);
     figures
 }
@@ -98,8 +98,8 @@ fn pause_ms(network: &Testnet, epoch: &Value) -> u64 {
     time_ms.unwrap_or_else(|| panic!("no time in {next}")) - boundary.time_ms
 }
 
-/// Admits a new node. Measures the time from posting the deciding vote until a finalization contains the new node's
-/// signature.
+/// Admits a new node. Measures the time from the moment the deciding vote is posted until a finalization contains the
+/// new node's signature.
 fn admit(network: &Testnet, step: ChangeStep) -> Figures {
     let began = Instant::now();
     network.client(0).commit(&network.proposal(vec![step], false));

@@ -1,6 +1,10 @@
 //! Measures how costs scale: `cargo bench -p tests --bench growth [-- PARTS..] [--large]`. The parts are `accounts`,
 //! `nodes`, `payloads`, `sync`, `replica`, `epochs` and `history`; `docs/benchmark.md` explains them and their figures.
-#![allow(clippy::print_stdout, clippy::panic, reason = "a benchmark prints and fails by panicking")]
+#![allow(
+    clippy::print_stdout,
+    clippy::panic,
+    reason = "a benchmark prints its results and panics on failure"
+)]
 
 mod epochs;
 mod history;
@@ -15,7 +19,7 @@ use tests::measure::{Calibration, Figures, Output, Shape, Stand, at_most, ceilin
 
 /// The default number of accounts in every part except `accounts`. `DGT_BENCH_ACCOUNTS` overrides it.
 const ACCOUNTS: u32 = 20_000;
-/// The account counts at which the `accounts` part measures.
+/// The numbers of accounts at which the benchmark's `accounts` part takes measurements.
 const SIZES: [u32; 2] = [100_000, 1_000_000];
 /// The account count that `--large` adds to `SIZES`. That run takes hours and needs about 50 GB.
 const LARGE: u32 = 10_000_000;
@@ -126,7 +130,7 @@ impl Growth {
         }
     }
 
-    /// Runs a load once on the network in its current state.
+    /// Runs one load test against the network in its current state.
     fn run(&self, shape: Shape, stand: &mut Stand, load: &str) -> Figures {
         let ceiling = ceiling(self.verifications, shape.all_nodes(), 100);
         let mut figures = stand.measure(load, at_most(ceiling, shape.all_nodes(), 100));

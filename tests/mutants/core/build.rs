@@ -30,14 +30,14 @@ fn main() {
         wrong.join("\n")
     );
     if target.exists() {
-        fs::remove_dir_all(&target).expect("the output directory is writable");
+        fs::remove_dir_all(&target).expect("the output directory should be writable");
     }
     for (name, text) in files {
         let text = if name == "lib.rs" { patch::without_inner_lines(&text) } else { text };
         let path = target.join(name);
-        fs::create_dir_all(path.parent().expect("the file has a parent folder"))
-            .expect("the output directory is writable");
-        fs::write(path, text).expect("the output directory is writable");
+        fs::create_dir_all(path.parent().expect("the file should have a parent folder"))
+            .expect("the output directory should be writable");
+        fs::write(path, text).expect("the output directory should be writable");
     }
 }
 
@@ -46,7 +46,7 @@ fn add_quorum(path: &Path, files: &mut BTreeMap<String, String>) {
     println!("cargo::rerun-if-changed={}", path.display());
     let quorum = fs::read_to_string(path).expect("reading quorum.rs");
     files.insert("quorum.rs".to_owned(), quorum.replace("use crate::", "use ledger_types::"));
-    let root = files.get_mut("lib.rs").expect("the crate has a root");
+    let root = files.get_mut("lib.rs").expect("the crate should have a lib.rs");
     *root = root.replace("pub use ledger_types::quorum;", "pub mod quorum;");
 }
 

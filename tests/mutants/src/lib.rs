@@ -1,4 +1,4 @@
-//! The simulator and Twins of the tests crate, built against the mutated consensus crate.
+//! The tests crate's simulator and Twins harness, built against the mutated consensus crate.
 #![forbid(unsafe_code)]
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test harness fails by panicking")]
 

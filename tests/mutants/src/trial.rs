@@ -36,7 +36,7 @@ pub struct Kill {
     pub seen: String,
 }
 
-/// Plays up to `seeds` seeds of each attack in the plan, round-robin, until one of them detects the mutant.
+/// Runs each attack in the plan with up to `seeds` seeds, round-robin, until an attack detects the mutant.
 pub fn try_to_kill(name: &'static str, plan: &Plan, seeds: u64) -> Option<Kill> {
     let mut played = 0;
     for seed in 0..seeds {

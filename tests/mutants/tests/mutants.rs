@@ -1,4 +1,4 @@
-//! The simulator detects every mutant of the consensus crate, and reports nothing for the unmutated crate.
+//! Checks that the simulator detects every mutant of the consensus crate, and reports nothing for the unmutated crate.
 //!
 //! `DGT_MUTANTS=text` tries only the mutants whose name contains `text`. `DGT_MUTANT_SEEDS=n` limits each attack to `n`
 //! seeds.
@@ -32,7 +32,7 @@ fn on_all_threads<T: Sync, R: Send>(items: &[T], work: impl Fn(&T) -> R + Sync) 
     let next = Mutex::new(0);
     let done = Mutex::new(BTreeMap::new());
     let take = || {
-        let mut next = next.lock().expect("the lock is not poisoned");
+        let mut next = next.lock().expect("the lock should not be poisoned");
         *next += 1;
         items.get(*next - 1).map(|item| (*next, item))
     };
@@ -41,12 +41,12 @@ fn on_all_threads<T: Sync, R: Send>(items: &[T], work: impl Fn(&T) -> R + Sync) 
             scope.spawn(|| {
                 while let Some((place, item)) = take() {
                     let result = work(item);
-                    done.lock().expect("the lock is not poisoned").insert(place, result);
+                    done.lock().expect("the lock should not be poisoned").insert(place, result);
                 }
             });
         }
     });
-    done.into_inner().expect("all threads are done").into_values().collect()
+    done.into_inner().expect("no worker thread should have panicked").into_values().collect()
 }
 
 fn is_wanted(name: &str) -> bool {

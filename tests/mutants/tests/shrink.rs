@@ -1,4 +1,4 @@
-//! A scenario that exposes a mutant is shrunk to a shorter one that still exposes the mutant.
+//! Checks that a scenario that exposes a mutant can be shrunk to a shorter one that still exposes it.
 
 use consensus::mutant;
 use mutants::sim::{Family, Scenario, Verbosity, run, shrink};

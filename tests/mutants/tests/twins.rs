@@ -1,4 +1,4 @@
-//! Checks that the Twins scenarios, which the unmutated crate passes, also detect mutants.
+//! Checks that the Twins scenarios detect mutants. The unmutated crate passes these scenarios.
 
 use mutants::trial::twins_against;
 

@@ -278,7 +278,7 @@ fn load(path: &Path, seeds: &std::ops::Range<u64>, family: &Family) -> Result<(u
         bail!("{}: belongs to a run with a different first seed", path.display());
     }
     if value["family"] != format!("{family:?}") {
-        bail!("{}: belongs to a run with other options", path.display());
+        bail!("{}: belongs to a run with different options", path.display());
     }
     let next = value["next"].as_u64().context("next")?;
     let summary = Summary {

@@ -18,8 +18,8 @@ use super::plot::Halves;
 
 /// The ambush's timeout, in multiples of `delta_ms`. When it expires, the withheld votes are sent to both halves.
 const PATIENCE_DELTAS: u64 = 6;
-/// How many copies of each notarization are sent. Each copy gets a random delay. The first copy must reach its
-/// recipients before any messages from the other half do.
+/// How many copies of each notarization are sent. Each copy gets a random delay. The earliest copy must reach its
+/// recipients before any message from the other half of the honest nodes does.
 const COPIES: usize = 24;
 
 #[derive(Debug)]
@@ -31,9 +31,9 @@ pub(super) struct Ambush {
 }
 
 impl Ambush {
-    /// Sends each half its block, with only the votes that honest nodes need to see before they vote. Returns the
-    /// ambush and the second proposal. The caller must pass that proposal to the faces (the faulty validators' honest
-    /// cores) that follow the second half.
+    /// Sends a different block to each half of the nodes, with only the votes that honest nodes need to see before they
+    /// vote. Returns the ambush and the second proposal. The caller must pass that proposal to the faces (the faulty
+    /// validators' honest cores) that follow the second half.
     pub(super) fn lay(stage: &mut Stage<'_>, halves: Halves, propose: &Propose) -> (Self, Propose) {
         let second = rival(stage, propose);
         let both = [propose.candidate(), second.candidate()];

@@ -21,7 +21,8 @@ use super::twist::Twisted;
 use super::wrong_root::WrongRoot;
 use crate::random::Random;
 
-/// The characters. Each has its own module, which describes its behaviour and the rules that it attacks.
+/// The characters (Byzantine strategies). Each has its own module, which describes its behaviour and the rules that it
+/// attacks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Casting {
     /// Proposes two blocks in each view that it leads.
@@ -32,7 +33,7 @@ pub enum Casting {
     Late,
     /// Sends conflicting votes.
     DoubleVoter,
-    /// Cooperates with all other faulty validators to finalize two blocks.
+    /// Cooperates with all other faulty validators to finalize two conflicting blocks.
     LyingCluster,
     /// Forges certificates and withholds valid ones.
     LyingArbitrator,

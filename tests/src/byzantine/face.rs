@@ -20,7 +20,7 @@ const KEPT_HEIGHTS: u64 = 16;
 /// The number of final blocks kept to answer requests.
 const KEPT_DECIDED: usize = 32;
 
-/// An output of the core: a message to send, or a peer's request for the shell to answer.
+/// An output of the core: either a message to send, or a peer's request that the shell must answer.
 #[derive(Clone, Debug)]
 pub(super) enum Word {
     Say(Recipients, Message),
@@ -98,7 +98,7 @@ impl Face {
         self.headers.get(block)
     }
 
-    /// The newest final blocks with their finalizations, oldest first.
+    /// The most recent final blocks with their finalizations, in height order.
     pub(super) fn decided(&self) -> impl DoubleEndedIterator<Item = &(BlockHeader, Certificate)> {
         self.decided.iter()
     }
@@ -118,7 +118,7 @@ impl Face {
         Some(BlockRange { headers, bodies, certificate: Some(certificate.clone()) })
     }
 
-    /// Returns the requested entries of a block, if the block is still kept.
+    /// Returns the requested entries of a block, if this face still has the block.
     pub(super) fn entries(&self, block: BlockId, indices: &[u32]) -> Option<Entries> {
         let batches = execution::batches(self.bodies.get(&block)?)?;
         let wanted = |index: &u32| batches.get(usize::try_from(*index).ok()?).copied();
@@ -241,7 +241,7 @@ impl Verifier for Gullible {
     }
 }
 
-/// Signs with zeros.
+/// A signer whose signatures are all zeros.
 struct Keyless;
 
 impl Signer for Keyless {

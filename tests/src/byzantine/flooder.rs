@@ -1,4 +1,4 @@
-//! Sends too many messages. Attacks SPEC 3.8: the limits on views, stored votes and answered requests must bound a
+//! Sends too many messages, to test SPEC 3.8: the limits on views, stored votes and answered requests must bound a
 //! node's memory and work, and requests from honest nodes must still be served.
 //!
 //! It sends in bursts of at most [`BURST`] messages per tick, so that simulations stay fast.

@@ -1,5 +1,5 @@
-//! Impersonates other validators and proposes out of turn. Attacks SPEC 3.4: every message needs the signature of its
-//! sender, and only the view's leader may propose.
+//! Impersonates other validators and proposes out of turn. This tests the rules in SPEC 3.4: every message needs the
+//! signature of its sender, and only the view's leader may propose.
 //!
 //! For each proposed block it forges a vote from every honest validator. The signature is either all zeros, or the
 //! forger's own, or a copy from another vote. It also proposes in views that others lead, and forges other validators'
@@ -56,7 +56,7 @@ impl Forger {
         stage.act("forged the leader's proposal");
     }
 
-    /// Proposes a child of the newest proposal for the next view, if another validator leads that view.
+    /// Usurps the next view if another validator leads it, by proposing a child of the newest proposal.
     fn usurp(stage: &mut Stage<'_>, propose: &Propose) {
         let header = &propose.header;
         let Some(view) = header.view.checked_add(1) else { return };

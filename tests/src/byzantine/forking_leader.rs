@@ -1,5 +1,6 @@
-//! Builds blocks that bypass the newest notarized block. Attacks V2 (SPEC 3.5), on which the safety proof relies: a
-//! block's parent must be notarized, and nullifications must cover every view between the parent and the block.
+//! A faulty leader whose blocks bypass the newest notarized block. It attacks rule V2 (SPEC 3.5), on which the safety
+//! proof relies: a block's parent must be notarized, and nullifications must cover every view between the parent and
+//! the block.
 //!
 //! The leader builds on the parent of the newest notarized block, or on an older block, with missing or unsuitable
 //! certificates. All faulty validators immediately vote NOTARIZE and FINALIZE for the new block, and also send NULLIFYs
@@ -20,7 +21,7 @@ use super::proposals::Proposals;
 use super::twist::{Twist, say};
 use crate::sim::execution::{self, Order};
 
-/// How far ahead a block is dated to keep honest nodes from voting for it.
+/// How far in the future a block's timestamp is set, so that honest nodes do not vote for the block.
 const TOMORROW_MS: u64 = 86_400_000;
 /// A fork starts at most this many blocks before the correct parent.
 const STEPS: u64 = 3;
@@ -133,8 +134,8 @@ fn extend_boundary(stage: &mut Stage<'_>, boundary: &BlockHeader) {
     stage.act("built on a boundary");
 }
 
-/// Returns the block `steps` generations before the proposal's parent, or else the parent's oldest known ancestor.
-/// Returns `None` if no ancestor of the parent is known.
+/// Returns the ancestor `steps` generations before the proposal's parent. If that block is unknown, returns the
+/// parent's oldest known ancestor, or `None` if no ancestor of the parent is known.
 fn older(face: &Face, right: &Propose, steps: u64) -> Option<BlockHeader> {
     let mut parent = face.header(&right.header.parent)?;
     for _ in 0..steps {

@@ -1,5 +1,5 @@
-//! Gives false answers to the rollback guard (SPEC 3.10). A node with lost vote history must not vote too early, and a
-//! node with complete history must not be kept from voting for ever.
+//! Gives false answers to the rollback guard (SPEC 3.10). Despite them, a node with lost vote history must not vote too
+//! early, and a node with complete history must eventually be allowed to vote.
 //!
 //! It answers GUARD_REQUESTs with a mark (the highest view in which it claims to have signed) that is too high or too
 //! low, with a random guard state (`standing`), and with old certificates and votes. A node that asks again gets a
@@ -16,8 +16,8 @@ use super::Stage;
 use super::face::{Face, Word};
 use super::twist::{Twist, say};
 
-/// The first and the last vote received from a validator, and likewise its guard requests. The oldest messages are the
-/// most misleading.
+/// The first and last votes, and the first and last guard requests, received from a validator. The oldest messages are
+/// the most misleading.
 #[derive(Clone, Copy, Debug, Default)]
 struct Seen {
     first_vote: Option<Vote>,
@@ -28,7 +28,7 @@ struct Seen {
 
 pub(super) struct LiarAboutItsPast {
     seen: BTreeMap<ValidatorId, Seen>,
-    /// The first and the newest certificate received.
+    /// The first certificate received and the newest one.
     certificates: Option<(Certificate, Certificate)>,
 }
 

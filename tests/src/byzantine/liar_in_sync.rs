@@ -1,5 +1,5 @@
-//! Gives false answers to requests. Attacks catch-up (SPEC 3.11): a node must execute nothing without a finalization,
-//! and a bad answer must cost it no more than a retry with the next peer.
+//! Attacks the catch-up protocol (SPEC 3.11) by giving false answers to requests. A node must execute nothing without a
+//! finalization, and a bad answer must cost it no more than a retry with the next peer.
 //!
 //! It ignores some requests and answers the rest as follows:
 //! - for blocks: wrong bodies, wrong heights, headers that do not form a chain, or invalid certificates
@@ -20,7 +20,7 @@ use super::proposals::Proposals;
 use super::twist::{Twist, say};
 use super::wrong_root::answer_with_garbage;
 
-/// On average, an unsolicited answer is sent once in this many ticks.
+/// The average number of ticks between unsolicited answers.
 const VOLUNTEERS_ONCE_IN: u64 = 24;
 
 pub(super) struct LiarInSync {

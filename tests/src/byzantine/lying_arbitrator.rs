@@ -1,5 +1,5 @@
-//! Forges and withholds certificates. Attacks SPEC 3.3 and 3.4: a certificate's validity depends only on its
-//! signatures, not on its sender.
+//! Forges and withholds certificates. This tests the rule in SPEC 3.3 and 3.4 that a certificate's validity depends
+//! only on its signatures, not on its sender.
 //!
 //! It assembles invalid certificates from received votes: with one signer too few, with votes for another statement,
 //! with unknown or duplicate signers, or with invalid signatures. It also completes valid certificates early by adding

@@ -1,12 +1,13 @@
-//! All faulty validators act together, as a wholly corrupt cluster would. Attacks the cluster rule and the overlap of
-//! quorums (SPEC 3.3 and Lemma 1).
+//! All faulty validators act together, as a wholly corrupt cluster would. They attack the cluster rule and the overlap
+//! of quorums (SPEC 3.3 and Lemma 1).
 //!
 //! When a faulty validator leads, it proposes different blocks to two halves of the honest nodes (see [`Ambush`]). If
 //! possible, the halves are chosen so that each forms a quorum together with the faulty validators. The faulty members
 //! of the leader's cluster vote NOTARIZE for both blocks, so a wholly faulty cluster creates two cluster certificates
 //! in one view.
 //!
-//! When an honest validator leads, the faulty validators send FINALIZE to one half and NULLIFY to the other.
+//! When an honest validator leads, the faulty validators send FINALIZE to one half of the honest nodes and NULLIFY to
+//! the other.
 
 use consensus::{Message, Recipients};
 use ledger_types::ValidatorId;

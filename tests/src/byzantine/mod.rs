@@ -61,7 +61,7 @@ pub struct Stage<'a> {
     /// Virtual time.
     pub now_ms: u64,
     pub random: &'a mut Random,
-    /// Returns the signer of a faulty validator, and `None` for an honest one.
+    /// Returns a `Signer` for a faulty validator, or `None` if the validator is honest.
     pub signer: &'a dyn Fn(ValidatorId) -> Option<Box<dyn Signer>>,
     /// Signs a statement as any validator, even an honest one. The signature is for a committee of *another* network or
     /// epoch, where the validator has the same key. Never called with this simulation's own committee.

@@ -23,7 +23,7 @@ impl Halves {
         &self.0[index & 1]
     }
 
-    /// The index of the half that contains an honest node. `None` for a faulty node.
+    /// The index of the half that contains node `id`, or `None` if that node is faulty.
     pub(super) fn of(&self, id: ValidatorId) -> Option<usize> {
         self.0.iter().position(|half| half.contains(&id))
     }
@@ -58,7 +58,7 @@ impl Halves {
     }
 }
 
-/// The common plan. It depends only on its seed.
+/// The plan that the faulty validators share. It depends only on its seed.
 #[derive(Clone, Debug)]
 pub(super) struct Plot {
     seed: u64,
@@ -77,8 +77,9 @@ impl Plot {
         Random::new(self.seed ^ turn.wrapping_mul(0x9e37_79b9_7f4a_7c15))
     }
 
-    /// The halves for a view. The split may be even, uneven or along cluster boundaries. If possible, it is chosen so
-    /// that each half, together with the faulty validators, can certify a block proposed by the view's leader.
+    /// Splits the network into two halves for a view. The split may be even, uneven or along cluster boundaries. If
+    /// possible, it is chosen so that each half, together with the faulty validators, can certify a block proposed by
+    /// the view's leader.
     pub(super) fn halves_of_view(&mut self, stage: &Stage<'_>, view: u64) -> Halves {
         let leader = stage.committee.leader(view);
         self.halves(stage, view, &[leader])

@@ -1,5 +1,6 @@
-//! Replays messages: later, to other recipients, in another order, and from other networks. Attacks SPEC 3.4, which
-//! binds every signature to one network, epoch and committee. Also attacks all code that must recognise old messages.
+//! Replays messages: later, to other recipients, in another order, and from other networks. This tests the rule in SPEC
+//! 3.4 that binds every signature to one network, epoch and committee. It also tests all code that must recognise old
+//! messages.
 
 use bytes::Bytes;
 use consensus::{Committee, Message, Vote};

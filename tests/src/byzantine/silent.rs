@@ -16,7 +16,7 @@ use super::twist::Twist;
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Silence {
     Complete,
-    /// All messages to these validators.
+    /// Withholds all messages addressed to these validators.
     Towards(BTreeSet<ValidatorId>),
     Proposals,
     Votes(VoteKind),

@@ -1,4 +1,4 @@
-//! Helpers shared by all characters (Byzantine strategies) for choosing recipients and signing every kind of message.
+//! Helpers that all characters (Byzantine strategies) use to choose recipients and to sign any kind of message.
 
 use bytes::Bytes;
 use consensus::message::{GuardAnswer, GuardRequest, Heartbeat};
@@ -147,7 +147,7 @@ impl Stage<'_> {
     }
 }
 
-/// Encodes a message without the signature at its end.
+/// Encodes a message and strips its trailing signature.
 fn unsigned(message: &Message) -> Vec<u8> {
     let mut bytes = message.encode();
     bytes.truncate(bytes.len().saturating_sub(Signature::ZERO.0.len()));

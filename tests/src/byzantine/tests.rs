@@ -81,7 +81,7 @@ struct Theatre {
     players: BTreeMap<ValidatorId, (Player, Random)>,
     random: Random,
     acts: BTreeMap<&'static str, usize>,
-    /// The final blocks of honest nodes, by height.
+    /// The blocks that honest nodes have finalized, by height.
     decided: BTreeMap<u64, BTreeSet<BlockId>>,
 }
 
@@ -220,7 +220,7 @@ fn every_character_acts_and_one_of_four_neither_stops_nor_forks_the_chain() {
             let mut theatre = Theatre::new(&[4], &[(0, 1)], casting, seed);
             theatre.run(3 * SECONDS);
             println!("{:20} seed {seed}: height {:4} {:?}", casting.name(), theatre.height(), theatre.acts);
-            assert!(!theatre.has_forked(), "{casting:?} forked seed {seed}");
+            assert!(!theatre.has_forked(), "{casting:?} caused a fork with seed {seed}");
             // Honest nodes in this simulation do not validate blocks, so the progress check is skipped for `WrongRoot`.
             let is_measured = casting != Casting::WrongRoot;
             assert!(

@@ -125,7 +125,7 @@ pub(super) fn answer_with_garbage(stage: &mut Stage<'_>, to: ValidatorId, block:
     stage.act("answered with garbage entries");
 }
 
-/// Returns random bytes. Their count is random and less than `below`.
+/// Returns random bytes. The length is also random, and less than `below`.
 pub(super) fn garbage(stage: &mut Stage<'_>, below: u64) -> Bytes {
     let length = stage.random.below(0..below);
     (0..length).map(|_| stage.random.draw().to_be_bytes()[0]).collect::<Vec<u8>>().into()

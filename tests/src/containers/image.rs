@@ -11,7 +11,7 @@ use super::docker;
 use crate::binary::{self, run};
 use crate::{node, workspace};
 
-/// Two images with the same program, to test upgrades.
+/// Two Docker images that contain the same program, for testing upgrades.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Release {
     /// The image that a network runs initially.
@@ -77,7 +77,7 @@ fn libraries(program: &Path) -> Vec<PathBuf> {
 }
 
 fn within(root: &Path, path: &Path) -> PathBuf {
-    root.join(path.strip_prefix("/").expect("ldd prints absolute paths"))
+    root.join(path.strip_prefix("/").expect("ldd should print absolute paths"))
 }
 
 fn copy(from: &Path, to: &Path) {

@@ -59,8 +59,8 @@ impl Mount {
 
     /// Removes the file that fills the disk.
     pub fn make_room(&self) {
-        // Truncate the file first. A child process that another test is spawning may have inherited its descriptor. In
-        // that case, removing the file would not free the space.
+        // Truncate the file first. A child process that another test is spawning may have inherited the file's
+        // descriptor. In that case, removing the file would not free the space.
         File::create(self.filler()).expect("truncating the filler file");
         std::fs::remove_file(self.filler()).expect("removing the filler file");
     }

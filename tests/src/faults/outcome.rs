@@ -66,7 +66,7 @@ impl Network {
             if reader.batch_place(batch).map_err(|error| error.to_string())?.is_none() {
                 let all = committed.len();
                 return Err(format!(
-                    "batch {batch} was reported as committed but is lost (number {number} of {all})"
+                    "batch {batch} was reported as committed but is lost (batch {number} of {all})"
                 ));
             }
         }
@@ -87,7 +87,7 @@ impl Network {
 }
 
 /// Returns the live records of the vote store. Fails if a record is damaged or if the store does not match
-/// `generation`, the content of the `vote-generation` file.
+/// `generation`, which is the content of the `vote-generation` file.
 fn votes(ledger: &Ledger, generation: &[u8]) -> Result<Vec<Record>, String> {
     let stored = ledger.consensus().records_below(ARCHIVE_TAG).map_err(|error| error.to_string())?;
     if let Some(key) = stored.damaged.first() {
@@ -114,7 +114,7 @@ fn votes(ledger: &Ledger, generation: &[u8]) -> Result<Vec<Record>, String> {
     }
 }
 
-/// Commits the blocks that are finalized in the vote store but missing in the block store, as a restart does.
+/// Commits the blocks that are finalized in the vote store but missing from the block store, as a restart does.
 fn finish(ledger: &Ledger, records: &[Record]) -> Result<(), String> {
     let mut bodies = BTreeMap::new();
     let mut finalized: Vec<BlockId> = Vec::new();

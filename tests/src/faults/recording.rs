@@ -66,7 +66,7 @@ pub fn read(path: &Path) -> Vec<Event> {
         let [kind, place, number_0, number_1, len @ .., _, _, _, _, _, _, _, _] = *head;
         let offset = u64::from_ne_bytes(*head.last_chunk().expect("invariant: a record header has 16 bytes"));
         let len = u32::from_ne_bytes(len) as usize;
-        let (bytes, behind) = behind.split_at_checked(len).expect("the record is complete");
+        let (bytes, behind) = behind.split_at_checked(len).expect("the record should be complete");
         let place = || Place::of(place.into(), u16::from_ne_bytes([number_0, number_1]));
         events.push(match kind {
             1 | 2 => Event::Write {
@@ -90,7 +90,8 @@ pub fn read(path: &Path) -> Vec<Event> {
 fn committed(answer: &[u8]) -> Vec<String> {
     let body = answer.iter().position(|byte| *byte == b'{').expect("a JSON body");
     let mut documents = serde_json::Deserializer::from_slice(&answer[body..]).into_iter::<Value>();
-    let answer = documents.next().expect("a JSON document").expect("the record has the whole response");
+    let answer =
+        documents.next().expect("a JSON document").expect("the record should contain the whole response");
     let statuses = answer["data"].as_array().expect("a list of statuses").iter();
     let committed = statuses.filter(|status| status["status"] == "COMMITTED");
     committed.map(|status| status["id"].as_str().expect("an id").to_owned()).collect()

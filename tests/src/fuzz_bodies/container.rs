@@ -51,13 +51,13 @@ pub fn container_payload(input: &[u8]) -> bool {
 /// key.
 fn check_container(state: &MemoryContext, name: &Identifier) {
     let stored = &state.state()[&name.address()];
-    let slot = DefinitionSlot::decode(stored).expect("a stored definition is valid");
+    let slot = DefinitionSlot::decode(stored).expect("a stored definition must be valid");
     assert_eq!(slot.encode(), *stored);
     let Some(definition) = slot.definition_of(name) else { return };
     for (address, stored) in
         state.state().iter().filter(|(address, _)| definition.rows_prefix().covers(address))
     {
-        let row = StoredRow::decode(stored).expect("a stored row is valid");
+        let row = StoredRow::decode(stored).expect("a stored row should be valid");
         assert_eq!(row.encode(), *stored);
         assert_eq!(definition.row_address(&definition.schema.key_of(&row.values)), *address);
         for (Column { kind, .. }, value) in definition.schema.columns().iter().zip(&row.values) {

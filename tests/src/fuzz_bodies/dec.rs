@@ -56,8 +56,8 @@ pub(super) fn seeds() -> Vec<Vec<u8>> {
 fn commands() -> impl Iterator<Item = Vec<u8>> {
     let own = SIGNER.account;
     let to = AccountId::of_text("other");
-    let token = || "GOLD".parse::<TokenId>().expect("a valid id");
-    let name = || "name".parse::<Label>().expect("a valid name");
+    let token = || "GOLD".parse::<TokenId>().expect("the id should be valid");
+    let name = || "name".parse::<Label>().expect("the name should be valid");
     let amount = |whole: u64| Quantity::Amount(whole.into());
     let hold = Order::Hold { name: name(), payee: to, amount: 1.into(), until_ms: 1_500, arbiter: None };
     let orders = [

@@ -1,4 +1,4 @@
-//! Fuzz bodies for payloads and state of the transaction families. Every payload must either change the state or be
+//! Fuzz bodies for the transaction families' payloads and state. Every payload must either change the state or be
 //! rejected with a reason.
 
 use std::sync::OnceLock;
@@ -115,7 +115,7 @@ fn apply(family: &str, payload: &[u8]) -> Result<(), ApplyError> {
             ("sawtooth_settings", authorize.payload.to_vec()),
         ] {
             let applied = state.apply(&registry(), &transaction(family, &payload));
-            applied.expect("the initial payloads are valid");
+            applied.expect("the initial payloads should be valid");
         }
         state
     });

@@ -1,4 +1,4 @@
-//! Fuzz bodies for the identity and xcert families.
+//! The bodies of the fuzz targets for the identity and xcert families.
 
 use std::sync::LazyLock;
 

@@ -285,7 +285,7 @@ fn update(values: u8) -> TreeUpdate {
 /// The root nodes of three trees: an empty one, one with a single leaf, and a larger one.
 pub(super) fn state_node() -> Vec<Vec<u8>> {
     let root = |values| update(values).nodes().next().map(|(_, node)| node.to_vec());
-    [0, 1, 40].map(|values| root(values).expect("every version has a root")).into()
+    [0, 1, 40].map(|values| root(values).expect("every version should have a root")).into()
 }
 
 pub(super) fn state_node_key() -> Vec<Vec<u8>> {
@@ -298,7 +298,7 @@ pub(super) fn state_node_key() -> Vec<Vec<u8>> {
 pub(super) fn state_proof() -> Vec<Vec<u8>> {
     let prove = |values, address: u8| {
         let nodes: BTreeMap<Vec<u8>, Bytes> = update(values).records().collect();
-        tree::prove(&nodes, 0, &Address([address; 35])).expect("the tree is complete").encode()
+        tree::prove(&nodes, 0, &Address([address; 35])).expect("the tree should be complete").encode()
     };
     vec![prove(0, 0), prove(1, 0), prove(1, 1), prove(40, 7), prove(40, 200), prove(40, 201)]
 }

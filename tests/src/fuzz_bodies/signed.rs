@@ -16,7 +16,7 @@ pub fn batch_list(input: &[u8]) -> bool {
         let stored = stored(batch);
         let again = Batch::decode(&mut Decoder::new(stored.clone().into())).expect("decoding a stored batch");
         assert_eq!(self::stored(&again), stored);
-        let again = Batch::from_proto(batch.to_proto()).expect("a batch survives a protobuf round trip");
+        let again = Batch::from_proto(batch.to_proto()).expect("a protobuf round trip should succeed");
         assert_eq!(self::stored(&again), stored);
         // Verification must terminate whether or not the batch is valid.
         let _ = batch.clone().verify();

@@ -37,7 +37,7 @@ pub fn state_node(input: &[u8]) -> bool {
     let _ = tree::update(&source, VERSION + 1, &changes);
     match tree::root(&source, VERSION) {
         Ok(root) => {
-            assert_eq!(root == EMPTY_ROOT, input == [0], "only the empty tree has the empty root");
+            assert_eq!(root == EMPTY_ROOT, input == [0], "only the empty tree may have the empty root");
             true
         }
         Err(error) => {
@@ -47,7 +47,7 @@ pub fn state_node(input: &[u8]) -> bool {
     }
 }
 
-/// Returns the same node for every key.
+/// A node source that returns the same tree node for every key.
 struct Everywhere<'a>(&'a [u8]);
 
 impl NodeSource for Everywhere<'_> {

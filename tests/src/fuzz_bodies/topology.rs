@@ -1,4 +1,4 @@
-//! Fuzz bodies for committee changes, and valid inputs for those bodies.
+//! The bodies of the fuzz targets for committee changes, and valid inputs for those targets.
 
 use std::sync::LazyLock;
 
@@ -27,8 +27,8 @@ static STATE: LazyLock<MemoryContext> = LazyLock::new(|| {
         (setting::TOPOLOGY, WAITING),
     ] {
         let proposal = transaction("sawtooth_settings", &settings::propose(key, value, "").payload);
-        state.apply(&registry(), &proposal).expect("the initial settings are valid");
-        state.begin_block().expect("the protocol version is supported");
+        state.apply(&registry(), &proposal).expect("the initial settings should be valid");
+        state.begin_block().expect("the protocol version should be supported");
     }
     state
 });

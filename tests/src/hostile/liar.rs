@@ -46,14 +46,14 @@ pub struct Door {
     pub address: SocketAddr,
 }
 
-/// The keys of a validator and the addresses of the other nodes.
+/// A validator's keys, together with the addresses of the other nodes.
 pub struct Liar {
     pub network: NetworkId,
     /// The net key.
     pub key: Keypair,
     /// The identifier that this process presents on its links.
     pub process: [u8; 16],
-    /// The other nodes.
+    /// How to reach each of the other nodes.
     pub doors: Vec<Door>,
     own: ValidatorId,
     vote_key: PrivateKey,
@@ -90,10 +90,11 @@ impl Liar {
         let read = |name: &str| {
             let path = network.home(index).path().join("keys").join(name);
             let text = std::fs::read_to_string(path).expect("reading the node's key");
-            let secret = HEXLOWER.decode(text.trim().as_bytes()).expect("the key is valid hex");
+            let secret = HEXLOWER.decode(text.trim().as_bytes()).expect("the key should be valid hex");
             <[u8; 32]>::try_from(secret).expect("the key has 32 bytes")
         };
-        let secret = ed25519::SecretKey::try_from_bytes(&mut read("net.priv")).expect("a valid net key");
+        let secret =
+            ed25519::SecretKey::try_from_bytes(&mut read("net.priv")).expect("the net key should be valid");
         Self {
             network: file.network_id(),
             key: ed25519::Keypair::from(secret).into(),
@@ -178,7 +179,7 @@ impl Liar {
     pub fn heartbeat(&self) -> Bytes {
         let is_heartbeat = |word: &Bytes| matches!(Message::decode(word.clone()), Ok(Message::Heartbeat(_)));
         let words = self.useless(400);
-        words.into_iter().find(is_heartbeat).expect("useless messages include a heartbeat")
+        words.into_iter().find(is_heartbeat).expect("the useless messages should include a heartbeat")
     }
 
     /// Runs a strategy against all nodes indefinitely. `acts` counts the actions that the strategy reports. It also
@@ -286,7 +287,7 @@ struct Turn {
 
 /// The header of block 0, which every node creates independently.
 fn genesis_header(file: &NetworkFile) -> BlockHeader {
-    let folder = tempfile::tempdir().expect("a temporary folder");
+    let folder = tempfile::tempdir().expect("creating a temporary folder");
     let made = file.genesis().expect("creating the genesis batches");
     let ledger = Ledger::open(&OpenOptions {
         directory: folder.path().to_owned(),
@@ -303,5 +304,5 @@ fn genesis_header(file: &NetworkFile) -> BlockHeader {
         registry: Arc::new(txfamilies::registry()),
     });
     let ledger = ledger.expect("opening a new ledger");
-    ledger.reader().header(0).expect("a readable block store").expect("block 0 exists")
+    ledger.reader().header(0).expect("a readable block store").expect("block 0 should exist")
 }

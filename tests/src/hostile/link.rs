@@ -48,15 +48,15 @@ pub struct Link {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ears {
     Open,
-    /// The node's streams are accepted, but never read.
+    /// Streams that the node opens are accepted but never read.
     Closed,
 }
 
 /// The three streams for sending to a node.
 pub struct Ways {
-    /// For votes, certificates, proposals and requests.
+    /// The stream for votes, certificates, proposals and requests.
     pub consensus: Stream,
-    /// For entries and block ranges.
+    /// The stream for entries and block ranges.
     pub blocks: Stream,
     pub batches: Stream,
 }
@@ -104,7 +104,7 @@ impl Link {
         Ok(stream)
     }
 
-    /// Opens all three streams and identifies this process.
+    /// Opens all three streams and sends `process` to the node as the id of this process.
     ///
     /// # Errors
     /// If the node refuses the link, for example because it already has a link to another process with this key.

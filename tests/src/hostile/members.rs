@@ -23,7 +23,7 @@ use super::link::{BLOCKS, CONSENSUS, Ears, say};
 use super::raw::{self, CREDIT, Raw, Said};
 use crate::load::{key, set};
 
-/// How long one action may take before the next connection is tried.
+/// How long one action may take before the attack moves on to the next connection.
 const PATIENCE: Duration = Duration::from_secs(5);
 /// The delay before reconnecting, except in attacks that consist of reconnecting.
 const PAUSE: Duration = Duration::from_millis(20);
@@ -48,7 +48,7 @@ const STUCK: Duration = Duration::from_secs(1);
 const FULL: usize = 400;
 /// How long to delay each pong, to simulate a long round-trip time.
 const LATE: Duration = Duration::from_secs(1);
-/// The stream ids of a raw connection.
+/// The ids of the first two streams on a raw connection.
 const FIRST: u32 = 1;
 const SECOND: u32 = 3;
 
@@ -95,7 +95,7 @@ impl Member {
     }
 }
 
-/// The attack of one validator on one node.
+/// One faulty validator's attack on one node.
 struct Attacker {
     liar: Arc<Liar>,
     door: Door,
@@ -292,7 +292,7 @@ fn batches(signer: &ledger_types::PrivateKey, name: &str) -> Bytes {
     let mut writer = Encoder::new();
     for number in 0..BATCHES_PER_FRAME {
         let batch = sign_batch(signer, &[set(&format!("{name}-{number}"), 1)]);
-        Batch::from_proto(batch).expect("a valid batch").encode(&mut writer);
+        Batch::from_proto(batch).expect("the batch should be valid").encode(&mut writer);
     }
     writer.finish().into()
 }

@@ -34,7 +34,7 @@ pub struct Ears(ReadHalf<Compat<Secured>>);
 pub enum Said {
     /// A ping that expects a pong.
     Ping(u32),
-    /// Extends the window of a stream by a number of bytes.
+    /// Increases a stream's flow-control window by the given number of bytes.
     Window(u32, u32),
     /// Any other frame, which is skipped.
     Other,
@@ -78,7 +78,7 @@ impl Raw {
         self.write(&head(WINDOW, SYN, stream, 0)).await
     }
 
-    /// Sends data on a stream without regard to its window.
+    /// Sends data on a stream, ignoring the stream's flow-control window.
     ///
     /// # Errors
     /// If the connection is closed.

@@ -44,7 +44,7 @@ pub struct Latency {
 pub struct Held {
     /// Bytes of anonymous memory.
     pub anonymous: u64,
-    /// Open files and sockets.
+    /// The number of open files and sockets.
     pub files: u64,
 }
 
@@ -131,7 +131,7 @@ impl Siege {
         let memory = BTreeMap::new();
         let mut siege = Self { network, honest, runtime, peace, memory, batches: 0 };
         let company = siege.runtime.spawn(company);
-        // Warm up first, so that resources allocated on first use do not count as an increase later.
+        // Warm up first, so that resources allocated on first use are not mistaken for growth later.
         siege.commit_for(Duration::from_secs(1));
         siege.peace = siege.commit_for(phase());
         siege.memory = siege.held();
@@ -201,7 +201,7 @@ impl Siege {
         let pid = |index: &usize| {
             let path = self.network.home(*index).data().join("node.lock");
             let text = std::fs::read_to_string(path).expect("reading the node's lock file");
-            (*index, text.trim().parse().expect("the lock file contains a process id"))
+            (*index, text.trim().parse().expect("the lock file should contain a process id"))
         };
         self.honest.iter().map(pid).collect()
     }
@@ -225,7 +225,12 @@ impl Siege {
         };
         let first = digests(&self.honest[0]);
         for index in &self.honest {
-            assert_eq!(digests(index), first, "the stores of {} differ", self.network.name(*index));
+            assert_eq!(
+                digests(index),
+                first,
+                "{}'s stores differ from the first node's",
+                self.network.name(*index)
+            );
         }
         self.network.check_chain(self.honest[0]);
         logs

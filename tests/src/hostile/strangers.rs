@@ -32,7 +32,7 @@ pub enum Stranger {
     StopsHalfway,
     /// Performs the handshake with an unknown key.
     HasNoKey,
-    /// Performs the handshake for another network.
+    /// Claims in the handshake to belong to another network.
     IsOfAnotherNetwork,
 }
 

@@ -7,12 +7,12 @@ use ledger_types::{BlockId, TransactionId};
 
 use super::node::{Block, Node};
 
-/// The transaction counts of each block committed during a run, newest block first.
+/// The transaction counts of each block committed during a load run, newest block first.
 pub(super) struct Walk(Vec<Counted>);
 
 struct Counted {
     id: BlockId,
-    /// The number of transactions that belong to this run.
+    /// The number of transactions that belong to this load run.
     own: u64,
     /// The number of other transactions.
     foreign: u64,

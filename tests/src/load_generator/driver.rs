@@ -18,9 +18,9 @@ const BUSY_PAUSE: Duration = Duration::from_millis(5);
 /// Decides when the next batch is posted.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Pace {
-    /// As soon as fewer than `window` batches are in flight.
+    /// Posts the next batch as soon as fewer than `window` batches are in flight.
     Closed { window: usize },
-    /// At a fixed rate of transactions per second, in batches of `batch_size`.
+    /// Posts a fixed number of transactions per second, in batches of `batch_size`.
     Open { rate: u32, batch_size: u32 },
 }
 
@@ -39,7 +39,7 @@ pub(super) struct Carried {
     pub(super) batch: usize,
     /// When the batch was scheduled to be sent. Its latency is measured from here.
     pub(super) due: Instant,
-    /// When the last node reported its decision.
+    /// The time by which all nodes had reported the batch as decided.
     pub(super) decided: Instant,
     /// The rejection reason, if any.
     pub(super) rejection: Option<String>,
@@ -54,7 +54,7 @@ pub(super) struct Driver {
     next: usize,
     in_flight: JoinSet<Result<Carried>>,
     carried: Vec<Carried>,
-    /// The longest time by which a batch was posted late in an open-loop run.
+    /// In an open-loop run, the furthest that the driver fell behind its posting schedule.
     lag: Duration,
 }
 
@@ -177,7 +177,7 @@ impl Driver {
     /// Waits up to `patience` for the batches in flight to be decided. Any that remain are left undecided.
     ///
     /// # Errors
-    /// The first error from any node.
+    /// Fails with the first error from any node.
     pub(super) async fn drain(&mut self, patience: Duration) -> Result<()> {
         let until = Instant::now() + patience;
         while let Ok(Some(ended)) = timeout_at(until, self.in_flight.join_next()).await {
@@ -197,7 +197,7 @@ impl Driver {
         &self.carried
     }
 
-    /// The longest time by which a batch was posted late in an open-loop run.
+    /// The longest delay between a batch's scheduled time and its posting, in an open-loop run.
     pub(super) fn lag(&self) -> Duration {
         self.lag
     }

@@ -84,7 +84,7 @@ async fn observe(node: Arc<Node>, mut awaited: mpsc::UnboundedReceiver<Awaited>)
     }
 }
 
-/// Polls the node until every batch in the group is decided or has no receiver left.
+/// Polls the node until every batch in the group is either decided or no longer awaited.
 async fn ask_until_decided(node: &Node, mut group: Vec<Awaited>) {
     while !group.is_empty() {
         let ids: Vec<BatchId> = group.iter().map(|awaited| awaited.id).collect();

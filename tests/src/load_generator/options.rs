@@ -1,4 +1,4 @@
-//! The options of a run.
+//! The load generator's options.
 
 use clap::{Parser, ValueEnum};
 use ledger_types::limits::{PAYLOAD_BYTES, TRANSACTIONS_PER_BATCH};
@@ -40,7 +40,7 @@ pub struct Options {
     /// Duration of the warm-up, during which batches are posted but not measured
     #[arg(long, value_name = "S", default_value_t = 3, value_parser = clap::value_parser!(u32).range(0..=3_600))]
     pub warm_up: u32,
-    /// Accounts to create before the warm-up; each transaction changes one of them
+    /// Number of accounts to create before the warm-up; each transaction changes one of them
     #[arg(long, value_name = "N", default_value_t = 1_000,
           value_parser = clap::value_parser!(u32).range(1..=99_999_999))]
     pub accounts: u32,
@@ -51,8 +51,8 @@ pub struct Options {
     /// Percentage of transactions that change a single hot account
     #[arg(long, value_name = "PERCENT", default_value_t = 0, value_parser = clap::value_parser!(u8).range(0..=100))]
     pub hot_share: u8,
-    /// Pad each payload that changes an account to this size, with an extra entry that the family ignores [default: no
-    /// padding, about 40 bytes]
+    /// Pad each payload that changes an account to this size by adding an entry that the family ignores [default: no
+    /// padding; a payload is then about 40 bytes]
     #[arg(long, value_name = "BYTES",
           value_parser = clap::value_parser!(u32).range(1..=PAYLOAD_BYTES as i64))]
     pub payload_bytes: Option<u32>,
@@ -84,13 +84,13 @@ impl Options {
     }
 }
 
-/// The names of the curves on the command line.
+/// A signature curve, as named on the command line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum CurveName {
     /// The default curve of `dgt`
     Ed25519,
-    /// The curve of existing Sawtooth clients
+    /// The curve that existing Sawtooth clients use
     Secp256k1,
 }
 

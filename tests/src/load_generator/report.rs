@@ -83,7 +83,7 @@ pub struct Generator {
     pub cpu_seconds: f64,
     /// CPU time per committed transaction.
     pub cpu_us_per_transaction: f64,
-    /// The longest time by which a batch was posted late in an open-loop run.
+    /// The longest delay between a batch's scheduled and actual posting time in an open-loop run.
     pub lag_ms_max: f64,
     /// The time spent signing all batches before the run.
     pub signing_seconds: f64,

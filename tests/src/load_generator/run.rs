@@ -163,7 +163,7 @@ fn measured<S>(walk: &Walk, driver: &Driver, span: &Span<S>) -> Measured {
     }
 }
 
-/// The average size of the request bodies per transaction.
+/// The average number of request body bytes per transaction.
 fn bytes_per_transaction(posted: &[Prepared]) -> f64 {
     let bytes: usize = posted.iter().map(|batch| batch.body.len()).sum();
     let transactions: usize = posted.iter().map(|batch| batch.transactions.len()).sum();

@@ -40,8 +40,8 @@ pub(super) struct Workload {
     payload_bytes: usize,
     /// The seed for random choices.
     seed: u64,
-    /// The seed for the accounts' names and keys. If this run reuses the accounts of an earlier run, this is the
-    /// earlier run's seed. Otherwise it equals `seed`.
+    /// The seed for the accounts' names and keys. It equals `seed`, unless this run reuses the accounts of an earlier
+    /// run. In that case it is the earlier run's seed.
     accounts_seed: u64,
 }
 
@@ -164,7 +164,7 @@ fn in_parallel(count: u64, make: impl Fn(u64) -> Prepared + Sync) -> Vec<Prepare
         let parts = parts
             .map(|from| scope.spawn(move || (from..count.min(from + share)).map(make).collect::<Vec<_>>()));
         let parts: Vec<_> = parts.collect();
-        parts.into_iter().flat_map(|part| part.join().expect("signing does not panic")).collect()
+        parts.into_iter().flat_map(|part| part.join().expect("a signing thread should not panic")).collect()
     })
 }
 

@@ -18,7 +18,7 @@ use crate::load::inc;
 pub const TRANSACTIONS_PER_BLOCK: u64 = BATCHES * BATCH_SIZE;
 const BATCHES: u64 = 10;
 pub const BATCH_SIZE: u64 = 100;
-/// The intkey name that all transactions write.
+/// The intkey name to which every transaction writes.
 pub(super) const NAME: &str = "a";
 
 pub(super) type Changes = BTreeMap<Address, Option<Bytes>>;

@@ -153,8 +153,8 @@ impl ChainFiles {
     }
 }
 
-/// The unwritten index records of one table. Each record maps an id of `ID` bytes to a position in the chain. The
-/// position is truncated to `VALUE` bytes when it is written.
+/// The index records of one table that have yet to be written. Each record maps an id of `ID` bytes to a position in
+/// the chain. The position is truncated to `VALUE` bytes when it is written.
 #[derive(Default)]
 struct Table<const TAG: u8, const ID: usize, const VALUE: usize>(Vec<([u8; ID], [u8; 16])>);
 

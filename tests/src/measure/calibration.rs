@@ -13,7 +13,7 @@ use ledger_types::signature::{Curve, SignedMessage, verify_all};
 use super::{Figures, Spread, per_second};
 use crate::load::key;
 
-/// How long each rate is measured.
+/// The duration of each rate measurement.
 const SPAN: Duration = Duration::from_secs(2);
 /// The number of syncs that are timed individually.
 const SYNCS: usize = 300;
@@ -21,7 +21,7 @@ const SYNCS: usize = 300;
 #[derive(Clone, Debug)]
 pub struct Calibration {
     curves: Vec<Verifying>,
-    /// Synced commits of one record to an LMDB file, per second.
+    /// The number of synced LMDB commits per second, with one record in each commit.
     pub synced_commits: f64,
     /// The median time of an `fdatasync` after writing one page.
     pub fdatasync_ms: f64,
@@ -31,15 +31,15 @@ pub struct Calibration {
 #[derive(Clone, Copy, Debug)]
 struct Verifying {
     curve: Curve,
-    /// The rate on one core when the third-party crypto crates are called directly.
+    /// The single-core verification rate when the third-party crypto crates are called directly.
     one_core: f64,
     /// The combined rate on all cores when the third-party crypto crates are called directly.
     all_cores: f64,
-    /// The rate on one core with the node's own code for verifying a batch's signatures.
+    /// The single-core verification rate, measured with the code that the node uses to verify a batch's signatures.
     ours: f64,
 }
 
-/// Measures and prints the calibration.
+/// Runs the calibration measurements and prints the results.
 ///
 /// # Panics
 /// If the disk cannot be written.
@@ -59,7 +59,7 @@ impl Calibration {
     /// # Panics
     /// If the disk cannot be written.
     pub fn measure() -> Self {
-        let folder = tempfile::tempdir().expect("a temporary folder");
+        let folder = tempfile::tempdir().expect("creating a temporary folder");
         // Flush other processes' dirty pages first, so that the measurement does not include them.
         rustix::fs::sync();
         Self {
@@ -74,7 +74,7 @@ impl Calibration {
     /// # Panics
     /// If the curve was not measured.
     pub fn verifications(&self, curve: Curve) -> f64 {
-        self.curves.iter().find(|it| it.curve == curve).expect("the curve was measured").all_cores
+        self.curves.iter().find(|it| it.curve == curve).expect("no measurement for this curve").all_cores
     }
 
     pub fn figures(&self) -> Figures {
@@ -136,7 +136,7 @@ fn on_all_cores(work: &(dyn Fn() + Sync)) -> f64 {
     let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
     std::thread::scope(|scope| {
         let cores: Vec<_> = (0..cores).map(|_| scope.spawn(|| per_second(SPAN, work))).collect();
-        cores.into_iter().map(|core| core.join().expect("verifying does not panic")).sum()
+        cores.into_iter().map(|core| core.join().expect("a verifying thread should not panic")).sum()
     })
 }
 

@@ -8,7 +8,7 @@ const TICKS_PER_SECOND: f64 = 100.0;
 /// The CPU seconds of a process, in total and by thread name. Trailing numbers are stripped from the names.
 #[derive(Clone, Debug, Default)]
 pub struct CpuTimes {
-    /// Includes threads that have ended.
+    /// The total, which includes threads that have already exited.
     total: f64,
     threads: BTreeMap<String, f64>,
 }
@@ -77,10 +77,10 @@ impl CpuTimes {
 
 /// Parses the name and CPU time from a `stat` file in `/proc`. The name may contain parentheses and spaces.
 fn name_and_seconds(stat: &str) -> (&str, f64) {
-    let (front, back) = stat.rsplit_once(')').expect("a name in parentheses");
-    let name = front.split_once('(').expect("a name in parentheses").1;
+    let (front, back) = stat.rsplit_once(')').expect("the name should be in parentheses");
+    let name = front.split_once('(').expect("the name should be in parentheses").1;
     let mut fields = back.split_whitespace().skip(11);
-    let mut ticks = || fields.next().and_then(|text| text.parse::<f64>().ok()).expect("a tick count");
+    let mut ticks = || fields.next().and_then(|text| text.parse::<f64>().ok()).expect("parsing ticks");
     let seconds = (ticks() + ticks()) / TICKS_PER_SECOND;
     (name.trim_end_matches(|c: char| c.is_ascii_digit() || c == '-'), seconds)
 }

@@ -62,7 +62,7 @@ pub struct Summary {
     /// Describes what was measured and how.
     pub setting: BTreeMap<String, String>,
     pub figures: BTreeMap<String, Spread>,
-    /// The names of the figures in the order of the output.
+    /// The names of the figures, in the order in which they are printed.
     #[serde(skip)]
     order: Vec<String>,
 }
@@ -150,7 +150,7 @@ mod tests {
         assert_eq!(Spread::of(vec![]), None);
         let spread = |values: &[f64]| {
             let spread = Spread::of(values.to_vec()).unwrap();
-            assert_eq!(spread.runs, values, "the runs keep their order");
+            assert_eq!(spread.runs, values, "the runs should keep their order");
             (spread.median, spread.min, spread.max)
         };
         assert_eq!(spread(&[7.0]), (7.0, 7.0, 7.0));

@@ -8,7 +8,7 @@ use std::str::FromStr;
 
 use super::{Figures, Summary};
 
-/// The arguments of the benchmark, excluding those that cargo adds.
+/// The benchmark's command-line arguments, without those that cargo adds.
 pub fn words() -> impl Iterator<Item = String> {
     std::env::args().filter(|word| word != "--bench")
 }
@@ -16,7 +16,7 @@ pub fn words() -> impl Iterator<Item = String> {
 /// Reads a number from an environment variable, or returns `default` if it is not set.
 ///
 /// # Panics
-/// If the variable is not a number.
+/// If the environment variable is set to something other than a number.
 pub fn number_from_env<T: FromStr>(name: &str, default: T) -> T {
     std::env::var(name)
         .map_or(default, |text| text.parse().unwrap_or_else(|_| panic!("{name}={text}: not a number")))
@@ -41,7 +41,7 @@ impl Output {
         Self { bench, file: path.map(open) }
     }
 
-    /// Prints and writes the summary of several runs of the same kind.
+    /// Prints the summary of several runs of the same kind, and appends it to the output file if there is one.
     ///
     /// # Panics
     /// If the file cannot be written.

@@ -37,7 +37,7 @@ pub struct Shape {
 }
 
 impl Shape {
-    /// The number of nodes in all clusters.
+    /// The total number of nodes across all clusters.
     pub fn all_nodes(self) -> usize {
         usize::from(self.clusters) * usize::from(self.nodes)
     }
@@ -139,9 +139,9 @@ impl Stand {
         Options::parse_from(["load"].into_iter().chain(urls).chain(words.split_whitespace()))
     }
 
-    /// Runs the load generator against the network. `words` are command-line arguments for `load`. Environment
-    /// variables set the duration. For a closed-loop run (no `--rate`), transactions are signed in advance:
-    /// `per_second` for each second of the run.
+    /// Runs the load generator against the network. `words` are command-line arguments for `load`. The duration comes
+    /// from environment variables. A closed-loop run (no `--rate`) signs its transactions in advance: `per_second`
+    /// transactions for each second of the run.
     ///
     /// # Panics
     /// If a batch is rejected or stays undecided, or if a node fails.

@@ -72,7 +72,7 @@ impl Gauge {
 }
 
 impl Usage {
-    /// The usage since an earlier measurement.
+    /// The resources used since the measurement `before`.
     #[must_use]
     pub fn since(self, before: &Self) -> Self {
         Self {

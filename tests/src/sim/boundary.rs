@@ -1,4 +1,4 @@
-//! What happens when a boundary is committed (SPEC 3.16 E4).
+//! Simulates what happens when a node commits a boundary block (SPEC 3.16 E4).
 
 use ledger_types::BlockHeader;
 use ledger_types::certificate::Certificate;
@@ -13,7 +13,7 @@ impl Common {
     /// Handles the first commit of a boundary by any node.
     pub(super) fn end_epoch(&mut self, boundary: &BlockHeader, certificate: Option<&Certificate>) {
         let epoch = boundary.next_epoch();
-        self.recorder.tell(|| format!("epoch {epoch} begins on block {}", boundary.height));
+        self.recorder.tell(|| format!("epoch {epoch} begins after block {}", boundary.height));
         let old = self.roster(boundary.epoch);
         let new = self.roster(epoch);
         let has_added = new.nodes() & !old.nodes() != 0;

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 /// The wall time at the beginning of every run.
 pub(super) const WALL_START_MS: u64 = 1_700_000_000_000;
 
-/// The planned errors of a node's clocks.
+/// How a node's clocks deviate from the true time during a simulation.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ClockPlan {

@@ -19,7 +19,7 @@ use super::roster::Roster;
 use super::scenario::{Drill, Model, Scenario};
 use crate::random::Random;
 
-/// The first commit of a batch that was submitted after the faults ended.
+/// The first commit that includes a batch submitted after the faults ended.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Progress {
     pub(super) height: u64,
@@ -38,7 +38,7 @@ pub(super) struct Era {
     pub(super) handover: Option<Handover>,
     /// The nodes that are READY for that change, one bit per node.
     pub(super) ready: u64,
-    /// Whether enough nodes are READY for leaders to propose the change.
+    /// Whether enough nodes have declared READY, so that leaders may propose the change.
     pub(super) is_ending: bool,
 }
 
@@ -106,7 +106,7 @@ impl Common {
     /// Begins the next epoch. See [`Era`] for the meaning of `first` and `base`.
     pub(super) fn begin_epoch(&mut self, first: &BlockHeader, base: &BlockHeader) {
         let topology = |roster: &Roster| {
-            roster.topology(self.scenario.signatures).expect("scenarios have valid committees")
+            roster.topology(self.scenario.signatures).expect("a scenario's committees should be valid")
         };
         let epoch = first.next_epoch();
         let roster = &self.rosters[epoch as usize];

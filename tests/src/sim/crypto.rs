@@ -27,7 +27,7 @@ impl Signatures {
             Self::Simulated => VoteKey(mixing::digest(index as u64, b"simulated vote key")),
             Self::Ed25519 => match private_key(index).public_key() {
                 PublicKey::Ed25519(key) => VoteKey(key),
-                PublicKey::Secp256k1(_) => unreachable!("created as an ed25519 key"),
+                PublicKey::Secp256k1(_) => unreachable!("the key was created as an ed25519 key"),
             },
         }
     }
@@ -35,9 +35,9 @@ impl Signatures {
     pub fn signer(self, index: usize) -> Box<dyn Signer> {
         match self {
             Self::Simulated => Box::new(SimulatedSigner(self.vote_key(index))),
-            Self::Ed25519 => {
-                Box::new(Ed25519Signer::new(private_key(index)).expect("created as an ed25519 key"))
-            }
+            Self::Ed25519 => Box::new(
+                Ed25519Signer::new(private_key(index)).expect("invariant: the key is an ed25519 key"),
+            ),
         }
     }
 
@@ -78,7 +78,7 @@ struct RememberingVerifier(Mutex<BTreeMap<Signature, (VoteKey, Vec<u8>)>>);
 
 impl Verifier for RememberingVerifier {
     fn verify(&self, key: &VoteKey, message: &[u8], signature: &Signature) -> bool {
-        let mut known = self.0.lock().expect("the lock is not poisoned");
+        let mut known = self.0.lock().expect("the lock should not be poisoned");
         if known.get(signature).is_some_and(|(of, over)| of == key && over == message) {
             return true;
         }
@@ -105,7 +105,7 @@ pub(super) struct RecordingSigner {
 
 impl Signer for RecordingSigner {
     fn sign(&self, message: &[u8]) -> Signature {
-        self.signed.lock().expect("the lock is not poisoned").push(message.to_vec());
+        self.signed.lock().expect("the lock should not be poisoned").push(message.to_vec());
         self.inner.sign(message)
     }
 }

@@ -140,7 +140,7 @@ pub(super) struct Disk {
     pub(super) has_new_damage: bool,
     /// The block store, beginning with genesis.
     pub(super) chain: Vec<Arc<Committed>>,
-    /// The number of blocks that survive a power loss.
+    /// The number of blocks that would survive a power loss.
     synced: usize,
 }
 
@@ -158,7 +158,7 @@ impl Disk {
     }
 
     pub(super) fn head(&self) -> &Arc<Committed> {
-        self.chain.last().expect("the chain contains at least genesis")
+        self.chain.last().expect("the chain should contain at least the genesis block")
     }
 
     /// Makes the block store durable and returns its height.
@@ -172,7 +172,7 @@ impl Disk {
         (self.chain.len() - self.synced) as u64
     }
 
-    /// Loses a random number of unsynced blocks, and returns how many.
+    /// Simulates a power loss: discards a random number of unsynced blocks, and returns that number.
     pub(super) fn lose_power(&mut self, random: &mut Random) -> usize {
         let unsynced = (self.chain.len() - self.synced) as u64;
         let lost = usize::try_from(random.below(0..unsynced + 1)).unwrap_or(0);
@@ -217,7 +217,7 @@ impl Disk {
         self.head().header.next_epoch()
     }
 
-    /// The epoch according to the synced blocks alone. A power loss cannot put the node in an earlier one.
+    /// The epoch computed from the synced blocks only. A power loss cannot send the node back to an earlier epoch.
     pub(super) fn durable_epoch(&self) -> u64 {
         self.chain[self.synced - 1].header.next_epoch()
     }

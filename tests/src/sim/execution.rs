@@ -55,7 +55,7 @@ pub fn refs(batches: &[u64]) -> Bytes {
     batches.iter().flat_map(|batch| batch.to_be_bytes()).collect::<Vec<u8>>().into()
 }
 
-/// Decodes refs. Returns `None` if they are malformed or if there are too many.
+/// Decodes a list of batch references. Returns `None` if it is malformed or too long.
 pub fn read_refs(refs: &[u8]) -> Option<Vec<u64>> {
     let number = |bytes: &[u8]| Some(u64::from_be_bytes(bytes.try_into().ok()?));
     let batches: Vec<u64> = refs.chunks(8).map(number).collect::<Option<_>>()?;

@@ -46,7 +46,7 @@ impl Shell {
         common.plan_in(delay_ms, Event::Execute { node: self.node, life: self.life });
     }
 
-    /// Completes the first task of the execution thread.
+    /// Completes the first task in the execution thread's queue.
     pub(super) fn on_executed(&mut self, common: &mut Common) {
         let Some(task) = self.tasks.pop_front() else { return };
         // A newer build task replaces an older one.

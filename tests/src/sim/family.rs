@@ -58,7 +58,7 @@ pub struct Family {
     pub disks: Share,
     /// Clocks with large errors.
     pub clocks: Share,
-    /// Restores of old files, which the node can detect at its next start.
+    /// Restores from old copies of the files, in a way that the node can detect at its next start.
     pub restores: Share,
     /// Rollbacks of a whole machine, which the node cannot detect at startup. Such a node counts as faulty.
     pub rollbacks: Share,
@@ -70,7 +70,7 @@ pub struct Family {
 }
 
 impl Family {
-    /// Excludes all faults and faulty validators.
+    /// A scenario family with no faults and no faulty validators.
     #[must_use]
     pub fn calm() -> Self {
         let never = Share::Never;
@@ -229,7 +229,7 @@ impl Scenario {
     }
 }
 
-/// Draws the length of the faulty phase. It is shorter in large networks, because they are slow to simulate.
+/// Draws the duration of the phase in which faults occur. It is shorter in large networks, which are slow to simulate.
 fn draw_duration(size: usize, random: &mut Random) -> u64 {
     random.below(match size {
         0..12 => 4_000..20_000,
@@ -274,7 +274,7 @@ fn draw_cast(model: Model, shape: &[usize], family: &Family, random: &mut Random
     };
     nodes.sort_unstable();
     let choice = family.castings.clone().unwrap_or_else(|| match model {
-        // The characters most likely to cause a fork.
+        // The faulty behaviours that are most likely to cause a fork.
         Model::Beyond => Casting::FORKING.to_vec(),
         _ => Casting::ALL.to_vec(),
     });
@@ -306,7 +306,7 @@ fn draw_m2(shape: &[usize], random: &mut Random) -> Vec<usize> {
     }
 }
 
-/// Draws just enough faulty nodes to break both M1 and M2, or a few more.
+/// Randomly picks just enough faulty nodes to violate both M1 and M2, or a few more.
 fn draw_beyond(shape: &[usize], random: &mut Random) -> Vec<usize> {
     let arithmetic = Arithmetic::new(shape);
     let size = shape.iter().sum();
@@ -321,7 +321,7 @@ fn draw_beyond(shape: &[usize], random: &mut Random) -> Vec<usize> {
     }
 }
 
-/// Picks `count` members of a group in random order.
+/// Picks up to `count` members of a group at random.
 fn some_of(group: &[usize], count: usize, random: &mut Random) -> Vec<usize> {
     let mut left = group.to_vec();
     (0..count.min(group.len())).map(|_| left.swap_remove(index(random, 0, left.len()))).collect()

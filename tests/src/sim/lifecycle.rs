@@ -16,7 +16,7 @@ use super::roster::has;
 use super::scenario::{Mishap, Trouble};
 use super::shell::{Failure, Process, Shell};
 
-/// How long the operator takes to notice that a node runs as an observer.
+/// How long the operator takes to notice that a node is running as an observer.
 const OPERATOR_MS: u64 = 1_500;
 
 impl Shell {
@@ -162,7 +162,7 @@ impl Shell {
         }
     }
 
-    /// Starts the process, or moves it to the next epoch after a boundary.
+    /// Starts the node's process, or moves it to the next epoch after a boundary.
     pub(super) fn start(&mut self, common: &mut Common) {
         if matches!(self.process, Process::Running | Process::Off) || self.has_halted {
             return;

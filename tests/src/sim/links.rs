@@ -100,8 +100,8 @@ impl Shell {
         }
     }
 
-    /// Drops an invalid frame. A real node would ban the sender. If the sender is honest and the scenario is within the
-    /// fault bounds, this is a violation.
+    /// Drops an invalid frame. A real node would ban the sender. An invalid frame from an honest sender counts as a
+    /// violation if the scenario is within the fault bounds.
     pub(super) fn refuse(
         &self,
         common: &mut Common,

@@ -1,4 +1,4 @@
-//! The plan for committee changes, and for faults that are timed to hit epoch boundaries.
+//! Plans committee changes, and faults that are timed to hit epoch boundaries.
 
 use ledger_types::ValidatorId;
 use serde::{Deserialize, Serialize};
@@ -9,7 +9,7 @@ use super::scenario::{Scenario, Trouble};
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Membership {
-    /// The number of nodes outside the first committee.
+    /// The number of nodes that are not in the first committee.
     pub newcomers: usize,
     /// The change at index `e` ends epoch `e`.
     pub changes: Vec<PlannedChange>,
@@ -29,14 +29,14 @@ pub struct PlannedChange {
     pub roster: Roster,
 }
 
-/// A fault that is triggered once, at a given moment of an epoch transition. It is skipped if the faulty phase is over
-/// by then.
+/// A fault that is triggered once, at a given moment of an epoch transition. It is skipped if the scenario's fault
+/// phase has ended by then.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct BoundaryFault {
     pub epoch: u64,
     pub moment: Moment,
-    /// Ignored for [`Moment::Step`].
+    /// The delay from `moment` to the fault. Ignored for [`Moment::Step`].
     pub delay_ms: u64,
     pub harm: Harm,
 }
@@ -130,8 +130,8 @@ impl Scenario {
         self.mishaps.iter().map(|mishap| (mishap.node, mishap.trouble)).chain(aimed)
     }
 
-    /// The number of leading epochs in which the network must make progress. The count continues past a later committee
-    /// that has too many dead nodes, because the READY rule must prevent that committee from taking over.
+    /// The number of epochs, counted from the first, in which the network must make progress. A later epoch counts even
+    /// if its committee has too many dead nodes, because the READY rule must prevent that committee from taking over.
     pub(super) fn live_epochs(&self) -> usize {
         let is_live = |(epoch, roster): &(usize, &Roster)| {
             let arithmetic = roster.arithmetic();
@@ -140,7 +140,7 @@ impl Scenario {
         if self.is_safe() { self.rosters().iter().enumerate().take_while(is_live).count() } else { 0 }
     }
 
-    /// The number of leading changes that are certain to have enough READY nodes.
+    /// How many consecutive changes, starting with the first, are certain to have enough READY nodes.
     pub(super) fn due_changes(&self) -> usize {
         let is_due = |pair: &&[Roster]| {
             let newcomers = pair[1].nodes() & !pair[0].nodes();

@@ -1,4 +1,4 @@
-//! Names and descriptions of messages, for counters and the event log.
+//! Names and descriptions of consensus messages, used in counters and in the event log.
 
 use consensus::{Message, Recipients, Wanted};
 use ledger_types::ValidatorId;

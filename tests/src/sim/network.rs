@@ -39,7 +39,7 @@ pub struct Cut {
     pub end_ms: u64,
 }
 
-/// The planned faults of the network.
+/// The network faults planned for a scenario.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct NetworkPlan {
@@ -49,7 +49,7 @@ pub struct NetworkPlan {
     pub duplicate_permille: u64,
     /// Delays during the faulty phase.
     pub bad: Delay,
-    /// Delays before and after the faulty phase.
+    /// The delay that applies before and after the faulty phase.
     pub calm: Delay,
     /// The start of the faulty phase. The phase ends at the same time as all other faults of the scenario.
     pub begin_ms: u64,
@@ -63,7 +63,7 @@ pub(super) enum Fate {
     Arrives(u64),
     ArrivesTwice(u64, u64),
     Lost,
-    /// Dropped by a partition.
+    /// Dropped because of a network partition.
     Cut,
 }
 pub(super) struct Network {

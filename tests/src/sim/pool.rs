@@ -36,7 +36,7 @@ impl Pool {
     pub(super) fn new(chain: &[Arc<Committed>]) -> Self {
         let batches = chain.iter().flat_map(|block| execution::batches(&block.body).unwrap_or_default());
         let committed: BTreeSet<u64> = batches.collect();
-        let head = chain.last().expect("the chain contains at least genesis");
+        let head = chain.last().expect("the chain should contain at least block 0");
         let executed = BTreeMap::from([(head.id, Arc::clone(head))]);
         Self { pending: BTreeMap::new(), known: committed.clone(), committed, executed }
     }
@@ -61,7 +61,7 @@ impl Pool {
         (1..end).find(|batch| !self.committed.contains(batch))
     }
 
-    /// Returns an executed block or the committed head.
+    /// Looks up a block by id. Finds only executed blocks and the committed head.
     pub(super) fn executed(&self, id: &BlockId) -> Option<&Arc<Committed>> {
         self.executed.get(id)
     }
@@ -76,8 +76,8 @@ impl Pool {
         taken
     }
 
-    /// Builds a block. Returns `None` if the parent is unknown, or if no batch is available and the block may not be
-    /// empty.
+    /// Builds a block. Returns `None` if the parent is unknown, or if no batch is available and an empty block is not
+    /// allowed.
     pub(super) fn build(&mut self, era: &Era, order: Order, allow_empty: bool) -> Option<Arc<Committed>> {
         let taken = self.taken(order.parent);
         let free = self.pending.keys().filter(|batch| !taken.contains(batch));
@@ -98,7 +98,8 @@ impl Pool {
         Some(block)
     }
 
-    /// Assembles a block from its refs, the pool and entries sent by a peer.
+    /// Assembles the block that `refs` describes, taking its batches from the pool and from the entries that a peer
+    /// sent.
     pub(super) fn assemble(&mut self, header: &BlockHeader, refs: &[u8], entries: &[u8]) -> Assembled {
         // Malformed entries are ignored.
         let sent = execution::batches(entries).unwrap_or_default();

@@ -12,7 +12,7 @@ pub enum Verbosity {
     Story,
 }
 
-/// Counts by name. Names have the form `"group: name"`, so that related counters sort together in reports.
+/// Counters, keyed by name. Names have the form `"group: name"`, so that related counters sort together in reports.
 pub type Counters = BTreeMap<&'static str, u64>;
 
 /// How often faulty validators performed each action, keyed by character (the kind of faulty behaviour) and action.

@@ -1,4 +1,4 @@
-//! The plan of a run: plain data, generated from a seed.
+//! The plan for a simulation run: plain data, generated from a seed.
 
 use consensus::Timing;
 use serde::{Deserialize, Serialize};
@@ -48,8 +48,8 @@ pub enum Drill {
     /// A machine is rolled back to a snapshot taken several restarts ago, and recovers. Later it restarts while another
     /// node is down.
     Rollback,
-    /// A record is damaged, so the operator restarts the node and declares it restored. Later the node restarts
-    /// normally.
+    /// A record is damaged, so the operator restarts the node and declares that its vote store was restored. Later the
+    /// node restarts normally.
     Damage,
     /// A validator becomes faulty after a long pause. As leader, it backdates its block to 1 ms after the parent's
     /// time.
@@ -82,7 +82,7 @@ pub struct Role {
     pub begin_ms: u64,
 }
 
-/// A fault of one node.
+/// A fault that affects one node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Mishap {
@@ -137,7 +137,7 @@ pub struct Slowness {
     pub slow_permille: u64,
     /// The maximum duration of a slow sync or execution.
     pub slow_sync_ms: u64,
-    /// The maximum duration of a block execution that is not slow.
+    /// The maximum duration of a normal block execution. Slow executions use `slow_sync_ms` instead.
     pub execution_ms: u64,
     /// The longest time from a commit to the sync of the block store.
     pub chain_sync_ms: u64,
@@ -151,7 +151,7 @@ pub struct Load {
     pub batches: u64,
     /// The longest time between two batches.
     pub every_ms: u64,
-    /// The share of nodes that receive each batch directly from the client, per mille.
+    /// The share of nodes, in thousandths, that receive each batch directly from the client.
     pub reach_permille: u64,
     /// Whether pools forward batches to each other. If not, some nodes must request missing entries.
     pub is_gossiped: bool,
@@ -167,12 +167,12 @@ struct TimingFields {
     drift_ms: u64,
 }
 
-/// The plan of one run.
+/// The plan for one simulation run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Scenario {
-    /// Determines all random choices of the run. It also determines all fields below, unless the scenario was shrunk or
-    /// edited.
+    /// Determines all random choices in the run. The fields below are also derived from it, unless the scenario was
+    /// shrunk or edited.
     pub seed: u64,
     /// The sizes of the clusters in the first epoch.
     pub shape: Vec<usize>,
@@ -203,7 +203,7 @@ impl Scenario {
         self.shape.iter().sum::<usize>() + self.membership.newcomers
     }
 
-    /// The nodes that are faulty at any time, including those whose machine is rolled back, one bit per node.
+    /// A bit mask of the nodes that are faulty at some point, including those whose machine is rolled back.
     pub fn liars(&self) -> u64 {
         let rolled_back = self.mishaps.iter().filter(|it| it.trouble == Trouble::MachineRolledBack);
         // In a drill, a rolled-back node does not count as faulty, because it learns of the rollback before it signs
@@ -247,7 +247,7 @@ impl Scenario {
         self.live_epochs() > self.membership.changes.len()
     }
 
-    /// Whether M1 or M2 holds for every committee.
+    /// Whether every committee stays within fault model M1 or M2.
     pub fn is_safe(&self) -> bool {
         let liars = self.liars();
         self.rosters().iter().map(Roster::arithmetic).all(|it| it.is_m1(liars) || it.is_m2(liars))

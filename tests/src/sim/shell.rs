@@ -49,9 +49,9 @@ pub(super) struct Shell {
     pub(super) process: Process,
     /// The epoch that the process is in.
     pub(super) epoch: u64,
-    /// Frames that arrived early for the next epoch, each with its arrival time and sender.
+    /// Frames of the next epoch that arrived early, each with its arrival time and sender.
     pub(super) early: Vec<(u64, usize, Bytes)>,
-    /// When each lagging node was last sent a boundary's finalization.
+    /// The time at which a boundary's finalization was last sent to each lagging node.
     pub(super) answered_ms: BTreeMap<usize, u64>,
     /// Whether this process has declared itself READY as a newcomer and is waiting for the change to be committed.
     pub(super) is_joining: bool,
@@ -166,7 +166,7 @@ impl Shell {
     }
 
     fn check_signed(&mut self, common: &mut Common) {
-        let signed = std::mem::take(&mut *self.signed.lock().expect("the lock is not poisoned"));
+        let signed = std::mem::take(&mut *self.signed.lock().expect("the lock should not be poisoned"));
         if !self.is_watched || signed.is_empty() {
             return;
         }
@@ -314,7 +314,7 @@ impl Shell {
         if !self.in_flight.is_empty() || common.scenario.model == Model::Beyond {
             return;
         }
-        // Skip a node that is catching up to a later epoch, because it also keeps that epoch's records.
+        // Skip a node that is catching up to a later epoch, because such a node also keeps that epoch's records.
         if status.duty == Duty::Follows {
             return;
         }

@@ -14,10 +14,12 @@ const RUNS: u64 = 1_000;
 /// and the violation may depend on those choices.
 const OTHER_SEEDS: u64 = 3;
 
-/// A list in a scenario that can be shortened: one function returns its length, the other removes a range of items.
+/// Accessors for shortening one of a scenario's lists: the first returns its length, the second removes a range of
+/// items.
 type List = (fn(&Scenario) -> usize, fn(&mut Scenario, Range<usize>));
 
-/// The lists to shorten. Small networks run faster, so the lists that affect the network's size most come first.
+/// The lists to shorten. Those with the most effect on the network's size come first, because small networks run
+/// faster.
 const LISTS: [List; 8] = [
     (|it| it.membership.changes.len(), |it, range| it.membership.changes.truncate(range.start.max(1))),
     (|it| it.membership.faults.len(), |it, range| drop(it.membership.faults.drain(range))),
@@ -29,7 +31,7 @@ const LISTS: [List; 8] = [
     (Scenario::size, |it, range| it.clocks[range].fill_with(Default::default)),
 ];
 
-/// A number in a scenario that can be lowered: its getter and its setter.
+/// The getter and setter of a scenario parameter that shrinking can lower.
 type Number = (fn(&Scenario) -> u64, fn(&mut Scenario, u64));
 
 const NUMBERS: [Number; 2] =
@@ -55,7 +57,7 @@ pub struct Shrunk {
     pub runs: u64,
 }
 
-/// Shrinks a scenario on this thread. Returns `None` if it violates nothing.
+/// Shrinks a scenario on the calling thread. Returns `None` if the scenario causes no violation.
 pub fn shrink(scenario: &Scenario) -> Option<Shrunk> {
     let violation = super::run(scenario, Verbosity::Figures).violation?;
     let mut shrunk = Shrunk { seed: scenario.seed, scenario: scenario.clone(), violation, runs: 1 };
@@ -93,7 +95,7 @@ impl Shrunk {
         }
     }
 
-    /// Lowers a number by repeated subtraction. The first step is the whole value. The step is halved after each failed
+    /// Shrinks a number by repeated subtraction. The step size starts at the full value and is halved after each failed
     /// attempt, until it is at most 1/16 of the value.
     fn lower(&mut self, (get, set): Number) {
         let mut step = get(&self.scenario);

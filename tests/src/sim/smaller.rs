@@ -39,7 +39,7 @@ impl Scenario {
             end += **size;
             node < end
         });
-        *cluster.expect("every node belongs to a cluster") -= 1;
+        *cluster.expect("every node should belong to a cluster") -= 1;
         self.shape.retain(|size| *size > 0);
         self.clocks.remove(node);
         self.mishaps.retain(|mishap| mishap.node != node);

@@ -1,4 +1,4 @@
-//! Totals and distributions over many runs.
+//! Totals and distributions over many simulation runs.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -10,7 +10,8 @@ use super::shrink::{Shrunk, shrink};
 
 /// The maximum length of [`Summary::not_run`].
 const NAMED: usize = 20;
-/// How many failing seeds are shrunk. One bug usually fails many seeds, and a few are enough to explain it.
+/// How many failing seeds are shrunk. One bug usually makes many seeds fail, and a few of them are enough to explain
+/// it.
 const SHRUNK: usize = 3;
 
 /// Totals and distributions over many runs, in plain maps that serialize to any format.
@@ -122,7 +123,8 @@ pub fn shape_name(shape: &[usize]) -> String {
     }
 }
 
-/// A quantile of a histogram: the smallest value that is greater than or equal to `permille`/1,000 of the samples.
+/// Returns a quantile of a histogram: the smallest value such that at least `permille`/1,000 of the samples are at or
+/// below it.
 fn quantile(values: &BTreeMap<u64, u64>, permille: u64) -> u64 {
     let all: u64 = values.values().sum();
     let wanted = (all * permille).div_ceil(1_000).max(1);
@@ -149,7 +151,7 @@ impl fmt::Display for Summary {
             self.get("not run"),
             self.not_run
         )?;
-        writeln!(f, "slowest: {} views to progress in seed {}", self.slowest.0, self.slowest.1)?;
+        writeln!(f, "slowest: {} views to make progress, in seed {}", self.slowest.0, self.slowest.1)?;
         for (name, values) in &self.distributions {
             let all: u64 = values.values().sum();
             let total: u64 = values.iter().map(|(value, count)| value * count).sum();

@@ -6,7 +6,7 @@ use super::roster::Roster;
 use super::scenario::{Model, Scenario, Trouble};
 
 impl Scenario {
-    /// A JSON object on one line.
+    /// Serializes the scenario as a single line of JSON.
     pub fn to_text(&self) -> String {
         serde_json::to_string(self).expect("a scenario always serializes")
     }

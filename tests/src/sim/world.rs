@@ -214,7 +214,7 @@ impl World {
             matches!(duty, Duty::Forgot | Duty::Observes).then_some(shell.place)
         });
         if let Some(place) = stuck {
-            self.common.oracle.violate(format!("guard: {place} does not vote at the end of the drill"));
+            self.common.oracle.violate(format!("guard: {place} is still not voting at the end of the drill"));
         }
     }
 

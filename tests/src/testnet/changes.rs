@@ -84,12 +84,12 @@ impl Testnet {
 fn read_key(path: &Path) -> PrivateKey {
     let read = |extension| std::fs::read_to_string(path.with_extension(extension)).expect("reading a key");
     let public: PublicKey = read("pub").trim().parse().expect("parsing the public key");
-    let secret = HEXLOWER.decode(read("priv").trim().as_bytes()).expect("the key is valid hex");
+    let secret = HEXLOWER.decode(read("priv").trim().as_bytes()).expect("the key should be valid hex");
     PrivateKey::from_bytes(public.curve(), secret.try_into().expect("the key has 32 bytes"))
-        .expect("the private key is valid")
+        .expect("the private key should be valid")
 }
 
 /// The public key of `key`, as a vote key or net key.
 fn public<K: std::str::FromStr>(key: &PrivateKey) -> K {
-    key.public_key().to_string().parse().ok().expect("the key is an Ed25519 key")
+    key.public_key().to_string().parse().ok().expect("the key should be an Ed25519 key")
 }

@@ -34,7 +34,7 @@ impl Signer for NameSigner {
     }
 }
 
-/// Verifies the signatures of [`NameSigner`].
+/// Verifies signatures made by [`NameSigner`].
 pub(crate) struct NameVerifier;
 
 impl Verifier for NameVerifier {

@@ -127,7 +127,7 @@ impl<'a> World<'a> {
         self.processes.iter().map(|process| process.view).max().unwrap_or(0)
     }
 
-    /// Delivers the oldest message; `false` if there is none.
+    /// Delivers the oldest message. Returns `false` if there is none.
     fn step(&mut self) -> bool {
         let Some(Sent { from, to, message }) = self.wire.pop_front() else { return false };
         self.counts.delivered += 1;

@@ -9,7 +9,7 @@ use secp256k1::SecretKey;
 use tests::load::set;
 use txfamilies::{UnsignedTransaction, batch_of};
 
-/// A transaction whose header is changed before signing.
+/// Builds a transaction, applying `change` to its header before signing it.
 pub(crate) fn transaction(
     key: &PrivateKey,
     unsigned: &UnsignedTransaction,

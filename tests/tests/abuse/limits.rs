@@ -13,7 +13,7 @@ use crate::forgery::{raw, with_header};
 use crate::victim::{Victim, kind};
 use crate::wire::{exchange, post, request};
 
-/// Batches that each exceed one limit by one, with the expected error text.
+/// One batch per limit, each just over that limit (by one), paired with the expected error text.
 fn too_large() -> Vec<(&'static str, proto::Batch)> {
     let bob = key(Curve::Ed25519, "bob");
     let changed = |change: fn(&mut proto::TransactionHeader)| with_header(&bob, change);
@@ -22,7 +22,10 @@ fn too_large() -> Vec<(&'static str, proto::Batch)> {
     let numbered = |number: usize| set("n", 1).with_nonce(number.to_string());
     let payload = |number: usize, bytes| raw("intkey", "1.0", vec![0; bytes]).with_nonce(number.to_string());
     vec![
-        ("payload, in bytes, exceeds the limit of 1048576", batch(&[payload(0, PAYLOAD_BYTES + 1)])),
+        (
+            "the size of the payload, in bytes, exceeds the limit of 1048576",
+            batch(&[payload(0, PAYLOAD_BYTES + 1)]),
+        ),
         ("the number of inputs exceeds the limit of 1000", with_header(&bob, |it| it.inputs = many())),
         ("the number of outputs exceeds the limit of 1000", with_header(&bob, |it| it.outputs = many())),
         ("the number of dependencies exceeds", with_header(&bob, |it| it.dependencies = many())),
@@ -34,13 +37,16 @@ fn too_large() -> Vec<(&'static str, proto::Batch)> {
             "output or dependency, in bytes, exceeds the limit of 128",
             changed(|it| it.dependencies.push("0".repeat(ADDRESS_BYTES + 1))),
         ),
-        ("nonce, in bytes, exceeds the limit of 256", changed(|it| it.nonce = "n".repeat(NONCE_BYTES + 1))),
         (
-            "family_name, in bytes, exceeds the limit of 128",
+            "the length of the nonce, in bytes, exceeds the limit of 256",
+            changed(|it| it.nonce = "n".repeat(NONCE_BYTES + 1)),
+        ),
+        (
+            "the length of family_name, in bytes, exceeds the limit of 128",
             changed(|it| it.family_name = "f".repeat(FAMILY_NAME_BYTES + 1)),
         ),
         (
-            "family_version, in bytes, exceeds the limit of 32",
+            "the length of family_version, in bytes, exceeds the limit of 32",
             changed(|it| it.family_version = "1".repeat(FAMILY_VERSION_BYTES + 1)),
         ),
         (

@@ -1,4 +1,4 @@
-//! Malformed HTTP, and well-formed requests that are invalid for their route.
+//! Tests with malformed HTTP, and with well-formed requests that are invalid for their route.
 
 use ledger_types::signature::Curve;
 use tests::load::{key, set};

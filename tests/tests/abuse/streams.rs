@@ -1,4 +1,4 @@
-//! Clients that hold connections open: long polls, and subscriptions that are never read.
+//! Tests with clients that hold connections open: long polls, and subscriptions that the client never reads from.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -62,8 +62,9 @@ fn waiting_clients_do_not_delay_others() {
     let mut answers = Answers::default();
     victim.stop();
     runtime.block_on(async {
-        while let Some(ended) =
-            timeout(PATIENCE, waiting.join_next()).await.expect("a long poll outlived the node")
+        while let Some(ended) = timeout(PATIENCE, waiting.join_next())
+            .await
+            .expect("every long poll should end when the node stops")
         {
             answers.count(ended.unwrap());
         }

@@ -1,4 +1,4 @@
-//! The node under abuse, and the checks that it is unharmed.
+//! The node that the abuse tests target, and checks that it survives unharmed.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -77,7 +77,7 @@ impl Victim {
         let url = self.client().url();
         url.strip_prefix("http://")
             .and_then(|address| address.parse().ok())
-            .expect("the URL contains a socket address")
+            .expect("the URL should contain a socket address")
     }
 
     /// Posts the batches as one list and adds the response to the counts.

@@ -119,8 +119,8 @@ fn unread_answers_use_bounded_memory() {
     /// The number of responses to wait for. Keeping this many pages in memory would push the node over `CAP`, even
     /// though the kernel buffers part of each page.
     const ANSWERED: usize = 70;
-    /// The cap on memory. It is far above what the node should need: two pages under construction, plus its budget for
-    /// finished responses.
+    /// The cap on the node's memory use. The node should need far less: enough for two pages under construction, plus
+    /// its budget for finished responses.
     const CAP: u64 = 384 << 20;
     let mut victim =
         victim_with_large_pages(&["api.limits.concurrent_heavy=2", "api.limits.write_timeout_ms=120000"]);

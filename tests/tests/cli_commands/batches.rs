@@ -1,4 +1,4 @@
-//! Submitting batches from a file, and querying their status.
+//! Tests submitting batches from a file and querying their status.
 
 use std::path::PathBuf;
 use std::process::Stdio;

@@ -143,5 +143,5 @@ fn the_log_level_can_be_changed_at_runtime() {
     assert_eq!((put("inof"), put("info"), put("")), (400, 200, 400));
     let log = node.stop();
     assert!(log.contains("log level changed") && log.contains("SIGTERM"), "{log}");
-    assert!(!log.contains("admin port"), "INFO was logged before the level changed: {log}");
+    assert!(!log.contains("admin port"), "nothing should be logged at INFO before the level changes: {log}");
 }

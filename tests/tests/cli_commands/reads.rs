@@ -19,7 +19,7 @@ fn take(document: &mut Value, name: &str) -> Value {
     document.as_object_mut().unwrap().remove(name).unwrap_or_else(|| panic!("no {name} in {document}"))
 }
 
-/// A block's time, formatted by `date`.
+/// A block's time, formatted by the `date` command.
 fn utc(block: &Value) -> String {
     let seconds = text(block, "/time_ms").parse::<u64>().unwrap() / 1_000;
     let date = run(Command::new("date").args(["-u", "+%Y-%m-%dT%H:%M:%SZ", "-d", &format!("@{seconds}")]));

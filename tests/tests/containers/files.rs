@@ -40,7 +40,7 @@ fn german_and_american_excel_give_the_same_rows_or_a_question() {
 fn a_griddb_export_is_imported_as_it_is() {
     let (user, _node) = with_container("'id LONG PRIMARY KEY'");
     user.save_griddb_export();
-    user.refused("import t public.t001_properties.json", "exists with other columns");
+    user.refused("import t public.t001_properties.json", "exists with different columns");
     user.run("rm *.blob").ok();
     user.refused("import public.t001_properties.json", "public.t001.csv: line 5, raw: reading");
     user.refused("show t001", "Not Found");

@@ -1,4 +1,4 @@
-//! Containers over REST: reading rows, proving rows, and automatic sweeping by the node.
+//! Tests of containers over REST: reading rows, row proofs, and automatic sweeping by the node.
 
 mod proofs;
 mod reading;

@@ -1,5 +1,5 @@
-//! User actions in the browser. Every action fails the test if the page logs a console error, sends a request to
-//! another host, or uses an HTTP method other than GET.
+//! Simulates user actions in the browser. During any action, the test fails if the page logs a console error, sends a
+//! request to another host, or uses an HTTP method other than GET.
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;

@@ -111,10 +111,7 @@ fn a_node_that_lies_or_hangs_is_shown_as_such() {
     let mut network = client.get("/network");
     network["data"]["topology"]["clusters"][0]["validators"][0]["vote_key"] = json!(signer());
     proxy.answer("/network", Reply::Json(network));
-    browser
-        .go("block/1")
-        .click("Check")
-        .see("Invalid. This node’s network is not the one of your network file");
+    browser.go("block/1").click("Check").see("Invalid. This node’s network does not match your network file");
 
     proxy.answer("/dag", Reply::Events);
     browser.go("blocks").eval("Promise.all(document.getAnimations().map(it => it.finished))");

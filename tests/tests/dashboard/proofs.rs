@@ -19,8 +19,8 @@ struct Proof {
     text: String,
 }
 
-/// Checks that the page and `dgt` agree on `count` different proofs, and on a copy of each with one byte changed. Call
-/// [`Browser::trust`] first.
+/// Checks that the page and `dgt` reach the same verdict on `count` different proofs, and on a copy of each proof with
+/// one byte changed. Call [`Browser::trust`] first.
 pub(crate) fn compare(browser: &mut Browser, client: &Client, network_file: &Path, count: usize) {
     let mut random = Random::from_env();
     let mut proofs: Vec<_> = paths(client).take(count).map(|path| Proof::fetch(client, &path)).collect();

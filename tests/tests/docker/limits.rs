@@ -1,4 +1,4 @@
-//! Tests which privileges a Docker container has, how a node handles a full volume, and that a node from another
+//! Tests a Docker container's privileges and a node's handling of a full volume. Also checks that a node from another
 //! network is refused.
 
 use std::fs::File;

@@ -1,4 +1,4 @@
-//! Runs networks in Docker containers to test fault tolerance, the image's guarantees and the tasks of an operator. If
+//! Runs networks in Docker containers to test fault tolerance, the Docker image's guarantees, and operator tasks. If
 //! Docker is unavailable, the tests are skipped with a visible message.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 #![allow(clippy::print_stderr, reason = "a long run reports its results")]

@@ -1,4 +1,4 @@
-//! Injects faults into Docker containers and their networks under load.
+//! Injects faults into Docker containers and their networks while the nodes are under load.
 
 use std::ops::Range;
 use std::time::{Duration, Instant};

@@ -1,4 +1,4 @@
-//! Uses chains whose committee has changed to test every feature that reads old blocks.
+//! Tests every feature that reads old blocks, using chains whose committee has changed.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 mod common;

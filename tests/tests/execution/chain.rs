@@ -266,7 +266,7 @@ impl Chain {
         }
     }
 
-    /// Deletes the named files. Saves the current files for [`Chain::restore_all`] and leaves the chain closed.
+    /// Saves the current files for [`Chain::restore_all`], then deletes the named ones. Leaves the chain closed.
     pub(crate) fn delete(&mut self, files: &[&str]) {
         self.keep();
         files.iter().for_each(|name| std::fs::remove_file(self.data().join(name)).unwrap());
@@ -289,7 +289,7 @@ impl Chain {
     }
 
     fn ledger(&self) -> &Ledger {
-        self.ledger.as_ref().expect("the chain is closed")
+        self.ledger.as_ref().expect("the chain should be open")
     }
 
     fn data(&self) -> PathBuf {

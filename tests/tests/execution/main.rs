@@ -173,7 +173,11 @@ fn dependencies_must_come_first() {
     let base = one(&set("a", 1));
     let on_base = one(&inc("a", 1).after(id_of(&base, 0)));
     chain.commit(&[base.clone(), on_base.clone()]);
-    assert_eq!(chain.value("a"), Some(2), "a dependency may be earlier in the same block");
+    assert_eq!(
+        chain.value("a"),
+        Some(2),
+        "a dependency that is earlier in the same block must count as satisfied"
+    );
     chain.commit(&[one(&inc("a", 2).after(id_of(&base, 0)).after(id_of(&on_base, 0)))]);
     assert_eq!(chain.value("a"), Some(4), "a dependency may be in an earlier block");
 
@@ -181,7 +185,7 @@ fn dependencies_must_come_first() {
     let first = inc("a", 3).sign(&alice, &public);
     let second = inc("a", 4).after(first.header_signature.clone()).sign(&alice, &public);
     chain.commit(&[batch_of(&alice, vec![first, second])]);
-    assert_eq!(chain.value("a"), Some(11), "a dependency may be earlier in the same batch");
+    assert_eq!(chain.value("a"), Some(11), "a dependency within one batch should be allowed");
 
     let later = inc("a", 5).sign(&alice, &public);
     let early = inc("a", 6).after(later.header_signature.clone()).sign(&alice, &public);

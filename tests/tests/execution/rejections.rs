@@ -17,7 +17,8 @@ use crate::chain::{Chain, probe, put};
 
 const GOLDEN: &str = "tests/vectors/rejections.txt";
 
-/// The source code that defines the rejection messages. [`NO_REJECTION`] lists its other multi-word string literals.
+/// The source files that define the rejection messages. [`NO_REJECTION`] lists the multi-word string literals in these
+/// files that are not rejection messages.
 const SOURCES: [&str; 5] = [
     "txfamilies/src",
     "ledger/src/execute/batch.rs",
@@ -26,14 +27,14 @@ const SOURCES: [&str; 5] = [
     "ledger/types/src/signature.rs",
 ];
 
-/// Files that produce no rejections.
+/// Source files whose code produces no rejections.
 const NO_RULES: [&str; 4] = ["client.rs", "describe.rs", "memory.rs", "registry.rs"];
 
-/// The folders of families that do not exist in protocol version 1. Each of these families checks its messages in its
+/// The folders of families that do not exist in protocol version 1. Their error messages are covered by each family's
 /// own tests.
 const LATER_FAMILIES: [&str; 5] = ["container", "dec", "identity", "topology", "xcert"];
 
-/// String literals that contain a space but appear in no rejection under protocol version 1.
+/// String literals that contain a space but do not appear in any rejection under protocol version 1.
 const NO_REJECTION: [&str; 9] = [
     " public keys, separated by commas",
     "the bits of a double",

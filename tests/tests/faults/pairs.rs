@@ -35,17 +35,18 @@ fn interrupt((file, operation, skip): Step, action: Action, check: impl Fn(Node,
 #[test]
 fn a_kill_at_any_step_of_beginning_a_pair_loses_nothing() {
     for step in [
-        // Kill the node while the new block file is empty, after its records are written, and after it is renamed.
+        // Kill the node at three points: while the new block file is empty, after the file's records are written, and
+        // after the file is renamed.
         (NEXT_BLOCK, Write, 0),
         (NEXT_BLOCK, Sync, 1),
         ("data", Sync, 0),
-        // Kill it while the old block file is being marked as closed, and just after that.
+        // Kill the node while the old block file is being marked as closed, and just after that.
         (BLOCK, Through, 0),
         (NEXT_RECEIPTS, Open, 0),
-        // Kill it while the new receipts file is incomplete, and just before the old one is marked as closed.
+        // Kill the node while the new receipts file is incomplete, and just before the old one is marked as closed.
         (NEXT_RECEIPTS, Sync, 0),
         (RECEIPTS, Write, 0),
-        // Kill it while it writes the new pair's first block, and while it writes that block's receipts.
+        // Kill the node while it writes the new pair's first block, and while it writes that block's receipts.
         (NEXT_BLOCK, Through, 1),
         (NEXT_RECEIPTS, Sync, 2),
     ] {

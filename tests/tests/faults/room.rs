@@ -180,7 +180,7 @@ fn map_gib_1_limits_each_file_to_1_gib() {
     let node = Start::new(&home).arg("--map-gib").arg("1").serve();
     let first = batch("first");
     node.client().commit(&first);
-    // Submit batches until one is refused. 2,000 is far more than fit into the remaining space.
+    // Submit batches until one is refused. The remaining space holds far fewer than 2,000 batches.
     let mut answers = load().take(2_000).map(|batch| node.client().try_submit(&[batch]).unwrap());
     assert!(answers.any(|answer| answer.status == 503 && answer.text.contains("map")));
     assert_eq!(map_sizes_without_vote_store(node.client()).into_iter().fold(0.0, f64::max), GIB as f64);

@@ -1,4 +1,5 @@
-//! Compares `dgt feed` with psql on the cases in `connecting.cases`. The servers' logs show who logged in, and how.
+//! Checks that `dgt feed` connects in the same way as psql for each case in `connecting.cases`. The servers' logs show
+//! who logged in, and how.
 
 use std::collections::BTreeSet;
 use std::net::TcpListener;
@@ -30,8 +31,8 @@ const ACCESS_RULES: &str = "
     host      all all        all trust";
 
 struct Servers {
-    /// Its PostgreSQL server is called `main` in the cases. That server listens on the port `$MAIN` and on a socket in
-    /// `$SOCKETS`, and uses TLS and `ACCESS_RULES`.
+    /// The test cases call this site's PostgreSQL server `main`. That server listens on the port `$MAIN` and on a
+    /// socket in `$SOCKETS`, and uses TLS and `ACCESS_RULES`.
     site: Site,
     /// The server that `PGHOST` and `PGPORT` point to. It has no TLS and requires no password.
     spare: Postgres,

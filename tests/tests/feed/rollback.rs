@@ -1,4 +1,4 @@
-//! A mirror after `dgt rollback`.
+//! Tests how a mirror behaves after `dgt rollback`.
 
 use txfamilies::container::Verb;
 

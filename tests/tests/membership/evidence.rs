@@ -1,4 +1,4 @@
-//! Removing a validator that equivocates because two nodes run with its key.
+//! Tests the removal of a validator that equivocates. It equivocates because two nodes run with its key.
 
 use std::process::Command;
 

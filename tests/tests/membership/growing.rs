@@ -80,7 +80,7 @@ fn a_refused_join_writes_nothing_and_a_repeated_one_keeps_keys_and_settings() {
     assert_says(&dgt(&network, &join).ok(), "have agreed");
     let withdraw = format!("topology withdraw c1-2 {ADMIN}");
     dgt(&network, &withdraw).ok();
-    assert_says(&dgt(&network, &withdraw).failed(1), "no agreed change of c1-2");
+    assert_says(&dgt(&network, &withdraw).failed(1), "no agreed change that affects c1-2");
 }
 
 #[test]

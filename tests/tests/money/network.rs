@@ -137,7 +137,7 @@ fn cents(amount: &str) -> i64 {
     if amount.starts_with('-') { -size } else { size }
 }
 
-/// Checks the running balance of each history entry. Returns the number of changes and their sum.
+/// Checks the running balance in each history entry. Returns the number of balance changes and their sum.
 fn add_up(history: &Value) -> (usize, i64) {
     let sum = list(history).iter().rev().fold(0, |before, entry| {
         assert_eq!(before + cents(text(&entry["change"])), cents(text(&entry["balance"])), "{entry}");

@@ -83,7 +83,7 @@ fn alerts() -> Vec<Asked> {
     let expressions: Vec<String> = text.lines().filter_map(|line| value(line, "expr: ")).collect();
     let count = |word: &str| text.lines().filter(|line| line.trim().starts_with(word)).count();
     for word in ["expr: ", "labels: {severity: ", "summary: ", "description: "] {
-        assert_eq!(count(word), names.len(), "an alert lacks its {word}");
+        assert_eq!(count(word), names.len(), "every alert should have a line that starts with {word}");
     }
     let different: BTreeSet<&String> = names.iter().collect();
     assert_eq!(different.len(), names.len(), "an alert is defined twice");

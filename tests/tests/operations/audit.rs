@@ -1,4 +1,4 @@
-//! The audit log.
+//! Tests of the audit log.
 
 use ledger_types::signature::Curve;
 use serde_json::json;

@@ -22,7 +22,7 @@ impl Site {
         Self::start_in(Home::new(), &[])
     }
 
-    /// Each setting is `KEY=VALUE`.
+    /// Starts a node in `home`. Each element of `settings` has the form `KEY=VALUE`.
     pub(crate) fn start_in(home: Home, settings: &[&str]) -> Self {
         let address = format!("127.0.0.1:{}", free_ports(1));
         let start = Start::new(&home).arg("--admin").arg(&address).arg("--set=log.audit=audit");

@@ -1,4 +1,5 @@
-//! Tests the admin port: roles, the audit log, and backups of running nodes and of ledgers with several pairs of files.
+//! Tests the admin port: roles, the audit log and backups. The backup tests cover running nodes, and ledgers with
+//! several pairs of files.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 mod audit;

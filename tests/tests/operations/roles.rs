@@ -1,4 +1,4 @@
-//! Who may use the admin port.
+//! Tests who may use the admin port.
 
 use serde_json::json;
 use tests::client::Answer;

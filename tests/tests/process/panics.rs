@@ -16,8 +16,8 @@ use crate::shim;
 const STOPPING: Duration = Duration::from_secs(20);
 const SLOWNESS: Duration = Duration::from_secs(40);
 
-/// Starts a node with the shim. `variables` name the thread that will panic when [`trigger_panic`] is called. They may
-/// also name a thread that will hang.
+/// Starts a node with the shim. The environment variables in `variables` name the thread that will panic when
+/// [`trigger_panic`] is called, and optionally a thread that will hang.
 fn start(home: &Home, variables: &[(&str, &str)]) -> Node {
     let trigger = home.scratch("trigger");
     let trigger = [("SHIM_TRIGGER", trigger.to_str().unwrap())];
@@ -85,6 +85,10 @@ fn the_process_stops_after_a_panic_even_if_another_thread_hangs() {
     let ended = trigger_panic(&home, node);
     assert_eq!(ended.code, Some(1), "{ended:?}");
     assert!(ended.stderr.contains("the thread consensus panicked"), "{ended:?}");
-    assert!(begun.elapsed() >= STOPPING, "no thread hung: the node stopped after {:?}", begun.elapsed());
+    assert!(
+        begun.elapsed() >= STOPPING,
+        "a thread should hang, but the node took only {:?}",
+        begun.elapsed()
+    );
     assert!(begun.elapsed() < STOPPING + SLOWNESS, "{:?}", begun.elapsed());
 }

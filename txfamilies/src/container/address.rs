@@ -79,7 +79,7 @@ impl Definition {
         address
     }
 
-    /// The highest possible address of a row whose key begins with this value.
+    /// The highest possible address of a row whose first key column has this value.
     pub fn last_address(&self, first_of_key: &Value) -> Address {
         let mut address = self.first_address(first_of_key);
         address.0[KEY..].fill(0xff);

@@ -150,8 +150,8 @@ impl ContainerAccess<'_> {
         self.set(name.address(), &DefinitionSlot::Dropped { name, drops: drops + 1 }.encode())
     }
 
-    /// Deletes the listed rows. The client must supply the list, because a scan for them during execution would have to
-    /// skip over every row ever deleted.
+    /// Deletes the listed rows. The client must supply the list, because finding the rows during execution would mean
+    /// scanning past every row ever deleted.
     fn sweep(&mut self, rows: &[RowSuffix]) -> Result<(), ApplyError> {
         let slot = self.slot()?.ok_or_else(|| self.unknown())?;
         for (number, suffix) in (1..).zip(rows) {

@@ -1,7 +1,7 @@
 //! The limits on containers. They determine which transactions are rejected, so changing a limit requires a new
 //! protocol version.
 
-/// The maximum length of a name. PostgreSQL accepts no longer names.
+/// The maximum length of a name. PostgreSQL does not accept longer names.
 pub const NAME_CHARACTERS: usize = 63;
 pub const COLUMNS: usize = 1_000;
 pub const KEY_COLUMNS: usize = 16;

@@ -27,7 +27,7 @@ pub struct Payload {
     pub verb: Verb,
     /// The expected id of the container. The verbs `create` and `sweep` do not take this field.
     pub of: Option<TransactionId>,
-    /// The last block time at which the transaction is valid.
+    /// The latest block time at which the transaction is still valid.
     pub until_ms: Option<u64>,
 }
 
@@ -39,7 +39,7 @@ pub enum Verb {
     Delete(Vec<Row>),
     Alter(Alteration),
     Drop,
-    /// Removes rows from the state that have expired or that belong to a dropped container.
+    /// Removes expired rows, and rows of a dropped container, from the state.
     Sweep(Vec<RowSuffix>),
 }
 

@@ -11,7 +11,7 @@ use super::value::{Row, Value};
 use crate::cbor::Item;
 use crate::cbor_writer::{encode, map, merged};
 
-/// The value at the address of a definition.
+/// The state value stored at the address of a container's definition.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DefinitionSlot {
     Live(Box<Definition>),

@@ -2,7 +2,7 @@
 
 use std::ops::RangeInclusive;
 
-/// The years 1 to 9999.
+/// The valid timestamps, in milliseconds: from year 1 to year 9999.
 pub const RANGE: RangeInclusive<i64> = -62_135_596_800_000..=253_402_300_799_999;
 
 const DAY_MS: i64 = 86_400_000;

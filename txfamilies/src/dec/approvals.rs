@@ -73,7 +73,7 @@ impl Tally {
     }
 }
 
-/// The signer of a command, with the transaction's id, the command's timestamp and the block's time.
+/// A command's signer, together with the transaction id, the command's timestamp and the block time.
 #[derive(Clone, Copy)]
 pub(super) struct Approver {
     pub(super) signer: AccountId,
@@ -126,8 +126,8 @@ pub struct Approvals {
 }
 
 impl Approvals {
-    /// Records an approval. If the command now has enough approvals, its transfer id is marked as used and the caller
-    /// must execute it.
+    /// Records an approval. If the command now has enough approvals, its transfer id is marked as used, and the caller
+    /// must execute the command.
     pub(super) fn approve(
         &mut self,
         board: &Board,

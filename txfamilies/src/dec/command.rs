@@ -44,7 +44,7 @@ pub enum Command {
         target: AccountId,
         invoice: Invoice,
     },
-    /// An owner's approval of an action by the account.
+    /// An owner's approval of an order: an action that the account is to perform.
     Order(Order),
     /// Withdraws an owner's approval of an order. The payload's transfer id identifies the order.
     Cancel,
@@ -97,8 +97,8 @@ pub enum Order {
         to: AccountId,
         quantity: Quantity,
     },
-    /// Transfers tokens. The rules ignore `price`, which only tells the parties to an [`Offer`](super::Offer) the
-    /// seller's asking price.
+    /// Transfers tokens. The rules ignore `price`. It only states the seller's asking price in an
+    /// [`Offer`](super::Offer).
     TokenTransfer {
         token: TokenId,
         to: AccountId,
@@ -180,11 +180,11 @@ pub struct CoinDetails {
     pub fee: Option<Decimal>,
     pub tips: BTreeMap<Label, Decimal>,
     pub mint_param: BTreeMap<Label, Decimal>,
-    /// The public keys of the issuers that the `Emission` command specified by key instead of by account id.
+    /// The public keys of those issuers that the `Emission` command identified by key rather than by account id.
     pub issuer_keys: BTreeMap<AccountId, String>,
 }
 
-/// A change of the coin's admin, issuers or signers. Fields that are `None` stay unchanged.
+/// A change to the coin's admin, issuers or signers. Fields that are `None` stay unchanged.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize)]
 pub struct Appointment {
     pub admin: Option<AccountId>,

@@ -96,7 +96,8 @@ impl Offer {
     }
 }
 
-/// Runs the checks common to the transfer and the payment. Returns the transaction's payload and acting account.
+/// Runs the checks that apply to both the transfer and the payment. Returns the transaction's payload and its acting
+/// account.
 fn part(transaction: &Transaction) -> Result<(Payload, AccountId), &'static str> {
     // A transaction's id is its signature. Without this check, the seller could copy the signature of another
     // transaction onto the transfer, and that other transaction would satisfy the payment's dependency.

@@ -14,7 +14,8 @@ use super::violation::{Violation, require};
 /// The coin's name in the legacy client's payloads and state records.
 pub(super) const COIN_CODE: &str = "DEC";
 
-/// 20 bytes of a public key's hash, followed by a 2-byte checksum. The ids of aliases and targets have the same form.
+/// An account id: 20 bytes of a public key's hash, followed by a 2-byte checksum. The ids of aliases and targets have
+/// the same form.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
 pub struct AccountId([u8; 22]);
 
@@ -84,8 +85,8 @@ impl FromStr for Label {
     }
 }
 
-/// Quotes and escapes the label unless it is a plain ASCII word. Rejections contain labels and are hashed into blocks,
-/// so the text must not depend on Unicode tables, which change between versions of Rust.
+/// Quotes and escapes the label unless it is a plain ASCII word. Labels appear in rejections, which are hashed into
+/// blocks. The output therefore must not depend on Unicode tables, which change between versions of Rust.
 impl fmt::Display for Label {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let is_plain = self.0.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte));

@@ -102,8 +102,8 @@ pub struct PayoutApprovals {
 pub struct Account {
     pub id: AccountId,
     pub balance: u64,
-    /// The coin's number of decimal places. This field and `bounds` are copies from the coin's record, which the legacy
-    /// client's `opts` transaction does not declare as an input and therefore cannot read.
+    /// The coin's number of decimal places. This field and `bounds` are copied from the coin's record, because the
+    /// legacy client's `opts` transaction does not declare that record as an input and therefore cannot read it.
     pub decimals: u8,
     pub owners: Owners,
     pub limits: SpendLimits,

@@ -61,7 +61,7 @@ rules! {
             "This network has one DID, did:notary:30563010:000000000"
         ForeignEmitter "If the payload names an `emitter`, it must be the transaction's signer."
             "The emitter is not the signer"
-        ForeignNetwork { named: NetworkId } "A command that names a network is valid only on it."
+        ForeignNetwork { named: NetworkId } "A command that names a network is valid only on that network."
             "The command was signed for another network, {named}"
         Expired { valid: u64 } "A command expires after `valid` seconds (default: an hour, maximum: a day)."
             "The command was signed more than {valid} s ago"
@@ -169,7 +169,7 @@ rules! {
     "Sales" {
         ForeignTargetId "A target's id is derived from its creator's key and its name."
             "The target's id is not derived from the signer's key and the target's name"
-        TargetExists "A target is created once."
+        TargetExists "A target can be created only once."
             "The target already exists"
         NoTarget "`invoice` and `pay` need an existing target."
             "There is no such target"

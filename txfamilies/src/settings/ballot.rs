@@ -27,7 +27,7 @@ pub const OPEN_PROPOSALS_BYTES: usize = 256 * 1024;
 pub(super) enum Outcome {
     /// The accepting votes have reached the threshold.
     Accepted,
-    /// The rejecting votes have reached the threshold, or all keys have voted without a decision.
+    /// The votes to reject have reached the threshold, or all keys have voted without reaching a decision.
     Closed,
     /// More votes are needed.
     Open,

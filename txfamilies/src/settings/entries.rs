@@ -1,4 +1,5 @@
-//! Reads and writes single settings in state. Several settings may share an address, so each address holds a list.
+//! Reads and writes individual settings in the state. Several settings may share an address, so each address holds a
+//! list.
 
 use bytes::Bytes;
 use ledger_types::family::{ApplyError, Context};

@@ -2,13 +2,13 @@
 //!
 //! - While there are no authorized keys, anybody may set the list of authorized keys, but no other setting. Afterwards
 //!   only authorized keys may propose and vote.
-//! - With a threshold of 1, a proposal applies at once. With a higher threshold it stays open, and starts with one
-//!   accepting vote from its proposer. It applies when the accepting votes reach the threshold. It is closed without
-//!   effect when the rejecting votes reach the threshold, or when every key has voted.
+//! - With a threshold of 1, a proposal takes effect at once. With a higher threshold it stays open, and starts with its
+//!   proposer's vote to accept. It takes effect when the votes to accept reach the threshold. It is closed without
+//!   effect when the votes to reject reach the threshold, or when every key has voted.
 //! - A key that is no longer authorized loses its votes. A proposal on which every remaining key has voted is then
 //!   closed.
 //! - A value is rejected if it would halt the chain or leave nobody able to change settings. This is checked both when
-//!   the value is proposed and when it is about to apply.
+//!   the value is proposed and when it is about to take effect.
 
 mod apply;
 mod ballot;

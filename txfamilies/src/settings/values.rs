@@ -119,8 +119,8 @@ fn check_threshold(value: &str) -> Result<(), String> {
     }
 }
 
-/// Checks that the protocol is raised by exactly one, so that a network cannot skip a version that some of its nodes do
-/// not support.
+/// Checks that the protocol version increases by exactly one, so that a network cannot skip a version that some of its
+/// nodes do not support.
 fn check_raised(value: &str, protocol: Protocol) -> Result<(), String> {
     let next = protocol.number() + 1;
     match integer(value) {
@@ -136,7 +136,7 @@ fn parse_families(value: &str) -> Result<Vec<PermittedFamily>, String> {
     })
 }
 
-/// Under protocol 1, the list must contain the settings family.
+/// Checks a list of permitted families. Under protocol 1, the list must contain the settings family.
 fn check_families(value: &str) -> Result<(), String> {
     let families = parse_families(value)?;
     let is_settings = |permitted: &PermittedFamily| {

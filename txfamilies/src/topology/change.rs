@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::endpoint::check_endpoint;
 
-/// The size limit of a proposal, chosen so that all agreed changes together fill at most half of a state value.
+/// The size limit of a proposed change, chosen so that all agreed changes together fill at most half of a state value.
 const CHANGE_BYTES: usize = 32 << 10;
 
 /// The value of a proposal for `dgt.topology`. Its steps take effect together or not at all.
@@ -138,7 +138,7 @@ struct NewMachine<'a> {
 }
 
 impl ChangeStep {
-    /// The validator that the step concerns.
+    /// The name of the validator that the step applies to.
     pub fn name(&self) -> Option<&str> {
         match self {
             Self::Add { name, .. }

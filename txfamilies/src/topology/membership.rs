@@ -16,8 +16,8 @@ use super::endpoint::check_endpoint;
 pub const AGREED_CHANGES: usize = 16;
 /// The maximum lifetime of a node's declaration of readiness.
 pub const READY_MS: u64 = 600_000;
-/// The minimum interval between two key rotations of a validator. Rotations are rate-limited because each one ends the
-/// epoch and needs no approval from the members.
+/// The minimum interval between two key rotations by the same validator. Rotations are rate-limited because each one
+/// ends the epoch and needs no approval from the members.
 pub const ROTATION_INTERVAL_MS: u64 = 600_000;
 
 // The keys of the extra entries that are stored at the address of `dgt.topology`. Only this module can write these
@@ -35,14 +35,14 @@ pub struct Membership {
     /// Each validator's `HOST:PORT`, by name. A validator from the network file has no entry until it declares an
     /// address.
     pub addresses: BTreeMap<String, String>,
-    /// The block time of each validator's last rotation, by name.
+    /// The block time of each validator's last key rotation, keyed by validator name.
     pub rotated_ms: BTreeMap<String, u64>,
 }
 
 /// A change that the members have accepted. It takes effect once enough nodes have declared themselves ready.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AgreedChange {
-    /// The id of its proposal.
+    /// The id of the proposal for this change.
     pub id: String,
     pub change: TopologyChange,
     /// When each node's declaration of readiness expires, in milliseconds since 1970.

@@ -1,4 +1,4 @@
-//! Addresses and values of certificates in state.
+//! The state addresses and stored values of certificates.
 
 use std::collections::BTreeMap;
 

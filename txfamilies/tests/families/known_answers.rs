@@ -10,7 +10,8 @@ use serde_json::Value;
 use txfamilies::{UnsignedTransaction, batch_of, bgt, intkey, settings, xo};
 
 fn vectors() -> Value {
-    serde_json::from_str(include_str!("../../../tests/vectors/signing.json")).expect("the vectors are JSON")
+    serde_json::from_str(include_str!("../../../tests/vectors/signing.json"))
+        .expect("the vectors should be valid JSON")
 }
 
 fn text(value: &Value) -> &str {
@@ -33,7 +34,8 @@ fn bytes(value: &Value) -> Vec<u8> {
 fn private_key(vectors: &Value, public: &str) -> PrivateKey {
     let keys = list(vectors, "keys").iter();
     let secret = keys.filter(|key| key["public"] == public).map(|key| bytes(&key["private"])).next();
-    let secret = secret.and_then(|secret| secret.try_into().ok()).expect("the vectors contain this key");
+    let secret =
+        secret.and_then(|secret| secret.try_into().ok()).expect("the vectors should contain this key");
     PrivateKey::from_bytes(Curve::Secp256k1, secret).expect("a valid key")
 }
 

@@ -20,7 +20,7 @@ use txfamilies::settings::propose;
 use txfamilies::{MemoryContext, UnsignedTransaction, registry};
 
 pub(crate) fn key(number: u8) -> PrivateKey {
-    PrivateKey::from_bytes(Curve::Ed25519, [number; 32]).expect("any 32 bytes are an ed25519 key")
+    PrivateKey::from_bytes(Curve::Ed25519, [number; 32]).expect("any 32 bytes should be a valid ed25519 key")
 }
 
 /// The public half of [`key`], in hex.
@@ -45,7 +45,7 @@ pub(crate) fn apply(
     transaction: &UnsignedTransaction,
 ) -> Result<(), String> {
     let signed = transaction.sign(&key(signer), &key(signer).public_key());
-    let transaction = Transaction::from_proto(signed).expect("the builder creates valid transactions");
+    let transaction = Transaction::from_proto(signed).expect("the built transaction should be valid");
     context.apply(&registry(), &transaction).map_err(|error: ApplyError| error.to_string())
 }
 

@@ -7,10 +7,11 @@ use txfamilies::{MemoryContext, UnsignedTransaction, bgt, intkey};
 
 use crate::{apply, public};
 
-/// A context in a network's first block, with one authorized key.
+/// An execution context for a network's first block, in which one key is authorized.
 fn governed() -> MemoryContext {
     let mut context = MemoryContext::new(0);
-    apply(&mut context, 1, &propose(AUTHORIZED_KEYS, &public(1), "")).expect("the first key can be set");
+    apply(&mut context, 1, &propose(AUTHORIZED_KEYS, &public(1), ""))
+        .expect("setting the first key should succeed");
     context
 }
 

@@ -27,15 +27,15 @@ fn governed(numbers: &[u8], threshold: u32) -> MemoryContext {
     let mut context = MemoryContext::new(0);
     let by = numbers[0];
     apply(&mut context, by, &propose(AUTHORIZED_KEYS, &keys(numbers.iter().copied()), ""))
-        .expect("the initial authorized keys can be set");
+        .expect("setting the initial authorized keys should succeed");
     apply(&mut context, by, &propose(APPROVAL_THRESHOLD, &threshold.to_string(), ""))
         .expect("the initial threshold can be set");
     context
 }
 
 fn open_proposals(context: &MemoryContext) -> usize {
-    let value = value(context, PROPOSALS).expect("the list of open proposals is stored");
-    decode_candidates(&value).expect("the list of open proposals is valid").candidates.len()
+    let value = value(context, PROPOSALS).expect("the list of open proposals should be stored");
+    decode_candidates(&value).expect("the list of open proposals should be valid").candidates.len()
 }
 
 #[test]
@@ -168,7 +168,7 @@ fn a_removed_key_loses_its_votes() {
     apply(&mut context, 2, &vote(AUTHORIZED_KEYS, &id, true)).unwrap();
     assert_eq!(open_proposals(&context), 2);
     apply(&mut context, 2, &vote("a", &proposal_id("a", "1", ""), true)).unwrap();
-    assert_eq!(value(&context, "a"), None, "the vote of key 1 no longer counts");
+    assert_eq!(value(&context, "a"), None, "the vote of key 1 should no longer count");
     apply(&mut context, 3, &vote("a", &proposal_id("a", "1", ""), true)).unwrap();
     assert_eq!(value(&context, "a").as_deref(), Some("1"));
     apply(&mut context, 2, &vote("b", &proposal_id("b", "1", ""), false)).unwrap();

@@ -65,7 +65,7 @@ enum Step {
     Vote(Actor, usize, bool),
 }
 
-/// A change and the proposal's nonce.
+/// A proposal: the proposed change and a nonce.
 type Proposal = (Change, u8);
 
 /// The reference model.
@@ -145,7 +145,8 @@ fn value(context: &MemoryContext, key: &str) -> Option<String> {
 /// The open proposals in state, by id. Each has a map from a voter's key to whether that voter accepted.
 fn stored(context: &MemoryContext) -> BTreeMap<String, BTreeMap<String, bool>> {
     let value = value(context, PROPOSALS).unwrap_or_default();
-    let candidates = decode_candidates(&value).expect("the list of open proposals is valid").candidates;
+    let candidates =
+        decode_candidates(&value).expect("the list of open proposals should be valid").candidates;
     let votes = candidates.into_iter().map(|candidate| {
         let votes = candidate.votes.into_iter().map(|vote| (vote.public_key, vote.vote == 1));
         (candidate.proposal_id, votes.collect())
@@ -186,7 +187,7 @@ fn step() -> impl Strategy<Value = Step> {
 
 /// Creates a state and a model with the same initial settings.
 fn start(keys: BTreeSet<u8>, threshold: usize) -> (MemoryContext, Model) {
-    let first = *keys.first().expect("at least one key");
+    let first = *keys.first().expect("there should be at least one key");
     let mut context = MemoryContext::new(0);
     for change in [Change::Keys(keys.clone()), Change::Threshold(threshold)] {
         apply(&mut context, first, &propose(change.key(), &change.value(), "")).expect("setup succeeds");

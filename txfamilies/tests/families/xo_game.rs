@@ -10,15 +10,15 @@ fn run(context: &mut MemoryContext, player: u8, action: Action) -> Result<(), St
 }
 
 fn stored(context: &MemoryContext) -> String {
-    String::from_utf8(context.state()[&address("g")].to_vec()).expect("games are text")
+    String::from_utf8(context.state()[&address("g")].to_vec()).expect("a stored game should be UTF-8")
 }
 
 /// Starts a game in which players 1 and 2 alternately take the given spaces.
 fn play(spaces: &[u8]) -> MemoryContext {
     let mut context = MemoryContext::new(0);
-    run(&mut context, 1, Action::Create).expect("the game can be created");
+    run(&mut context, 1, Action::Create).expect("creating the game should succeed");
     for (space, player) in spaces.iter().zip([1, 2].into_iter().cycle()) {
-        run(&mut context, player, Action::Take { space: *space }).expect("the space is free");
+        run(&mut context, player, Action::Take { space: *space }).expect("the space should be free");
     }
     context
 }

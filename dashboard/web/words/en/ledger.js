@@ -1,4 +1,4 @@
-// The texts about blocks, transactions and state.
+// UI strings for blocks, transactions and state.
 
 export const ledger = {
   jump: 'Jump to',

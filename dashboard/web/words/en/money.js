@@ -1,4 +1,4 @@
-// The texts about the coin and its accounts.
+// UI text for the coin and its accounts.
 
 export const money = {
   noCoin: 'This network has not issued its coin yet. The keys that vote on settings can issue it:',

@@ -31,8 +31,8 @@ pub const FILE_NAME: &str = "query.sqlite";
 const LAYOUT: i32 = i32::from_be_bytes(*b"dgt\x01");
 /// The free disk space that the SQL file must leave for the ledger.
 const FREE_BYTES: u64 = 8 * RESERVE_BYTES;
-/// Overlapping queries keep SQLite from reusing its write-ahead log. Once the log exceeds this size, the writer waits
-/// for those queries to end.
+/// SQLite cannot reuse its write-ahead log while queries keep overlapping. Once the log exceeds this size, the writer
+/// waits for the running queries to end.
 const LOG_BYTES: u64 = 512 << 20;
 /// A large cache and infrequent checkpoints reduce the cost of maintaining an SQL index by a third.
 const PRAGMAS: &str = "PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;
@@ -65,7 +65,7 @@ impl QueryFile {
         Ok(Self { db, folder: folder.to_owned(), reader, limits, position })
     }
 
-    /// Deletes the SQL file. It must not be open for writing.
+    /// Deletes the SQL file. The file must not be open for writing.
     pub fn remove(folder: &Path) -> io::Result<()> {
         ["", "-wal", "-shm", "-journal"].into_iter().try_for_each(|suffix| {
             match std::fs::remove_file(folder.join(format!("{FILE_NAME}{suffix}"))) {

@@ -33,7 +33,7 @@ impl Default for TableLimits {
     }
 }
 
-/// A row larger than this counts as several rows, so that row limits also bound time and disk space.
+/// A row larger than this many bytes counts as several rows, so that a limit on rows also limits time and disk space.
 pub(super) const BYTES_PER_ROW: usize = 1024;
 
 pub(super) fn weight(value: &[u8]) -> usize {

@@ -1,4 +1,4 @@
-//! Errors from dumping and loading.
+//! Errors that occur while writing or loading a dump.
 
 use std::path::{Path, PathBuf};
 

@@ -26,8 +26,8 @@ pub enum Replace {
 pub struct LoadReport {
     pub records: u64,
     pub map_bytes: u64,
-    /// The map size that the dump's header requested. Set only if the actual size differs, because it was rounded up to
-    /// whole pages or grown to fit the records.
+    /// The map size that the dump's header requested. It is set only if the actual size is different, which happens
+    /// when the map is rounded up to whole pages or grown to fit the records.
     pub asked_map_bytes: Option<u64>,
 }
 

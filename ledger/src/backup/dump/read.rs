@@ -110,7 +110,7 @@ impl DumpHeader {
                 let missing =
                     ["format", "type"].into_iter().find(|name| !seen.iter().any(|seen| seen == name));
                 return match missing {
-                    Some(name) => Err(lines.error(format!("the header has no line {name}="))),
+                    Some(name) => Err(lines.error(format!("the header has no {name}= line"))),
                     None => Ok(head),
                 };
             }
@@ -203,7 +203,7 @@ impl<R: BufRead> DumpLines<R> {
         }
     }
 
-    /// Fails if anything follows the last line.
+    /// Fails if any input follows the `DATA=END` line.
     fn expect_end(&mut self) -> Result<(), DumpError> {
         match self.input.fill_buf() {
             Ok([]) => Ok(()),

@@ -73,7 +73,7 @@ fn an_invalid_dump_is_refused_with_its_line_and_changes_nothing() {
         (String::new(), "line 1: the dump ends here; VERSION=3"),
         ("VERSION=2\n".into(), "line 1: not a dump"),
         (text("").replace("bytevalue", "print"), "line 2: a dump made with -p"),
-        (text("").replace("format=bytevalue\n", ""), "line 6: the header has no line format="),
+        (text("").replace("format=bytevalue\n", ""), "line 6: the header has no format= line"),
         (text("").replace("type=btree", "type=hash"), "line 3: type=hash"),
         (text("").replace("type=btree", "duplicates=1"), "line 3: duplicates=1: dgt files"),
         (text("").replace("type=btree", "type=btree\ntype=btree"), "line 4: type= appears twice"),

@@ -31,7 +31,7 @@ pub(super) fn truncate(
         }
     }
     // A file keeps only the newest rejection of each batch. For each rejection just removed, restore the batch's
-    // previous one, if this file had it.
+    // previous rejection, if that one was also stored in this file.
     for height in (chain.last().first_height..=to.height).rev() {
         if overwritten.is_empty() {
             break;

@@ -1,4 +1,4 @@
-//! Rollbacks of the files of a stopped node.
+//! Tests that roll back the files of a stopped node.
 
 mod pairs;
 
@@ -110,7 +110,7 @@ fn a_rolled_back_node_equals_one_that_never_went_further() {
         let to = Rollback { height: height as u64, block: ids[height] };
         let after = Lineage::from(NETWORK).then(to);
         roll_back(folder.path(), &NETWORK.into(), &to).unwrap();
-        assert!(chain(folder.path()) == chain(shorter.path()), "back to height {height}");
+        assert!(chain(folder.path()) == chain(shorter.path()), "wrong chain after rollback to {height}");
         check_clean(folder.path(), &after, to.height);
         let of_votes: Vec<u8> =
             records(folder.path(), FileKind::Consensus).iter().map(|(key, _)| key[0]).collect();
@@ -121,8 +121,8 @@ fn a_rolled_back_node_equals_one_that_never_went_further() {
     }
 }
 
-/// The index records of a block may be written up to 63 blocks later, so a rollback can remove index records of a block
-/// that it keeps.
+/// The index records of a block may be written up to 63 blocks later, so a rollback can keep a block but remove its
+/// index records.
 #[test]
 fn index_records_written_above_the_height_are_removed() {
     let of_height = |height: u32| {
@@ -236,7 +236,7 @@ fn an_invalid_rollback_is_refused_and_changes_nothing() {
         writer.commit().unwrap();
     }
     refused(Rollback { height: 2, block: ids[2] }, "state root of height 2");
-    // The test itself changed the state store.
+    // Skip the state store, because the test itself changed it.
     for (kind, before) in FileKind::ALL.into_iter().zip(before).filter(|(kind, _)| *kind != FileKind::Merkle)
     {
         assert!(records(folder.path(), kind) == before, "a refused rollback changed the {kind:?} store");

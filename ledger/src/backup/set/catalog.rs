@@ -73,9 +73,9 @@ impl StoredSet {
         }
     }
 
-    /// Deletes the oldest of this network's sets in the same parent folder, until `keep` sets remain, counting this
-    /// one. Returns the deleted folders. Incomplete sets are not counted. Sets with more blocks than this one are never
-    /// deleted, because they may contain blocks that the node has lost.
+    /// Deletes this network's oldest backup sets from the folder that contains this set, until `keep` sets remain,
+    /// including this one. Returns the deleted folders. Incomplete sets are not counted. Sets with more blocks than
+    /// this one are never deleted, because they may contain blocks that the node has lost.
     pub fn delete_older(&self, keep: NonZeroUsize) -> Result<Vec<PathBuf>, SetError> {
         let mut others = Self::beside(&self.folder)?;
         others.retain(|set| {

@@ -23,10 +23,10 @@ use crate::{Ledger, Moment, MomentFile};
 /// A backup set to create.
 #[derive(Clone, Debug)]
 pub struct NewSet<'a> {
-    /// The folder of the set. It must be empty or not exist.
+    /// The folder to write the backup set to. It must be empty or not exist yet.
     pub folder: &'a Path,
     pub compress: bool,
-    /// The time of the backup, UTC, in the format of RFC 3339.
+    /// The time of the backup in UTC, in RFC 3339 format.
     pub time: String,
 }
 
@@ -119,8 +119,8 @@ impl SetWriter<'_, '_> {
         Ok(saved)
     }
 
-    /// Reuses the dump of a closed file by hard-linking it from the newest set that has one. The dump is checked first,
-    /// so that damage cannot spread to all later sets. Returns `None` if the file must be dumped.
+    /// Reuses the dump of a closed file by hard-linking it from the newest set that contains it. The dump is checked
+    /// first, so that damage cannot spread to all later sets. Returns `None` if the file must be dumped.
     fn link(&mut self, file: &MomentFile<'_>, earlier: &[StoredSet]) -> Result<Option<SetFile>, SetError> {
         let dump = self.new.dump_name(file.name);
         let records = file.records.stats().entries as u64;

@@ -1,4 +1,4 @@
-//! The folder of an unfinished set.
+//! The folder of an unfinished backup set.
 
 use std::path::{Path, PathBuf};
 use std::{fs, io};
@@ -43,7 +43,7 @@ impl SetDraft {
         self.folder.path()
     }
 
-    /// Adds a hard link to a file of another set.
+    /// Adds a file to this set by hard-linking it from another set.
     pub(super) fn link(&mut self, set: &Path, name: &str) -> io::Result<()> {
         // Resolve symbolic links first. Otherwise the new set would contain a symbolic link and depend on a file
         // outside the set.

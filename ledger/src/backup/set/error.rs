@@ -49,7 +49,8 @@ pub enum SetError {
         file: String,
         height: u64,
         found: Box<BlockId>,
-        /// The phrase that completes "the block store ...": either its block at that height, or where it ends.
+        /// The phrase that completes "the block store ...". It names the store's block at that height, or says where
+        /// the store ends.
         blocks: String,
     },
     #[error("{}: the set belongs to network {found}, but this node belongs to {expected}", path.display())]

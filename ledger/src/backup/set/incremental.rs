@@ -1,4 +1,5 @@
-//! Creates incremental sets: hard links to the files of an earlier set, plus runs that contain the newer blocks.
+//! Creates incremental backup sets. Such a set consists of hard links to the files of an earlier set, plus runs that
+//! contain the newer blocks.
 
 use std::path::Path;
 

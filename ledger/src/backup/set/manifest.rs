@@ -22,7 +22,7 @@ const MAX_BYTES: u64 = 16 << 20;
 #[serde(deny_unknown_fields)]
 pub struct Manifest {
     pub(super) format: String,
-    /// When the set was created, UTC, in the format of RFC 3339.
+    /// When the set was created, as an RFC 3339 timestamp in UTC.
     pub time: String,
     pub network_id: NetworkId,
     /// The height of the newest block.

@@ -20,7 +20,7 @@ pub(super) fn head_of(files: &Files) -> Result<Head, SetError> {
         if id != Some(head.id) || head.height > blocks.height {
             let blocks = match id {
                 Some(id) => format!("has block {id} at that height"),
-                None => format!("ends at {}", blocks.height),
+                None => format!("ends at height {}", blocks.height),
             };
             let file = files.of(kind).name().to_owned();
             let height = head.height;

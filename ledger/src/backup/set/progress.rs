@@ -5,7 +5,7 @@ use super::error::SetError;
 /// The progress of the work on one file.
 #[derive(Clone, Copy, Debug)]
 pub struct SetProgress<'a> {
-    /// For example `writing`.
+    /// The action in progress, such as `writing`.
     pub action: &'static str,
     pub file: &'a str,
     pub unit: &'static str,

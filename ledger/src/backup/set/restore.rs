@@ -16,7 +16,7 @@ use crate::chain::LedgerError;
 use crate::durable::{TempFolder, rename};
 use crate::store::{FileKind, FileLock, FileName, StoreError, is_open_somewhere};
 
-/// The folder in the data directory that holds the new files until all of them are checked.
+/// A subfolder of the data directory. It holds the new files until all of them have been checked.
 const STAGING: &str = "restore.tmp";
 
 /// A backup set to restore.
@@ -91,8 +91,8 @@ impl Staged {
         self.folder.path()
     }
 
-    /// Moves the new files into place. `block-01.lmdb` is removed first and put back last, so a node refuses to start
-    /// after an interrupted restore.
+    /// Moves the new files into place. The old `block-01.lmdb` is removed first and the new one is moved in last, so
+    /// that a node refuses to start after an interrupted restore.
     pub fn publish(self) -> Result<Manifest, SetError> {
         let first = FileName::first(FileKind::Block);
         let mut new = names_in(self.folder())?;

@@ -65,7 +65,7 @@ impl<'a> Audit<'a> {
         Ok(())
     }
 
-    /// If the file's head is at the height of `expected`, checks that the two are equal.
+    /// If the file's head has the same height as `expected`, checks that the two heads are equal.
     pub(super) fn expect_head(&self, expected: &Head) -> Result<(), StoreError> {
         match self.head {
             Some(head) if head.height == expected.height && head != *expected => {
@@ -75,7 +75,7 @@ impl<'a> Audit<'a> {
         }
     }
 
-    /// Completes the check: there must be no other records.
+    /// Completes the check. Fails if the file has any records other than those already counted.
     pub(super) fn finish(self) -> Result<(), StoreError> {
         if self.view.len()? == self.seen.values().sum::<u64>() {
             return Ok(());

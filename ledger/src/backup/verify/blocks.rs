@@ -139,7 +139,7 @@ impl<'a> BlockCheck<'a> {
     }
 }
 
-/// Starts the audit of a file, and checks that the file contains a record of every rollback that led to its network id.
+/// Starts the audit of a file. Checks that the file has a record of every rollback that led to the file's network id.
 fn audit_with_rollbacks<'a>(file: &'a File, lineage: &Lineage) -> Result<Audit<'a>, StoreError> {
     let mut audit = Audit::new(file)?;
     let network_id = schema::network_of(file, FileKind::Block)?;
@@ -150,14 +150,15 @@ fn audit_with_rollbacks<'a>(file: &'a File, lineage: &Lineage) -> Result<Audit<'
     Ok(audit)
 }
 
-/// Checks that no id is indexed in two files. If an id was committed twice within one file, its index record is wrong
-/// for one of the two occurrences. Across two files, however, each file could have a correct record.
+/// Checks that no id is indexed in two files. Other checks catch an id that was committed twice within one file,
+/// because its index record is wrong for one of the two occurrences. Across two files, however, each file could have a
+/// correct record.
 fn check_ids_are_unique(store: &NumberedStore) -> Result<(), StoreError> {
     if store.count() == 1 {
         return Ok(());
     }
     let twice = |key: &[u8], file: &File| {
-        Err(StoreError::damaged(file.name(), HEXLOWER.encode(key), "a later file has the same id"))
+        Err(StoreError::damaged(file.name(), HEXLOWER.encode(key), "this id also appears in a later file"))
     };
     FileKind::Block.id_tags().iter().try_for_each(|tag| store.for_each_merged(&[*tag], |_| {}, twice))
 }

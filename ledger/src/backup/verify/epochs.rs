@@ -8,7 +8,7 @@ use crate::store::{StoreError, epochs, schema};
 
 #[derive(Default)]
 pub(super) struct EpochCheck {
-    /// The committee of the next block. `None` before block 0.
+    /// The hash of the next block's committee. `None` before block 0.
     cfg_hash: Option<ConfigHash>,
     /// The epochs found so far, starting with epoch 1.
     epochs: Vec<Epoch>,

@@ -46,9 +46,9 @@ pub trait CertificateCheck {
 /// The number of finalizations found.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct FinalityCheck {
-    /// Finalizations of blocks that are in the block store.
+    /// The number of finalizations whose blocks are in the block store.
     pub(super) committed: u64,
-    /// Finalizations of blocks above the head. The node commits these blocks at its next start.
+    /// The number of finalizations whose blocks are above the head. The node commits these blocks at its next start.
     pub(super) ahead: u64,
 }
 
@@ -85,7 +85,10 @@ pub(super) fn check(
             let blocks = committed.block.at(found.block_height).read()?;
             let stored = blocks.get(&schema::block_by_height(found.block_height))?;
             if stored.and_then(|stored| stored.first_chunk()) != Some(&found.block.0) {
-                return Err(damaged(format!("block {} is not the one it finalizes", found.block_height)));
+                return Err(damaged(format!(
+                    "it finalizes a block other than the stored block {}",
+                    found.block_height
+                )));
             }
         }
         if let Some(Epoch { number, height, block, .. }) =

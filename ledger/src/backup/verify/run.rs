@@ -22,9 +22,10 @@ pub struct VerifyOptions<'a> {
     pub directory: PathBuf,
     /// The genesis from which block 0 must have been created. If `None`, block 0 determines the network.
     pub genesis: Option<&'a GenesisBlock>,
-    /// The checker for finalizations. If `None`, only the checksums (seals) of the vote store's records are checked.
+    /// Verifies finalizations. If `None`, only the checksums (seals) of the vote store's records are checked.
     pub certificates: Option<&'a dyn CertificateCheck>,
-    /// The transaction families with which to replay all blocks, on all cores. If `None`, no block is replayed.
+    /// The transaction families used to replay all blocks. The replay runs on all cores. If `None`, no block is
+    /// replayed.
     pub registry: Option<Arc<dyn FamilyRegistry>>,
 }
 
@@ -46,13 +47,13 @@ pub struct Summary {
     pub head: Head,
     /// The epoch of the next block.
     pub epoch: u64,
-    /// Committed batches.
+    /// The number of committed batches.
     pub batches: u64,
-    /// Committed transactions.
+    /// The number of committed transactions.
     pub transactions: u64,
-    /// The number of rejections. A batch that was rejected several times counts each time.
+    /// The number of rejections. A batch that was rejected several times is counted once per rejection.
     pub rejections: u64,
-    /// Addresses that have a value at the head of the state store.
+    /// The number of addresses that have a value at the head of the state store.
     pub state_values: u64,
     /// The number of heights with a finalization (block 0 never has one). `None` if certificates were not checked.
     pub finalizations: Option<u64>,

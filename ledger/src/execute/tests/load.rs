@@ -36,7 +36,7 @@ impl Random {
     }
 }
 
-/// A network setting that transactions of the workload read and change.
+/// A network setting that the workload's transactions read and change.
 const SETTING: &str = "load.setting";
 
 /// A test family whose payload is a list of 37-byte steps. Each step has an operation, an address and a number. The
@@ -204,8 +204,8 @@ impl Load {
         self.made(inputs, outputs, dependencies, payload)
     }
 
-    /// A prefix of the address: mostly the whole address, sometimes nearly all of it, rarely any length down to
-    /// zero.
+    /// Returns a prefix of the address. It is usually the whole address, sometimes nearly all of it, and occasionally
+    /// of any length, including zero.
     fn prefix(&mut self, address: &Address) -> String {
         let bytes = match self.random.below(32) {
             0 => self.random.below(36),

@@ -1,4 +1,4 @@
-//! Parallel execution gives the same result as sequential execution, for any workload.
+//! Tests that parallel execution gives the same result as sequential execution, for any workload.
 
 mod load;
 mod plan;

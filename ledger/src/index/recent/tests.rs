@@ -59,8 +59,8 @@ impl Chain {
         records
     }
 
-    /// Checks the lookup of every id in this chain. `ledger` may contain only a prefix of the chain, in which case the
-    /// later ids must not be found.
+    /// Checks the lookup of every id in this chain. If `ledger` contains only a prefix of the chain, the later ids must
+    /// not be found.
     fn check_found(&self, ledger: &Ledger) {
         let reader = ledger.reader();
         let head = ledger.head().height;

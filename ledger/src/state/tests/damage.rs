@@ -1,4 +1,4 @@
-//! Damaged, missing and forged nodes.
+//! Tests with damaged, missing and forged tree nodes.
 
 use std::collections::BTreeMap;
 

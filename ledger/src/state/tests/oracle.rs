@@ -27,7 +27,7 @@ impl SimpleHasher for TreeHasher {
     }
 }
 
-/// A history of blocks in `jmt`.
+/// A history of blocks, applied to the `jmt` crate's tree.
 #[derive(Default)]
 pub(super) struct Oracle {
     pub(super) roots: Vec<Hash>,

@@ -1,4 +1,4 @@
-//! Presence records and range queries.
+//! Tests of presence records and range queries.
 
 use std::cell::Cell;
 use std::collections::BTreeMap;

@@ -1,4 +1,4 @@
-//! Tree updates, and the nodes and values that they make unreachable.
+//! Tests of tree updates, including which nodes and values an update makes unreachable.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroU64;

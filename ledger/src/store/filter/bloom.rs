@@ -22,7 +22,7 @@ impl Fingerprint {
     }
 }
 
-/// A random seed per filter, so that clients cannot craft ids that saturate one of its blocks.
+/// A random seed for each filter, so that clients cannot craft ids that saturate one block of the filter.
 #[derive(Clone, Copy)]
 pub(super) struct FilterSeed(pub(super) u64);
 
@@ -32,7 +32,7 @@ impl Default for FilterSeed {
     }
 }
 
-/// An id's hash under one filter's seed. It selects the block and the bits within the block.
+/// The hash of an id, computed with one filter's seed. It selects a block of the filter and the bits within that block.
 #[derive(Clone, Copy)]
 pub(super) struct BloomHash(u64);
 
@@ -45,7 +45,7 @@ impl BloomHash {
         Self(hash ^ (hash >> 31))
     }
 
-    /// The index of the id's block: the hash, scaled to the number of blocks.
+    /// The index of the id's Bloom block: the hash, scaled to the number of Bloom blocks.
     pub(super) fn block_among(self, blocks: usize) -> usize {
         ((u128::from(self.0) * blocks as u128) >> 64) as usize
     }

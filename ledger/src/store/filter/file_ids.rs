@@ -1,4 +1,4 @@
-//! The id filter of one file, either in memory or stored beside the file.
+//! The id filter of one file. The filter is either held in memory or stored beside the file.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! The filter of a file that is still being written. It exists only in memory.
+//! The Bloom filter for a file that is still being written. The filter exists only in memory.
 
 use super::bloom::{BLOCK_BITS, BloomBlock, BloomHash, FilterSeed, Fingerprint};
 

@@ -52,7 +52,7 @@ impl NumberedStore {
         Ok(())
     }
 
-    /// Writes a filter for each closed file that has no intact one.
+    /// Writes a filter for each closed file whose filter is missing or damaged.
     pub(crate) fn store_filters(&self, go_on: &dyn Fn() -> bool) -> Result<(), StoreError> {
         for index in (0..self.count() - 1).filter(|index| self.stored_filter(*index).is_none()) {
             let closed = self.get(index);

@@ -4,10 +4,10 @@
 //! closed. The store's content is the union of its files; if several files have the same key, the newest record wins.
 //! The content is therefore the same as if the store were a single file.
 //!
-//! Crash recovery follows one rule: **a store ends with its first file that is not marked as closed.** This makes it
-//! atomic to start the next file or to roll back into an earlier one: each takes effect with the LMDB transaction that
-//! sets or clears the closed mark. Any later files are leftovers. Readers ignore them, and they are removed at the next
-//! startup.
+//! Crash recovery follows one rule: **a store ends with its first file that is not marked as closed.** As a result,
+//! starting the next file and rolling back into an earlier one are both atomic: each takes effect with the LMDB
+//! transaction that sets or clears the closed mark. Any later files are leftovers. Readers ignore them, and they are
+//! removed at the next startup.
 
 mod ids;
 mod merge;

@@ -12,7 +12,7 @@ use crate::store::blocks::first_header;
 use crate::store::filter::FileIds;
 use crate::store::{File, FileKind, FileName, StoreError, existing_files, lineage, pages, schema};
 
-/// Opens a store's newest file, the one that is not closed.
+/// A function that opens a store's newest file, which is the only one that is still written to.
 type OpenNewest<'a> = &'a dyn Fn(&Path) -> Result<File, StoreError>;
 
 impl NumberedStore {

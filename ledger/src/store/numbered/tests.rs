@@ -75,7 +75,7 @@ fn several_files_answer_like_one_whatever_happens_to_their_filters() {
     verified(folder.path()).unwrap();
     let expected = answers(&open(single.path(), 0).unwrap());
     let ledger = open(folder.path(), SMALL).unwrap();
-    assert_eq!(files_searched_for_a_new_id(&ledger), 1, "stored filters were not used right after opening");
+    assert_eq!(files_searched_for_a_new_id(&ledger), 1, "stored filters must be used right after opening");
     assert!(answers(&ledger) == expected);
     drop(ledger);
 
@@ -112,7 +112,7 @@ fn verification_detects_a_forged_filter_and_the_duplicate_that_it_lets_in() {
     drop(ledger);
     fs::remove_file(filter).unwrap();
     let error = verified(folder.path()).unwrap_err().to_string();
-    assert!(error.contains("a later file has the same id"), "{error}");
+    assert!(error.contains("this id also appears in a later file"), "{error}");
 }
 
 #[test]

@@ -40,7 +40,7 @@ impl PageSource for Vec<u8> {
     }
 }
 
-/// A file seen as pages.
+/// A view of a file as a sequence of pages.
 pub(super) struct Image<'a> {
     name: &'a str,
     source: &'a dyn PageSource,
@@ -49,7 +49,7 @@ pub(super) struct Image<'a> {
 }
 
 impl<'a> Image<'a> {
-    /// The page size is unknown until the first meta page has been read.
+    /// Creates an image with a page size of 0. The real size is unknown until the first meta page has been read.
     pub(super) fn new(name: &'a str, source: &'a dyn PageSource) -> Result<Self, StoreError> {
         let bytes = source.len().map_err(|error| unreadable(name, error))?;
         Ok(Self { name, source, bytes, page_size: 0 })

@@ -21,8 +21,8 @@ impl File {
     /// Returns a view of the newest state. Works even while the file is being written.
     pub fn hold(&self) -> Result<HeldFile<'_>, StoreError> {
         let source = self.source()?;
-        // `hold_pages` protects every page except the meta page, which is overwritten two commits later. Retry if that
-        // happens before the meta page is read.
+        // `hold_pages` protects every page except the meta page, which is overwritten two commits later. Retry if the
+        // meta page is overwritten before it has been read.
         let attempt = || {
             let hold = self.hold_pages()?;
             let state = Pages::of(self.name(), &source, Some(hold.transaction_id()))?.snapshot;

@@ -68,7 +68,7 @@ pub(super) fn snapshot(image: &mut Image<'_>, transaction: Option<u64>) -> Resul
         return Err(image.damaged(0, format!("transactions {even} and {odd} are not consecutive")));
     }
     let wanted = transaction.unwrap_or(even.max(odd));
-    // If both transaction ids are equal, LMDB uses the first meta page.
+    // If the two meta pages have the same transaction id, LMDB uses the first.
     let found = (0..META_PAGES).zip(metas).find(|(_, meta)| meta.transaction == wanted);
     let (page, meta) =
         found.ok_or_else(|| image.damaged(0, format!("no meta page has transaction {wanted}")))?;
@@ -86,7 +86,7 @@ fn parse(page: &RawPage, page_size: u32) -> Result<Meta, &'static str> {
         (page.flags() == META, "not a meta page"),
         (word32(bytes, HEADER) == MAGIC, "not an LMDB file"),
         (word32(bytes, 20) == DATA_VERSION, "unsupported LMDB data version"),
-        (word64(bytes, 24) == 0, "it requests a fixed map address"),
+        (word64(bytes, 24) == 0, "the file requests a fixed map address"),
         (word32(bytes, 40) == page_size, "the meta pages have different page sizes"),
         (free_flags & !NO_SUB_DIR == FREE_FLAGS, "the free list has invalid flags"),
         (word32(bytes, 88) == 0 && record_flags == 0, "the main database has unexpected flags"),

@@ -1,4 +1,4 @@
-//! Checks the pages of an LMDB file without LMDB.
+//! Checks the pages of an LMDB file without using the LMDB library.
 //!
 //! LMDB trusts its file: it follows any page number into its memory map, so one bad byte can crash the process. This
 //! check trusts nothing. It uses ordinary reads and checks every number before using it, and its memory use is bounded
@@ -39,11 +39,11 @@ use super::{FileKind, StoreError, existing_files, seal};
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct PageCount {
     pub page_size: u64,
-    /// All pages, including the meta pages and any free pages past the end of the file.
+    /// The total number of pages, including the meta pages and any free pages past the end of the file.
     pub all: u64,
-    /// Pages that hold records: branch, leaf and overflow pages.
+    /// The number of pages that hold records: branch, leaf and overflow pages.
     pub records: u64,
-    /// Pages that hold the free list.
+    /// The number of pages that hold the free list.
     pub free_list: u64,
     pub free: u64,
     pub entries: u64,
@@ -60,7 +60,7 @@ pub fn check(path: &Path, progress: &mut dyn FnMut(u64)) -> Result<PageCount, St
     })
 }
 
-/// Checks the pages of a file that is not being written to, but not the seals.
+/// Checks a file's pages, but not its seals. Nothing may write to the file during the check.
 pub fn check_structure(path: &Path) -> Result<PageCount, StoreError> {
     let (name, file) = open(path)?;
     Pages::of(&name, &file, None)?.walk(&mut |_, _, _| Ok(()))

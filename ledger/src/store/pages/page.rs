@@ -84,7 +84,7 @@ impl RawPage {
         let end = places.iter().try_fold(upper, |end, (offset, len)| (*offset == end).then_some(end + len));
         match end == Some(self.0.len()) {
             true => Ok(nodes),
-            false => Err("its nodes leave gaps or overlap"),
+            false => Err("its nodes overlap or have gaps between them"),
         }
     }
 

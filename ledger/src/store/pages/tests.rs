@@ -68,7 +68,7 @@ impl Sample {
     }
 }
 
-/// Checks the pages and seals of a file's bytes without using LMDB, and returns the records found.
+/// Checks the pages and seals in `bytes`, the contents of a file, without using LMDB. Returns the records found.
 fn read(bytes: &Vec<u8>) -> Result<(PageCount, Records), StoreError> {
     let mut records = Records::new();
     let count = Pages::of("sample.lmdb", bytes, None)?.walk(&mut |page, key, stored| {
@@ -126,7 +126,7 @@ fn a_check_sees_one_state_while_the_file_is_written() {
         Ok(())
     };
     assert_eq!(pages.walk(visit).unwrap().entries, before.len() as u64);
-    assert!(seen == *before, "the check saw later writes");
+    assert!(seen == *before, "the check must not see later writes");
     drop(view);
     assert_eq!(file.check_pages(&|| true).unwrap().entries, before.len() as u64);
     assert!(file.check_pages(&|| false).unwrap_err().to_string().contains("checking"));

@@ -44,8 +44,8 @@ impl GridDbType {
         }
     }
 
-    /// If dgt's containers lack this type, the text format used to store its values in a STRING column. Otherwise
-    /// `None`.
+    /// The text format in which values of this type are stored in a STRING column, or `None` if dgt's containers
+    /// support the type directly.
     pub(super) fn text_format(self) -> Option<&'static str> {
         match self {
             Self::Scalar(_) => None,

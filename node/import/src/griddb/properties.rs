@@ -139,7 +139,7 @@ impl GridDbProperties {
         } else if self.row_key_assigned || self.is_time_series() {
             vec![columns[0].name.clone()]
         } else {
-            notes.push(format!("the collection has no key, so the new column {ROW_NUMBER} numbers its rows"));
+            notes.push(format!("the collection has no key, so row numbers are added as column {ROW_NUMBER}"));
             columns.push(Column::new(ROW_NUMBER.parse()?, ColumnType::Long));
             vec![ROW_NUMBER.parse()?]
         };

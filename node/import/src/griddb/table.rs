@@ -22,12 +22,12 @@ pub struct GridDbTable {
     pub notes: Vec<String>,
     files: Vec<String>,
     properties: Rc<GridDbProperties>,
-    /// All containers of the export.
+    /// The properties of every container in the export.
     export: Rc<[Rc<GridDbProperties>]>,
 }
 
 impl GridDbTable {
-    /// Parses the text of a `_properties.json`.
+    /// Parses the text of a `_properties.json` file.
     pub fn parse_all(json: &str) -> Result<Vec<Self>, ImportError> {
         let export: Rc<[_]> = GridDbProperties::parse_all(json)?.into_iter().map(Rc::new).collect();
         let table = |properties: Rc<GridDbProperties>| {
@@ -101,8 +101,8 @@ impl GridDbTable {
         })
     }
 
-    /// Comments begin with `#`. A row's first value can also begin with `#`, so a record with as many cells as a row is
-    /// never treated as a comment.
+    /// Comments begin with `#`, but so can a row's first value. A record is therefore never treated as a comment if it
+    /// has the same number of cells as a row.
     fn is_comment(&self, record: &CsvRecord) -> bool {
         matches!(&record.cells[..], [only] if only.text.starts_with('#')) && !self.has_width_of_row(record)
     }

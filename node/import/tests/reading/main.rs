@@ -1,4 +1,4 @@
-//! Tests that read a file and check the resulting values or errors.
+//! Each test reads a file and checks the resulting values or errors.
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod griddb;

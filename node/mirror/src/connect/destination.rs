@@ -1,4 +1,4 @@
-//! Connects to a database by trying its servers, addresses and TLS modes in order.
+//! Connects to a database by trying each server, address and TLS mode in order.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -28,7 +28,7 @@ pub struct Destination {
     config: Config,
     password_file: PathBuf,
     tls: TlsPolicy,
-    /// The time limit for each address, including TLS and authentication.
+    /// The time limit for connecting to each address, including TLS and authentication.
     timeout: Duration,
     warnings: Vec<String>,
 }

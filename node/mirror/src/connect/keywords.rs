@@ -48,7 +48,7 @@ const IGNORED: Keywords = &[
     ("sslpassword", None),
 ];
 
-/// Refused, because ignoring them would skip a check that the user relies on.
+/// Keywords that are refused, because ignoring them would skip a check that the user relies on.
 pub(super) const UNSUPPORTED: Keywords = &[
     ("require_auth", Some("PGREQUIREAUTH")),
     ("requirepeer", Some("PGREQUIREPEER")),

@@ -23,7 +23,7 @@ pub(super) struct DatabaseServer {
 }
 
 impl DatabaseServer {
-    /// Returns at least one server.
+    /// Lists the servers that the connection parameters specify. The list is never empty.
     pub(super) fn list(parameters: &ConnectionParameters) -> ConnectResult<Vec<Self>> {
         let [hosts, addresses, mut ports] =
             ["host", "hostaddr", "port"].map(|keyword| parameters.list(keyword));

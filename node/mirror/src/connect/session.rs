@@ -1,4 +1,4 @@
-//! An open connection.
+//! An open connection to PostgreSQL.
 
 use std::future::poll_fn;
 use std::sync::Arc;

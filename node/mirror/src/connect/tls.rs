@@ -1,4 +1,4 @@
-//! Turns `sslmode` and the certificate files into a TLS client.
+//! Builds a TLS client from `sslmode` and the certificate files.
 
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
@@ -151,7 +151,7 @@ fn read_pem<T: PemObject>(keyword: &str, path: &Path) -> ConnectResult<Vec<T>> {
 
 fn read_key(path: &Path) -> ConnectResult<PrivateKeyDer<'static>> {
     let file = path.metadata().map_err(|error| files::unusable(path, error))?;
-    // A key file owned by root may be group-readable.
+    // A key file is allowed to be group-readable if root owns it.
     let forbidden = if file.uid() == 0 { 0o037 } else { 0o077 };
     if file.mode() & forbidden != 0 {
         return Err(files::not_private(path));

@@ -26,7 +26,7 @@ const LIST: &str = "Partitions";
 
 pub(super) type PartitionResult<T> = Result<T, PartitionError>;
 
-/// What is wrong with a configuration.
+/// An error in a partition configuration.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
 pub struct PartitionError(pub(super) String);
@@ -113,7 +113,7 @@ impl<'a> PartitionFile<'a> {
         }
         if self.sections.len() == MOST_PARTITIONS {
             return Err(format!(
-                "partition {name} is number {}; the limit is {MOST_PARTITIONS}",
+                "too many partitions: partition {name} is number {}, but the limit is {MOST_PARTITIONS}",
                 MOST_PARTITIONS + 1
             ));
         }

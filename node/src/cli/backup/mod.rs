@@ -37,7 +37,7 @@ pub(super) enum Backup {
     },
     /// Delete a backup set. Other sets are never affected.
     Delete {
-        /// The folder of the backup set; with --url, its name.
+        /// The folder of the backup set, or the set's name if --url is given.
         set: PathBuf,
         #[command(flatten)]
         admin: OptionalAdmin,

@@ -1,4 +1,4 @@
-//! The output that the backup commands share.
+//! Output formatting shared by the backup commands.
 
 use std::io::Write;
 

@@ -35,7 +35,7 @@ pub(super) struct RowChecker<'a> {
     staged: StagedRows,
     skipped: SkippedRows,
     progress: Progress,
-    /// Why existing rows must not be changed, or `None` if they may be.
+    /// The reason why existing rows must not be changed, or `None` if changing them is allowed.
     protection: Option<&'static str>,
 }
 
@@ -72,7 +72,7 @@ impl<'a> RowChecker<'a> {
         rejects.add(&row.text)
     }
 
-    /// Stages a row for upload, unless it has expired or is a duplicate. Returns an error description if it is invalid.
+    /// Stages a row for upload, unless it has expired or is a duplicate. If the row is invalid, returns the reason.
     fn stage(&mut self, values: Row, line: u64) -> Result<Option<RowError>> {
         let definition = self.definition;
         if definition.has_expired(&values, self.now_ms) {
@@ -123,7 +123,7 @@ impl<'a> RowChecker<'a> {
             for (address, value) in &page.values {
                 shared += usize::from(self.compare(address, value)? != Comparison::Absent);
             }
-            // Keep the pages small as long as few of the fetched rows also occur in the import file.
+            // Request small pages while only a few of the fetched rows also occur in the import file.
             limit = (shared * 10).clamp(10, remote::LARGEST_PAGE);
             compared += shared as u64;
             self.progress.show("compare", "rows", compared, Some(all));
@@ -138,7 +138,7 @@ impl<'a> RowChecker<'a> {
         let row = StoredRow::decode(value).map_err(Error::msg)?;
         match (self.staged.remove_if_equal(address, &row)?, self.protection) {
             (Comparison::Differs { line }, Some(reason)) if row.drops == *drops => {
-                bail!("line {line} would change a row of {name}, which {reason}; nothing was imported")
+                bail!("line {line} would change a row, but {name} {reason}; nothing was imported")
             }
             (comparison, _) => Ok(comparison),
         }

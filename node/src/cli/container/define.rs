@@ -67,7 +67,7 @@ pub(in crate::cli) struct AlterContainer {
     /// Add an index; may be repeated.
     #[arg(long, value_name = "COLUMN", value_delimiter = ',')]
     index: Vec<Identifier>,
-    /// Remove an index; may be repeated.
+    /// Remove the index on a column; may be repeated.
     #[arg(long, value_name = "COLUMN", value_delimiter = ',')]
     drop_index: Vec<Identifier>,
     /// Expire rows at this age, such as 90d, or keep them `forever`.
@@ -79,7 +79,7 @@ pub(in crate::cli) struct AlterContainer {
     /// Remove a writer; may be repeated.
     #[arg(long, value_name = "KEY")]
     drop_writer: Vec<String>,
-    /// Transfer the container to a new owner: a public key or a public key file.
+    /// Transfer the container to a new owner, given as a public key or a public key file.
     #[arg(long, value_name = "KEY")]
     owner: Option<String>,
     #[command(flatten)]

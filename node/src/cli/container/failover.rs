@@ -10,7 +10,7 @@ use crate::cli::bgt::Signing;
 use crate::cli::client::{Connection, ErrorAnswer};
 use crate::reason::reason;
 
-/// How long to wait before retrying once all nodes have failed.
+/// How long to wait before the next retry after all nodes have failed.
 const PAUSE: Duration = Duration::from_millis(250);
 
 // The options of commands that send many batches.

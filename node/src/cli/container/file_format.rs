@@ -35,7 +35,7 @@ pub(super) struct CsvFlags {
     /// The character encoding, such as windows-1250 [default: UTF-8, UTF-16 or Windows-1252, as detected].
     #[arg(long, value_name = "NAME")]
     encoding: Option<TextEncoding>,
-    /// A string to read as NULL, such as N/A; may be repeated.
+    /// Treat this text, such as N/A, as NULL; may be repeated.
     #[arg(long, value_name = "TEXT", allow_hyphen_values = true)]
     null: Vec<String>,
     /// A constant value for a column that is missing from the file; may be repeated.
@@ -47,7 +47,7 @@ pub(super) struct CsvFlags {
     /// Skip the CSV column with this heading; may be repeated.
     #[arg(long, value_name = "HEADING")]
     ignore: Vec<String>,
-    /// The column names for a file without a header, separated by commas.
+    /// Comma-separated column names for a file without a header.
     #[arg(long, value_name = "NAMES", value_delimiter = ',')]
     columns: Vec<String>,
 }

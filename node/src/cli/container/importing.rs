@@ -28,7 +28,7 @@ pub(in crate::cli) struct ImportRows {
     /// The container's name. Optional when importing a GridDB export; in that case, missing containers are created.
     #[arg(value_name = "NAME")]
     name_or_export: String,
-    /// A CSV file, - for standard input, or the _properties.json of a GridDB export.
+    /// A CSV file (- for standard input), or the _properties.json of a GridDB export.
     file: Option<PathBuf>,
     /// Write bad lines to this new file, and import the remaining lines.
     #[arg(long, value_name = "FILE")]
@@ -136,7 +136,11 @@ fn target(writer: &ContainerWriter, table: &GridDbTable, name: Option<&Identifie
         Some(DefinitionSlot::Dropped { drops, .. }) => drops,
         Some(DefinitionSlot::Live(found)) => {
             let fits = found.name == name && has_same_rows(&found.schema, &table.schema);
-            ensure!(fits, "the container {} exists with other columns or another key; {RENAME}", found.name);
+            ensure!(
+                fits,
+                "the container {} exists with different columns or a different key; {RENAME}",
+                found.name
+            );
             return Ok(ImportTarget { definition: writable(writer, *found)?, exists: true });
         }
     };
@@ -178,7 +182,7 @@ fn open_seekable(path: &Path) -> io::Result<File> {
     if file.metadata()?.is_file() { Ok(file) } else { spool(file) }
 }
 
-/// Copies a pipe to a temporary file, because the input is read several times.
+/// Copies the data from a pipe to a temporary file, because the input is read several times.
 fn spool(mut pipe: impl Read) -> io::Result<File> {
     let mut file = tempfile::tempfile()?;
     io::copy(&mut pipe, &mut file)?;

@@ -39,7 +39,7 @@ pub(super) enum ContainerCommand {
     Drop(define::DropContainer),
     /// Remove expired rows, and the rows of dropped containers, from the state.
     Sweep(sweep::SweepRows),
-    /// Check a CSV file or a GridDB export, then write its rows. An import can be repeated safely.
+    /// Check a CSV file or a GridDB export, then write its rows to the container. An import can be repeated safely.
     Import(importing::ImportRows),
     /// Print the rows as CSV that `import` reads back unchanged.
     Export(read::ExportRows),

@@ -24,7 +24,7 @@ const CONTAINERS: &[Column] = &[
     Column { key: "owner", heading: "OWNER" },
 ];
 
-/// A container as the REST interface describes it.
+/// A container's description, as returned by the REST interface.
 #[derive(Deserialize)]
 struct ListedContainer {
     name: String,
@@ -181,7 +181,7 @@ pub(in crate::cli) struct ListRows {
     /// Show only the row with this key: one value for each key column.
     #[arg(value_name = "VALUE", allow_negative_numbers = true, conflicts_with_all = ["from", "to", "start"])]
     row: Vec<String>,
-    /// Print a proof that the row exists or does not exist, which `dgt verify-proof` can check.
+    /// Print a proof that the row does or does not exist. Check the proof with `dgt verify-proof`.
     #[arg(long, requires = "row")]
     proof: bool,
     #[command(flatten)]

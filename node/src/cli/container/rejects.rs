@@ -1,4 +1,4 @@
-//! The file that collects the bad lines of an import.
+//! The file that collects the lines that could not be imported.
 
 use std::fs::File;
 use std::io::{Read as _, Write as _};
@@ -34,7 +34,7 @@ impl RejectsFile {
         if file.metadata()?.is_file() {
             file.take(bytes.len() as u64).read_to_end(&mut present)?;
         }
-        ensure!(bytes.starts_with(&present), "the file exists with other content");
+        ensure!(bytes.starts_with(&present), "the file already exists with other content");
         Ok(file.write_all(&bytes[present.len()..])?)
     }
 }

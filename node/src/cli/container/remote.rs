@@ -7,7 +7,7 @@ use txfamilies::container::{Definition, DefinitionSlot, Identifier};
 use crate::cli::client::Connection;
 use crate::cli::item::{bytes_at, text_at};
 
-/// The default limit on the number of values that a node returns per page.
+/// The largest number of values that a node returns per page, with its default settings.
 pub(super) const LARGEST_PAGE: usize = 1_000;
 
 pub(super) fn slot(node: &Connection, name: &Identifier) -> Result<Option<DefinitionSlot>> {

@@ -155,7 +155,7 @@ fn checked(node: Lookup<'_>, transfer: &proto::Transaction) -> Result<Offer> {
     Ok(offer)
 }
 
-/// Describes an offer. Includes the issuer, because anyone can define a token under any unused id.
+/// Describes an offer. The text names the token's issuer, because anyone can define a token under any unused id.
 fn terms(node: Lookup<'_>, offer: &Offer) -> Result<String> {
     let Offer { seller, buyer, token, quantity, price, .. } = offer;
     let issuer = node.token(token)?.issuer;

@@ -49,7 +49,7 @@ pub(in crate::cli) enum Governance {
     Alias {
         /// The name, such as alice@example.org.
         name: Label,
-        /// The account.
+        /// The account that the alias refers to.
         #[arg(required_unless_present = "disable")]
         account: Option<String>,
         /// Disable the alias permanently.

@@ -43,7 +43,7 @@ pub(in crate::cli) enum Reports {
         #[command(flatten)]
         listing: Listing,
     },
-    /// Show the coin with its supply and pools.
+    /// Show the coin's details, including its supply and pools.
     Supply {
         /// Add up all holdings, and fail unless the totals match the supply of the coin and of every token.
         #[arg(long)]

@@ -60,7 +60,7 @@ pub(in crate::cli) enum Tokens {
         #[command(flatten)]
         owner: AsOwner,
     },
-    /// Destroy tokens, as their holder.
+    /// Destroy tokens that you hold.
     Burn {
         #[command(flatten)]
         lot: Lot,

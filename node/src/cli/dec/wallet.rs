@@ -16,12 +16,12 @@ use crate::cli::item::text_at;
 use crate::cli::submit;
 use crate::clock::{utc, wall_ms};
 
-/// The options of a command that the signer sends on its own behalf.
+/// The options for commands in which the signer acts on its own behalf.
 #[derive(Debug, Args)]
 pub(in crate::cli) struct AsKey {
     #[command(flatten)]
     signing: Signing,
-    /// How long the signed command stays valid. If it is rejected, anyone can post it again during that time.
+    /// How long the signed command stays valid. If the command is rejected, anyone can resubmit it during that time.
     #[arg(long, default_value_t = 300, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(1..=86_400))]
     valid: u64,
 }
@@ -29,7 +29,7 @@ pub(in crate::cli) struct AsKey {
 /// The options of a command that may need several approvals.
 #[derive(Debug, Args)]
 pub(in crate::cli) struct AsSigner {
-    /// A transfer id, which cannot be reused for 7 days. All co-signers must send the same command with the same id.
+    /// A transfer id. It cannot be reused for 7 days. All co-signers must send the same command with the same id.
     #[arg(long)]
     tid: Option<Label>,
     /// If the command needs more approvals, have it rejected instead of leaving it pending.
@@ -67,7 +67,7 @@ impl AsOwner {
     }
 }
 
-/// A key, a node, and the options for signing commands.
+/// A key, a node, and the options that apply when a command is signed.
 pub(super) struct Wallet<'a> {
     pub(super) node: Lookup<'a>,
     pub(super) key: PrivateKey,

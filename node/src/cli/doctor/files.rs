@@ -56,7 +56,7 @@ pub(super) fn files(home: &Home, genesis: &Genesis) -> (Vec<Finding>, Option<Mem
     }
 }
 
-/// Checks whether the vote store will make the next start fail, or keep the node from voting immediately.
+/// Checks whether the vote store will make the next start fail, or will delay the node's voting after that start.
 fn votes(data: &Path, genesis: &Genesis) -> Option<Finding> {
     match next_start(data, genesis) {
         Ok(None) => None,
@@ -72,7 +72,9 @@ fn votes(data: &Path, genesis: &Genesis) -> Option<Finding> {
 fn fix_of(error: &LedgerError) -> &'static str {
     match error {
         LedgerError::Lock(_) => "stop that process, or wait until it ends",
-        LedgerError::NotRolledBack { .. } | LedgerError::Ahead { .. } => "run the command in this message",
+        LedgerError::NotRolledBack { .. } | LedgerError::Ahead { .. } => {
+            "run the command that the error suggests"
+        }
         LedgerError::Store(StoreError::OtherNetwork { .. }) => {
             "either the data or etc/network.toml is from another network: restore whichever is wrong"
         }
@@ -90,7 +92,7 @@ fn fix_of(error: &LedgerError) -> &'static str {
     }
 }
 
-/// Checks that this version supports the execution rules of the next block.
+/// Checks that this version of dgt supports the execution rules of the next block.
 fn rules(data: &Path, newest: u64) -> Option<Finding> {
     let file = File::open(&data.join(FileKind::Merkle.file_name()), FileOptions::EXISTING).ok()?;
     let view = file.read().ok()?;

@@ -1,4 +1,4 @@
-//! Checks the system's limits for a process: open files, file sizes, address space, memory and threads.
+//! Checks the per-process resource limits: open files, file sizes, address space, memory and threads.
 
 use ledger::memory::{limit_bytes, wanted_bytes};
 use ledger::store::{FileKind, FileName};
@@ -12,12 +12,13 @@ use crate::home::Home;
 /// The minimum number of file descriptors that a node needs with no clients connected. They cover the ledger, the
 /// listening sockets and links to a few peers.
 const LEAST_FILES: u64 = 64;
-/// The file descriptors that a node needs for everything except client connections: the ledger, links and logs.
+/// The number of file descriptors that a node needs for the ledger, links and logs, that is, for everything except
+/// client connections.
 const OTHER_FILES: u64 = 256;
 /// The file descriptors that a node keeps open for each closed pair and its filter files. After a restart it needs half
 /// as many.
 const FILES_PER_PAIR: u64 = 8;
-/// The number of threads that a node starts regardless of the number of processors.
+/// The number of threads that a node starts in addition to those that depend on the number of processors.
 const OTHER_THREADS: usize = 16;
 
 /// Checks the limits on open files, file size and address space. Uses the node's limits if it is running, and this
@@ -64,7 +65,7 @@ pub(super) fn limits(home: &Home, settings: &Settings, running: Option<Pid>) -> 
     findings
 }
 
-/// Checks that there is enough memory for the ledger's size.
+/// Checks that there is enough memory for a ledger of this size.
 pub(super) fn memory(home: &Home) -> Vec<Finding> {
     let data = home.data();
     let bytes = |path| std::fs::metadata(path).map_or(0, |file| file.len());

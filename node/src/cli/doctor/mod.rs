@@ -43,7 +43,8 @@ pub(super) struct Doctor {
     /// The network file that you will pass to `dgt start` when you first start the node.
     #[arg(long, value_name = "FILE")]
     network: Option<PathBuf>,
-    /// URL of another node's REST interface, to compare network, version and clock. Can be repeated.
+    /// URL of another node's REST interface, to compare that node's network, version and clock with this one's. Can be
+    /// repeated.
     #[arg(long, value_name = "URL")]
     other: Vec<String>,
     /// Warn if the disk has less than this many GiB free.
@@ -191,7 +192,7 @@ fn outside(committee: &Topology, seat: &Seat) -> Finding {
             "if the ledger predates the last key rotation, start the node; otherwise restore that key",
         ),
         None => Finding::warning(
-            "the node is not in the committee of its newest block: it has not joined yet, or has left",
+            "the node is not in the committee as of its newest block: it has not joined yet, or has left",
             "start the node; `dgt status` then shows what is missing",
         ),
     }

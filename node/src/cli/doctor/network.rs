@@ -89,8 +89,9 @@ fn failure(addresses: BTreeSet<&String>) -> Option<String> {
 
 /// Tries each IP address of a host until one accepts a connection. Returns the last error if none does.
 fn connect(address: &str) -> Result<(), String> {
-    let found = address.to_socket_addrs().map_err(|error| format!("its host name is not found: {error}"))?;
-    let mut reason = "its host name has no address".to_owned();
+    let found =
+        address.to_socket_addrs().map_err(|error| format!("its host name cannot be resolved: {error}"))?;
+    let mut reason = "its host name resolves to no IP address".to_owned();
     for place in found {
         match TcpStream::connect_timeout(&place, PATIENCE) {
             Ok(_) => return Ok(()),

@@ -61,7 +61,7 @@ pub(super) struct Report {
 }
 
 impl Report {
-    /// Adds a check. It has passed if there are no findings.
+    /// Records the result of a check. A check without findings has passed.
     pub(super) fn add(&mut self, check: &'static str, subject: impl Into<String>, findings: Vec<Finding>) {
         let errors = findings.iter().filter(|finding| finding.severity == Severity::Error).count();
         self.errors += errors;

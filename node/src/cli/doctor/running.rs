@@ -18,7 +18,7 @@ use crate::reason::reason;
 
 /// The timeout for a request.
 const PATIENCE: Duration = Duration::from_secs(5);
-/// How many blocks a node may be behind without a warning.
+/// How many blocks a node may lag behind before a warning is reported.
 const LAG: u64 = 100;
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
@@ -89,7 +89,7 @@ fn committee(url: &str) -> Option<Topology> {
     Some(Membership::decode(&bytes_at(&answer, "/data").ok()?)?.committee)
 }
 
-/// Reports a node that is joining or leaving the committee, and an agreed change that has not taken effect.
+/// Reports if the node is joining or leaving the committee, or if an agreed change has not taken effect yet.
 fn transitions(node: &Value) -> impl Iterator<Item = Finding> {
     let details = [
         ("the node has not joined yet", &node["joining"]["detail"]),
@@ -150,14 +150,15 @@ fn links(node: &Value) -> Vec<Finding> {
     let off: Vec<_> = clocks.iter().filter(|(_, ms)| ms.unsigned_abs() > CLOCK_MS).collect();
     let all = |sign: fn(i64) -> bool| off.iter().filter(|(_, ms)| sign(*ms)).count();
     let with_us = clocks.len() - off.len();
-    // Blame this node's clock if more peers differ from it in the same direction than agree with it.
+    // Blame this node's clock if the peers whose clocks are off in the same direction outnumber the peers that agree
+    // with it.
     let is_own = all(i64::is_positive).max(all(i64::is_negative)) > with_us;
     let named: Vec<String> =
         off.iter().map(|(validator, ms)| format!("{validator} is {}", offset(*ms))).collect();
     match (off.is_empty(), is_own) {
         (true, _) => {}
         (false, true) => {
-            let what = format!("this machine's clock is wrong: compared with it, {}", named.join(", "));
+            let what = format!("this machine's clock is wrong: relative to this clock, {}", named.join(", "));
             findings.push(Finding::error(what, CLOCK_FIX));
         }
         (false, false) => {

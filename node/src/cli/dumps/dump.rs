@@ -12,7 +12,7 @@ use crate::cli::progress::Progress;
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Dump {
-    /// An LMDB file. If its node is running, the file must be closed (no longer written).
+    /// An LMDB file. While its node is running, only a closed file (one that is no longer written to) can be dumped.
     file: PathBuf,
     /// The output file [default: standard output]. The file appears only once it is complete.
     #[arg(short, long, value_name = "FILE")]

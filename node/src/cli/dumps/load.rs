@@ -14,7 +14,7 @@ use crate::cli::progress::Progress;
 pub(in crate::cli) struct Load {
     /// The LMDB file to create. Nothing is changed unless the whole dump is valid.
     file: PathBuf,
-    /// The dump, compressed or not [default: standard input].
+    /// The dump to load, which may be compressed [default: standard input].
     #[arg(short = 'f', long = "from", value_name = "DUMP")]
     dump: Option<PathBuf>,
     /// Replace an existing file.

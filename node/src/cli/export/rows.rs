@@ -55,7 +55,7 @@ pub(super) fn block(block: &Value) -> Result<Row> {
     ])
 }
 
-/// An optional text field: older nodes report no times, and not every payload has a summary.
+/// Reads a text field that may be missing: older nodes do not report times, and not every payload has a summary.
 fn text_of(item: &Value, name: &str) -> Cell {
     Cell::Text(item[name].as_str().unwrap_or_default().to_owned())
 }

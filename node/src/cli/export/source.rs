@@ -1,4 +1,4 @@
-//! Reads the items to export from files or from a running node. Both sources return the same documents.
+//! The sources of exported items: the ledger's files, or a running node. Both sources return the same documents.
 
 use anyhow::{Context as _, Result, bail};
 use ledger::reader::StateQuery;
@@ -142,7 +142,7 @@ impl Source for Running {
                     Value::Array(found) => receipts.extend(found),
                     _ => bail!("/receipts: the response contains no list"),
                 },
-                // Several large receipts may exceed the response size limit, so request them one at a time.
+                // Together, several large receipts may exceed the response size limit, so request them one at a time.
                 Err(_) if some.len() > 1 => {
                     for id in some {
                         receipts.extend(self.receipts(std::slice::from_ref(id))?);

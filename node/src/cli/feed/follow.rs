@@ -33,8 +33,8 @@ pub(super) async fn run(plan: &FeedPlan, out: &mut dyn Write) -> Result<()> {
 
 async fn keep_following(plan: &FeedPlan, report: &mut FeedReport<'_>) -> Result<()> {
     let mut session = plan.destination.connect().await?;
-    // Install the schema only at startup. If the database is empty after a reconnect, it is about to be restored from a
-    // dump and must stay empty.
+    // Install the schema only at startup. If the database is empty after a reconnect, someone is about to restore it
+    // from a dump, so it must stay empty.
     let is_new = mirror::install(&mut session.client).await?;
     report.line(
         "database",

@@ -20,7 +20,7 @@ use crate::network_file::{read_network, write_whole};
 use crate::node_keys::{self, ed25519};
 use crate::{names, unused};
 
-/// The offset of the API port from the network port, as in test networks: 8101 and 8108.
+/// How far the API port is above the network port. Test networks use the same offset: 8101 and 8108.
 const API_PORT_DISTANCE: u16 = 7;
 /// The name of the file that is written to the node's folder as input for `dgt topology change`.
 const CHANGE_FILE: &str = "change.json";
@@ -55,7 +55,7 @@ impl MachineKeys {
     }
 }
 
-/// Refuses a folder that belongs to another network.
+/// Fails if the folder belongs to another network.
 pub(super) fn check_network(home: &Home, network: &NetworkFile) -> Result<()> {
     let has_ledger = unused::has_ledger(&home.data());
     if !has_ledger && !home.network_file().exists() {

@@ -115,8 +115,8 @@ impl Join {
                 ChangeStep::Add { name, cluster, vote_key, net_key, address, delegate: true }
             }
         };
-        // Do not check the step against the committee: it may be valid only when combined with the steps that admit
-        // other machines.
+        // Do not check the step against the committee. The step may be valid only when combined with the steps that
+        // admit other machines.
         Ok(Some(TopologyChange { steps: vec![step], force: false }))
     }
 

@@ -1,4 +1,4 @@
-//! What a joining node learns from the network.
+//! The information that a joining node obtains from the network.
 
 use std::collections::BTreeMap;
 

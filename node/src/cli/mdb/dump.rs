@@ -24,7 +24,7 @@ pub(super) fn run(options: &Options, out: &mut dyn Write) -> Result<()> {
     let write = |out: &mut dyn Write| dump(options.file(), encoding, out, &mut |_, _| {});
     match options.value('f') {
         None => write(out)?,
-        // Like the stock tool, write directly to the file, which may be a pipe.
+        // Like LMDB's `mdb_dump`, write directly to the file, which may be a pipe.
         Some(path) => {
             let mut file = File::create(path).with_context(|| path.display().to_string())?;
             write(&mut file)?

@@ -81,7 +81,7 @@ struct Tool {
     usage: &'static str,
     /// Options without a value.
     flags: &'static str,
-    /// Options with a value.
+    /// Options that take a value.
     valued: &'static str,
     /// Options of the stock tool that are refused, each with the reason.
     refused: &'static [(char, &'static str)],

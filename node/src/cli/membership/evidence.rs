@@ -15,7 +15,7 @@ use crate::cli::item::text_at;
 use crate::cli::output::printable;
 use crate::cli::proof::NetworkHistory;
 
-/// The newest proof that a node has against a validator.
+/// Fetches a node's newest proof of equivocation by the named validator.
 pub(in crate::cli) fn fetch(connection: &Connection, name: &str) -> Result<String> {
     let status = connection.get("/status", &[])?;
     let offenders = status["data"]["node"]["offenders"].as_array().into_iter().flatten();
@@ -43,7 +43,7 @@ pub(in crate::cli) fn verify_all(
 
 fn verify(connection: &Connection, current: &Topology, name: &str, proof: &str) -> Result<String> {
     let (epoch, evidence) =
-        decode(proof).context("the proof is not EPOCH:HEX with two conflicting statements")?;
+        decode(proof).context("the proof is not EPOCH:HEX, where HEX encodes two conflicting statements")?;
     let anchor = NetworkHistory::fetch(connection, reported_network_id(connection)?)?.anchor;
     let proven = anchor.epoch(epoch).with_context(|| format!("epoch {epoch} is unknown to the node"))?;
     let lineage = anchor.file().lineage();

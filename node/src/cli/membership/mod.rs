@@ -22,7 +22,7 @@ pub(super) fn read_membership(connection: &Connection) -> Result<Membership> {
     value.and_then(|value| Membership::decode(&value)).context("the node's state has no valid dgt.topology")
 }
 
-/// Like [`read_membership`], but fails if the network's rules allow no changes.
+/// Like [`read_membership`], but fails if the network's protocol version does not allow committee changes.
 pub(super) fn read_changeable(connection: &Connection) -> Result<Membership> {
     ensure!(
         Protocol::read(connection.setting_value(setting::PROTOCOL)?.as_deref())? >= Protocol::V2,

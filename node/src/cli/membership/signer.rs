@@ -36,8 +36,8 @@ impl<'a> NodeSigner<'a> {
             reported_network_id(connection)? == network_id,
             "the node at this URL and {folder} belong to different networks; choose another node with --url"
         );
-        // Read the keys before the committee. A rotation renames the key files after the committee changes, so in this
-        // order the committee is never older than the key files.
+        // Read the keys first, then the committee. A rotation renames the key files after the committee changes, so in
+        // this order the committee is never older than the key files.
         let keys = VoteKeys::read(home)?;
         let membership = read_changeable(connection)?;
         let committee = &membership.committee;

@@ -8,16 +8,16 @@ use super::text::python_bytes;
 
 #[derive(Clone, Copy, Debug)]
 pub(in crate::cli) struct Column {
-    /// The name in JSON and YAML.
+    /// The column's key in JSON and YAML output.
     pub(in crate::cli) key: &'static str,
-    /// The name in tables and CSV.
+    /// The column's heading in tables and CSV.
     pub(in crate::cli) heading: &'static str,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(in crate::cli) enum Cell {
     Text(String),
-    /// An id, address or key in hexadecimal. Terminals show only the first characters.
+    /// An id, address or key in hexadecimal. On a terminal, only its first characters are printed.
     Id(String),
     Number(u64),
     /// A value of any type. Tables and CSV show null as an empty cell.
@@ -42,7 +42,7 @@ pub(super) fn short_id(id: &str) -> String {
 }
 
 impl Cell {
-    /// The text for terminals.
+    /// The cell's text as shown in a terminal.
     pub(super) fn short_text(&self) -> String {
         match self {
             Self::Id(id) => short_id(id),

@@ -15,7 +15,7 @@ pub(in crate::cli) enum Format {
     Yaml,
 }
 
-/// The output format of a single document.
+/// The output format for a command that prints a single document.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(in crate::cli) enum DocumentFormat {
     /// YAML, or plain text for some commands.

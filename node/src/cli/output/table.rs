@@ -45,7 +45,7 @@ impl Table {
         Ok(())
     }
 
-    /// The last cell, truncated to the width of the terminal.
+    /// The last cell of a row, truncated so that the row fits the terminal's width.
     fn last_cell(&self, cell: &str, before: usize) -> String {
         let Some(terminal) = self.terminal else { return cell.to_owned() };
         let room = terminal.saturating_sub(before).max(MORE.len() + 1);

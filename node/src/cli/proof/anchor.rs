@@ -12,7 +12,7 @@ use serde_json::Value;
 use super::super::genesis::execute_block_0;
 use super::super::item::{bytes_at, number_at};
 
-/// A network as defined by its network file, and the epochs that have been proven since.
+/// A network as defined by its network file, plus the later epochs that have been proven so far.
 #[derive(Clone)]
 pub(in crate::cli) struct Anchor {
     genesis: Genesis,
@@ -48,7 +48,8 @@ impl Anchor {
         self.epochs.last().expect("invariant: epoch 0 is always known")
     }
 
-    /// Verifies the `data` field of a certificate response or the `block` field of a proof, including any epochs in it.
+    /// Verifies the `data` field of a certificate response, or the `block` field of a proof. Also verifies any epoch
+    /// proofs that the field contains.
     pub(in crate::cli) fn check_answer(&mut self, answer: &Value) -> Result<Final> {
         self.follow(answer)?;
         let count = answer["headers"].as_array().map_or(0, Vec::len);
@@ -139,7 +140,7 @@ impl Anchor {
         Ok(certificate.signers().map(name).collect())
     }
 
-    /// Checks that the network file defines this block: it is block 0, or the target of a rollback.
+    /// Checks that this block is one that the network file defines: either block 0 or the target of a rollback.
     fn check_defined(&self, header: &BlockHeader) -> Result<()> {
         if self.genesis.lineage.agreed(header.height) == Some(header.id()) {
             return Ok(());

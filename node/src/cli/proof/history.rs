@@ -37,7 +37,7 @@ impl NetworkHistory {
             let from = anchor.newest().number + 1;
             let more = page(from)?;
             anchor.follow(&more)?;
-            ensure!(anchor.newest().number >= from, "the node sends no proof of epoch {from}");
+            ensure!(anchor.newest().number >= from, "the node sent no proof of epoch {from}");
             epochs.extend(more["epochs"].as_array().into_iter().flatten().cloned());
         }
         answer["epochs"] = epochs.into();

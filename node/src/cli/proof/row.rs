@@ -1,4 +1,4 @@
-//! Verifies the proof of a container's row.
+//! Verifies the proof for a row of a container.
 
 use std::collections::BTreeMap;
 

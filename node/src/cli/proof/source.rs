@@ -1,4 +1,4 @@
-//! Reads a node's response, and the network file that is used to verify it.
+//! Reads a node's response, and also reads the network file against which the response is verified.
 
 use std::path::{Path, PathBuf};
 
@@ -15,7 +15,7 @@ use crate::wiring::read_network;
 /// Size limit of a response.
 const ANSWER_BYTES: u64 = 64 << 20;
 
-/// The field that contains the network file.
+/// The name of the JSON field that contains the network file.
 pub(in crate::cli) const NETWORK: &str = "network";
 /// In a transaction's proof, the field that contains the proof of the receipt.
 pub(in crate::cli) const RECEIPT: &str = "receipt";

@@ -1,5 +1,5 @@
-//! Proposals for `dgt.topology`. Unlike proposals for other settings, an accepted one takes effect only once the nodes
-//! are ready.
+//! Proposals for `dgt.topology`. Unlike other settings, the topology does not change as soon as a proposal is accepted:
+//! the nodes must be ready first.
 
 use std::io::Write;
 
@@ -11,7 +11,7 @@ use crate::cli::client::Connection;
 use crate::cli::membership::{evidence, read_changeable, read_membership, words};
 use crate::cli::output::printable;
 
-/// The change that a proposal contains, if any.
+/// The topology change that a proposal contains, if any.
 pub(super) fn change_in(key: &str, value: &str) -> Option<TopologyChange> {
     TopologyChange::parse(value).ok().filter(|_| key == setting::TOPOLOGY)
 }

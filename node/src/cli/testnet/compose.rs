@@ -18,7 +18,7 @@ use crate::wiring::write_whole;
 
 /// The user id in the image (`docker/Dockerfile`).
 const USER: u32 = 65_532;
-/// The name of a Compose file. docker-compose 1.29 does not always accept the newer `compose.yaml`.
+/// The file name used for Compose files. docker-compose 1.29 does not always accept the newer name `compose.yaml`.
 const FILE: &str = "docker-compose.yml";
 /// The node's folder in the image. Containers that run no node mount a tmpfs at this path, so that Docker does not
 /// create an anonymous volume.
@@ -96,7 +96,7 @@ fn write_file(path: &Path, text: &str) -> Result<()> {
     write_whole(path, text)
 }
 
-/// Prints the commands to use next.
+/// Prints the commands that the user should run next.
 pub(super) fn tell(out: &mut dyn Write, folder: &Path) -> Result<()> {
     let folder = folder.display();
     writeln!(out, "start it     cd {folder} && docker-compose up -d")?;

@@ -44,15 +44,15 @@ pub(in crate::cli) struct Create {
     /// The network's name.
     #[arg(long, default_value = "testnet")]
     name: String,
-    /// The start of a consecutive port range. Each node takes three ports: for peers, clients and its operator
-    /// [default: the first node uses 8101, 8108 and 8115, and each further cluster adds 100].
+    /// The first of a range of consecutive ports. Each node takes three ports: one for peers, one for clients and one
+    /// for its operator [default: the first node uses 8101, 8108 and 8115, and each further cluster adds 100].
     #[arg(long, value_name = "PORT")]
     port_base: Option<u16>,
     /// Write a Docker Compose project instead of node folders. The keys are created when the project first starts.
     #[arg(long)]
     compose: bool,
-    /// For use by the Docker containers of --compose: create the network in their volumes unless it already exists, and
-    /// make this user the owner of the volumes.
+    /// Used by the Docker containers that --compose defines: create the network in their volumes unless it already
+    /// exists, and make user UID the owner of the volumes.
     #[arg(long, value_name = "UID", conflicts_with_all = ["compose", "port_base"])]
     volumes: Option<u32>,
 }
@@ -145,7 +145,7 @@ fn settings(name: &str, plan: Plan, own: ValidatorId) -> String {
     )
 }
 
-/// Prints the nodes and the commands to use next.
+/// Prints the list of nodes, followed by the commands to run next.
 fn tell(out: &mut dyn Write, folder: &Path, plan: Plan, network: &NetworkFile) -> Result<()> {
     let mut list = List::new(&mut *out, Format::Default, COLUMNS);
     let rows = plan.validators().map(|validator| {

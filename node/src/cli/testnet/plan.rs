@@ -1,4 +1,4 @@
-//! Assigns ports to the nodes of a network on one machine.
+//! Assigns ports to the nodes of a network that runs on a single machine.
 
 use std::net::{Ipv4Addr, SocketAddr};
 
@@ -23,11 +23,11 @@ const PORTS_PER_NODE: u16 = 3;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct NodePorts {
-    /// For peers.
+    /// The address to which peers connect.
     pub(super) network: SocketAddr,
-    /// For clients.
+    /// The address of the REST interface, for clients.
     pub(super) api: SocketAddr,
-    /// For the operator.
+    /// The address of the admin port, for the operator.
     pub(super) admin: SocketAddr,
 }
 

@@ -1,4 +1,4 @@
-//! Finds the process that uses a port.
+//! Finds out which process is using a port.
 
 use std::io::ErrorKind;
 use std::net::{SocketAddr, TcpListener};

@@ -22,7 +22,7 @@ const COLUMNS: &[Column] = &[
     Column { key: "state", heading: "STATE" },
 ];
 
-/// Timeout of a request.
+/// The timeout for each request.
 const PATIENCE: Duration = Duration::from_secs(2);
 
 #[derive(Debug, Args)]

@@ -22,7 +22,7 @@ const COLUMNS: &[Column] = &[
 
 /// Timeout of a readiness check.
 const PROBE: Duration = Duration::from_secs(2);
-/// Limits on the log excerpt that is shown for a node that is not up.
+/// Limits on the log excerpt that is shown when a node does not come up.
 const TAIL_BYTES: u64 = 8 << 10;
 const TAIL_LINES: usize = 12;
 

@@ -15,8 +15,8 @@ use crate::wiring::write_whole;
 /// Creates the keys and the network file in the volumes, unless an earlier run has already done so. No settings files
 /// are written, because the Docker containers have their own settings.
 ///
-/// The copy of the network file in `root` is written last and marks the volumes as complete. After an interruption, the
-/// next run continues with the existing keys.
+/// The network file is copied to `root` last, so its presence shows that the volumes are complete. After an
+/// interruption, the next run continues with the existing keys.
 pub(super) fn fill(out: &mut dyn Write, root: &Path, name: &str, plan: Plan, user: u32) -> Result<()> {
     let done = site::network_file(root);
     if done.exists() {

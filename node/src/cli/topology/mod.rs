@@ -191,7 +191,7 @@ impl Proposing {
 }
 
 /// Returns the steps to propose. Normally this is only `step`. If `step` removes a delegate and leaves its cluster with
-/// too few, a second step appoints a successor.
+/// too few delegates, a second step appoints a successor.
 fn with_successor(step: &ChangeStep, committee: &ledger_types::Topology) -> Vec<ChangeStep> {
     let is_valid = |steps: &Vec<ChangeStep>| {
         TopologyChange { steps: steps.clone(), force: false }.apply_to(committee).is_ok()
@@ -209,7 +209,7 @@ fn withdrawal(connection: &Connection, name: String) -> Result<ChangeStep> {
     let waiting = read_changeable(connection)?.agreed;
     ensure!(
         waiting.iter().flat_map(|agreed| &agreed.change.steps).any(|step| step.name() == Some(&name)),
-        "no agreed change of {name} is waiting; to close an open proposal, run `dgt proposal vote ID reject`"
+        "no agreed change that affects {name} is waiting; to close an open proposal, run `dgt proposal vote ID reject`"
     );
     Ok(ChangeStep::Withdraw { name })
 }

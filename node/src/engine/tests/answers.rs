@@ -1,4 +1,4 @@
-//! Tests of serving runs of committed blocks to a lagging peer.
+//! Tests how a node serves runs of committed blocks to a lagging peer.
 
 use std::sync::Arc;
 
@@ -51,9 +51,9 @@ fn a_run_ends_at_the_last_block_that_is_proven_final() {
         assert_eq!(read, message);
         read.verify(&committee, &Ed25519Verifier).unwrap();
     }
-    assert_eq!(heights(&run_from(&bench, 0).unwrap())[0], 1, "a run never includes block 0");
-    assert_eq!(run_from(&bench, 6), None, "block 6 has no finalization yet, so it cannot be served");
-    assert_eq!(run_from(&bench, 7), None, "block 7 is above the head");
+    assert_eq!(heights(&run_from(&bench, 0).unwrap())[0], 1, "a run must not include block 0");
+    assert_eq!(run_from(&bench, 6), None, "block 6 must not be served before it has a finalization");
+    assert_eq!(run_from(&bench, 7), None, "block 7 must not be served, because it is above the head");
     assert_eq!(run_from(&bench, u64::MAX), None);
 }
 
@@ -76,7 +76,7 @@ fn a_run_is_as_long_as_its_bodies_fit_and_longer_only_for_its_proof() {
         }
         (bodies.list.len(), bodies.is_full)
     };
-    assert_eq!(count(&[BLOCK_BYTES + 9]), (1, false), "the first body always fits");
+    assert_eq!(count(&[BLOCK_BYTES + 9]), (1, false), "the first body should always fit");
     assert_eq!(count(&[BLOCK_BYTES / 2, BLOCK_BYTES / 2, 1]), (2, true));
     assert_eq!(count(&[BLOCK_BYTES, 1]), (1, true));
     assert_eq!(count(&[1; RUN_BODIES + 1]), (RUN_BODIES, true));

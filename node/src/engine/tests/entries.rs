@@ -112,7 +112,11 @@ fn entries_of_committed_blocks_are_served() {
     leader.ledger.commit(std::slice::from_ref(&executed)).unwrap();
     leader.pool.remove_decided(executed.block());
     assert!(leader.ledger.executed(&header.id()).is_none());
-    assert_eq!(entries(&leader, &header, &[0, 1, 2]), Some(undecided), "the rejected batch is not served");
+    assert_eq!(
+        entries(&leader, &header, &[0, 1, 2]),
+        Some(undecided),
+        "the rejected batch must not be served"
+    );
     assert_eq!(entries(&leader, &header, &[1]), None);
     assert_eq!(entries(&Bench::new(4), &header, &[0]), None);
 }

@@ -79,7 +79,10 @@ async fn frames_that_no_honest_peer_sends_are_errors() {
         .await
         .expect("a frame from outside the committee should be ignored");
     let later = Message::Heartbeat(heartbeat).encode_frame(1).into();
-    inbox.take(net_key(2), StreamKind::Consensus, later).await.expect("a later epoch should not be an error");
+    inbox
+        .take(net_key(2), StreamKind::Consensus, later)
+        .await
+        .expect("a later-epoch frame should be allowed");
     assert_eq!(bench.events.try_iter().count(), 0);
 }
 
@@ -131,7 +134,7 @@ fn a_peer_waits_while_too_many_of_its_messages_are_unhandled() {
         assert!(!take(&inbox, 2, &frame));
         assert_eq!(bench.events.try_iter().count(), most + 1);
     }
-    // A message that waits for room is not lost.
+    // A message that has to wait for space in the inbox must not be lost.
     let frame = entries(1);
     (0..WAITING_MESSAGES).for_each(|_| assert!(take(&inbox, 2, &frame)));
     let mut waiting = Box::pin(inbox.take(net_key(2), StreamKind::Blocks, frame));

@@ -84,7 +84,7 @@ pub(super) fn free_port(transport: Transport) -> SocketAddr {
     Held::bind(transport, "127.0.0.1:0").address()
 }
 
-/// The ports of a test network.
+/// The ports that a test network's nodes listen on.
 pub(super) struct Town {
     transport: Transport,
     pub(super) network_id: NetworkId,

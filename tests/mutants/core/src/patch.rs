@@ -9,7 +9,7 @@ use super::table::Patch;
 /// same place.
 ///
 /// # Errors
-/// Fails if a patch's file is missing, or if the `find` text does not occur in the file exactly once.
+/// Fails if the file to patch is missing, or if the `find` text does not occur in the file exactly once.
 pub fn apply(name: &str, patches: &[Patch], files: &mut BTreeMap<String, String>) -> Result<(), String> {
     let switch = format!("crate::mutant::is_on({name:?})");
     for Patch { file, find, replace } in patches {

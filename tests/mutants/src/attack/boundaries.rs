@@ -1,4 +1,4 @@
-//! Attacks on changes of the committee.
+//! Attacks on committee changes.
 
 use super::Attack;
 use crate::byzantine::Casting;
@@ -6,7 +6,7 @@ use crate::sim::{BoundaryFault, Cut, Family, Harm, Mishap, Model, Moment, Scenar
 
 pub const CHANGES: Attack = Attack { name: "changes, 1x4", draw: |seed| Scenario::draw(seed, &changing(4)) };
 
-/// Some validators are down at a boundary, and one may never restart.
+/// Some validators are down at a boundary, and one of them might never restart.
 pub const BOUNDARY_CRASHES: Attack = Attack {
     name: "changes, crashes, 1x4",
     draw: |seed| Scenario::draw(seed, &Family { crashes: Share::Always, ..changing(4) }),
@@ -38,7 +38,7 @@ pub const BOUNDARY_SPLIT: Attack = Attack {
     },
 };
 
-/// Only node 0 sees the notarization of a boundary. The others give up the view and continue without the boundary.
+/// Only node 0 sees the notarization of a boundary block. The others abandon the view and continue without that block.
 /// Heavy message loss makes node 0 skip views.
 pub const BOUNDARY_WITNESS: Attack = Attack {
     name: "one node sees a boundary notarized, losses, 1x4",
@@ -68,7 +68,7 @@ pub const CROSSES_GUARDED: Attack = Attack {
     },
 };
 
-/// Cuts links after the proposal of the first boundary.
+/// Cuts links after the first boundary block is proposed.
 fn cut(delay_ms: u64, from: u64, to: u64, lasts_ms: u64) -> BoundaryFault {
     BoundaryFault { epoch: 0, moment: Moment::Proposed, delay_ms, harm: Harm::Cut { from, to, lasts_ms } }
 }

@@ -1,4 +1,4 @@
-//! The attacks that expose broken rules.
+//! Attacks that reveal when a mutant has broken a consensus rule.
 
 mod boundaries;
 mod families;

@@ -244,7 +244,7 @@ fn mute(scenario: &mut Scenario, nodes: u64, begin_ms: u64, end_ms: u64) {
     scenario.network.cuts.push(Cut { from: nodes, to: !nodes, begin_ms, end_ms });
 }
 
-/// Cuts both directions between two sets of nodes.
+/// Cuts the links between two sets of nodes, in both directions.
 fn part(scenario: &mut Scenario, one: u64, other: u64, begin_ms: u64, end_ms: u64) {
     for (from, to) in [(one, other), (other, one)] {
         scenario.network.cuts.push(Cut { from, to, begin_ms, end_ms });

@@ -48,7 +48,7 @@ fn certified(statement: Statement) -> Certificate {
         let Vote { signer, signature, .. } = vote(ValidatorId { cluster: 0, node }, statement);
         (signer, CertificateVote { from_view: statement.from_view(), signature })
     });
-    Certificate::new(EPOCH, statement.certified(), votes).expect("the certificate is well-formed")
+    Certificate::new(EPOCH, statement.certified(), votes).expect("the certificate should be well-formed")
 }
 
 fn certificates() -> Vec<Certificate> {
@@ -58,7 +58,7 @@ fn certificates() -> Vec<Certificate> {
 /// One signed certificate of each kind, plus a certificate without signatures.
 pub(in super::super) fn certificate() -> Vec<Vec<u8>> {
     let unsigned = Certificate::new(1, Certified::Nullification { view: 9 }, [])
-        .expect("the certificate is well-formed");
+        .expect("the certificate should be well-formed");
     certificates().iter().chain([&unsigned]).map(Certificate::to_bytes).collect()
 }
 
@@ -191,13 +191,13 @@ pub(in super::super) fn consensus_message() -> Vec<Vec<u8>> {
 fn evidence() -> [Evidence; 3] {
     let other = Candidate { block: BlockId([5; 64]), ..candidate() };
     let votes = |first, second| {
-        Evidence::votes(vote(SIGNER, first), vote(SIGNER, second)).expect("the votes conflict")
+        Evidence::votes(vote(SIGNER, first), vote(SIGNER, second)).expect("the votes should conflict")
     };
     [
         votes(Statement::Notarize(candidate()), Statement::Notarize(other)),
         votes(Statement::Finalize(candidate()), Statement::Nullify { from_view: 1, view: VIEW }),
         Evidence::proposals(&propose(b"refs"), &propose(b"more"))
-            .expect("both proposals are for the same view"),
+            .expect("both proposals should be for the same view"),
     ]
 }
 
@@ -221,7 +221,7 @@ fn records() -> Vec<Record> {
 pub(in super::super) fn consensus_record() -> Vec<Vec<u8>> {
     let bytes = |record: &Record| {
         let key = record.key().encode();
-        let len = u8::try_from(key.len()).expect("keys are short");
+        let len = u8::try_from(key.len()).expect("a key's length should fit in one byte");
         [&[len], &key[..], &record.value()].concat()
     };
     records().iter().map(bytes).collect()

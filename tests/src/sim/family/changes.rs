@@ -11,7 +11,8 @@ use super::{Family, clocks, draw_network, draw_slowness, some_of};
 use crate::byzantine::Casting;
 use crate::random::Random;
 
-/// The shapes of the initial committee. Half of all scenarios ignore this list and use one cluster of four nodes.
+/// The possible shapes of the initial committee. Half of all scenarios ignore this list and use one cluster of four
+/// nodes.
 const SHAPES: [&[usize]; 12] = [
     &[1],
     &[1],
@@ -29,7 +30,7 @@ const SHAPES: [&[usize]; 12] = [
 /// How many times to try drawing a sequence of committees that all tolerate a faulty validator.
 const ATTEMPTS: usize = 100;
 
-/// A scenario that is being drawn.
+/// A random scenario under construction.
 struct Draft<'a> {
     scenario: Scenario,
     family: &'a Family,
@@ -114,8 +115,8 @@ impl Draft<'_> {
         }
     }
 
-    /// Plans two changes. The first removes a validator, after which one entirely faulty cluster contains a third of
-    /// all validators. M2 allows this, but M1 does not. The second change rotates a key.
+    /// Plans two changes. The first removes a validator. After that, a cluster whose nodes are all faulty holds a third
+    /// of all validators. M2 allows this, but M1 does not. The second change rotates a key.
     fn draw_faulty_cluster(&mut self) {
         self.scenario.shape = vec![2, 2, 2, 1];
         let mut smaller = Roster::of_shape(&self.scenario.shape);
@@ -205,8 +206,8 @@ impl Draft<'_> {
         for _ in 0..self.random.below(1..3) {
             let side = self.random.draw() & all;
             let rest = all & !side;
-            // Favour cuts in which one side receives no messages at all. If its nodes got the proposal but miss the
-            // votes, they vote to nullify a view that the other nodes finalize.
+            // Favour partitions in which one side receives no messages at all. If the nodes on that side receive the
+            // proposal but miss the votes, they vote to nullify a view that the other nodes finalize.
             let (from, to) = self.pick(&[(all, side), (all, side), (side, all), (side, rest)]);
             let moment = self.moment();
             let lasts_ms = self.random.below(400..1_500);
@@ -214,7 +215,7 @@ impl Draft<'_> {
         }
     }
 
-    /// Copies a node's files early in the run, and restores them around the time of a boundary.
+    /// Copies a node's files early in the run, and restores them close to an epoch boundary.
     fn draw_restore(&mut self, epoch: u64) {
         let node = self.node();
         let down_ms = self.up_to(300);
@@ -255,7 +256,8 @@ impl Draft<'_> {
         self.scenario.membership.faults.push(BoundaryFault { epoch, moment, delay_ms, harm });
     }
 
-    /// Draws a duration. Short ones are favoured, because crossing a boundary takes only a few message delays.
+    /// Draws a random duration. Short ones are favoured, because crossing an epoch boundary takes only a few message
+    /// delays.
     fn up_to(&mut self, most_ms: u64) -> u64 {
         let most_ms = self.pick(&[2, 40, most_ms]);
         self.random.below(0..most_ms)

@@ -9,10 +9,10 @@ use crate::random::Random;
 
 /// The time of the first backup. Batches are usually still arriving then.
 const BACKUP_MS: u64 = 2_000;
-/// By this time all batches are committed.
+/// The time by which all batches are committed.
 const IDLE_MS: u64 = 12_000;
-/// The length of an idle period. It is so long that, with any `Timing`, a block dated at the start of the period is too
-/// old for rule V2 by the end.
+/// The length of an idle period. It is long enough that, with any `Timing`, a block timestamped at the start of the
+/// period is too old for rule V2 when the period ends.
 const PAUSE_MS: u64 = 30_000;
 
 impl Scenario {

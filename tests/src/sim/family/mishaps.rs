@@ -12,8 +12,9 @@ impl Scenario {
         if family.disks.draw(random, 4) {
             self.draw_disks(random);
         }
-        // Plan no restores in a network of fewer than four nodes. A restored node must ask its peers in which views it
-        // may have voted (SPEC 3.10). With so few peers it could not find out, and would never vote again.
+        // Do not schedule restores in a network of fewer than four nodes. A restored node must ask its peers about the
+        // views in which it may have voted (SPEC 3.10). With so few peers it could not find out, and would never vote
+        // again.
         if self.size() < 4 {
             return;
         }
@@ -66,8 +67,8 @@ impl Scenario {
         }
     }
 
-    /// Plans a rollback of a node's whole machine. The node then counts as faulty, so the rollback is omitted if the
-    /// fault model allows no further faulty node.
+    /// Plans a rollback of a node's whole machine. A rolled-back node counts as faulty, so no rollback is planned if
+    /// the fault model does not allow another faulty node.
     fn draw_rollback(&mut self, random: &mut Random) {
         let node = index(random, 0, self.size());
         if self.model == Model::Honest || self.cast.iter().any(|role| role.node == node) {

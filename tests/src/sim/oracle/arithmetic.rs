@@ -12,15 +12,15 @@ fn group(n: usize) -> usize {
     (1..=n).find(|k| 2 * k > n + tolerated(n)).unwrap_or(n)
 }
 
-/// The smallest size that is more than two thirds of `n`.
+/// The smallest integer that is greater than two thirds of `n`.
 fn flat(n: usize) -> usize {
     (1..=n).find(|k| 3 * k > 2 * n).unwrap_or(n)
 }
 
-/// The clusters of a network as sets of node indices.
+/// A network's clusters, each represented as a set of node indices.
 #[derive(Clone, Debug)]
 pub(crate) struct Arithmetic {
-    /// The members of each cluster, one bit per node of the network.
+    /// The members of each cluster, as a bitmask with one bit for each node in the network.
     clusters: Vec<u64>,
     node_quorums: Vec<u32>,
     cluster_quorum: usize,
@@ -40,7 +40,7 @@ impl Arithmetic {
         Self::of(clusters, false)
     }
 
-    /// Creates the arithmetic from one bit set of nodes per cluster. A cluster may be empty.
+    /// Creates the quorum arithmetic for `clusters`. Each element is a bitmask of one cluster's nodes, and may be zero.
     pub(crate) fn of(clusters: Vec<u64>, is_by_nodes: bool) -> Self {
         let count = |size: usize| u32::try_from(size).expect("at most 64 nodes");
         let sizes = || clusters.iter().map(|cluster| cluster.count_ones() as usize);
@@ -71,7 +71,8 @@ impl Arithmetic {
         self.is_by_nodes || parts.is_some_and(|(members, least)| (members & nodes).count_ones() >= *least)
     }
 
-    /// Whether fault model M1 holds: the total number of faulty nodes is at most what the whole network tolerates.
+    /// Whether fault model M1 holds: the total number of faulty nodes does not exceed the number that the whole network
+    /// tolerates.
     pub(crate) fn is_m1(&self, liars: u64) -> bool {
         (liars & self.all()).count_ones() as usize <= tolerated(self.all().count_ones() as usize)
     }
@@ -108,11 +109,11 @@ mod tests {
         let liars = 0b0001_0001_0001_1111;
         assert!(arithmetic.is_m2(liars) && !arithmetic.is_m1(liars));
         assert!(!arithmetic.is_m2(0b0011_0001_0001_1111));
-        assert!(!arithmetic.is_quorum(!liars & 0xffff), "nine of sixteen are not a quorum");
-        assert!(arithmetic.is_quorum(0b0000_0111_1111_1111), "eleven in three clusters are a quorum");
+        assert!(!arithmetic.is_quorum(!liars & 0xffff), "nine of sixteen must not be a quorum");
+        assert!(arithmetic.is_quorum(0b0000_0111_1111_1111), "eleven in three clusters must be a quorum");
         assert!(
             !arithmetic.is_quorum(0b0011_0011_1111_1111),
-            "twelve nodes are not a quorum if only two clusters have a quorum of their own"
+            "twelve nodes must not be a quorum if only two clusters have a quorum of their own"
         );
     }
 }

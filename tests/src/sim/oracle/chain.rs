@@ -49,7 +49,7 @@ impl Oracle {
         let committee =
             parent.next_cfg_hash.map_or((parent.epoch, parent.cfg_hash), |next| (parent.epoch + 1, next));
         if (header.epoch, header.cfg_hash) != committee {
-            self.violate(format!("E2: {name} commits block {height} of the wrong committee"));
+            self.violate(format!("E2: {name} commits block {height}, which names the wrong committee"));
         }
         // Blocks up to the origin are final by the members' agreement. They need no proof, but must match the chain.
         if header.height > self.origin {
@@ -75,7 +75,7 @@ impl Oracle {
     ) {
         let height = header.height;
         let Some(certificate) = certificate else {
-            return self.violate(format!("{name} commits a block without a certificate"));
+            return self.violate(format!("{name} commits a block that has no certificate"));
         };
         let archived = [&[0x20][..], &height.to_be_bytes()].concat();
         if disk.store.get(&archived).is_none() {

@@ -27,7 +27,8 @@ impl Tally {
         (past.has_forgotten, past.owes_guard) = (true, false);
     }
 
-    /// Notes whether a starting node has a guard record from an earlier epoch that still restricts its signing (E5).
+    /// Called when a node starts. Records whether a guard record from an earlier epoch still restricts what the node
+    /// may sign (E5).
     pub(super) fn on_start(&mut self, node: usize, disk: &Disk) {
         let mut guards = (0..self.epoch).filter_map(|epoch| disk.store.get(&guard_key(epoch)));
         self.pasts[node].owes_guard |=

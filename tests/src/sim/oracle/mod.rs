@@ -25,7 +25,7 @@ pub(super) struct Oracle {
     origin: u64,
     /// For each height, the first block that an honest node committed there.
     chain: Vec<BlockId>,
-    /// The height of every honest node's committed head.
+    /// The height of each honest node's committed head.
     heads: Vec<usize>,
     /// For each node, the heights of the blocks that it committed without a body in its vote store. These bodies
     /// arrived in a RUN message, and the node requests them again after a power loss.

@@ -11,7 +11,7 @@ use super::votes::Past;
 use super::wire::{self, Header, Place, Said};
 use crate::sim::roster::Roster;
 
-/// What the oracle is told when an epoch begins.
+/// The information that the oracle is given at the start of an epoch.
 pub(in crate::sim) struct Terms<'a> {
     pub(in crate::sim) network: NetworkId,
     pub(in crate::sim) roster: &'a Roster,
@@ -29,7 +29,7 @@ pub(in crate::sim) struct Tally {
     pub(super) base_view: u64,
     pub(super) arithmetic: Arithmetic,
     pub(super) places: Vec<Place>,
-    /// The node and the key at each place.
+    /// For each place, the node that holds it and that node's vote key.
     seats: BTreeMap<Place, (usize, VoteKey)>,
     pub(super) verifier: Arc<dyn Verifier>,
     pub(super) network: [u8; 32],

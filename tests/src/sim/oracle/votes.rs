@@ -289,8 +289,8 @@ impl Tally {
         }
     }
 
-    /// Checks the observable part of V2. The votes so far must suffice to notarize the parent, and to nullify all views
-    /// between the parent and the block.
+    /// Checks the observable part of rule V2. The votes cast so far must suffice to notarize the parent, and to nullify
+    /// all views between the parent and the block.
     fn check_parent(&mut self, name: &str, said: &Said) {
         let view = said.view;
         let Some(header) = self.headers.get(&said.block).copied() else {

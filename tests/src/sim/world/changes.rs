@@ -120,7 +120,7 @@ impl World {
             ready |= u64::from(shell.is_joining || (votes && newcomers & !ready == 0)) << shell.node;
         }
         let quorum =
-            Quorum::of(&next.topology(Signatures::Simulated).expect("scenarios have valid committees"));
+            Quorum::of(&next.topology(Signatures::Simulated).expect("the committee should be valid"));
         let is_ending = next.is_rotation_of(current)
             || quorum.can_take_over(next.places_of(newcomers), &next.places_of(ready));
         let era = &mut common.eras[epoch as usize];
@@ -159,7 +159,7 @@ impl World {
         }
     }
 
-    /// Stops all nodes and rolls them back to the height of the newest boundary plus `offset` (E11). The height is
+    /// Stops all nodes and rolls them back. The target height is the newest boundary's height plus `offset` (E11),
     /// capped at the highest head among the live nodes.
     fn roll_back(&mut self, offset: i64) {
         let Some(longest) = self.shells(self.live).max_by_key(|shell| shell.height()) else { return };

@@ -30,7 +30,7 @@ impl RowSite {
         self.node.client()
     }
 
-    /// Commits the verbs as one batch.
+    /// Commits one batch with a transaction for each verb.
     pub(super) fn commit(&self, name: &str, verbs: impl IntoIterator<Item = Verb>) {
         let transaction = |verb| {
             let nonce = self.nonce.replace(self.nonce.get() + 1);

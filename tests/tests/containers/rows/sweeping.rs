@@ -1,4 +1,4 @@
-//! The setting `containers.sweep`.
+//! Tests of the setting `containers.sweep`.
 
 use serde_json::json;
 use tests::money::now_ms;

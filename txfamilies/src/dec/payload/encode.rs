@@ -47,7 +47,7 @@ fn reference(record: &RecordName) -> Item<'static> {
     Item::Array(vec![name.into(), group.as_str().into(), DID.into()])
 }
 
-/// The record to put in the payload's `Name`, and the account, if any, to put in its `To`.
+/// Returns the record for the payload's `Name` field and the account, if any, for its `To` field.
 fn subject(command: &Command, by: AccountId) -> (RecordName, Option<AccountId>) {
     match command {
         Command::Emission(_) | Command::Appoint(_) | Command::CancelPayout => (RecordName::Coin, None),
@@ -213,8 +213,8 @@ pub(crate) enum Numbers {
 impl Numbers {
     pub(crate) fn of(self, number: Decimal) -> Item<'static> {
         match (self, number.whole()) {
-            // Keep a number that may have been rounded as a double. If it were encoded as text, the decoder would treat
-            // it as exact.
+            // If the number may have been rounded, encode it as a double. If it were encoded as text, the decoder would
+            // treat it as exact.
             _ if number.is_imprecise() => Item::Double(number.to_double()),
             (_, Some(whole)) => whole.into(),
             (Self::Exact, None) => number.to_string().into(),

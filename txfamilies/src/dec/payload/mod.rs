@@ -30,7 +30,7 @@ pub struct Payload {
     pub timestamp_ms: u64,
     /// How long the command stays valid after its timestamp, in seconds.
     pub valid: u64,
-    /// The only network in which the command is valid.
+    /// If set, the command is valid only in this network.
     pub network: Option<NetworkId>,
     /// The signer's public key. The legacy client repeats it in the payload.
     pub emitter: Option<String>,

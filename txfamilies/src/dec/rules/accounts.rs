@@ -1,4 +1,4 @@
-//! Opening an account, setting its options, and the operations that the coin's admin can perform on it.
+//! Rules for opening an account, for setting its options, and for the account operations of the coin's admin.
 
 use super::Act;
 use crate::dec::address::RecordName;

@@ -108,7 +108,7 @@ fn shares(total: u64, charter: &Charter) -> Result<[u64; 3], Violation> {
     Ok([foundation, minting, total - foundation - minting])
 }
 
-/// Takes an amount out of a pool, and returns it in units.
+/// Takes an amount out of a pool. Returns the amount in the coin's smallest units.
 fn take(coin: &mut Coin, pool: CoinPool, amount: Decimal) -> Result<u64, Violation> {
     let units = amount.positive_units(coin.charter.decimals)?;
     require!(units <= coin.pool(pool), PoolTooLow { pool, has: coin.amount(coin.pool(pool)), needs: amount });

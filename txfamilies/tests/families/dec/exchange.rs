@@ -1,4 +1,4 @@
-//! Tests what the buyer and the seller in an exchange check before they sign.
+//! Tests the checks that the buyer and the seller perform before they sign an exchange.
 
 use ledger_types::{NetworkId, Transaction};
 use txfamilies::UnsignedTransaction;

@@ -170,8 +170,8 @@ fn read_commands_find_what_they_print() {
         let prints = text(&read["prints"]).replace(['\'', '"'], "").replace("\\u0110", "Đ");
         let prints = match text(&read["command"]).split(' ').nth(1).unwrap() {
             "addr" => continue,
-            // The original DGT's faucet created new coins. Ours pays from the sale pool, which is therefore 1005 coins
-            // lower.
+            // The original DGT's faucet created new coins. Ours pays from the sale pool, so that pool's balance is 1005
+            // coins lower.
             "distribute" => prints.replace("sale_balance: 1000000", "sale_balance: 998995"),
             "birth" => format!("timestamp: {prints}"),
             // Only this value comes from state. The client gets the rest of its output from `/gates`.

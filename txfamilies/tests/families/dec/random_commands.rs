@@ -102,7 +102,7 @@ struct Auditor {
 }
 
 impl Auditor {
-    /// Reads all assets from state, and checks that the balances of the coin and of each token add up to its supply.
+    /// Reads all assets from state. For the coin and for each token, checks that the balances add up to the supply.
     fn conserved_assets(&mut self, world: &World) -> Assets {
         let mut assets = Assets::new();
         let mut supplies = BTreeMap::new();
@@ -133,8 +133,8 @@ impl Auditor {
         assets
     }
 
-    /// Checks that each balance event links to the account's previous one, and that the changes in an account's events
-    /// add up to its balance.
+    /// Checks that each balance event links to the previous event of the same account, and that the changes in an
+    /// account's events add up to its balance.
     fn check_history(&mut self, world: &World, assets: &Assets) {
         let cents = |text: &str| text.parse::<Decimal>().unwrap().units(2).unwrap();
         for event in world.context.events().iter().filter_map(BalanceChange::of) {

@@ -48,7 +48,7 @@ fn check_state(membership: &Membership) {
     let mut reserved = BTreeSet::new();
     for agreed in &membership.agreed {
         let keys: BTreeSet<_> = agreed.change.keys().collect();
-        assert!(keys.into_iter().all(|key| reserved.insert(key)), "two changes share a key");
+        assert!(keys.into_iter().all(|key| reserved.insert(key)), "two changes must not share a key");
     }
     for name in membership.addresses.keys().chain(membership.rotated_ms.keys()) {
         assert!(membership.committee.validators().any(|(_, it)| it.name == *name), "stale entry for {name}");
@@ -69,8 +69,8 @@ fn check_handover(old: &Topology, new: &Topology, agreed: &AgreedChange, is_read
     }
 }
 
-/// Declares a node ready. If a new committee takes over as a result, checks that the handover was valid. The test keeps
-/// its own record in `declared`: for each key, the time at which its READY for this change expires.
+/// Declares a node ready. If a new committee takes over as a result, checks that the handover was valid. `declared` is
+/// the test's own record of when each key's READY for this change expires.
 fn declare(network: &mut Network, agreed: &AgreedChange, node: u8, declared: &mut BTreeMap<VoteKey, u64>) {
     let old = network.membership().committee;
     let until_ms = network.now_ms + READY_MS;

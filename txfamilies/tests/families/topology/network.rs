@@ -43,7 +43,7 @@ impl Network {
 
     /// Applies a transaction in a new block.
     pub(super) fn send(&mut self, signer: u8, transaction: &UnsignedTransaction) -> Result<(), String> {
-        self.context.begin_block_at(self.now_ms).expect("a known protocol");
+        self.context.begin_block_at(self.now_ms).expect("the protocol version should be supported");
         apply(&mut self.context, signer, transaction)
     }
 

@@ -1,4 +1,4 @@
-//! Rollbacks to a block in a closed file.
+//! Tests rollbacks whose target block is in a closed file.
 
 use std::fs;
 

@@ -23,7 +23,7 @@ fn assert_named(sample: &Sample, kind: FileKind, key: &[u8], what: &str) {
     assert!(is_named || matches!(error, LedgerError::Ahead { .. }), "{what}: {error}");
 }
 
-/// Identifies the table that a record belongs to. This is the record's tag, plus the kind of record in the state store.
+/// Identifies the table that a record belongs to: the record's tag and, for versioned state records, their subtype.
 fn table(kind: FileKind, key: &[u8]) -> (u8, Option<u8>) {
     let is_of_height = kind == FileKind::Merkle && key[0] == schema::STATE_VERSION;
     (key[0], key.get(9).copied().filter(|_| is_of_height))
@@ -181,9 +181,9 @@ fn a_finalization_of_another_block_is_detected() {
     };
     let forged = (finalization(4, 4, BlockId::ZERO).0, Some(vec![0; 9]));
     for (change, reason) in [
-        (finalization(4, 4, BlockId([1; 64])), "block 4 is not the one it finalizes"),
+        (finalization(4, 4, BlockId([1; 64])), "it finalizes a block other than the stored block 4"),
         (finalization(4, 3, head.id), "it finalizes only height 3"),
-        (finalization(4, 5, BlockId([1; 64])), "block 5 is not the one it finalizes"),
+        (finalization(4, 5, BlockId([1; 64])), "it finalizes a block other than the stored block 5"),
         (forged, "a forged certificate"),
     ] {
         write(change);

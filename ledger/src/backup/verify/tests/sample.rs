@@ -14,7 +14,7 @@ use crate::index::SLICES;
 use crate::store::{Durability, File, FileKind, FileOptions};
 use crate::testing::{commit, history, options};
 
-/// The tag of finalizations in the vote store of these tests.
+/// The tag under which these tests store finalizations in the vote store.
 pub(super) const FINALIZED: u8 = 0x20;
 /// The map size of the test ledgers.
 const MAP_BYTES: usize = 1 << 26;

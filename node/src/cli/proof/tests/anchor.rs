@@ -1,4 +1,4 @@
-//! Tests of the finality check against a network file.
+//! Tests how finality is verified with a network file as the trust anchor.
 
 use ledger_types::certificate::{Candidate, Certified};
 use ledger_types::{BlockHeader, BlockId, NetworkId};
@@ -24,7 +24,7 @@ fn encode(headers: &[BlockHeader]) -> Vec<Vec<u8>> {
     headers.iter().map(BlockHeader::encode).collect()
 }
 
-/// Finalizes the last header with the votes of `signers`, then checks the headers.
+/// Creates a finalization of the last header from the votes of `signers`, then verifies the headers against it.
 fn checked(headers: &[BlockHeader], signers: &[usize]) -> Result<u64, String> {
     let last = candidate(&headers[headers.len() - 1]);
     let certificate = certificate(Certified::Finalization(last), signers);

@@ -34,7 +34,7 @@ fn finalization(header: &BlockHeader, view: u64, by_epoch: u64) -> String {
     BASE64_STANDARD.encode(certificate_in(header.epoch, &topology, certified, &signers))
 }
 
-/// The proof of an epoch. Its boundary block is finalized in a later view than the one in its header.
+/// The proof of an epoch. Its boundary block is finalized in a later view than the view in the block's header.
 fn proof(epoch: u64) -> Value {
     let header = boundary(epoch);
     json!({
@@ -97,5 +97,5 @@ fn a_history_is_read_page_by_page_and_must_have_the_trusted_id() {
     let foreign = NetworkHistory::of_pages(page, NetworkId::ZERO).err().unwrap();
     assert!(foreign.to_string().starts_with("the node belongs to network"), "{foreign}");
     let stuck = NetworkHistory::of_pages(|_| page(1), GENESIS.lineage.current()).err().unwrap();
-    assert_eq!(stuck.to_string(), "the node sends no proof of epoch 2");
+    assert_eq!(stuck.to_string(), "the node sent no proof of epoch 2");
 }

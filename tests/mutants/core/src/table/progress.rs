@@ -1,4 +1,4 @@
-//! Mutants of finality and liveness.
+//! Mutants that break the rules for finality and liveness.
 //!
 //! Two rules have no mutant, because other rules have the same effect a little later:
 //! - Helping lagging peers. Certificates are resent anyway, and each node forwards them when it enters a view.
@@ -71,7 +71,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "timers-off",
-        breaks: "a view without progress is never given up",
+        breaks: "a node never abandons a view that makes no progress",
         patches: &[Patch {
             file: "core/enter.rs",
             find: "if is_given_up || self.safety.locked_up_to(self.view) >= self.view {",

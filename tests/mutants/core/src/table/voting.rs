@@ -84,7 +84,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "v2-height-unchecked",
-        breaks: "V2: the height need not be the parent's plus one",
+        breaks: "V2: a block's height is not checked against its parent's",
         patches: &[
             Patch {
                 file: "core/vote.rs",
@@ -114,7 +114,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "v2-outdated-accepted",
-        breaks: "V2: a block dated far into the past gets a vote",
+        breaks: "V2: a node votes for a block dated far in the past",
         patches: &[Patch {
             file: "core/vote.rs",
             find: "header.time_ms < oldest_ms",
@@ -184,7 +184,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "v3-roots-not-compared",
-        breaks: "V3: a block counts as valid although its header's roots differ from the executed ones",
+        breaks: "V3: a block counts as valid although its header's roots differ from those computed by execution",
         patches: &[
             Patch {
                 file: "core/check.rs",
