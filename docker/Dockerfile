@@ -1,5 +1,5 @@
-# The node image: one static binary, and an empty folder from which Docker initializes the volume. It has no shell and
-# no other program.
+# The node image: one static binary, and an empty folder from which Docker initializes the volume. The image has no
+# shell and no other program.
 #
 # `docker/build` prepares the build context: `root/`, with the binary at its path in the image, and the empty folder
 # `volume/`.

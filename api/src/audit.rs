@@ -25,7 +25,7 @@ pub enum AuditCategory {
     Connect,
     /// A submission of batches.
     Write,
-    /// SQL, or any other read.
+    /// An SQL query, or any other read request.
     Query,
     /// A request to the admin port.
     Admin,

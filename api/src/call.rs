@@ -59,7 +59,7 @@ impl Call {
         Self { query: self.query.percent_encoded(), ..self.clone() }
     }
 
-    /// A link to this request, with some parameters changed.
+    /// The URL of this request, with some parameters changed.
     pub(crate) fn link(&self, changes: &[(&str, &str)]) -> String {
         self.link_to(&self.path, changes)
     }

@@ -1,4 +1,4 @@
-//! Signals the server's shutdown to tasks that would otherwise run forever.
+//! Tells tasks that would otherwise run forever that the server is shutting down.
 
 use tokio::sync::watch;
 
@@ -6,7 +6,7 @@ use tokio::sync::watch;
 pub(crate) struct Closing(watch::Receiver<bool>);
 
 impl Closing {
-    /// The shutdown begins when the sender sends `true` or is dropped.
+    /// The shutdown begins when the returned sender sends `true` or is dropped.
     pub(crate) fn new() -> (watch::Sender<bool>, Self) {
         let (begin, begun) = watch::channel(false);
         (begin, Self(begun))

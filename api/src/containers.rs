@@ -67,7 +67,7 @@ pub enum ContainerError {
     InvalidName(String),
     #[error("{0}")]
     InvalidKey(String),
-    #[error("the start of the page is not a position in this list")]
+    #[error("the paging start position is not valid for this list")]
     InvalidStart,
     #[error(transparent)]
     Read(#[from] ReadError),

@@ -105,7 +105,7 @@ impl BlockDelta {
         })
     }
 
-    /// The message that announces the block's commit. It contains no changes.
+    /// The message that announces the block's commit. It does not list the state changes.
     pub(crate) fn commit(&self) -> String {
         to_line(&CommitShape {
             block_id: self.id,

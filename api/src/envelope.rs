@@ -57,7 +57,7 @@ impl<T: Serialize> Envelope<T> {
         Self { head: Some(head), ..self }
     }
 
-    /// Adds the lowest height whose state is still kept.
+    /// Adds a field that gives the lowest height whose state is still kept.
     pub(crate) fn oldest_state(self, height: u64) -> Self {
         Self { oldest_state: Some(height.to_string()), ..self }
     }

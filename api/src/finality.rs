@@ -7,7 +7,7 @@ use crate::committed::header_at;
 use crate::error::{ApiResult, ErrorKind};
 use crate::shared::ApiContext;
 
-/// The maximum number of headers in the evidence for a block. This is ample: a committee that is making progress never
+/// The maximum number of headers in a block's finality proof. This is ample: a committee that is making progress never
 /// goes more than a few blocks without a finalization.
 const HEADERS: u64 = 256;
 

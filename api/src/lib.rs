@@ -1,6 +1,6 @@
 //! The node's REST interface. Its routes, envelopes and errors are compatible with clients of Hyperledger Sawtooth 1.x.
 //!
-//! This crate handles REST and committed data, and does not depend on consensus. It submits batches to a
+//! This crate serves committed data over REST, and does not depend on consensus. It submits batches to a
 //! [`BatchIntake`], and reads everything else through [`ledger::Reader`]. [`ApiLimits`] bounds the memory and CPU time
 //! that clients can consume.
 //!

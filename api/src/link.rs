@@ -64,7 +64,7 @@ fn forwarded<'a>(headers: &'a HeaderMap, key: &str, header: &str) -> Option<&'a 
     found.filter(|value| !value.is_empty())
 }
 
-/// The first value of a key in a `Forwarded` header.
+/// The first value that a `Forwarded` header gives for `key`.
 fn forwarded_pair<'a>(header: &'a str, key: &str) -> Option<&'a str> {
     let mut rest = header;
     loop {

@@ -27,7 +27,7 @@ pub(crate) trait InBlock: Listed + Sized {
     fn find(reader: &Reader, id: &Self::Id) -> Result<Option<Self>, ReadError>;
 }
 
-/// One page of the list of all items in the chain up to and including the pinned block.
+/// Returns one page of a list that covers the chain up to and including the pinned block.
 ///
 /// # Errors
 /// `PagingInvalid` if the page starts at an id that is not in these blocks.

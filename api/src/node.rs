@@ -76,7 +76,7 @@ pub struct NodeStatus {
     pub is_quorum_heard: bool,
     /// How many more validators can fail, in the worst case, without loss of the quorum. `None` if there is no quorum.
     pub may_fail: Option<usize>,
-    /// Validators with a proven equivocation.
+    /// The validators that are proven to have equivocated.
     pub offenders: Vec<Offender>,
     /// `None` unless the node is a replica.
     pub following: Option<Following>,
@@ -132,22 +132,22 @@ pub struct Transition {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum TransitionStage {
-    /// Joining: the node does not have all blocks yet, or is not yet connected to its peers.
+    /// Joining: the node has no seat and is not yet part of any agreed change.
     Waits,
     /// Joining: the node is still missing some blocks or some links to its peers.
     Follows,
-    /// Joining: the node has declared itself ready, and waits for other nodes.
+    /// Joining: the node has declared itself ready and is waiting for other nodes to do so.
     Ready,
     /// Leaving: the next committee may still need blocks from the node.
     Serves,
-    /// Leaving: the node may be switched off.
+    /// Leaving: it is now safe to shut the node down.
     Done,
 }
 
 /// The state of a replica.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Following {
-    /// An upper bound on the replica's lag: no final block that it is missing is older than this.
+    /// An upper bound on the replica's lag: the replica has every final block that is older than this.
     pub behind_ms: u64,
     pub sources: Vec<FollowedSource>,
 }
@@ -167,8 +167,8 @@ pub struct Link {
     /// The validator's address, for example `tcp://127.0.0.1:8102`.
     pub endpoint: String,
     pub is_up: bool,
-    /// Why the link is down. If the link is up, why this node cannot dial the peer itself. `None` if no problem is
-    /// known.
+    /// Why the link is down or, if the link is up, why this node's own attempts to dial the peer fail. `None` if no
+    /// problem is known.
     pub trouble: Option<String>,
     /// The validator's last report. `None` while the link is down.
     pub heartbeat: Option<PeerReport>,
@@ -223,7 +223,7 @@ pub struct Offender {
     pub name: String,
     /// The validator's id as in `/topology`, for example `c1-1`.
     pub validator: String,
-    /// The view of the first statement.
+    /// The view number in the first of the two conflicting statements.
     pub view: String,
 }
 

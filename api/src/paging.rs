@@ -14,8 +14,8 @@ use crate::query::PageRequest;
 /// A filter for the items of a list.
 pub(crate) struct ListFilter<'a, T> {
     pub(crate) accepts: &'a dyn Fn(&T) -> bool,
-    /// The time allowed for filtering. When it runs out, the page ends, even if it is empty, and links to the first
-    /// unexamined item.
+    /// The time allowed for filtering. When the time runs out, the page is returned as it is, even if empty, with a
+    /// link to the first unexamined item.
     pub(crate) time_limit: Duration,
 }
 

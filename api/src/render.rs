@@ -12,7 +12,7 @@ pub fn block(block: &Block, topology: &Topology) -> Option<Value> {
     serde_json::to_value(BlockShape::of(block, topology).ok()?).ok()
 }
 
-/// A receipt, as in `/receipts`.
+/// Renders a receipt in the format that `/receipts` returns.
 pub fn receipt(receipt: &Receipt) -> Value {
     // Serialization fails only on non-string map keys, and a receipt has none.
     serde_json::to_value(ReceiptShape::of(receipt)).unwrap_or_default()

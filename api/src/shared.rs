@@ -19,7 +19,7 @@ use crate::node::{FinalitySource, NodeDescription, StatusSource};
 use crate::runs::RunSource;
 use crate::sql::SqlSource;
 
-/// The number of bytes per permit of a memory semaphore.
+/// The number of bytes that each permit of a memory semaphore represents.
 const PERMIT_BYTES: usize = 1024;
 
 /// Everything that the API needs from the node. Cheap to clone.
@@ -101,7 +101,7 @@ impl ApiContext {
         permit.map_err(|_closed| ErrorKind::Busy.into())
     }
 
-    /// Reserves a slot for a subscriber, or returns `TooManyStreams` if there is none.
+    /// Reserves a slot for a subscriber, or returns `TooManyStreams` if no slot is free.
     pub(crate) fn stream_slot(&self) -> ApiResult<OwnedSemaphorePermit> {
         let slot = Arc::clone(&self.streams).try_acquire_owned();
         slot.map_err(|_full| ApiError::limit(ErrorKind::TooManyStreams, self.limits.streams))

@@ -12,7 +12,7 @@ use crate::error::{ApiError, ErrorKind};
 pub type SqlFuture<'a, T> = Pin<Box<dyn Future<Output = Result<T, SqlError>> + Send + 'a>>;
 
 pub trait SqlSource: Send + Sync + 'static {
-    /// Runs a query against data that is up to date at least to the block at `height`. Dropping the future aborts the
+    /// Runs a query against data that includes at least the blocks up to `height`. Dropping the future aborts the
     /// query.
     fn select(&self, request: SqlRequest, format: SqlFormat, height: u64) -> SqlFuture<'_, SqlAnswer>;
 

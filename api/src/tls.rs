@@ -19,7 +19,7 @@ pub enum TlsError {
     Certificate(String),
     #[error("no private key: {0}")]
     Key(String),
-    /// The key does not belong to the certificate, or its type is not supported.
+    /// The key does not belong to the certificate, or the key type is not supported.
     #[error("cannot use the key with the certificate: {0}")]
     Pair(#[from] rustls::Error),
 }

@@ -211,7 +211,7 @@ impl BlockTree {
         self.by_id.values().any(|block| block.is_final)
     }
 
-    /// The next block to decide among those that arrived in a run: the one whose parent is the head.
+    /// Among the blocks that arrived in a run, the next one to decide: the block whose parent is the head.
     pub(crate) fn next_final(&self) -> Option<BlockId> {
         let follows = |block: &TrackedBlock| block.is_final && block.header().parent == self.head.id;
         self.by_id.iter().find(|(_, block)| follows(block)).map(|(id, _)| *id)

@@ -93,9 +93,9 @@ pub enum Effect {
     Abandon { block: BlockId },
     /// A view begins. `Core::status` has the details.
     EnterView { view: u64, leader: ValidatorId },
-    /// Stop the node for inspection: its data contradicts a certificate. No effects follow.
+    /// Stop the node so that an operator can inspect it: its data contradicts a certificate. No further effects follow.
     Halt {
-        /// Describes the contradiction to the operator.
+        /// A description of the contradiction, intended for the operator.
         reason: String,
         /// The certificates that prove the contradiction.
         certificates: Vec<Certificate>,

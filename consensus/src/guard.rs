@@ -46,7 +46,7 @@ impl Incarnation {
     }
 }
 
-/// How far a node can trust its vote store before it asks any peer.
+/// How much a node can trust its vote store at startup, when it has not yet asked any peer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Standing {
     /// The store and `vote-generation` agree. The store has all votes, unless both were reverted to older copies

@@ -4,7 +4,7 @@
 pub enum Ignored {
     /// The view or height is already decided, or the answer came too late.
     Stale,
-    /// Already known.
+    /// The input is already known.
     Duplicate,
     /// The input is too far ahead of this node to be kept.
     TooFarAhead,

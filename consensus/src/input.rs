@@ -73,7 +73,7 @@ pub enum Input {
     Persisted(PersistId),
     /// The block store is synced up to this height, so the vote store's copies of those blocks can be deleted.
     BlockDurable { height: u64 },
-    /// The members changed the delay estimates.
+    /// The members have changed the network's timing settings.
     Timing(Timing),
     /// The peers whose links are up when a running node enters an epoch. Without this input, the new core would
     /// consider all peers unreachable at first.

@@ -41,7 +41,7 @@ pub enum RecordKey {
         epoch: u64,
         view: u64,
     },
-    /// A block that may not be durable in the block store yet.
+    /// A block that might not yet be durable in the block store.
     Body {
         block: BlockId,
     },

@@ -44,8 +44,8 @@ pub(crate) struct Safety {
     /// therefore sign nothing in this epoch, and must not overwrite the floor's record (V6).
     has_left_epoch: bool,
     silence: Silence,
-    /// This node may have lost the votes that it cast in views up to this one, and it never signs in those views again.
-    /// Receiving one of those lost votes from a peer therefore does not trigger the rollback guard again.
+    /// The highest view in which this node may have cast votes that it has lost. The node never signs in this or an
+    /// earlier view again, so receiving one of those lost votes from a peer does not retrigger the rollback guard.
     forgiven: u64,
     proposed: BTreeMap<u64, BlockId>,
     notarized: BTreeMap<u64, Vote>,
@@ -186,8 +186,8 @@ impl Safety {
         self.votes(kind).contains_key(&view)
     }
 
-    /// A NULLIFY that ends at `view` may cover only views above the returned one. The result is the highest of the
-    /// floor, the rollback guard's bound, and the last view up to `view` in which this node signed FINALIZE.
+    /// Returns the highest of the floor, the rollback guard's bound, and the last view up to `view` in which this node
+    /// signed FINALIZE. A NULLIFY that ends at `view` may cover only views above the result.
     pub(crate) fn locked_up_to(&self, view: u64) -> u64 {
         let locked = self.finalized.range(..=view).next_back().map_or(0, |(view, _)| *view);
         let bound = match self.silence {

@@ -37,7 +37,8 @@ pub enum Operator {
     Silent,
     /// Votes may be missing: the store was restored or is damaged.
     Restored,
-    /// The store has all votes, whatever the startup check finds. If this claim is wrong, the node may equivocate.
+    /// The operator declares that the store has all votes, regardless of what the startup check finds. If this is
+    /// wrong, the node may equivocate.
     Trusts,
 }
 

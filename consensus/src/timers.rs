@@ -54,7 +54,7 @@ impl Timers {
         self.armed_ms = is_needed.then(|| self.armed_ms.unwrap_or(now_ms));
     }
 
-    /// The deadline for receiving a proposal, after which this node gives up the view.
+    /// The deadline for receiving a proposal. After the deadline, this node gives up on the view.
     pub(crate) fn proposal_deadline(&self) -> Option<u64> {
         self.after_arming(4)
     }
@@ -64,7 +64,8 @@ impl Timers {
         self.after_arming(8)
     }
 
-    /// The deadline for the tip to become final. If the tip misses it, a child block is needed to finalize the tip.
+    /// The deadline for the tip to become final. If the tip is not final by then, a child block is needed to finalize
+    /// it.
     pub(crate) fn tip_deadline(&self) -> u64 {
         self.entered_ms.saturating_add(2 * self.delta_ms())
     }

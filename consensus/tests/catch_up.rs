@@ -49,8 +49,8 @@ fn committed(effects: &[Effect]) -> Vec<u64> {
     effects.iter().filter_map(height).collect()
 }
 
-/// Answers each `CheckStored` until none is left. A block is valid if its body is `BODY`. Returns the committed
-/// heights.
+/// Answers `CheckStored` effects until none is left, treating a block as valid if its body is `BODY`. Returns the
+/// committed heights.
 fn execute_all(node: &mut Subject) -> Vec<u64> {
     let mut heights = Vec::new();
     loop {

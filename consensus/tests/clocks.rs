@@ -9,7 +9,7 @@ use ledger_types::BlockHeader;
 use ledger_types::certificate::VoteKind;
 
 const HOUR_MS: u64 = 3_600_000;
-/// After the network has been idle for this long, a block with a timestamp just after its parent's is too old.
+/// After the network has been idle for this long, a timestamp just after the parent block's is too old for a new block.
 const IDLE_MS: u64 = 20_000;
 
 /// A node that leads none of the first four views in a seven-node network.

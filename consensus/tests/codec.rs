@@ -46,7 +46,7 @@ fn certificates() -> impl Strategy<Value = Certificate> {
         let from_view = |from: u64| if certified.statement(from).is_some() { from } else { view };
         let vote = |(from, signature)| CertificateVote { from_view: from_view(from), signature };
         let votes = votes.into_iter().map(|(signer, part)| (signer, vote(part)));
-        Certificate::new(epoch, certified, votes).expect("the signers fit in a certificate")
+        Certificate::new(epoch, certified, votes).expect("the signers should fit in a certificate")
     })
 }
 

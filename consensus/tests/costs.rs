@@ -9,7 +9,7 @@ use ledger_types::ValidatorId;
 use ledger_types::codec::CodecError;
 use ledger_types::limits::BLOCK_BYTES;
 
-/// Returns a node that leads none of views 1 to 3, along with the leader of view 2.
+/// Returns a node that is not the leader of view 1, 2 or 3. Also returns the id of the leader of view 2.
 fn follower() -> (Subject, ValidatorId) {
     let node = Subject::new(&[4], |committee, place| (1..=3).all(|view| committee.leader(view) != place));
     let leader = node.committee.leader(2);

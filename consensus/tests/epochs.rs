@@ -92,8 +92,8 @@ fn e2_a_node_whose_floor_is_in_a_later_epoch_only_follows() {
 fn e3_a_repeated_vote_comes_with_the_notarization_that_peers_may_have_missed() {
     let (mut node, boundary) = before_boundary();
     node.hear_block(&boundary);
-    // Let view 1 time out, so that the node sends no FINALIZE. Otherwise it would resend the notarization because of
-    // the FINALIZE, not just because of the repeated vote.
+    // Let view 1 time out, so that the node sends no FINALIZE. A FINALIZE would also make it resend the notarization,
+    // and the test must show that the repeated vote alone does so.
     assert_eq!(node.wait(1_000).first(), Some(&(Nullify, 1)));
     node.hear(notarization(&node, &boundary, 1));
     node.hear(nullification(&node, 2));

@@ -336,7 +336,7 @@ fn a_nullify_never_reaches_down_to_the_bound() {
 #[test]
 fn an_answer_to_an_earlier_question_does_not_count() {
     let mut node = node(Standing::Current);
-    let first = node.question.expect("a guard request was sent");
+    let first = node.question.expect("the node should have sent a guard request");
     hear_answers(&mut node, &Answer::NEW, 3);
     node.wait(10);
     let lost = node.vote(node.own, Statement::Nullify { from_view: 1, view: 1 });

@@ -116,7 +116,10 @@ fn crash_at(crash: u64, is_written: bool) -> bool {
     assert_eq!(world.nodes[0].height(), 12, "crash {crash}, written: {is_written}");
     world.assert_safe();
     let nullified = |message: &Message| matches!(message, Message::Vote(vote) if matches!(vote.statement, Statement::Nullify { .. }));
-    assert!(!world.sent.iter().any(|(_, message)| nullified(message)), "a crash must not nullify a view");
+    assert!(
+        !world.sent.iter().any(|(_, message)| nullified(message)),
+        "a crash must not lead to a NULLIFY vote"
+    );
     has_crashed
 }
 

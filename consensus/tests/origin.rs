@@ -1,4 +1,4 @@
-//! Tests a node that does not yet have the origin, the block to which its network was rolled back (SPEC 3.15).
+//! Tests a node that does not yet have the origin (the block to which its network was rolled back; SPEC 3.15).
 
 mod common;
 

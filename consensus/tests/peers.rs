@@ -244,7 +244,7 @@ fn a_returning_quorum_resets_the_delay_estimate() {
     node.wait(7_000);
     assert!(!node.core.status().is_quorum_heard);
     node.hear(node.heartbeat(heard[0], 20, 0, 0));
-    assert_eq!(node.core.status().delta_ms, slow_ms, "two of four nodes are not a quorum");
+    assert_eq!(node.core.status().delta_ms, slow_ms, "two of four nodes must not count as a quorum");
     node.hear(node.heartbeat(heard[1], 20, 0, 0));
     assert_eq!((node.core.status().is_quorum_heard, node.core.status().delta_ms), (true, 50));
 }

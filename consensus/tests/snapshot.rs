@@ -127,7 +127,7 @@ fn another_run_with_the_same_key_means_lost_vote_history() {
     node.restart(Standing::Current);
     answer(&mut node, &Answer::NEW);
     node.hear_from(node.own, Message::GuardRequest(echoed));
-    assert!(!has_lost_votes(&node), "a request from its previous incarnation must not activate the guard");
+    assert!(!has_lost_votes(&node), "the node's own pre-restart request must not activate the guard");
     node.restart(Standing::Current);
     answer(&mut node, &Answer::NEW);
     node.hear_from(node.own, Message::GuardRequest(echoed));
@@ -177,7 +177,7 @@ fn a_foreign_run_shown_again_after_recovery_changes_nothing() {
     let peer = node.others()[0];
     node.hear(node.guard_answer(peer, shown.clone()));
     assert!(has_lost_votes(&node));
-    let second = node.question.expect("a guard request was sent");
+    let second = node.question.expect("the node should have sent a guard request");
     answer(&mut node, &shown);
     assert!(!has_lost_votes(&node), "the guard must be lifted once enough peers have answered");
     for question in [first, second] {

@@ -49,7 +49,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B of free disk space"
-          description: "Below 32 MiB the node stops voting. To recover, free some space and restart it."
+          description: "Below 32 MiB the node stops voting. To recover, free some space and restart the node."
 
       - alert: DgtLastSpareValidator
         expr: dgt_validators_heard < dgt_validators and dgt_validators_heard <= dgt_quorum
@@ -120,7 +120,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The pool of {{ $labels.instance }} is nearly full"
-          description: "Clients send more than the network can commit, or nothing is committed. When the pool is full, clients get HTTP 429."
+          description: "Batches arrive faster than they are committed, or commits have stopped. When the pool is full, clients get HTTP 429."
 
       - alert: DgtDiskFillsUp
         expr: predict_linear(dgt_disk_free_bytes[6h], 259200) < 268435456 and dgt_disk_free_bytes offset 3h > 0
@@ -160,7 +160,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} drops frames because another validator is too slow"
-          description: "The validator or the connection to it is too slow. Dropped data is requested again."
+          description: "The other validator, or the connection to it, is too slow. Dropped data is requested again."
 
       - alert: DgtNetworkIdsDiffer
         expr: count(count by (network_id) (dgt_node)) > 1

@@ -67,7 +67,7 @@ fn delta_max_ms() -> u64 {
 }
 
 impl NetworkSettings {
-    /// Settings for a new network, with a threshold of 1 and defaults that suit a single site.
+    /// Settings for a new network, with an approval threshold of 1 and defaults that suit a single site.
     pub fn new(authorized_keys: Vec<PublicKey>) -> Self {
         Self {
             authorized_keys,

@@ -18,7 +18,7 @@ const EXAMPLE_2X4: &str = include_str!("../networks/example-2x4.toml");
 /// Derives one of the example networks' private keys, as described at the top of the example files.
 fn example_key(purpose: &str) -> PrivateKey {
     let secret = sha256(&[b"dgt example key: ", purpose.as_bytes()]);
-    PrivateKey::from_bytes(Curve::Ed25519, secret.0).expect("any 32 bytes are an ed25519 key")
+    PrivateKey::from_bytes(Curve::Ed25519, secret.0).expect("any 32 bytes should be a valid key")
 }
 
 fn ed25519(key: &PrivateKey) -> VoteKey {
@@ -49,13 +49,13 @@ fn settings(keys: usize, threshold: u32) -> NetworkSettings {
 
 fn network(shape: &[usize], keys: usize, threshold: u32) -> NetworkFile {
     NetworkFile::new("test", 1_767_225_600_000, settings(keys, threshold), clusters(shape))
-        .expect("a valid network")
+        .expect("the network should be valid")
 }
 
 /// The state after executing the batches of block 0.
 fn executed(file: &NetworkFile) -> MemoryContext {
     let mut context = MemoryContext::new(file.time_ms());
-    for batch in file.batches().expect("a valid genesis") {
+    for batch in file.batches().expect("building the genesis batches should succeed") {
         for transaction in &batch.transactions {
             context.apply(&registry(), transaction).expect("each genesis transaction should succeed");
         }

@@ -80,7 +80,7 @@ mod tests {
         assert_eq!(machine(&[MEMORY, unified, own]), Some(ALL));
         let above = ("sys/fs/cgroup/a.slice/memory.max", "1073741824\n");
         assert_eq!(machine(&[MEMORY, unified, own, above]), Some(1 << 30));
-        // A Docker container sees its own group as the root.
+        // A Docker container sees its own cgroup as the root cgroup.
         let container = ("sys/fs/cgroup/memory.max", "536870912\n");
         assert_eq!(machine(&[MEMORY, unified, container]), Some(1 << 29));
     }

@@ -63,7 +63,7 @@ impl ReadyBatches {
         self.of_peers.remove(&arrival);
     }
 
-    /// The oldest batch of each source.
+    /// The oldest batch from clients and the oldest batch from peers.
     fn first(&self) -> impl Iterator<Item = &BatchId> {
         self.of_clients.values().take(1).chain(self.of_peers.values().take(1))
     }
@@ -248,8 +248,8 @@ impl Pool {
         here.map(|pooled| now_ms.saturating_sub(pooled.since.ms)).collect()
     }
 
-    /// Removes the batches that a committed block contains or rejects, and wakes the batches that wait for one of the
-    /// block's transactions.
+    /// Removes the batches that a committed block contains or rejects, and wakes the batches that were waiting for one
+    /// of the block's transactions.
     pub fn remove_decided(&self, block: &Block) {
         let mut inner = self.inner.lock();
         block.entries.iter().for_each(|entry| inner.remove(&entry.batch_id()));
@@ -458,7 +458,7 @@ mod tests {
         assert_eq!(
             candidate_ids(&pool),
             ids(&[&second, &first]),
-            "expected arrival order: checking the dependency order is left to the block builder"
+            "candidates should be in arrival order; only the block builder checks dependencies"
         );
         assert_eq!(pool.missing_dependency(&second.id), None);
         pool.defer(&[second.id], &ledger.reader()).unwrap();

@@ -159,7 +159,7 @@ impl Reader {
         let mut batch = self.batch_at(place.batch)?;
         let index = place.index as usize;
         if index >= batch.transactions.len() {
-            return Err(self.damaged(place.height(), format!("the index places {id} outside its batch")));
+            return Err(self.damaged(place.height(), format!("the index entry of {id} is out of range")));
         }
         Ok(Some(batch.transactions.swap_remove(index)))
     }

@@ -180,14 +180,15 @@ pub(crate) fn commit(ledger: &Ledger, batches: &[Verified<Batch>]) -> Arc<Execut
     executed
 }
 
-/// A batch that puts several values. Each pair is a number for [`address`] and the value to put at that address.
+/// A batch that stores several values. Each pair holds a number, which [`address`] turns into an address, and the value
+/// to store there.
 pub(crate) fn several(puts: &[(u32, &[u8])]) -> Verified<Batch> {
     let puts: Vec<_> = puts.iter().map(|(number, value)| (address(*number), *value, &[][..])).collect();
     batch(&puts)
 }
 
-/// The batches of a short sample chain, one list per block after genesis. The chain includes repeated rejections,
-/// deletes and an empty block.
+/// The batches of a short sample chain, one list per block after genesis. The chain includes deletions, repeated
+/// rejections and an empty block.
 pub(crate) fn history() -> Vec<Vec<Verified<Batch>>> {
     let refused = || put(9, b"refuse");
     vec![

@@ -56,7 +56,7 @@ pub(crate) fn create_incremental(
     while height < target {
         progress(blocks("writing", height - first, target - first))?;
         let Some((file, last)) = export_runs(ledger, lineage, set.folder(), height, target)? else {
-            // The newest blocks may have been finalized by a descendant that is not committed yet. Leave them for the
+            // The newest blocks may be final only through a descendant that is not committed yet. Leave them for the
             // next backup set.
             let is_pending = finalization(ledger.consensus(), height + 1)?.is_some();
             ensure!(is_pending, "the node has no certificate for block {}; create a full set", height + 1);

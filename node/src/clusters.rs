@@ -28,7 +28,8 @@ fn spare_in(topology: &Topology, cluster: u16) -> usize {
     (1..=quorum.shape()[index]).take_while(is_met_without).count()
 }
 
-/// Lists how many nodes of each cluster may be down if all other nodes are up, for example `a: 1 of 4, b: 0 of 2`.
+/// For each cluster, lists how many of its nodes may be down without losing the quorum, if all other nodes are up. For
+/// example: `a: 1 of 4, b: 0 of 2`.
 pub(crate) fn spare(topology: &Topology) -> String {
     let of_cluster = |(index, cluster): (u16, &Cluster)| {
         format!("{}: {} of {}", cluster.name, spare_in(topology, index), cluster.size())
@@ -36,7 +37,7 @@ pub(crate) fn spare(topology: &Topology) -> String {
     occupied(topology).map(of_cluster).collect::<Vec<_>>().join(", ")
 }
 
-/// How many nodes can fail without the loss of the quorum, whichever nodes they are.
+/// How many nodes can fail, in the worst case, without breaking the quorum.
 pub(crate) fn spare_anywhere(topology: &Topology) -> usize {
     Quorum::of(topology).may_fail(topology.validators().map(|(id, _)| id)).unwrap_or(0)
 }

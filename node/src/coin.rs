@@ -11,8 +11,8 @@ use txfamilies::dec::{
     RecordKind, RecordName,
 };
 
-/// An account's response lists at most this many holds and this many tokens. A limit is needed because anyone can send
-/// any number of tokens to an account.
+/// The response for an account lists at most this many holds and this many tokens. A limit is needed because anyone can
+/// send any number of tokens to an account.
 const LISTED: usize = 1_000;
 
 pub(crate) struct DecRecords;

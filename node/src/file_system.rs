@@ -53,9 +53,9 @@ impl FileSystemKind {
         let data = data.display();
         match self {
             Self::Disk => None,
-            Self::Remote(name) => {
-                Some(format!("{data} is on a network file system ({name}), which can damage its files"))
-            }
+            Self::Remote(name) => Some(format!(
+                "{data} is on a network file system ({name}), which can damage the node's files"
+            )),
             Self::Fuse => Some(format!(
                 "{data} is on a userspace file system (FUSE): if its files are on another \
                  machine, as with sshfs or GlusterFS, they can be damaged"

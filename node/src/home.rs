@@ -74,7 +74,7 @@ impl Home {
     }
 
     /// The user and group that own the node's folder. Exception: if root owns the folder, and `keys` and `data` have
-    /// the same owner, returns their owner. This is typical when the two are mount points.
+    /// the same owner, returns their owner. This case is typical when `keys` and `data` are mount points.
     pub(crate) fn owner(&self) -> Option<(u32, u32)> {
         let of = |path: &Path| std::fs::metadata(path).ok().map(|found| (found.uid(), found.gid()));
         let [home, keys, data] = [of(&self.root), of(&self.keys()), of(&self.data())];

@@ -226,7 +226,7 @@ mod tests {
             assert!(error.contains("bad.priv"), "{error}");
         }
         std::fs::write(&path, "0".repeat(64)).unwrap();
-        assert!(read_private(&path, Curve::Secp256k1).is_err(), "zero is not a secp256k1 key");
+        assert!(read_private(&path, Curve::Secp256k1).is_err(), "a secp256k1 key of zero must be refused");
     }
 
     fn pair(folder: &Path, name: &str, curve: Curve) -> KeyFiles {

@@ -64,7 +64,7 @@ mod tests {
         let mut watch = Watch::default();
         let begin = Instant::now();
         let after = |seconds| begin + Duration::from_secs(seconds);
-        assert_eq!(watch.note(10, 41, begin), None, "a lag this small is normal");
+        assert_eq!(watch.note(10, 41, begin), None, "a lag this small should not be reported");
         let first = watch.note(10, 1_010, begin).unwrap();
         assert_eq!((first.blocks_per_s, first.remaining_s), (0.0, None));
         let next = watch.note(210, 1_010, after(2)).unwrap();

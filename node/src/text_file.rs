@@ -7,7 +7,7 @@ use std::path::Path;
 use anyhow::Context as _;
 use zeroize::Zeroizing;
 
-/// The size limit in bytes, far above that of any handwritten file.
+/// The size limit in bytes. Any handwritten file is far smaller.
 const LARGEST: u64 = 64 << 20;
 
 /// Reads a text file of at most 64 MiB. Errors name the file.
@@ -97,7 +97,10 @@ mod tests {
         assert_eq!(refusal(unmarked), "line 1 is not UTF-8; save the file as UTF-8");
         let cut = &utf16("ab", u16::to_le_bytes)[..5];
         assert!(refusal(cut).contains("save the file as UTF-8"));
-        assert!(refusal(b"\xff\xfe\x00\xd8").contains("save the file as UTF-8"), "unpaired UTF-16 surrogate");
+        assert!(
+            refusal(b"\xff\xfe\x00\xd8").contains("save the file as UTF-8"),
+            "a lone surrogate must fail"
+        );
     }
 
     #[test]

@@ -78,7 +78,7 @@ impl Joined {
 
 impl Drop for Joined {
     fn drop(&mut self) {
-        // Panics are caught inside the thread.
+        // The result of `join` can be ignored, because the thread catches its own panics.
         let _ = self.0.take().map(JoinHandle::join);
     }
 }

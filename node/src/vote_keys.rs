@@ -72,7 +72,7 @@ impl VoteKeys {
             |key: &&StoredVoteKey| self.keys.iter().filter(|it| it.public == key.public).count() == 1;
         if let Some(old) = self.named(CURRENT).filter(is_only_copy) {
             let mut name = format!("{RETIRED}{}", epoch.saturating_sub(1));
-            // The name may be taken, because epoch numbers repeat after a rollback.
+            // The name may already be in use, because epoch numbers repeat after a rollback.
             while self.named(&name).is_some() {
                 name.push_str("-1");
             }
@@ -85,7 +85,7 @@ impl VoteKeys {
         self.remove(&[self.files(NEXT).public, self.files(NEXT).private])
     }
 
-    /// The private key files of all keys except `vote`.
+    /// The private key files of all keys except the current one, which is named `vote`.
     pub(crate) fn rotation_files(&self) -> Vec<PathBuf> {
         self.keys.iter().filter(|key| key.name != CURRENT).map(|key| self.files(&key.name).private).collect()
     }

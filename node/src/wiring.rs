@@ -56,7 +56,7 @@ pub(crate) struct NodeSettings {
     pub(crate) own: Settings,
 }
 
-/// A node that is ready to run: its keys, network file and ledger are open.
+/// A node that is ready to run: its keys and network file are loaded, and its ledger is open.
 pub(crate) struct Node {
     home: Home,
     genesis: Genesis,

@@ -34,7 +34,7 @@ fn main() {
     let ours = at("ours");
     fill(Path::new(&file), records);
     let dgt = binary::dgt().display();
-    println!("{records} records; each time is the fastest of {ROUNDS} runs");
+    println!("{records} records; each timing is the fastest of {ROUNDS} runs");
     let dumps = [format!("mdb_dump -n {file} > {theirs}.dump"), format!("{dgt} dump {file} -o {ours}.dump")];
     compare("dump", &dumps, &[]);
     assert!(

@@ -33,11 +33,11 @@ const STARTS: usize = 5;
 struct Arguments {
     /// Folder in which the chains are kept; missing chains are generated
     folder: PathBuf,
-    /// Chains to measure, as TRANSACTIONSxPAIRS (pairs of block and receipts files), such as 5000000x21; each is
-    /// compared with the first
+    /// Chains to measure, each written as TRANSACTIONSxPAIRS, such as 5000000x21. A pair is a block file and its
+    /// receipts file. Each chain is compared with the first
     #[arg(required = true)]
     chains: Vec<Chain>,
-    /// Generate the chains without measuring
+    /// Generate the chains, but do not measure them
     #[arg(long)]
     generate: bool,
     /// Folder on another file system in which to store closed receipts files, for when the main disk is too small

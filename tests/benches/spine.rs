@@ -51,16 +51,16 @@ fn main() {
     }
     if wanted("state") {
         println!(
-            "state puts (1,000 random keys per block, including Merkle root and LMDB), reads, page check"
+            "state writes (1,000 random keys per block, including Merkle root and LMDB), reads, page check"
         );
         state(&[100_000, 1_000_000]);
     }
     if only.iter().any(|word| word == "large") {
-        println!("state puts, reads and page check with ten million keys");
+        println!("state writes, reads and page check with ten million keys");
         state(&[10_000_000]);
     }
     if wanted("pruned") {
-        println!("state puts, with all but the newest 100 versions pruned");
+        println!("state writes, with all but the newest 100 versions pruned");
         pruned();
     }
 }
@@ -184,7 +184,7 @@ const MEASURED_BLOCKS: usize = 100;
 /// The number of measurements per state size. The median is reported, because the speed of a virtual machine varies.
 const SPANS: usize = 7;
 
-/// A state store that is written the same way the ledger writes it.
+/// A state store that the benchmark writes to in the same way as the ledger does.
 struct StateFile {
     file: File,
     top: Top,

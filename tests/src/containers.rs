@@ -93,7 +93,7 @@ impl Project {
         self.release = release;
     }
 
-    /// The id of a service's container.
+    /// The id of a service's Docker container.
     pub fn container(&self, service: &str) -> String {
         let project = format!("label=com.docker.compose.project={}", self.name);
         let service = format!("label=com.docker.compose.service={service}");
@@ -214,12 +214,12 @@ impl Containers {
         docker(&[command, &self.project.container(self.name(index))]);
     }
 
-    /// A field of `docker inspect` for a node's container.
+    /// Runs `docker inspect` on a node's Docker container and returns the output of the `format` template.
     pub fn inspect(&self, index: usize, format: &str) -> String {
         docker(&["inspect", "--format", format, &self.project.container(self.name(index))])
     }
 
-    /// Recreates a node's container with its existing volume.
+    /// Recreates a node's Docker container, keeping its volume.
     pub fn recreate(&self, index: usize) {
         self.project.compose(&["up", "--detach", "--no-deps", "--force-recreate", self.name(index)]);
     }

@@ -38,7 +38,7 @@ impl Feed {
 
     /// Standard output and standard error so far.
     pub fn output(&self) -> String {
-        std::fs::read_to_string(&self.log).expect("the feed's output")
+        std::fs::read_to_string(&self.log).expect("reading the feed's output")
     }
 
     pub fn await_output(&mut self, words: &str) {
@@ -62,7 +62,7 @@ impl Feed {
 }
 
 impl Drop for Feed {
-    #[allow(clippy::print_stderr, reason = "the output explains a failed test")]
+    #[allow(clippy::print_stderr, reason = "the output helps to diagnose a failed test")]
     fn drop(&mut self) {
         // The process may have ended already.
         let _ = self.process.kill().and_then(|()| self.process.wait());

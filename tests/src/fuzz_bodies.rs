@@ -43,7 +43,7 @@ pub use topology::{topology_change, topology_payload};
 pub struct Body {
     /// The name of the body's function, which is also the name of its cargo-fuzz target.
     pub name: &'static str,
-    /// Decodes any bytes and returns whether they were accepted.
+    /// Decodes arbitrary bytes and returns whether they were accepted.
     pub run: fn(&[u8]) -> bool,
     /// Creates the seeds, all of which `run` accepts.
     pub seeds: fn() -> Vec<Vec<u8>>,

@@ -9,7 +9,7 @@
 //! - Clients: [`client`] calls a node's REST interface, [`load`] creates signed batches, [`crowd`] submits them while
 //!   faults are injected, and [`refusals`] provides a transaction for each kind of rejection.
 //! - Tools: [`lmdb`] runs the distribution's LMDB tools, [`trace`] analyses strace recordings, and [`packages`] and
-//!   [`python`] install their dependencies. [`postgres`] runs a PostgreSQL server.
+//!   [`python`] install what the tests need. [`postgres`] runs a PostgreSQL server.
 //!
 //! [`load_generator`] is the implementation of the binary `load`. `fuzz/` and `tests/fuzz.rs` run [`fuzz_bodies`].
 #![forbid(unsafe_code)]

@@ -35,7 +35,7 @@ pub fn load(dump: &str, file: &Path) {
 /// Like [`load`], for a file that does not exist yet.
 pub fn load_new(dump: &str, file: &Path) {
     let text = file.with_extension("dump");
-    std::fs::write(&text, dump).expect("writing the dump");
+    std::fs::write(&text, dump).expect("failed to write the dump");
     run(Command::new("mdb_load").arg("-n").arg("-f").arg(&text).arg(file)).ok();
     std::fs::remove_file(&text).expect("removing the dump");
     let _ = std::fs::remove_file(lock_of(file));

@@ -14,7 +14,7 @@ use crate::random::Random;
 /// Derives a key from a name.
 pub fn key(curve: Curve, name: &str) -> PrivateKey {
     PrivateKey::from_bytes(curve, sha256(&[name.as_bytes()]).0)
-        .expect("practically every hash is a valid key")
+        .expect("the hash of the name should be a valid key")
 }
 
 /// An intkey transaction that creates the entry `name` with a value.
@@ -42,7 +42,7 @@ fn intkey(verb: Verb, name: &str, value: u32) -> UnsignedTransaction {
 pub struct Load {
     key: PrivateKey,
     prefix: String,
-    /// The indices of the names that have been set.
+    /// The numeric suffixes of the intkey names that have been set.
     names: Range<u64>,
     batches: u64,
     random: Random,

@@ -67,12 +67,15 @@ impl Payer {
     /// The admin of a test network. The admin is the network's only authorized voter.
     pub fn voter_of(net: &Testnet) -> Self {
         let hex =
-            std::fs::read_to_string(net.path().join("keys/admin.priv")).expect("reading the admin's key");
+            std::fs::read_to_string(net.path().join("keys/admin.priv")).expect("cannot read admin.priv");
         let secret =
             data_encoding::HEXLOWER.decode(hex.trim().as_bytes()).expect("the key should be valid hex");
         Self::of(
-            PrivateKey::from_bytes(Curve::Secp256k1, secret.try_into().expect("32 bytes"))
-                .expect("the key file should contain a valid key"),
+            PrivateKey::from_bytes(
+                Curve::Secp256k1,
+                secret.try_into().expect("the key should have 32 bytes"),
+            )
+            .expect("the key file should contain a valid key"),
         )
     }
 

@@ -39,8 +39,8 @@ pub struct Namespaces {
     nodes: usize,
 }
 
-/// Returns the reason why namespaces cannot be created on this machine, or `None` if they can be. Also cleans up after
-/// killed test processes.
+/// Returns the reason why namespaces cannot be created on this machine, or `None` if they can be. Also removes what
+/// killed test processes left behind.
 pub fn obstacle() -> Option<String> {
     if !rustix::process::geteuid().is_root() {
         return Some("network namespaces need root".to_owned());
@@ -133,7 +133,7 @@ impl Namespaces {
         )
     }
 
-    /// Drops all packets from the first to the second node of each pair.
+    /// For each pair of nodes, drops all packets that the first node sends to the second.
     pub fn silence(&self, pairs: &[(usize, usize)], end: End) {
         let mut dropped: BTreeMap<usize, Vec<String>> = BTreeMap::new();
         for &(from, to) in pairs {
@@ -197,7 +197,7 @@ fn owner(name: &str) -> Option<u32> {
 /// Removes a namespace and its interfaces, and kills its processes. Does nothing if the namespace does not exist.
 fn remove(name: &str) {
     for pid in try_ip(&["netns", "pids", name]).stdout.split_whitespace() {
-        let pid = pid.parse().ok().and_then(Pid::from_raw).expect("a process id");
+        let pid = pid.parse().ok().and_then(Pid::from_raw).expect("`ip` should print process ids");
         let _ = kill_process(pid, Signal::KILL);
     }
     try_ip(&["netns", "delete", name]);

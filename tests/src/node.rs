@@ -39,7 +39,7 @@ impl Home {
         Self::within(&folder(), "c1/dgt1")
     }
 
-    /// Returns a home in the subfolder `place` of `folder`, which several nodes share.
+    /// Returns a home in the subfolder `place` of `folder`. Several nodes can share `folder`.
     pub fn within(folder: &Arc<TempDir>, place: impl AsRef<Path>) -> Self {
         Self { folder: folder.clone(), place: place.as_ref().to_owned() }
     }
@@ -55,12 +55,12 @@ impl Home {
         self.folder.path().join(&self.place)
     }
 
-    /// The folder of the four stores.
+    /// The folder that holds the four stores.
     pub fn data(&self) -> PathBuf {
         self.path().join("data")
     }
 
-    /// The path of a store.
+    /// The path of the store file `name`.
     pub fn file(&self, name: &str) -> PathBuf {
         self.data().join(name)
     }
@@ -202,7 +202,8 @@ impl Process {
         let url = url.unwrap_or_else(|| panic!("no API address in {greeting:?}")).trim().to_owned();
         let pid =
             std::fs::read_to_string(self.home.join("data/node.lock")).expect("reading the node's lock file");
-        let pid = pid.trim().parse().ok().and_then(Pid::from_raw).expect("a process id in node.lock");
+        let pid =
+            pid.trim().parse().ok().and_then(Pid::from_raw).expect("node.lock should contain a process id");
         Ok(Node { client: Client::new(&url), process: self, greeting, pid })
     }
 
@@ -220,7 +221,7 @@ impl Process {
 
     /// Kills the process with `kill -9`.
     pub fn kill(mut self) {
-        self.child.kill().expect("killing the process");
+        self.child.kill().expect("cannot kill the process");
         self.ended(String::new());
     }
 
@@ -289,13 +290,13 @@ impl Node {
         self.await_end()
     }
 
-    /// Waits until the node exits on its own and returns its output.
+    /// Waits for the node to exit on its own, then returns the node's output.
     pub fn await_end(mut self) -> Ran {
         self.process.ended(String::new())
     }
 
     pub fn signal(&self, signal: Signal) {
-        kill_process(self.pid, signal).expect("sending the signal");
+        kill_process(self.pid, signal).expect("cannot send the signal");
     }
 
     /// Kills the node with `kill -9` and returns its standard error.
@@ -316,7 +317,7 @@ impl Drop for Node {
 
 /// Creates an empty folder, removed after the test.
 pub fn folder() -> Arc<TempDir> {
-    Arc::new(TempDir::with_prefix("dgt-").expect("creating a temporary folder"))
+    Arc::new(TempDir::with_prefix("dgt-").expect("cannot create a temporary folder"))
 }
 
 /// Reads the lines of a stream on a separate thread, so that the process never blocks on a full pipe.

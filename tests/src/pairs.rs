@@ -27,7 +27,7 @@ impl Layout {
     }
 }
 
-/// Sets the node's file size limit to 1 MiB. The limit takes effect when the node next starts.
+/// Sets the node's `store.file_mib` to 1. The setting takes effect when the node next starts.
 pub fn close_at_every_mib(home: &Home) {
     let folder = home.path().join("etc");
     std::fs::create_dir_all(&folder).expect("creating the folder");

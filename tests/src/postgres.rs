@@ -22,7 +22,7 @@ pub const SUPERUSER: &str = "postgres";
 /// The folder of Debian's PostgreSQL programs.
 pub const PROGRAMS: &str = "/usr/lib/postgresql/15/bin";
 
-/// A server. It stops when this value is dropped or the test process dies.
+/// A PostgreSQL server. It stops when this value is dropped or the test process dies.
 pub struct Postgres {
     // Declared first, so that the server stops before its folder is removed.
     postmaster: Option<Postmaster>,

@@ -35,9 +35,9 @@ impl Random {
         range.start + self.draw() % (range.end - range.start)
     }
 
-    /// An index into a non-empty list.
+    /// A random index into a non-empty list of length `len`.
     pub fn index(&mut self, len: usize) -> usize {
-        usize::try_from(self.below(0..len as u64)).expect("invariant: bounded by a usize length")
+        usize::try_from(self.below(0..len as u64)).expect("invariant: a number below `len` fits in a usize")
     }
 
     /// `true` with a probability of one in `times`.

@@ -54,7 +54,7 @@ struct Script {
 
 /// Encodes a CBOR map. The keys are text, and the values are already CBOR-encoded.
 fn map(entries: &[(&str, &[u8])]) -> Vec<u8> {
-    let mut bytes = vec![0xa0 + u8::try_from(entries.len()).expect("the entry count fits in u8")];
+    let mut bytes = vec![0xa0 + u8::try_from(entries.len()).expect("the entry count should fit in u8")];
     for (key, item) in entries {
         bytes.extend(text(key));
         bytes.extend(*item);
@@ -64,7 +64,7 @@ fn map(entries: &[(&str, &[u8])]) -> Vec<u8> {
 
 /// Encodes a short text in CBOR.
 fn text(text: &str) -> Vec<u8> {
-    [&[0x60 + u8::try_from(text.len()).expect("the length fits in u8")], text.as_bytes()].concat()
+    [&[0x60 + u8::try_from(text.len()).expect("the length should fit in u8")], text.as_bytes()].concat()
 }
 
 impl Script {

@@ -33,7 +33,7 @@ pub fn dgt() -> &'static Path {
 /// Builds the release, which takes a few minutes but happens only once. The release needs its own build folder, because
 /// its crates have the same names as the current ones.
 fn build(program: &Path) {
-    let folder = program.parent().expect("invariant: the program has a folder");
+    let folder = program.parent().expect("invariant: the program's path has a parent folder");
     let source = folder.join("source");
     let target = folder.join("target");
     std::fs::create_dir_all(&source).unwrap_or_else(|error| panic!("{}: {error}", source.display()));
@@ -55,7 +55,7 @@ fn build(program: &Path) {
     let mut cargo = cargo();
     cargo.current_dir(&source).args(["build", "--locked", "--quiet", "--package", "node", "--bin", "dgt"]);
     run(cargo.arg("--target-dir").arg(&target)).ok();
-    std::fs::rename(target.join("debug/dgt"), program).expect("moving the program into place");
+    std::fs::rename(target.join("debug/dgt"), program).expect("failed to move the built program");
     for made in [&source, &target] {
         std::fs::remove_dir_all(made).expect("removing the build files");
     }

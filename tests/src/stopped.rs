@@ -7,8 +7,8 @@ use crate::client::HeadBlock;
 use crate::load::{dec, inc, key, set};
 use crate::node::{Home, Node};
 
-/// Returns a cleanly stopped node and its head. The node has a few blocks. They contain Ed25519 and secp256k1 batches,
-/// some of which were rejected.
+/// Returns a cleanly stopped node and its head. Its chain has a few blocks, with Ed25519 and secp256k1 batches and some
+/// rejected batches.
 pub fn node() -> (Home, HeadBlock) {
     let home = Home::new();
     let node = home.start();

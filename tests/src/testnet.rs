@@ -310,7 +310,7 @@ impl Testnet {
             let heads: Vec<HeadBlock> = running.iter().map(|index| self.client(*index).head()).collect();
             match pending.is_empty() && heads.windows(2).all(|pair| pair[0] == pair[1]) {
                 true => Ok(heads[0].clone()),
-                false => Err(format!("{heads:?}, batches are pending on {pending:?}")),
+                false => Err(format!("heads: {heads:?}; nodes with pending batches: {pending:?}")),
             }
         })
     }

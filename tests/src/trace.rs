@@ -234,8 +234,11 @@ mod tests {
     fn an_effect_before_any_of_the_three_commits_is_detected() {
         let early = |from, to| check(&moved(from, to)).unwrap_err();
         for to in [3, 5, 9, 11] {
-            assert!(early(12, to).contains("the block file is written after"), "block write moved to {to}");
-            assert!(early(13, to).contains("COMMITTED is reported after"), "response moved to {to}");
+            assert!(
+                early(12, to).contains("the block file is written after"),
+                "with the block write at {to}"
+            );
+            assert!(early(13, to).contains("COMMITTED is reported after"), "with the response at {to}");
         }
         assert!(early(13, 12).contains("before the block is readable"));
     }
@@ -251,7 +254,10 @@ mod tests {
             check(&moved(3, 4)).unwrap_err().contains("before its pages are synced"),
             "a sync after the meta page write must be detected"
         );
-        assert!(check(&moved(3, 2)).unwrap_err().contains("before its pages are synced"), "sync too early");
+        assert!(
+            check(&moved(3, 2)).unwrap_err().contains("before its pages are synced"),
+            "must detect an early sync"
+        );
         let mut failed = lines();
         failed[10] = r"7  fdatasync(5</d/pbft_consensus-01.lmdb>)  = -1 EIO (Input/output error)";
         assert!(check(&failed).unwrap_err().contains("before its pages are synced"));

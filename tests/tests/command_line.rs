@@ -1,4 +1,4 @@
-//! The main commands of `dgt`, run as from a shell.
+//! Tests the main commands of `dgt` by running them as a user would in a shell.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 use std::os::unix::fs::PermissionsExt as _;

@@ -182,7 +182,7 @@ fn an_older_block_file_is_refused_until_a_rebuild() {
     let words = ["ahead of the block file", "--rebuild"];
     check_refused(&home, BLOCK, |file| copy(&older.join(BLOCK), file), &words);
     for name in [MERKLE, RECEIPTS] {
-        // Revert all files except `name`, so that only this file is ahead of the block store.
+        // Revert all files except `name` to their older copies, so that only `name` is ahead of the block store.
         copy_files(&older, &home.data());
         copy(&newer.join(name), &home.file(name));
         let refusal = home.refusal();

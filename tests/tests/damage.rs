@@ -240,7 +240,7 @@ fn check_changed_bytes(site: &Site, flips: usize) {
         );
         all_named += named;
     }
-    // Expect only some changes to be reported, because a small file consists mostly of free pages and unused space.
+    // Not every change is reported, because a small file consists mostly of free pages and unused space.
     assert!(all_named > 0);
 }
 
@@ -265,7 +265,7 @@ fn zeroed_missing_and_swapped_pages_are_reported() {
             let what = format!("{} pages {one} and {other} swapped", FILES[file]);
             swapped += usize::from(site.check(file, &changed, &what));
         }
-        eprintln!("{}: {pages} pages; {zeroed} zeroed and {swapped} swapped pages reported", FILES[file]);
+        eprintln!("{}: {pages} pages; detected {zeroed} zeroed pages and {swapped} swaps", FILES[file]);
         for len in [bytes.len() / 2, 2 * PAGE + 100, PAGE, 100] {
             assert!(site.check(file, &bytes[..len], &format!("{} truncated to {len}", FILES[file])), "{len}");
         }

@@ -356,7 +356,7 @@ fn foreign_key(network: &Testnet) {
     pair.iter().for_each(|name| _ = std::fs::copy(kept.join(name), key(0, name)).unwrap());
 }
 
-/// Checks the findings that need a running node: its peers' clock offsets, failed links and a lost quorum.
+/// Checks the findings that need a running node: peer clock offsets, failed links and loss of quorum.
 fn running(network: &mut Testnet) {
     network.start_node(0);
     network.wait_node_ready(0);
@@ -370,7 +370,7 @@ fn running(network: &mut Testnet) {
     wait(network, "c1-4's clock offset is reported and all links are up", off).only(
         "node",
         "warning",
-        &["differ from this one"],
+        &["differ from this node's clock"],
     );
     network.stop(1);
     network.stop(2);

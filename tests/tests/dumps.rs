@@ -72,11 +72,11 @@ struct Place {
 }
 
 impl Place {
-    /// Loads a dump. On success, asserts that the file matches the dump; on failure, that the file is unchanged. Also
-    /// asserts that no other file is left in the folder.
+    /// Loads a dump. If loading succeeds, asserts that the file matches the dump. If it fails, asserts that the file is
+    /// unchanged. In both cases, no other file may be left in the folder.
     fn load(&self, text: &[u8]) -> Result<u64, DumpError> {
         let file = self.folder.path().join("file.lmdb");
-        // Create the file that is to be replaced, unless it is still there after a failed load. This saves time.
+        // Create the file that the load will replace. To save time, reuse the file if a failed load left it in place.
         if let Some(before) = self.before.as_ref().filter(|_| !file.exists()) {
             load(DumpReader::new("before", before.as_bytes()).unwrap(), &file, Replace::No, &mut |_| {})
                 .unwrap();

@@ -116,7 +116,7 @@ fn exports_to_files_are_atomic_and_invalid_ranges_are_refused() {
         let all =
             [&["export", "blocks", "-o", "none", "--home", path.to_str().unwrap()][..], &words].concat();
         let error = home.dgt(all).failed(1);
-        assert!(error.contains(&expected), "{expected} is missing from {error}");
+        assert!(error.contains(&expected), "the error should contain {expected}: {error}");
         assert!(!home.scratch("none").exists() && !home.scratch("none.tmp").exists());
     }
     let node = home.start();

@@ -1,5 +1,5 @@
-//! Tests failures during a node's first start. The node reports a missing file instead of creating it, so that it can
-//! start normally once the problem is fixed.
+//! Tests failures during a node's first start. The node reports a missing file instead of creating it, so that the next
+//! start can succeed once the problem is fixed.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 use std::collections::BTreeMap;

@@ -48,8 +48,8 @@ const MAY_IMPORT: [(&str, &[&str]); 14] = [
     ("mutated-consensus", &["ledger-types"]),
 ];
 
-/// This crate is exempt from the workspace lints. It is mostly generated from the consensus crate, which is already
-/// linted.
+/// The one crate that is exempt from the workspace lints. It is mostly generated from the consensus crate, which is
+/// already linted.
 const IS_GENERATED: &str = "tests/mutants/core";
 
 /// Libraries, and the only crates that may use them.

@@ -169,7 +169,7 @@ fn unsupported_options_and_files_of_a_running_node_are_refused() {
         let words: Vec<Word<'_>> =
             words.iter().map(|word| word as Word<'_>).chain([&file as Word<'_>]).collect();
         let error = ran(under_name(&home, tool), &words).failed(1);
-        assert!(error.contains(expected), "{expected} is missing from {error}");
+        assert!(error.contains(expected), "the error should contain {expected}: {error}");
     }
     assert!(ran(under_name(&home, "mdb_dump"), &[&"-V"]).ok().starts_with("LMDB 0.9"));
     let node = home.start();

@@ -12,7 +12,7 @@ fn a_node_detects_the_memory_limit_of_its_control_group() {
         let metrics = node.client().try_get("/metrics").unwrap().text;
         node.stop();
         let limit = metrics.lines().find_map(|line| line.strip_prefix("dgt_memory_limit_bytes "));
-        limit.unwrap_or_else(|| panic!("no limit in {metrics}")).parse().unwrap()
+        limit.unwrap_or_else(|| panic!("the metrics report no memory limit: {metrics}")).parse().unwrap()
     };
     let home = Home::new();
     assert_ne!(limit_of(Start::new(&home)), LIMIT);

@@ -138,7 +138,7 @@ fn every_node_recommends_a_rollback_when_too_many_are_replaced_at_once() {
     network.check_votes();
 }
 
-/// Replaces all nodes one after the other, without waiting for a replaced node to vote again.
+/// Replaces all nodes one after the other, without waiting for each replacement to start voting.
 fn replace_all_in_haste(is_under_load: bool) {
     let mut network = Testnet::start(1, 4);
     let backups = back_up(&mut network);

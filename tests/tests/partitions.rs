@@ -34,7 +34,7 @@ const CUT_MS: std::ops::Range<u64> = 2_000..12_000;
 const LONGEST_PEACE_MS: u64 = 2_000;
 /// How long a new batch may take to commit on every node after a partition heals.
 const PROGRESS: Duration = Duration::from_secs(10);
-/// How often to poll whether the new batch has committed.
+/// How often to check whether the new batch has been committed.
 const LOOK_EVERY: Duration = Duration::from_millis(20);
 
 /// The ways in which a test can partition the network.
@@ -58,7 +58,7 @@ struct Cut {
     kind: Kind,
     /// (sender, receiver) pairs whose packets are dropped.
     blocked: Vec<(usize, usize)>,
-    /// If set, the partition takes this node's network interface down, and `blocked` is not used.
+    /// If set, the partition takes down the network interface of the node with this index, and `blocked` is not used.
     unplugged: Option<usize>,
     end: End,
     /// Groups of nodes that can still reach each other. Empty if only one direction is blocked.
@@ -210,7 +210,7 @@ impl Scene<'_> {
             match is_quorum(nodes) {
                 false => assert!(
                     matches!(outcome[..], [Outcome::Pending | Outcome::Unknown]),
-                    "{name} reports an outcome without a quorum: {outcome:?}"
+                    "{name} must not report an outcome while its group lacks a quorum: {outcome:?}"
                 ),
                 true if since > PROGRESS => {
                     assert_eq!(
@@ -280,7 +280,8 @@ fn cuts() -> usize {
         .map_or(5, |text| text.parse().expect("DGT_NETWORK_CUTS must be a number"))
 }
 
-/// Runs all partitions. For each one, returns how long a new batch took to commit after the partition healed.
+/// Applies each network partition in turn. For each one, returns how long a new batch took to commit after the
+/// partition healed.
 fn run_partitions(scene: &Scene<'_>, random: &mut Random) -> Result<Vec<Duration>, String> {
     let mut times = Vec::new();
     for number in 0..cuts() {

@@ -30,12 +30,13 @@ use tests::random::Random;
 use tests::workspace;
 use txfamilies::sign_batch;
 
-/// Several clients submit at the same time, so that blocks overlap.
+/// Several clients submit at the same time, so that the processing of consecutive blocks overlaps.
 const CLIENTS: usize = 3;
 /// The number of disk images that are also checked by starting the real binary on them.
 const STARTS: usize = 4;
 
-/// How many power losses to simulate. One sync in `every` is tested, each with `choices` random losses.
+/// How many power losses to simulate. The test picks one sync out of `every`, and simulates `choices` random power
+/// losses during each sync that it picks.
 struct Extent {
     every: usize,
     choices: usize,
@@ -54,13 +55,13 @@ impl Extent {
     }
 }
 
-/// The height at which the recording ends. It is low for `PairPerMib`, where the node starts a new pair of files and
-/// the test simulates a power loss at every sync.
+/// The height at which the recording ends. It is low for `PairPerMib`, because in that layout the node starts a new
+/// pair of files and the test simulates a power loss at every sync.
 fn blocks(layout: Layout) -> u64 {
     if layout == Layout::OnePair { 100 } else { 4 }
 }
 
-/// Submits batches until the chain is long enough. Returns the ids of those reported as committed.
+/// Submits batches until the head reaches height `blocks`. Returns the ids of the batches reported as committed.
 fn submit(client: &Client, mut load: Load, blocks: u64) -> BTreeSet<String> {
     let mut committed = BTreeSet::new();
     while client.head().height < blocks {

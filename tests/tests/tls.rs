@@ -64,8 +64,7 @@ fn healthcheck_works_over_tls() {
     let home = network.home(0);
     let url = network.client(0).url();
     assert!(url.starts_with("https://"), "{url}");
-    // `healthcheck` must work even if `DGT_API_URL` is set, as it is in the Docker containers, where other commands
-    // need it.
+    // `healthcheck` must work even if `DGT_API_URL` is set. The Docker containers set that variable for other commands.
     let mut check = home.command();
     check.arg("healthcheck").arg("--home").arg(home.path()).env("DGT_API_URL", url);
     assert_eq!(run(&mut check).ok(), "ready\n");

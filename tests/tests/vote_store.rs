@@ -11,7 +11,7 @@ use tests::load::{key, set};
 use tests::node::{Home, Node, Start, copy_files};
 use txfamilies::sign_batch;
 
-/// The key under which the vote store keeps the floor. It is in hex, as in an LMDB dump.
+/// The key under which the vote store keeps the floor, written in hex as in an LMDB dump.
 const FLOOR: &str = "06";
 
 fn batch(name: &str) -> proto::Batch {

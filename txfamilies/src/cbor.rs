@@ -1,5 +1,5 @@
-//! A strict decoder for the CBOR maps in payloads and state. It accepts one map with text keys. It rejects duplicate
-//! keys, tags, deep nesting, trailing bytes and floats (except that [`read_tree`] accepts doubles). Decoded values
+//! A strict decoder for the CBOR maps in payloads and state. It accepts a single map with text keys. It rejects tags,
+//! duplicate keys, deep nesting, trailing bytes and floats (except that [`read_tree`] accepts doubles). Decoded values
 //! borrow from the input or copy parts of it, so memory use is bounded by the input's size.
 
 use std::borrow::Cow;
@@ -222,7 +222,7 @@ mod tests {
         assert_eq!(
             read("a161611801"),
             Ok(vec![("a".into(), "Unsigned(1)".into())]),
-            "an overlong encoding of 1"
+            "an overlong encoding of 1 should be accepted"
         );
     }
 

@@ -1,4 +1,4 @@
-//! The state value that bgt and xcert share: a CBOR map from names to protobuf messages.
+//! The format of the state values of both bgt and xcert: a CBOR map from names to protobuf messages.
 
 use std::collections::BTreeMap;
 

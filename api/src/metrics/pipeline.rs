@@ -1,4 +1,4 @@
-//! Metrics of the stages that a transaction passes through. The node's engine reports them as they happen.
+//! Metrics for the stages that a transaction passes through. The node's engine updates them as the events occur.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -17,7 +17,7 @@ use super::views::ViewLog;
 /// A processing stage on the way from a client's request to a readable block.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stage {
-    /// A submitted list waits for a thread and has its signatures verified.
+    /// A submitted batch list waits for a thread, which then verifies its signatures.
     Verify,
     /// A batch waits in the pool until this node executes a block that contains it. Measured once for each block that
     /// contains the batch.

@@ -40,7 +40,7 @@ const GAUGES: &[Read<u64>] = &[
     ("ready", "Whether the node accepts batches", |it| it.is_ready.into()),
     ("fault", "Whether a fault keeps the node out of the network", |it| it.has_fault.into()),
     ("pool_batches", "Batches in the pool", |it| it.status.pool_batches as u64),
-    ("links", "Links to the other validators, up or down", |it| it.status.links.len() as u64),
+    ("links", "Links to other validators, whether established or not", |it| it.status.links.len() as u64),
     ("links_up", "Established links to other validators", |it| it.status.peers().count() as u64),
     ("validators", "Validators in the network", |it| it.validators as u64),
     ("quorum", "Votes needed for a decision", |it| it.status.quorum.into()),
@@ -166,7 +166,7 @@ fn register_links(registry: &mut Registry, links: &[Link]) {
         }
     }
     registry.register("link_up", "Whether the link to a validator is up", up);
-    let about = "Final height that a validator last reported";
+    let about = "Last reported height of a validator's newest final block";
     registry.register("peer_final_height", about, final_heights);
     let about = "How far a validator's clock is ahead of this node's, including the network delay";
     registry.register_with_unit("peer_clock_offset", about, Unit::Seconds, clock_offsets);

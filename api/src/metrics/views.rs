@@ -18,7 +18,7 @@ pub struct ViewRecord {
     /// The height and id of the view's block.
     pub block: Option<(u64, BlockId)>,
     pub proposed: Option<Instant>,
-    /// When this node had received NOTARIZE votes from a quorum of the leader's cluster.
+    /// The time at which this node first had NOTARIZE votes from a quorum of the leader's cluster.
     pub certified: Option<Instant>,
     pub notarized: Option<Instant>,
     pub finalized: Option<Instant>,

@@ -1,4 +1,4 @@
-//! The operations with their parameters, responses and errors.
+//! Describes each API operation: its parameters, responses and errors.
 
 use serde_json::{Value, json};
 
@@ -317,7 +317,7 @@ pub(super) const OPERATIONS: &[Operation] = &[
             AccountInvalid, AccountNotFound]),
     get("/docs", "getDocs", "The API reference as a web page", &[],
         text("text/html", "A self-contained web page."), &[]),
-    get("/events", "getEvents", "Block commits and state deltas as they happen", &[Prefixes, LastEventId],
+    get("/events", "getEvents", "A live stream of block commits and state deltas", &[Prefixes, LastEventId],
         text("text/event-stream",
             "`block-commit` and `state-delta` events. The id of a `state-delta` is the height of the block."),
         &[InvalidStateAddress, TooManyIds, HeightInvalid, TooManyStreams]),
@@ -367,7 +367,7 @@ pub(super) const OPERATIONS: &[Operation] = &[
         text("application/octet-stream", "A run of 1 to 64 blocks, encoded as in ledger/FORMAT.md."),
         &[HeightInvalid, Busy, RunTooLarge]),
     get("/state", "getState", "State values under an address prefix, sorted by address",
-        &[Head, Prefix, Text("from", "The address at which the list begins. Unlike `start`, it need not be in use."),
+        &[Head, Prefix, Text("from", "The address at which the list begins. Unlike `start`, it need not have a value."),
             Start, Limit, Reverse("default"), After],
         json("StateList", "A page of values."),
         &[CountInvalid, PagingInvalid, SortInvalid, InvalidResourceId, InvalidStateAddress, BlockNotFound, StateNotKept,

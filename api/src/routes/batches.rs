@@ -174,7 +174,7 @@ mod tests {
     use super::decode;
     use crate::error::ErrorKind;
 
-    /// A well-formed protobuf batch list whose transactions are empty.
+    /// A well-formed protobuf batch list with the given number of empty transactions.
     fn list(transactions: usize) -> Vec<u8> {
         let batch = proto::Batch {
             transactions: vec![proto::Transaction::default(); transactions],

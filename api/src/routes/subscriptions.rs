@@ -62,7 +62,8 @@ struct Subscription {
     next: u64,
 }
 
-/// The connection must end: the client has disconnected or stopped reading, or a block could not be read.
+/// Signals that the connection must be closed: the client has disconnected or stopped reading, or a block could not be
+/// read.
 struct Gone;
 
 struct Subscriber {

@@ -1,4 +1,4 @@
-//! Server-sent events.
+//! Tests server-sent events.
 
 use std::time::Duration;
 

@@ -124,10 +124,10 @@ impl BatchIntake for Held {
     }
 }
 
-/// A stub for the node's engine that reports the values set by the test.
+/// A stub engine that reports the values set by the test.
 pub(crate) struct Engine {
     pub(crate) fault: Mutex<Option<String>>,
-    /// If set, the reason (such as a lost quorum) why the node refuses batches even though it has no fault.
+    /// If set, the node refuses batches for this reason (such as a lost quorum), even though it has no fault.
     shortage: Mutex<Option<String>>,
     pub(crate) status: Mutex<NodeStatus>,
     pub(crate) certificates: Mutex<BTreeMap<u64, Certificate>>,

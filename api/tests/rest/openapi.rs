@@ -21,7 +21,7 @@ async fn the_description_matches_the_golden_copy() {
     let agreed = std::fs::read_to_string(&golden).unwrap_or_default();
     assert!(
         found == agreed,
-        "the description has changed: run with DGT_BLESS=1 to update {}",
+        "the OpenAPI description has changed: run with DGT_BLESS=1 to update {}",
         golden.display()
     );
 }

@@ -1,4 +1,4 @@
-//! Limits on connections, and how connections end.
+//! Tests the connection limits, and how connections are closed.
 
 use std::time::Duration;
 
@@ -96,7 +96,7 @@ async fn a_shutdown_drops_waiting_requests_after_the_grace_period() {
     node.until_waiting(1).await;
     drop(node.stop.take());
     node.served.take().unwrap().await.unwrap().unwrap();
-    assert!(TcpStream::connect(address).await.is_err(), "the server still accepts connections");
+    assert!(TcpStream::connect(address).await.is_err(), "the server should refuse connections");
     waiting.abort();
 }
 

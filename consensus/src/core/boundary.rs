@@ -19,8 +19,8 @@ impl Core {
         self.ends_epoch(&self.blocks.head().header)
     }
 
-    /// The block that a leader would build on, if that block is a boundary. The candidate's `view` is that of the
-    /// block's newest notarization.
+    /// Returns the block that a leader would build on, but only if it is an epoch boundary. The `view` of the returned
+    /// candidate is the view of the block's newest notarization.
     pub(super) fn open_boundary(&self) -> Option<Candidate> {
         let tip = self.best_parent();
         self.blocks.header(&tip.block).is_some_and(|header| self.ends_epoch(header)).then_some(tip)

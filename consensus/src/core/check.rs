@@ -136,8 +136,8 @@ impl Core {
         self.send(Recipients::One(peer), Message::Request(request));
     }
 
-    /// Whether to accept a proposal from this peer. Once a block has had invalid refs, its proposal is accepted only in
-    /// response to a request.
+    /// Whether to accept a proposal from this peer. Once a block has arrived with invalid refs, its proposal is
+    /// accepted only in response to a request.
     pub(super) fn is_welcome(&mut self, from: ValidatorId, candidate: Candidate) -> bool {
         if candidate.view <= self.safety.floor() && self.is_run_asked() {
             return false;
@@ -192,7 +192,7 @@ impl Core {
         Ok(())
     }
 
-    /// Whether a quorum accepted the block, or it is known to be final.
+    /// Whether the block was accepted by a quorum or is known to be final.
     pub(super) fn is_certified(&self, candidate: Candidate) -> bool {
         self.views.notarization_of(candidate).is_some()
             || self.has_finalization_of(candidate)

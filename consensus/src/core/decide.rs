@@ -55,9 +55,9 @@ impl Core {
         Ok(())
     }
 
-    /// Whether a finalization at or below the floor is needed because the stored finalization for the floor's view is
-    /// damaged. This node cannot just wait for a higher finalization: if the damaged one was for a boundary, no higher
-    /// one will ever come.
+    /// Whether a finalization at or below the floor is needed to replace the damaged one that is stored for the floor's
+    /// view. This node cannot just wait for a higher finalization: if the damaged one was for a boundary, no higher one
+    /// will ever come.
     fn replaces_lost_finalization(&self, candidate: Candidate) -> bool {
         let floor = self.safety.floor();
         let head = &self.blocks.head().header;

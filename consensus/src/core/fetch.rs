@@ -15,7 +15,7 @@ struct Fetch {
     attempts: usize,
     /// The peers that have not answered yet.
     awaited: BTreeSet<ValidatorId>,
-    /// Whether only requested proposals are accepted, because the proposer signed invalid refs.
+    /// Set once the proposer has signed invalid refs. From then on, a proposal is accepted only in reply to a request.
     is_strict: bool,
     /// When to ask the next signer.
     due_ms: u64,

@@ -35,8 +35,8 @@ enum Phase {
     /// The node has lost vote history. It signs nothing until enough voting peers have reported their marks. A peer's
     /// mark is the highest view in which that peer may have signed something.
     Forgot,
-    /// The node cannot prove that its vote store is current. It abstains in all views up to a provisional bound, unless
-    /// the other nodes fail to finish one of those views in time.
+    /// The node cannot prove that its vote store is up to date. It abstains in all views up to a provisional bound,
+    /// unless the other nodes fail to finish one of those views in time.
     Patient { since_ms: u64 },
     /// The node votes in all views above its durable bound.
     Voting,
@@ -70,14 +70,15 @@ pub(super) struct Guard {
     /// The value of `foreign` when the bound was set. The bound already accounts for that incarnation and all earlier
     /// ones.
     forgiven: Option<Incarnation>,
-    /// The highest view of any of this node's lost votes or proposals that a peer has shown it.
+    /// Peers may show this node votes or proposals that it signed but has since lost. This is the highest view among
+    /// them.
     shown: u64,
     /// The current guard request and its hash.
     question: Option<(GuardRequest, Hash)>,
     /// At most one answer per peer.
     answers: BTreeMap<ValidatorId, PeerAnswer>,
     ask_at_ms: u64,
-    /// The latest signed messages of each peer. At most one entry per peer.
+    /// The latest signed messages received from each peer. At most one entry per peer.
     seen: BTreeMap<ValidatorId, Seen>,
 }
 

@@ -9,14 +9,14 @@ use crate::effect::Effect;
 
 impl Core {
     /// Whether this node does not have the origin block yet. All new votes are for blocks above the origin. So until
-    /// the origin arrives, this node signs nothing, and its guard answers say that it is not voting.
+    /// the origin arrives, this node signs nothing, and it answers guard requests by saying that it is not voting.
     pub(super) fn is_below_origin(&self) -> bool {
         let head = self.blocks.head().header.height;
         self.committee.origin().is_some_and(|origin| head < origin.height)
     }
 
-    /// Whether this node is only catching up, either to the origin or to the epoch that its vote store has already
-    /// reached.
+    /// Whether this node is only catching up, either to the origin or to a later epoch that its vote store is already
+    /// in.
     pub(super) fn only_follows(&self) -> bool {
         self.is_below_origin() || self.safety.has_left_epoch()
     }

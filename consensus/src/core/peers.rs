@@ -19,7 +19,8 @@ const SILENCE_MS: u64 = 5_000;
 /// view up to which the peer must not vote.) The delay is long enough for several nodes to start together on a busy
 /// machine.
 const DOUBT_MS: u64 = 15_000;
-/// A peer is assumed to have learned its own vote bound once this many milliseconds have passed since it last asked.
+/// A peer is assumed to have learned its own vote bound once this many milliseconds have passed since it last asked for
+/// the bound.
 const ASKED_MS: u64 = 3_000;
 /// A peer that lags by more than this many views is sent certificates to help it catch up, even while the network is
 /// busy.
@@ -33,9 +34,9 @@ const VIEWS_LEFT_IDLE: u64 = 64;
 pub struct PeerStatus {
     /// When the peer's last message arrived, on the monotonic clock.
     pub heard_ms: u64,
-    /// The view in its last heartbeat.
+    /// The view in the peer's last heartbeat.
     pub view: u64,
-    /// The height of its newest decided block, from its last heartbeat.
+    /// The height of the peer's newest decided block, according to its last heartbeat.
     pub final_height: u64,
     /// How far the peer's clock was ahead of this node's clock when the peer's last heartbeat arrived, in milliseconds.
     /// The value is not corrected for the heartbeat's transit time.
@@ -47,7 +48,7 @@ pub(super) struct Peers {
     /// After this time, any peer that has never been heard from counts as unreachable.
     listened_ms: u64,
     heartbeat_at_ms: u64,
-    /// At most one entry per validator.
+    /// The last known status of each peer. There is at most one entry per validator.
     known: BTreeMap<ValidatorId, PeerStatus>,
     /// The peers that have signalled that they are not voting, each with the times of its first and latest signal. At
     /// most one entry per validator.
@@ -72,7 +73,7 @@ impl Peers {
 }
 
 impl Core {
-    /// Records that a peer is reachable. Any authentic message proves it.
+    /// Records that a peer is reachable. Any authenticated message from the peer is proof of that.
     pub(super) fn note_heard(&mut self, peer: ValidatorId) {
         if peer != self.own && self.committee.vote_key(peer).is_some() {
             self.peers.known.entry(peer).or_default().heard_ms = self.now.monotonic_ms;
@@ -103,8 +104,8 @@ impl Core {
         }
     }
 
-    /// How long after its latest request a peer still counts as not voting. This must exceed the interval at which the
-    /// peer repeats the request, which is twice the estimated message delay.
+    /// How long a peer still counts as not voting after the last such request from it. This must exceed the interval at
+    /// which the peer repeats the request, which is twice the estimated message delay.
     fn asked_ms(&self) -> u64 {
         ASKED_MS.max(self.timing.delta_max_ms.saturating_mul(3))
     }
@@ -254,12 +255,12 @@ impl Core {
         self.committee.quorum().is_met_by(self.heard())
     }
 
-    /// Whether to give up the current view at once. This requires a reachable quorum, and one of two conditions: the
-    /// leader is unreachable and has not proposed, or too few nodes in the leader's cluster are reachable to certify a
-    /// block.
+    /// Whether to give up on the current view immediately. This requires a reachable quorum, and one of two conditions:
+    /// the leader is unreachable and has not proposed, or too few nodes in the leader's cluster are reachable to
+    /// certify a block.
     pub(super) fn is_view_hopeless(&self, is_proposed: bool) -> bool {
         let leader = self.committee.leader(self.view);
-        // Validators do not need a leader to repeat their vote for a boundary (SPEC 3.16 E3).
+        // Validators can vote for a boundary again even without a leader (SPEC 3.16 E3).
         if !self.has_listened() || !self.is_quorum_heard() || self.open_boundary().is_some() {
             return false;
         }

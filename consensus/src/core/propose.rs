@@ -13,7 +13,7 @@ use crate::ignored::Ignored;
 use crate::message::{Message, Wanted};
 use crate::safety::Unsigned;
 
-/// What the leader has requested in the current view.
+/// The leader's progress in building a proposal for the current view.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Building {
     /// No block has been requested in this view, or the pool has changed since the shell found nothing to propose.

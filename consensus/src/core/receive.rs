@@ -267,7 +267,7 @@ impl Core {
         }
     }
 
-    /// Keeps the first evidence against each validator.
+    /// Keeps only the first piece of evidence against each validator.
     fn note_evidence(&mut self, evidence: Option<Evidence>) {
         let Some(evidence) = evidence else { return };
         if let Entry::Vacant(free) = self.evidence.entry(evidence.offender()) {

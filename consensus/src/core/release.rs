@@ -24,7 +24,8 @@ impl Held {
 }
 
 impl Core {
-    /// Releases held messages and commits in order, stopping at the first one whose record is not durable yet.
+    /// Releases the messages and commits that were held back, in order. Stops at the first one whose record is not
+    /// durable yet.
     pub(super) fn release(&mut self) -> bool {
         let synced = self.journal.synced();
         let mut has_released = false;

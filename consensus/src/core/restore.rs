@@ -151,8 +151,8 @@ impl Core {
         self.safety.forget_below_floor(&mut self.journal);
     }
 
-    /// Resends the proposals and votes that earlier incarnations signed above the floor. They are durable, but may
-    /// never have been sent.
+    /// Resends the proposals and votes that this node signed before it restarted, for views above the floor. They are
+    /// durable, but may never have been sent.
     fn resend(&mut self, proposals: &[BlockId], votes: &[Vote]) {
         let proposals = proposals.iter().filter_map(|block| self.blocks.proposal(block));
         let proposals = proposals.filter(|propose| self.guard.may_repeat(propose.header.view));

@@ -43,8 +43,8 @@ pub struct Core {
     pub(super) journal: Journal,
     pub(super) views: Views,
     pub(super) blocks: BlockTree,
-    /// Finalizations, keyed by height. The map contains the highest finalization, and those of blocks that may not be
-    /// durable in the block store yet.
+    /// Finalizations, keyed by height: the highest one, and those of blocks that might not be durable in the block
+    /// store yet.
     pub(super) finalizations: BTreeMap<u64, Certificate>,
     /// Finalizations from before a rollback, keyed by height. They are used only to prove that the blocks of a run are
     /// final.
@@ -61,7 +61,7 @@ pub struct Core {
     pub(super) fetches: Fetches,
     /// Requests for missing entries.
     pub(super) gathers: Gathers,
-    /// Requests for runs of final blocks.
+    /// The pending requests for runs of final blocks.
     pub(super) asked: Option<Asked>,
     pub(super) guard: Guard,
     pub(super) peers: Peers,

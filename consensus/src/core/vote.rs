@@ -102,8 +102,8 @@ impl Core {
         header.time_ms < oldest_ms
     }
 
-    /// Whether this node can conclude that its own clock is ahead. It can once seemingly outdated blocks have come from
-    /// so many leaders that at least one of those leaders must be honest.
+    /// Whether this node can conclude that its own clock is ahead. This is the case when so many leaders have sent
+    /// seemingly outdated blocks that at least one of those leaders must be honest.
     fn is_own_clock_ahead(&self) -> bool {
         self.committee.quorum().has_honest(self.outdated.iter().copied())
     }
@@ -132,7 +132,8 @@ impl Core {
         };
         let ready = |(view, slot): (u64, &ViewState)| {
             let candidate = slot.notarized()?;
-            // SPEC 3.5 V3. The ancestors need no check: a block is executed only after their bodies are recorded.
+            // SPEC 3.5 V3. The ancestors need no check: a block is executed only after its ancestors' bodies are
+            // recorded.
             let may_vote = self.safety.may_finalize(view) && is_done(&candidate.block);
             may_vote.then(|| slot.notarization.clone())?
         };

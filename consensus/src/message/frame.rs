@@ -22,8 +22,8 @@ pub enum Route {
     SendRun {
         from_height: u64,
     },
-    /// Answer with the finalization of the boundary that ended `epoch`, subject to a rate limit. The sender then
-    /// catches up, as it would after missing any other finalization.
+    /// Answer with the finalization of the boundary that ended `epoch`, subject to a rate limit. The peer that sent the
+    /// frame then catches up, as it would after missing any other finalization.
     SendBoundary {
         epoch: u64,
     },

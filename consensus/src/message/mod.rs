@@ -71,7 +71,7 @@ pub struct Vote {
     pub signature: Signature,
 }
 
-/// A signed request. The answers are messages of other kinds.
+/// A signed request. There is no dedicated response type: the peer replies with ordinary messages.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Request {
     pub signer: ValidatorId,
@@ -142,7 +142,7 @@ pub struct Heartbeat {
 
 /// A node sends this request before it starts voting (SPEC 3.10). It asks each peer for two things. The first is the
 /// latest statements that the peer has seen from the node, because the node's own store may lack them. The second is
-/// the highest view in which the peer itself has signed.
+/// the highest view in which the peer itself has signed a statement.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct GuardRequest {
     pub signer: ValidatorId,
@@ -165,7 +165,8 @@ pub struct GuardAnswer {
     pub question: Hash,
     /// Whether the signer votes.
     pub standing: AnswerStanding,
-    /// The highest view in which the signer has signed, is forbidden to sign, or has seen a finalization.
+    /// The highest view in which the signer has signed a statement, is forbidden to sign one, or has seen a
+    /// finalization.
     pub mark: u64,
     /// Evidence for `mark`: a certificate for view `mark - 2` or later. Not needed if `mark` is at most 2.
     pub proof: Option<Certificate>,

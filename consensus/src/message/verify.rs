@@ -1,4 +1,4 @@
-//! Verifies messages: their signatures, and the consistency of everything that they contain.
+//! Verifies the signatures and the internal consistency of messages.
 
 use ledger_types::certificate::{Certificate, Certified};
 use ledger_types::hash::sha512_256;
@@ -29,7 +29,7 @@ pub enum VerifyError {
     #[error("{proposer} does not lead view {view}")]
     NotLeader { proposer: ValidatorId, view: u64 },
     /// The parent certificate is not for the block's parent, or a nullification is not for an earlier view.
-    #[error("a certificate in the PROPOSE does not match its header")]
+    #[error("a certificate in the PROPOSE does not match the proposed block's header")]
     MisplacedCertificate,
     /// The headers do not form a chain, or the certificate does not finalize the last one.
     #[error("the headers of the run are not a chain that ends in a final block")]

@@ -148,7 +148,7 @@ impl World {
         shell.file = Some(start.current);
         let params =
             Params { committee: self.committee.clone(), own: shell.place, timing: Timing::LAN, start };
-        let head = shell.chain.last().expect("the chain begins with genesis").clone();
+        let head = shell.chain.last().expect("the chain should begin with genesis").clone();
         shell.executed = BTreeMap::from([(head.id, (head.header.clone(), Vec::new()))]);
         let tip = CommittedHead { height: head.header.height, block: head.id, header: head.header };
         let (core, effects) =
@@ -329,7 +329,7 @@ impl World {
 
     /// A random number in `0..below`.
     pub fn draw(&mut self, below: usize) -> usize {
-        usize::try_from(self.draw_number() % below as u64).expect("the remainder fits in usize")
+        usize::try_from(self.draw_number() % below as u64).expect("the remainder should fit in usize")
     }
 
     fn draw_number(&mut self) -> u64 {

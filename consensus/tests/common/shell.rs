@@ -44,7 +44,8 @@ impl World {
                         node,
                         block,
                         header,
-                        certificate.expect("without a rollback every block has a finalization"),
+                        certificate
+                            .expect("every block should have a finalization, since there is no rollback"),
                     );
                 }
                 Effect::Abandon { block } => {
@@ -129,7 +130,7 @@ impl World {
         let shell = &mut self.nodes[node];
         let block = header.id();
         let parent_root =
-            shell.executed.get(&header.parent).expect("parents are executed first").0.state_root;
+            shell.executed.get(&header.parent).expect("the parent should be executed first").0.state_root;
         if header.entries_root != sha256(&[body]) {
             shell.answers.push_back(Input::ProposalMissing { block, missing: Vec::new() });
             return;
@@ -149,7 +150,7 @@ impl World {
             let place = self.nodes[index].place;
             let is_meant = to == Recipients::Others && place != from || to == Recipients::One(place);
             let is_lost = self.loses_one_in > 0
-                && self.draw(usize::try_from(self.loses_one_in).expect("fits in usize")) == 0;
+                && self.draw(usize::try_from(self.loses_one_in).expect("the value should fit in usize")) == 0;
             if is_meant && !is_lost && self.nodes[index].core.is_some() {
                 self.nodes[index].inbox.push((from, bytes.clone()));
             }

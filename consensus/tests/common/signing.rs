@@ -50,13 +50,14 @@ impl Subject {
 
     /// Builds a certificate that covers the views starting at `from_view`. The validators in `by` sign it.
     pub fn certificate_by(&self, certified: Certified, from_view: u64, by: &[ValidatorId]) -> Certificate {
-        let statement = certified.statement(from_view).expect("`from_view` is valid for this certificate");
+        let statement =
+            certified.statement(from_view).expect("`from_view` should be valid for the certificate");
         let part = |place: &ValidatorId| {
             let signature = self.vote(*place, statement).signature;
             (*place, CertificateVote { from_view, signature })
         };
         Certificate::new(self.committee.epoch(), certified, by.iter().map(part))
-            .expect("all signers are in the committee")
+            .expect("all signers should be in the committee")
     }
 
     /// A PROPOSE without certificates.
@@ -80,7 +81,7 @@ impl Subject {
                 [&[2][..], &from_view.to_be_bytes(), &to_view.to_be_bytes()].concat()
             }
             Wanted::Entries { block, indices } => {
-                let count = u32::try_from(indices.len()).expect("the index count fits in u32").to_be_bytes();
+                let count = u32::try_from(indices.len()).expect("the count should fit in u32").to_be_bytes();
                 let indices: Vec<u8> = indices.iter().flat_map(|index| index.to_be_bytes()).collect();
                 [&[3][..], &block.0, &count, &indices].concat()
             }
@@ -116,9 +117,9 @@ impl Subject {
         sha512_256(&[&self.signed_bytes(7, &[&guard_request_fields(question)])])
     }
 
-    /// A peer's answer to the subject's last guard request.
+    /// A peer's answer to the last guard request of the core under test.
     pub fn guard_answer(&self, signer: ValidatorId, answer: Answer) -> Message {
-        let question = self.question.expect("the subject has sent a guard request");
+        let question = self.question.expect("the core should have sent a guard request");
         self.guard_answer_to(&question, signer, answer)
     }
 

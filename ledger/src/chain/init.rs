@@ -1,6 +1,6 @@
-//! Creation of a new ledger. All files are created in a staging folder and moved into place only when they are
-//! complete. If the first start is interrupted, the next start therefore retries, and does not conclude that the ledger
-//! has lost a file.
+//! Creates a new ledger. All files are created in a staging folder and moved into place only when they are complete. So
+//! if the node's first start is interrupted, the next start tries again instead of concluding that the ledger has lost
+//! a file.
 
 use std::io;
 use std::path::Path;
@@ -11,7 +11,7 @@ use crate::store::{FileKind, FileName};
 
 /// The staging folder. Anything left in it is discarded at startup.
 const MAKING: &str = "making";
-/// The staging folder's name once all files are durable and ready to be moved into place.
+/// The name that the staging folder is given once all files are durable and ready to be moved into place.
 const MADE: &str = "made";
 
 /// Creates the ledger's files if the data directory has none, or finishes an interrupted creation. `make` must create

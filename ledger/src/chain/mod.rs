@@ -72,8 +72,9 @@ impl Ledger {
         self.committed.receipts.store_filters(go_on)
     }
 
-    /// Builds a block on `parent` from the candidates, in order, until the block is full or has `max_transactions`.
-    /// Adds it to the executed blocks. Also returns the candidates whose dependencies are not committed yet.
+    /// Builds a block on `parent` from the candidate batches, in order, until the block is full or contains
+    /// `max_transactions` transactions. Adds the block to the executed blocks. Also returns the candidates whose
+    /// dependencies are not committed yet.
     pub fn build(
         &self,
         parent: &BlockId,

@@ -13,7 +13,7 @@ pub struct GenesisBlock {
     pub lineage: Lineage,
     /// Identifies the first committee.
     pub cfg_hash: ConfigHash,
-    /// In milliseconds since 1970.
+    /// The time of block 0, in milliseconds since 1970.
     pub time_ms: u64,
     /// The genesis batches. Opening the ledger fails if any of them is invalid.
     pub batches: Vec<Verified<Batch>>,
@@ -24,13 +24,14 @@ pub struct OpenOptions {
     pub directory: PathBuf,
     /// The maximum size of each file in bytes; 0 means that only disk space limits it.
     pub map_bytes: usize,
-    /// When a block file or a receipts file reaches this size in bytes, its pair is closed and a new pair begins. With
-    /// 0, files are never closed.
+    /// When a block file or a receipts file reaches this size in bytes, its pair is closed and a new pair begins. If
+    /// the value is 0, files are never closed.
     pub file_bytes: u64,
     /// Rebuilds state and receipts from the blocks.
     pub rebuild: bool,
-    /// Stores up to this size in bytes are checked before they are opened ([`crate::store::pages`]). Larger stores are
-    /// checked later by [`crate::Ledger::check_large_files`]. The vote store is always checked before it is opened.
+    /// The size limit, in bytes, for stores that are checked before they are opened ([`crate::store::pages`]). Larger
+    /// stores are checked later by [`crate::Ledger::check_large_files`]. The vote store is always checked before it is
+    /// opened.
     pub check_bytes: u64,
     pub genesis: GenesisBlock,
     pub registry: Arc<dyn FamilyRegistry>,

@@ -33,9 +33,9 @@ pub(super) fn check_before_opening(
 }
 
 impl Ledger {
-    /// For each store that was too large to check before opening, checks its newest file. Blocks may be committed
-    /// meanwhile, but no freed page is reused until the check ends. `go_on` is called for every record; if it returns
-    /// `false`, the check stops with an `Interrupted` error.
+    /// Checks the newest file of each store that was too large to be checked before it was opened. Blocks may be
+    /// committed during the check, but no freed page is reused until it ends. `go_on` is called for every record; if it
+    /// returns `false`, the check stops with an `Interrupted` error.
     pub fn check_large_files(&self, check_bytes: u64, go_on: &dyn Fn() -> bool) -> Result<(), StoreError> {
         for file in self.large_stores(check_bytes).filter_map(|mut files| files.pop()) {
             let found = file.check_pages(go_on)?;
@@ -44,12 +44,12 @@ impl Ledger {
         Ok(())
     }
 
-    /// The closed files of each store that was too large to check before opening.
+    /// The closed files of every store that was too large to be checked before the ledger was opened.
     pub fn unchecked_closed_files(&self, check_bytes: u64) -> Vec<&File> {
         self.large_stores(check_bytes).flat_map(|files| files.into_iter().rev().skip(1)).collect()
     }
 
-    /// The files of each large store, oldest first.
+    /// For each store larger than `check_bytes`, its files, oldest first.
     fn large_stores(&self, check_bytes: u64) -> impl Iterator<Item = Vec<&File>> {
         let CommittedStores { block, receipts, merkle, .. } = &*self.committed;
         let [block, receipts] =

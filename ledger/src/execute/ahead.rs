@@ -1,8 +1,8 @@
 //! Executes a block's batches in parallel, before they are added to the block. The result is the same as with
 //! sequential execution: conflicting batches keep their order, and the outcomes are added to the block in batch order.
 //!
-//! Work runs on the caller's thread and on a dedicated thread pool. On the global thread pool, execution would queue
-//! behind signature verification while votes wait for the block.
+//! Work runs on the caller's thread and on a dedicated thread pool. If it used the global thread pool, execution would
+//! queue behind signature verification and delay the votes on the block.
 
 use std::cmp::Reverse;
 use std::collections::VecDeque;
@@ -46,7 +46,7 @@ pub(super) struct Pause {
 struct Lists {
     /// How many more batch lists to execute without planning.
     left: u32,
-    /// How many batch lists to execute without planning after the next plan that has only one group.
+    /// The length of the next pause, in batch lists. A pause begins when a plan has only one group.
     next: u32,
 }
 
@@ -55,7 +55,7 @@ impl Pause {
         Arc::new(Self { most, lists: Mutex::new(Lists { left: 0, next: most.min(1) }) })
     }
 
-    /// Whether to plan the next list.
+    /// Whether to plan parallel execution for the next list of batches.
     fn should_plan(&self) -> bool {
         let left = &mut self.lists.lock().left;
         left.checked_sub(1).map(|less| *left = less).is_none()
@@ -79,7 +79,7 @@ pub(super) const LONGEST_PAUSE: u32 = 4;
 /// waking a thread takes about ten microseconds.
 pub(super) const LEAST_TRANSACTIONS: usize = 50;
 
-/// The context shared by all groups of a block.
+/// The context shared by all groups of batches in a block.
 pub(super) struct Ground<'a> {
     pub(super) scope: BlockScope<'a>,
     pub(super) parent: &'a ParentView,
@@ -89,8 +89,8 @@ pub(super) struct Ground<'a> {
     pub(super) work: Mutex<Work>,
 }
 
-/// A thread pool with `threads - 1` threads, since the caller's thread works too. `None` if one thread is enough, or if
-/// the pool cannot be created.
+/// A thread pool with `threads - 1` threads, since the caller's thread works too. `None` if `threads` is at most 1, or
+/// if the pool cannot be created.
 pub(super) fn helpers(threads: usize) -> Option<Arc<ThreadPool>> {
     let name = |index| format!("execute-{index}");
     let pool = ThreadPoolBuilder::new().num_threads(threads.checked_sub(1)?.max(1)).thread_name(name);

@@ -17,7 +17,7 @@ use crate::store::StoreError;
 pub(crate) struct Built {
     /// The block that was built. It may be empty.
     pub(crate) executed: Executed,
-    /// The candidates whose dependencies are not committed yet.
+    /// The candidate batches whose dependencies are not committed yet.
     pub(crate) deferred: Vec<BatchId>,
 }
 
@@ -144,7 +144,7 @@ pub(crate) fn list_of(header: &BlockHeader, entries: &[ProposedEntry]) -> Result
     if list.root() == header.entries_root { Ok(list) } else { Err(CheckError::OtherEntries) }
 }
 
-/// Returns the candidate unless it is already decided.
+/// Returns the candidate batch, or `None` if it has already been accepted or rejected.
 fn undecided<'a>(
     past: &Past<'_>,
     candidate: &'a PendingBatch,

@@ -16,8 +16,8 @@ pub(super) type BatchVerdict = Result<BatchEffects, Box<Rejection>>;
 
 pub(super) struct BatchResult {
     pub(super) verdict: BatchVerdict,
-    /// The batch's work. It counts even if the batch is rejected, because every node still has to compute the discarded
-    /// changes.
+    /// The cost of executing the batch. It counts even if the batch is rejected, because every node still has to
+    /// compute the discarded changes.
     pub(super) work: Work,
 }
 

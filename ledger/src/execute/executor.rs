@@ -36,7 +36,7 @@ impl From<&BlockHeader> for BlockTemplate {
 #[derive(Clone)]
 pub struct PendingBatch {
     pub batch: Arc<Verified<Batch>>,
-    /// Whether the batch's wait for its dependencies has expired. If `true`, a missing dependency causes a rejection.
+    /// Whether the batch has waited too long for its dependencies. If `true`, a missing dependency causes a rejection.
     /// If `false`, the batch keeps waiting.
     pub waited_enough: bool,
     /// The height of the head when the batch arrived. If a block above this height has rejected the batch, the batch is

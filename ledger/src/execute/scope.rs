@@ -16,7 +16,7 @@ pub(super) struct BlockScope<'a> {
     pub(super) time_ms: u64,
 }
 
-/// Everything that a batch can read besides its own transactions.
+/// Everything that a batch can read, apart from the effects of its own transactions.
 pub(super) struct Before<'a> {
     pub(super) past: &'a Past<'a>,
     /// The effects of the block's earlier batches, newest first. Batches that do not conflict with the current batch

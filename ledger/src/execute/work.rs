@@ -1,5 +1,6 @@
-//! The work of executing batches, measured in state accesses. The block size limit alone does not bound this work: an 8
-//! MiB block of small rows would cause 400,000 state changes, which would take every node seconds to execute.
+//! Measures the work of executing batches in terms of state accesses. The block size limit alone does not bound this
+//! work: an 8 MiB block of small rows would cause 400,000 state changes, which would take every node seconds to
+//! execute.
 
 use std::ops::AddAssign;
 

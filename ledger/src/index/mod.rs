@@ -1,7 +1,7 @@
 //! The index that maps batch ids, transaction ids and transaction content hashes to positions in blocks.
 //!
-//! Ids are random, so writing a block's index records at once would dirty a separate page for nearly every record.
-//! Instead, the ids are divided into slices, which take turns: each block writes the records that one slice has
+//! Ids are random, so writing each block's index records immediately would dirty a separate page for nearly every
+//! record. Instead, the ids are divided into slices, which take turns: each block writes the records that one slice has
 //! accumulated since its last turn. This way, many records share a page. Records that are not written yet exist only in
 //! memory ([`Recent`]) and in the blocks.
 

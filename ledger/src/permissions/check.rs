@@ -23,8 +23,8 @@ pub struct Denial {
 pub(crate) struct Permissions(Mutex<RoleCache>);
 
 impl Permissions {
-    /// Checks the batch's signers, and returns `None` if the batch is permitted. Every call must pass a `state` that
-    /// reads the same version of the state.
+    /// Checks the batch's signers, and returns `None` if the batch is permitted. `state` must read the same version of
+    /// the state in every call.
     pub(crate) fn denial(&self, batch: &Batch, state: ReadState<'_>) -> Result<Option<Denial>, StoreError> {
         match self.of_batch_signer(batch, state)? {
             None => self.of_transaction_signers(batch, state),

@@ -14,8 +14,8 @@ pub(super) struct KeyFilter {
 }
 
 impl KeyFilter {
-    /// The first entry that matches a key decides whether it is permitted. As in Sawtooth, an entry with no type or
-    /// with an invalid key matches nothing.
+    /// The first entry that matches a key decides whether that key is permitted. As in Sawtooth, an entry with no type
+    /// or with an invalid key matches nothing.
     pub(super) fn new(entries: &[Entry]) -> Self {
         let mut filter = Self::default();
         for entry in entries.iter().filter(|entry| entry.r#type() != EntryType::Unset) {

@@ -90,7 +90,7 @@ impl RoleCache {
     }
 }
 
-/// The fallback role if `role` does not exist.
+/// The more general role to fall back on if `role` is not defined.
 fn more_general(role: &str) -> Option<&'static str> {
     [TRANSACTION_SIGNER, TRANSACTOR].into_iter().find(|general| role != *general && role.starts_with(general))
 }

@@ -7,7 +7,7 @@ use ledger_types::{Epoch, Topology};
 use super::{ReadError, Reader};
 use crate::store::epochs;
 
-/// Reads epochs. Cheap to clone.
+/// Read access to the ledger's epochs. Cheap to clone.
 #[derive(Clone)]
 pub struct Epochs {
     reader: Reader,

@@ -19,7 +19,7 @@ pub struct Revision {
 }
 
 impl Reader {
-    /// The newest revision at or below a committed height. `None` if there is none, or if it was pruned.
+    /// The newest revision of `address` at or below a committed height. `None` if there is none, or if it was pruned.
     pub fn revision(&self, address: &Address, height: u64) -> Result<Option<Revision>, ReadError> {
         let view = self.0.merkle.read()?;
         // If `height` is pruned, read the oldest kept state instead. The value in that state is still the right one if

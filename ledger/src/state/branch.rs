@@ -49,7 +49,7 @@ pub struct Branch {
     /// The hashes of the four binary levels, laid out like a binary heap. Index 1 covers all 16 slots, 2 and 3 cover
     /// the halves, and so on: 8 to 15 cover pairs of slots, and 16 to 31 single slots. Index 0 is unused.
     hashes: [Hash; 32],
-    /// The version that wrote each child.
+    /// For each child, the version in which it was written.
     versions: [u64; 16],
     /// A bitmap of the slots that have a child: bit `n` stands for nibble `n`.
     present: u16,
@@ -212,7 +212,7 @@ impl Branch {
     }
 }
 
-/// A bitmap of the slots covered by index `range` of `Branch::hashes`: bit `n` stands for nibble `n`.
+/// A bitmap of the slots that the hash at index `range` of `Branch::hashes` covers. Bit `n` stands for nibble `n`.
 fn places(range: usize) -> u16 {
     let width = 16 >> range.ilog2();
     (u16::MAX >> (16 - width)) << (range * width - 16)

@@ -41,8 +41,8 @@ impl NodeKey {
         Self { version, depth: 0, path: Hash::ZERO }
     }
 
-    /// The key of the node at `depth` on the path to `key_hash`, as written by `version`. `depth` is at most 64
-    /// nibbles.
+    /// The key of the tree node that was written in `version`, at `depth` on the path to `key_hash`. `depth` is at most
+    /// 64 nibbles.
     pub(super) fn on_way(version: u64, key_hash: &Hash, depth: usize) -> Self {
         let mut path = Hash::ZERO;
         let bytes = depth.div_ceil(2);
@@ -75,7 +75,7 @@ impl NodeKey {
         usize::from(self.depth)
     }
 
-    /// Whether the node is on the path to a key hash.
+    /// Whether this tree node is on the path from the root to `key_hash`.
     pub(super) fn leads_to(&self, key_hash: &Hash) -> bool {
         *self == Self::on_way(self.version, key_hash, self.depth())
     }

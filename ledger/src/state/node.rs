@@ -1,6 +1,6 @@
 //! Tree nodes and their encoding.
 //!
-//! A record is `tag (1) || body`. All integers are big-endian.
+//! A record is a one-byte tag followed by a body. All integers are big-endian.
 //!
 //! | tag | body |
 //! |---|---|
@@ -53,7 +53,7 @@ impl<B: Deref<Target = Branch>> TreeNode<B> {
         }
     }
 
-    /// Appends the encoded node to `record`. No child may have a newer version than `key`.
+    /// Appends the encoded node to `record`. No child's version may be newer than the version in `key`.
     pub(super) fn encode(&self, key: &NodeKey, record: &mut Vec<u8>) {
         match self {
             Self::Empty => record.push(0),

@@ -15,7 +15,7 @@ pub struct StateQuery {
     pub height: u64,
     /// The address at which the scan starts, inclusive. In a reverse scan it is the upper bound.
     pub start: Option<Address>,
-    /// Reads from the highest address down.
+    /// Whether to read in descending address order.
     pub reverse: bool,
     pub limit: usize,
 }
@@ -67,7 +67,7 @@ fn first(
     }
 }
 
-/// The next address that has records, in the query's direction.
+/// The next address, in the query's direction, that has presence records.
 fn beyond(
     cursor: &dyn PresenceCursor,
     address: &Address,

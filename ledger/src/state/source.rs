@@ -47,8 +47,8 @@ pub trait NodeSource {
     /// Returns the stored record of a tree node, or `None` if there is none.
     fn record(&self, key: &NodeKey) -> Result<Option<&[u8]>, StateError>;
 
-    /// Returns the node if it is in memory, either because this process wrote it or because it was already read and
-    /// checked.
+    /// Returns the tree node if it is in memory, either because this process wrote it or because it was already read
+    /// and checked.
     fn known(&self, _: &NodeKey) -> Option<LoadedBranch<'_>> {
         None
     }

@@ -52,7 +52,7 @@ impl Top {
         (*version == key.version()).then(|| branch.clone())
     }
 
-    /// Caches a node of the committed state, unless there is a newer one at its position.
+    /// Caches a node of the committed state, unless a newer node is already cached at its position.
     pub(crate) fn put(&self, key: &NodeKey, branch: &Arc<Branch>) {
         put(&mut self.0.write(), key, LoadedBranch::Shared(branch.clone()));
     }
@@ -60,8 +60,8 @@ impl Top {
     /// Caches the nodes that a committed update wrote.
     pub fn commit(&self, update: &TreeUpdate) {
         let mut nodes = self.0.write();
-        // Evict the previous root first. A new root that is empty or a leaf is not cached, so the previous root would
-        // otherwise stay and be mistaken for the newest one.
+        // Evict the previous root first. If the new root is empty or a leaf, it is not cached, and the previous root
+        // would otherwise be mistaken for the newest one.
         nodes[0] = None;
         update.top().for_each(|(key, branch)| put(&mut nodes, key, LoadedBranch::Pending(branch)));
     }
@@ -74,8 +74,8 @@ fn put(nodes: &mut [VersionedBranch], key: &NodeKey, branch: LoadedBranch<'_>) {
         Some((version, kept)) => {
             *version = key.version();
             match Arc::get_mut(kept) {
-                // Reuse the old node's allocation. Copying is cheaper than freeing and allocating memory all over the
-                // heap.
+                // Reuse the old node's allocation. Copying is cheaper than freeing and allocating many scattered heap
+                // blocks.
                 Some(kept) => kept.clone_from(&branch),
                 None => *kept = branch.share(),
             }
@@ -84,7 +84,7 @@ fn put(nodes: &mut [VersionedBranch], key: &NodeKey, branch: LoadedBranch<'_>) {
     }
 }
 
-/// A node's index in the cache. Nodes are ordered by level, then by path.
+/// A tree node's index in the cache. Tree nodes are ordered by level, then by path.
 fn place(key: &NodeKey) -> Option<usize> {
     holds(key).then(|| key.nibbles().fold(0, |above, nibble| 16 * above + usize::from(nibble) + 1))
 }

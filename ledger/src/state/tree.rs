@@ -17,8 +17,8 @@ use super::update::Update;
 pub use super::proof::prove;
 pub use super::tree_update::TreeUpdate;
 
-/// Applies a block's changes to version `version - 1`, or to the empty tree if `version` is 0. A change of `None`
-/// deletes the address's value, if it has one. Any other change writes a leaf, even if the value stays the same. The
+/// Applies a block's changes to version `version - 1`, or to the empty tree if `version` is 0. Setting an address to
+/// `None` deletes its value, if it has one. Any other change writes a leaf, even if the value stays the same. The
 /// result always includes a root node for `version`, even if there are no changes.
 pub fn update(
     source: &dyn NodeSource,

@@ -15,7 +15,7 @@ pub struct TreeUpdate {
     pub version: u64,
     /// The state root after the block.
     pub root: Hash,
-    /// The key of each node written, with the byte range of its record in `records`, sorted by key. All keys have this
+    /// For each node written, its key and the byte range of its record in `records`. Sorted by key. All keys have this
     /// update's version. Never empty, since the root node is always written.
     pub(super) nodes: Vec<(NodeKey, Range<usize>)>,
     /// The encoded nodes, concatenated.
@@ -39,7 +39,7 @@ pub struct TreeUpdate {
 }
 
 impl TreeUpdate {
-    /// The keys and records of the nodes written, ascending by key.
+    /// The keys and records of the nodes that the block writes, in ascending key order.
     pub fn nodes(&self) -> impl Iterator<Item = (&NodeKey, &[u8])> {
         self.nodes.iter().map(|(key, place)| (key, &self.records[place.clone()]))
     }

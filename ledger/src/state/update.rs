@@ -29,7 +29,7 @@ pub(super) struct Update<'a> {
     made: TreeUpdate,
 }
 
-/// A node under construction. A branch is represented by its index in the update's `branches`.
+/// A tree node under construction. A branch is represented by its index in the update's `branches`.
 type Made = TreeNode<usize>;
 
 impl Update<'_> {
@@ -114,7 +114,7 @@ impl Update<'_> {
         Ok(self.attach(depth, way, node))
     }
 
-    /// Applies changes below a branch. Returns the index of the changed copy; `None` if nothing changed.
+    /// Applies changes below a branch. Returns the index of the branch's modified copy, or `None` if nothing changed.
     fn below(
         &mut self,
         depth: usize,
@@ -147,7 +147,7 @@ impl Update<'_> {
         self.made.branches.len() - 1
     }
 
-    /// Pops the branch at `at` if it is the last in `made.branches`.
+    /// Removes the branch at index `at` if it is the last one in `made.branches`.
     fn give_back(&mut self, at: usize) {
         if at + 1 == self.made.branches.len() {
             self.made.branches.pop();

@@ -80,7 +80,8 @@ fn take_stale(writer: &mut Writer<'_>, version: u64) -> Result<Stale, StoreError
             )
         };
         match writer.get(&key)? {
-            // Every version after 0 must have a list, because its new root node makes the previous root unreachable.
+            // Every version after 0 must have a list of unreachable records, because the version's new root makes the
+            // previous root unreachable.
             None if part == 0 && version > 0 => return Err(damaged(writer.file_name(), "missing")),
             None => return Ok(stale),
             Some(list) => {

@@ -8,7 +8,7 @@
 //! - `1`, version (u64), address (35 bytes): a value;
 //! - `2`, address (35 bytes): an address that gained or lost its value.
 //!
-//! The items appear in this order, sorted within each kind.
+//! Items are grouped by kind, in the order above, and sorted within each kind.
 
 use ledger_types::Address;
 

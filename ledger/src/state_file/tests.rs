@@ -148,7 +148,7 @@ fn a_late_setting_prunes_two_versions_per_block() {
         ledger.reader().oldest_state().unwrap()
     };
     let found: Vec<u64> = (91..102).map(oldest).collect();
-    // A larger setting does not bring back pruned versions.
+    // Raising the number of versions to keep does not bring back pruned versions.
     assert_eq!(found, [22, 24, 26, 28, 30, 32, 34, 35, 35, 35, 35]);
 }
 

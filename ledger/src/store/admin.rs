@@ -17,7 +17,7 @@ pub struct FileUse {
 }
 
 impl FileUse {
-    /// The sizes of an open file. `bytes` is 0 if the file's metadata cannot be read.
+    /// The file size and map size of an open file. `bytes` is 0 if the file's metadata cannot be read.
     pub fn of(file: &File) -> Self {
         let bytes = std::fs::metadata(file.path()).map_or(0, |metadata| metadata.len());
         Self { name: file.name().to_owned(), bytes, map_bytes: file.map_bytes() as u64 }
@@ -30,7 +30,7 @@ pub struct FileStats {
     /// The map size stored in the file.
     pub map_bytes: usize,
     pub max_readers: u32,
-    /// Current readers, including the one that reads these statistics.
+    /// The current number of readers, including the one that reads these statistics.
     pub readers: u32,
     pub page_bytes: u32,
     pub last_page: usize,
@@ -112,8 +112,8 @@ pub(crate) fn existing_files(directory: &Path, kind: FileKind) -> Result<Vec<Fil
     Ok(names)
 }
 
-/// Whether another process has an LMDB file open. The calling process must not have the file open, because this check
-/// would release its fcntl locks.
+/// Whether another process has the LMDB file at `path` open. The calling process must not have the file open, because
+/// this check would release its fcntl locks.
 pub fn is_open_somewhere(path: &Path) -> std::io::Result<bool> {
     super::lock::ReaderTable::of(path).is_held()
 }

@@ -44,7 +44,7 @@ impl ConsensusFile {
         self.file.change(|writer| change(writer, changes))
     }
 
-    /// Switches the store to another network id and writes changes, in one synced transaction.
+    /// Switches the store to another network id and applies `changes`, in one synced transaction.
     pub(crate) fn begin_anew(
         &self,
         network_id: NetworkId,

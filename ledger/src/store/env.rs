@@ -33,8 +33,8 @@ pub enum Durability {
 #[derive(Clone, Copy, Debug)]
 pub struct FileOptions {
     pub durability: Durability,
-    /// The size of the memory map in bytes, a multiple of 4,096. 0 means the size stored in the file. The file itself
-    /// grows only as needed.
+    /// The size of the memory map in bytes, a multiple of 4,096. If this is 0, the map size recorded in the file is
+    /// used. The file itself grows only as needed.
     pub map_bytes: usize,
     pub must_exist: bool,
 }
@@ -210,7 +210,7 @@ impl File {
     /// Resizes the map. The caller must hold `turn`, and must have exclusive access through `gate`.
     ///
     /// # Errors
-    /// Fails if the process cannot get that much address space. The map is then unchanged.
+    /// Fails if the process cannot get `bytes` of address space. In that case the map is unchanged.
     #[allow(unsafe_code)]
     pub(super) fn remap(&self, bytes: usize) -> Result<(), Errno> {
         // LMDB unmaps the old map before it requests the new one, so it is left without a map if the request fails.
@@ -237,7 +237,7 @@ impl File {
 pub(super) struct PageHold<'a>(RoTxn<'a, WithoutTls>);
 
 impl PageHold<'_> {
-    /// The id of the LMDB transaction that wrote the held state of the file.
+    /// The id of the LMDB transaction that wrote the version being held.
     pub(super) fn transaction_id(&self) -> u64 {
         self.0.id() as u64
     }

@@ -24,7 +24,7 @@ struct GateState {
 }
 
 impl ReadGate {
-    /// Starts a read, which lasts until the pass is dropped.
+    /// Starts a read, which lasts until the returned `Pass` is dropped.
     pub(super) fn enter(&self) -> Pass<'_> {
         let mut state = self.state.lock();
         self.changed.wait_while(&mut state, |state| state.is_closed || state.readers >= READS_AT_ONCE);

@@ -6,8 +6,8 @@ use super::{Durability, File, FileOptions, StoreError, Writer};
 
 /// The map size of a new file.
 const FIRST_MAP_BYTES: usize = 16 << 20;
-/// A map grows when it is less than `SPARE` times the file's size. The headroom is for `mdb_load`: a file restored from
-/// a dump gets the original's map size, but may need twice as many pages.
+/// A memory map is grown when its size is less than `SPARE` times the file's size. The headroom is for `mdb_load`: a
+/// file restored from a dump gets the original's map size, but may need twice as many pages.
 const SPARE: usize = 4;
 
 impl File {
@@ -116,7 +116,7 @@ mod tests {
         let reader = ledger.reader();
         let is_over = AtomicBool::new(false);
         std::thread::scope(|scope| {
-            // The page check does not read through the map, so resizing the map does not affect it.
+            // The page check does not use the memory map, so it is unaffected when the map is resized.
             scope.spawn(|| {
                 while !is_over.load(Ordering::Relaxed) {
                     reader.committed().block.newest().check_pages(&|| true).unwrap();
@@ -174,7 +174,7 @@ mod tests {
         let write = |value: &[u8]| file.change(|writer| writer.put(b"key", value));
         write(b"before").unwrap();
         let map_bytes = file.map_bytes();
-        // More address space than any process can have.
+        // Request more address space than any process can have.
         assert!(file.remap(1 << 60).is_err());
         assert_eq!(file.map_bytes(), map_bytes);
         assert_eq!(file.read().unwrap().get(b"key").unwrap(), Some(&b"before"[..]));

@@ -49,8 +49,8 @@ impl FileLock {
         }
     }
 
-    /// Like [`FileLock::take`], for callers that only read the guarded files. Also works on a read-only file system.
-    /// Even then an existing lock is honoured, because its owner may be writing to the same folder through another
+    /// Like [`FileLock::take`], for callers that only read the guarded files. Also works on a read-only file system. An
+    /// existing lock is still honoured there, because its owner may be writing to the same folder through another
     /// mount.
     pub fn take_to_read(path: &Path) -> Result<Self, LockError> {
         match Self::take(path) {
@@ -98,14 +98,14 @@ fn is_still_at(file: &File, path: &Path) -> bool {
     }
 }
 
-/// LMDB's reader table: the `-lock` file beside the data file. LMDB never removes this file, so dropping a
-/// `ReaderTable` does. The file is kept if another process has the data file open and therefore holds a lock on the
-/// table.
+/// LMDB's reader table: the `-lock` file beside the data file. LMDB never removes this file, so it is removed when the
+/// `ReaderTable` is dropped. The file is kept if another process has the data file open and therefore holds a lock on
+/// the table.
 pub(super) struct ReaderTable(PathBuf);
 
 impl ReaderTable {
     pub(super) fn of(file: &Path) -> Self {
-        // If `file` is a symbolic link, the table is beside the link's target.
+        // If `file` is a symbolic link, the reader table is next to the link's target.
         let mut table = file.canonicalize().unwrap_or_else(|_| file.to_owned()).into_os_string();
         table.push("-lock");
         Self(table.into())

@@ -78,7 +78,7 @@ impl FileName {
         Ok(names)
     }
 
-    /// The first of the node's LMDB files in a directory, skipping broken symbolic links.
+    /// Returns the first of the node's LMDB files found in a directory. Broken symbolic links are skipped.
     pub fn any_in(directory: &Path) -> Option<Self> {
         Self::all_in(directory).ok()?.into_iter().find(|name| name.path_in(directory).exists())
     }

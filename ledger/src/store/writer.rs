@@ -12,7 +12,7 @@ use super::{File, KeyValue, StoreError, free_space, seal};
 pub struct Writer<'a> {
     pub(super) file: &'a File,
     pub(super) transaction: RwTxn<'a>,
-    /// A buffer for the value being appended, followed by its seal (its checksum).
+    /// A buffer in which the value being appended is joined with its trailing seal (checksum).
     sealed: Vec<u8>,
     size: WriteSize,
     // Declared after the transaction, so that the transaction is dropped first.

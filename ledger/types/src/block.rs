@@ -17,7 +17,7 @@ use crate::topology::ValidatorId;
 pub const HEADER_VERSION: u8 = 1;
 const BLOCK_DOMAIN: &[u8] = b"dgt-block";
 
-/// Everything a block's id commits to. Certificates are never part of it.
+/// All the data that a block's id is computed from. Certificates are never part of the header.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BlockHeader {
     pub network_id: NetworkId,

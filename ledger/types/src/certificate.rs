@@ -37,10 +37,10 @@ pub struct Candidate {
     pub block: BlockId,
 }
 
-/// What a validator signs to vote.
+/// The statement that a validator signs when it votes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Statement {
-    /// Accepts the block in its view.
+    /// Accepts the block that was proposed in the candidate's view.
     Notarize(Candidate),
     /// Makes the notarized block final.
     Finalize(Candidate),
@@ -191,7 +191,7 @@ pub struct CertificateVote {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Section {
     pub cluster: u16,
-    /// The signers by their index in the cluster, ascending. Never empty.
+    /// Each signer's index in the cluster and its vote, in ascending order of index. Never empty.
     pub votes: Vec<(u16, CertificateVote)>,
 }
 

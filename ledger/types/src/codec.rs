@@ -19,7 +19,7 @@ pub enum CodecError {
     /// A field has a value that no encoder writes.
     #[error("invalid {what} at byte {at}")]
     BadValue {
-        /// The offset after the field.
+        /// The offset just past the end of the field.
         at: usize,
         /// The name of the field.
         what: &'static str,

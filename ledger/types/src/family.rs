@@ -31,7 +31,7 @@ pub struct FamilyDescription {
     pub names: &'static [&'static str],
     /// The family's version. Only this one version is implemented.
     pub version: &'static str,
-    /// The namespaces that the family writes, 6 hex characters each.
+    /// The namespaces that the family writes to. Each is 6 hex characters long.
     pub namespaces: &'static [&'static str],
     /// The command names used in payloads.
     pub commands: &'static [&'static str],
@@ -71,9 +71,9 @@ pub trait Context {
     /// Adds opaque data to the receipt.
     fn add_receipt_data(&mut self, data: Bytes) -> Result<(), ContextError>;
 
-    /// Reads a network setting from the state as of the parent block. No declared input needs to cover the setting.
-    /// Changes made in the current block are not visible, so all its transactions read the same value regardless of
-    /// execution order.
+    /// Reads a network setting from the state as of the parent block. The transaction need not declare the setting as
+    /// an input. Changes made in the current block are not visible, so all its transactions read the same value
+    /// regardless of execution order.
     fn setting(&mut self, key: &str) -> Result<Option<String>, ContextError>;
 
     /// The rules by which the block is executed.

@@ -12,7 +12,7 @@ pub const NAMESPACE: &str = "00001d";
 pub const POLICY_PREFIX: &str = "00001d00";
 pub const ROLE_PREFIX: &str = "00001d01";
 
-/// The setting with the public keys that may change policies and roles, comma-separated.
+/// The setting that lists the public keys allowed to change policies and roles. The keys are separated by commas.
 pub const ALLOWED_KEYS: &str = "sawtooth.identity.allowed_keys";
 /// The wildcard for policy entries. It matches every key.
 pub const ANY_KEY: &str = "*";

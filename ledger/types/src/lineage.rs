@@ -60,7 +60,7 @@ impl Lineage {
         self.first
     }
 
-    /// The id that new signatures use.
+    /// The current network id, to which new signatures are bound.
     pub fn current(&self) -> NetworkId {
         self.rollbacks.last().map_or(self.first, |(_, id)| *id)
     }
@@ -82,8 +82,8 @@ impl Lineage {
         last.map_or(self.first, |(_, id)| *id)
     }
 
-    /// The block that a rollback made the head at this height. `None` if there was no such rollback, or if a later
-    /// rollback discarded the block.
+    /// The block at this height to which the network was rolled back. `None` if there was no such rollback, or if a
+    /// later rollback discarded the block.
     pub fn agreed(&self, height: u64) -> Option<BlockId> {
         let last = self.rollbacks.iter().rev().find(|(rollback, _)| rollback.height <= height);
         last.filter(|(rollback, _)| rollback.height == height).map(|(rollback, _)| rollback.block)

@@ -10,7 +10,7 @@ use crate::setting;
 /// The rules by which a block is executed. The setting `dgt.protocol` in the parent's state selects them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Protocol {
-    /// The rules for networks without the setting, and for block 0 of every network.
+    /// The rules for networks that have no `dgt.protocol` setting, and for block 0 of every network.
     #[default]
     V1,
     /// Adds committee changes, signer permissions, more transaction families, indefinite-length CBOR in payloads, and
@@ -43,10 +43,10 @@ impl Protocol {
 
     /// Determines the rules for a block from `state_value`, the value at the setting's address in the parent's state.
     ///
-    /// A release of dgt that supports only V1 stores any value that members vote for. So a high number alone does not
-    /// prove that a newer release validated the vote. For this reason, a vote under V2 or later also stores the
-    /// previous number in [`setting::PROTOCOL_BEFORE`], which no vote under V1 can write. Without that entry, the value
-    /// 2 selects V2 and any other value selects V1.
+    /// A release of dgt that supports only V1 stores any value that members vote for, so a high version number alone
+    /// does not prove that a newer release validated the vote. For this reason, a vote under V2 or later also stores
+    /// the previous number in [`setting::PROTOCOL_BEFORE`], which no vote under V1 can write. Without that entry, the
+    /// value 2 selects V2 and any other value selects V1.
     pub fn read(state_value: Option<&[u8]>) -> Result<Self, UnknownProtocol> {
         let number = |key| -> Option<u64> {
             let text = setting::value_of(key, state_value?)?;

@@ -80,7 +80,7 @@ impl Quorum {
         self.cluster_quorum
     }
 
-    /// How many nodes are needed in total.
+    /// The total number of nodes needed for a quorum.
     pub fn flat_quorum(&self) -> usize {
         self.flat_quorum
     }
@@ -152,7 +152,7 @@ impl Quorum {
         shared > most_faulty && sizes.iter().all(|size| shared > *size)
     }
 
-    /// The number of distinct nodes in each cluster.
+    /// The number of distinct signers in each cluster.
     fn counts(&self, signers: impl IntoIterator<Item = ValidatorId>) -> Vec<usize> {
         let mut seen = vec![0u64; self.shape.len()];
         for signer in signers {

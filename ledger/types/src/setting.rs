@@ -24,7 +24,7 @@ pub const BLOCK_MAX_BYTES: &str = "dgt.consensus.block_max_bytes";
 pub const DELTA0_MS: &str = "dgt.consensus.delta0_ms";
 /// The upper bound on the estimate of the network delay.
 pub const DELTA_MAX_MS: &str = "dgt.consensus.delta_max_ms";
-/// Has no effect. The key is still accepted because network files and votes may contain it.
+/// Has no effect. The key is still accepted because network files and settings proposals may contain it.
 pub const RETAIN_HEIGHTS: &str = "dgt.consensus.retain_heights";
 /// The maximum number of coins that the `dec` faucet pays per request. If unset or 0, the faucet is disabled.
 pub const DEC_FAUCET: &str = "dgt.dec.faucet";
@@ -42,7 +42,7 @@ pub const TOPOLOGY: &str = "dgt.topology";
 /// A JSON map from validator name to `HOST:PORT`. This entry is stored at the address of [`TOPOLOGY`].
 pub const TOPOLOGY_ADDRESSES: &str = "dgt.topology.addresses";
 
-/// The settings with the prefix `dgt.` that members can vote on.
+/// The `dgt.*` settings that members can vote on.
 pub const DGT_KEYS: [&str; 9] = [
     BLOCK_MAX_BYTES,
     DELTA0_MS,

@@ -163,7 +163,8 @@ impl std::str::FromStr for PublicKey {
     }
 }
 
-/// A private key, wiped from memory when dropped. Tools sign with it. A node uses this type only for its vote key.
+/// A private key, wiped from memory when dropped. Tools use this type for signing; a node uses it only for its vote
+/// key.
 #[derive(Clone)]
 pub struct PrivateKey {
     curve: Curve,

@@ -58,7 +58,7 @@ impl Transaction {
         Self::from_parts(id, message.header, message.payload)
     }
 
-    /// Like [`Transaction::from_proto`], but takes the fields as they are stored.
+    /// Like [`Transaction::from_proto`], but takes the fields in their stored form.
     pub fn from_parts(
         id: TransactionId,
         header_bytes: Bytes,

@@ -146,7 +146,7 @@ impl<const N: usize, K: Copy> Parsed<N, K> {
     }
 
     fn get(&self, bytes: &[u8; N], parse: impl FnOnce(&[u8; N]) -> Option<K>) -> Option<K> {
-        // The slot is chosen without the first byte, which hardly varies in a compressed point, or the last, which
+        // The slot index uses neither the first byte, which hardly varies in a compressed point, nor the last, which
         // holds a sign bit.
         let slot = &self.0[usize::from(u16::from_be_bytes([bytes[1], bytes[2]])) % SLOTS];
         // If the slot is locked, parse the key instead of waiting.

@@ -11,7 +11,8 @@ use crate::records::{CsvRecord, CsvRecords, Dialect};
 use crate::source::{ImportError, quoted};
 
 const SEPARATORS: [u8; 4] = *b",;\t|";
-/// The header must be among this many leading records. It need not be the first record, because a title may precede it.
+/// How many records at the start of the file are searched for the header. The header need not be the first record,
+/// because a title may precede it.
 const SEARCHED: usize = 20;
 
 /// How the cells under a heading are used.

@@ -8,7 +8,8 @@ use crate::options::CsvOptions;
 use crate::source::quoted;
 use crate::time::DateOrder;
 
-/// A date and number format. It is detected per column, so a file can combine day-first dates with decimal points.
+/// A date and number format. It is detected per column, so a file may use day-first dates in one column and decimal
+/// points in another.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Notation {
     /// Decimal point; month before day.
@@ -81,7 +82,8 @@ fn parse_number(kind: ColumnType, number: &str) -> Result<Value, String> {
     if is_kept { Ok(value) } else { Err(format!("{} would lose digits as a {kind}", quoted(number))) }
 }
 
-/// Evidence of which notation a column uses. Each field holds the text and location of the first cell of its kind.
+/// Evidence of which notation a column uses. Each field holds the text and location of the first cell that gave that
+/// kind of evidence.
 #[derive(Clone, Default)]
 pub(crate) struct Clues {
     only_american: Option<String>,

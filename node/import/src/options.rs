@@ -6,7 +6,7 @@ use crate::encoding::TextEncoding;
 use crate::number::DecimalSign;
 use crate::time::TimeOptions;
 
-/// Options that are not set are detected from the file.
+/// Options for reading a CSV file. Any option that is not set is detected from the file.
 #[derive(Clone, Debug, Default)]
 pub struct CsvOptions {
     pub encoding: Option<TextEncoding>,

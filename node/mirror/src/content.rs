@@ -6,7 +6,7 @@ use minicbor::data::Type;
 use serde_json::Value;
 
 const DEPTH: usize = 16;
-/// The largest payload that is converted. Decoding can take a hundred times the payload's size in memory.
+/// The size limit for payloads that are converted. Decoding can use a hundred times the payload's size in memory.
 const PAYLOAD_BYTES: usize = 16 * 1024;
 
 /// Converts a payload to JSON, with byte strings in hex. Returns `None` unless the payload is a small CBOR map with no

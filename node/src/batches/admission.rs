@@ -14,7 +14,7 @@ pub(super) const LATE_MS: u64 = 10_000;
 
 pub(crate) struct Admission {
     pub(super) pool: Arc<Pool>,
-    /// Batches from peers that have not been admitted yet.
+    /// Batches that have arrived from peers but have not been admitted yet.
     pub(super) arriving: Arc<Arriving>,
     reader: Reader,
     clock: Clock,
@@ -33,8 +33,8 @@ impl Admission {
     }
 
     /// Whether a batch is committed or was rejected recently. A peer's copy of a recently rejected batch is a late
-    /// duplicate and must not change the status that the client sees. A copy that arrives after `LATE_MS` counts as a
-    /// retry by the client.
+    /// duplicate and must not change the status that the client sees. A copy that arrives more than `LATE_MS` after the
+    /// rejection counts as a retry by the client.
     pub(super) fn is_decided(&self, id: &BatchId) -> Result<bool, StoreError> {
         let wall_ms = self.clock.now().wall_ms;
         let rejected = self.reader.rejection_height(id)?;

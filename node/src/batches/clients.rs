@@ -22,7 +22,8 @@ use super::hooks::EngineHooks;
 use super::verifiers::Verifiers;
 use crate::thread::Joined;
 
-/// Maximum bytes of batches per verification job, unless a single batch is larger. A job takes a few milliseconds.
+/// The maximum total size of the batches in one verification job, unless a single batch is larger. A job takes a few
+/// milliseconds.
 const PIECE_BYTES: usize = 16 << 10;
 /// Submissions are admitted in groups, and a group stops growing at this many bytes. The limit is low because peers
 /// should receive a batch soon after it enters the pool.

@@ -64,8 +64,8 @@ impl Collector {
         search.add(pooled);
     }
 
-    /// Verifies the wanted batches that are queued for verification, and waits for any that another thread is already
-    /// verifying.
+    /// Verifies the wanted batches that are still in the verification queue. If another thread is already verifying
+    /// one, waits for it.
     fn take_arriving(&self, search: &mut Search) -> Result<(), StoreError> {
         let begun = self.admission.arriving.begin_all(&search.wanted);
         let verified: Vec<VerifiedBatch> = begun.into_par_iter().filter_map(Begun::verify).collect();

@@ -90,7 +90,7 @@ impl AdminClient {
         self.send(Method::PUT, path, text, Some(PATIENCE))
     }
 
-    /// Sends a POST request and waits for the response without a timeout.
+    /// Sends a POST request and waits indefinitely for the response.
     pub(super) fn post<T: DeserializeOwned>(&self, path: &str, document: &impl Serialize) -> Result<T> {
         self.send(Method::POST, path, &serde_json::to_string(document)?, None)
     }

@@ -16,7 +16,7 @@ use crate::config::Settings;
 use crate::http;
 
 pub(super) const DEFAULT_URL: &str = "http://127.0.0.1:8108";
-/// The request timeout. Any time that the request asks the node to wait is added to it.
+/// The request timeout. If a request asks the node to wait, the waiting time is added to this timeout.
 pub(super) const PATIENCE: Duration = Duration::from_secs(30);
 /// Maximum size of a response body.
 const ANSWER_BYTES: u64 = 64 << 20;
@@ -181,7 +181,7 @@ impl Answer {
     pub(super) fn read(response: Result<Response<Body>, ureq::Error>, url: impl AsRef<str>) -> Result<Self> {
         let url = http::without_password(url.as_ref());
         let mut response = response.with_context(|| match url.starts_with("https:") {
-            true => format!("no answer from {url} (is the node running, and its certificate trusted?)"),
+            true => format!("no answer from {url} (is the node running, and is its certificate trusted?)"),
             false => format!("no answer from {url} (is the node running?)"),
         })?;
         let status = response.status();

@@ -69,7 +69,7 @@ enum Command {
     Settings(settings::Settings),
     /// Propose changes to the network's settings and vote on them.
     Proposal(proposal::Proposal),
-    /// Control who may submit batches, with policies and roles.
+    /// Use policies and roles to control who may submit batches.
     Identity(identity::Identity),
     /// Show the network's clusters and validators, and propose additions, replacements or removals.
     Topology(topology::Topology),

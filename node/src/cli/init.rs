@@ -17,7 +17,7 @@ pub(super) struct Init {
     /// The node's folder.
     #[arg(long, env = "DGT_HOME", default_value = "dgt_clust/c1/dgt1", value_name = "DIR")]
     home: PathBuf,
-    /// The node's name in the network file [default: the name of its folder].
+    /// The node's name in the network file [default: the name of the node's folder].
     #[arg(long)]
     name: Option<String>,
     /// Replace an existing settings file. Keys are never replaced.

@@ -36,7 +36,7 @@ pub(super) fn count_of(item: &Value, name: &str) -> u64 {
     item[name].as_array().map_or(0, |items| items.len() as u64)
 }
 
-/// The value of `key` in a document or its header, or the whole document if `key` is `None`.
+/// Returns the field `key` of a document or of its header. If `key` is `None`, returns the whole document.
 pub(super) fn part(document: &Value, key: Option<&str>) -> Result<Value> {
     let Some(key) = key else { return Ok(document.clone()) };
     match document.get(key).or_else(|| document["header"].get(key)) {

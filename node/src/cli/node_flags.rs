@@ -75,7 +75,7 @@ impl NodeFlags {
     }
 }
 
-/// The settings of a node that is started without flags.
+/// The settings that a node would have if it were started without flags.
 pub(super) fn settings_of(home: &Home) -> Result<Settings> {
     let named = std::env::var_os("DGT_CONFIG").filter(|file| !file.is_empty()).map(PathBuf::from);
     let file = named.or_else(|| Some(home.settings_file()).filter(|file| file.exists()));

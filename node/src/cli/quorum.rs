@@ -89,7 +89,7 @@ pub(super) fn print_advice(out: &mut dyn Write, topology: &Topology) -> Result<(
     Ok(())
 }
 
-/// Describes how many nodes may be down in the worst case.
+/// Describes how many node failures the network tolerates in the worst case.
 pub(super) fn tolerance(topology: &Topology) -> String {
     match clusters::spare_anywhere(topology) {
         0 => "a single node failure can stop the network".to_owned(),

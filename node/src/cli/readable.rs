@@ -1,4 +1,4 @@
-//! Adds readable fields to documents: times in UTC, and summaries of payloads and state values.
+//! Adds human-readable fields to JSON documents: times in UTC, and summaries of payloads and state values.
 
 use ledger_types::Address;
 use serde_json::Value;

@@ -149,7 +149,7 @@ fn report_committee(out: &mut dyn Write, committee: &Topology, home: &Home) -> R
     // A rollback needs no keys, so unreadable keys are reported instead of causing an error.
     let seat = match VoteKeys::read(home).as_ref().map(|keys| keys.seat_in(committee)) {
         Ok(Some((id, key))) => format!("votes as {} with keys/{}.priv", names::both(committee, id), key.name),
-        Ok(None) => "has no vote key of this committee".to_owned(),
+        Ok(None) => "has no vote key in this committee".to_owned(),
         Err(error) => format!("has no readable vote keys: {error:#}"),
     };
     Ok(writeln!(out, "this node       {seat}")?)

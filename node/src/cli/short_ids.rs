@@ -23,7 +23,8 @@ pub(super) enum Kind {
 }
 
 impl Kind {
-    /// Returns the REST path to search, the JSON pointer to an item's id, and what error messages call the id.
+    /// Returns the REST path to search, the JSON pointer to an item's id, and the name used for the id in error
+    /// messages.
     fn list(self) -> (&'static str, &'static str, &'static str) {
         match self {
             // `/dag` lists block ids without the blocks' contents.

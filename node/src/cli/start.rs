@@ -28,7 +28,8 @@ pub(super) struct Start {
     /// voted, and does not vote again until it is past that view.
     #[arg(long, conflicts_with = "trust_vote_store")]
     restored: bool,
-    /// Trust the vote store even if it seems outdated. If it lacks votes, this node may sign conflicting votes.
+    /// Trust the vote store even if it seems outdated. If the store is missing votes, this node may sign conflicting
+    /// ones.
     #[arg(long)]
     trust_vote_store: bool,
 }
@@ -62,8 +63,8 @@ fn greet(out: &mut dyn Write, started: &Started<'_>) -> std::io::Result<()> {
     let Started { home, genesis, topology, seat, api, scheme, height, beginning, .. } = started;
     let new = match beginning {
         Beginning::Nothing => "",
-        Beginning::Network => " (a new network of one)",
-        Beginning::NetworkAndKeys => " (new keys and a new network of one)",
+        Beginning::Network => " (a new single-node network)",
+        Beginning::NetworkAndKeys => " (new keys and a new single-node network)",
     };
     let name =
         seat.place.map_or_else(|| "replica".to_owned(), |own| format!("node {}", names::both(topology, own)));

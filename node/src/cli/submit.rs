@@ -85,7 +85,8 @@ pub(super) fn commit(connection: &Connection, batch: proto::Batch, wait: Duratio
 /// Waits for the batches to be committed and prints the status and id of each.
 ///
 /// # Errors
-/// If a batch is still not committed after `wait`. A zero `wait` is not an error: all batches are reported as pending.
+/// Fails if a batch is still not committed after `wait`. If `wait` is zero, all batches are reported as pending
+/// instead.
 pub(super) fn report(
     out: &mut dyn Write,
     connection: &Connection,

@@ -84,7 +84,7 @@ impl Verify {
     }
 }
 
-/// What the files are verified against.
+/// The network data against which the files are verified.
 struct Network {
     genesis: GenesisBlock,
     committee: Certificates,

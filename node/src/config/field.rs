@@ -113,7 +113,7 @@ fn parse_cors(text: &str) -> Result<Cors, String> {
     let origins: Vec<String> = text.split(',').map(|origin| origin.trim().to_owned()).collect();
     match origins.iter().all(|origin| is_origin(origin)) {
         true => Ok(Cors::Origins(origins)),
-        false => Err("expected off, any, or origins such as https://wallet.example".to_owned()),
+        false => Err("expected `off`, `any`, or origins such as https://wallet.example".to_owned()),
     }
 }
 

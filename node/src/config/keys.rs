@@ -208,7 +208,7 @@ pub(crate) const KEYS: &[SettingKey] = &[
     }),
     SettingKey::text(
         "network.address",
-        "The address on which this node listens for the other validators; empty in a network of one.",
+        "The address on which this node listens for the other validators; empty in a single-node network.",
         |it| Field::OptionalAddress(&mut it.network),
     ),
     SettingKey::text(
@@ -218,7 +218,7 @@ pub(crate) const KEYS: &[SettingKey] = &[
     ),
     SettingKey::text(
         "network.peers",
-        "The other validators, as c1-2=HOST:PORT,c2-1=HOST:PORT. Names from the network file work as well.",
+        "The other validators, as c1-2=HOST:PORT,c2-1=HOST:PORT. Validator names can be used instead of places.",
         |it| Field::Peers(&mut it.peers),
     ),
     SettingKey::text(

@@ -11,7 +11,7 @@ use crate::network::Transport;
 use crate::runs::ChainSource;
 use crate::sql::SqlSettings;
 
-/// The API's port on the first node of the first cluster.
+/// The API port of the first node in the first cluster.
 const API_PORT: u16 = 8108;
 /// The offset of a node's admin port from its API port.
 const ADMIN_PORT_DISTANCE: u16 = 7;
@@ -34,7 +34,7 @@ pub(crate) struct Settings {
     pub(crate) transport: Transport,
     /// The name and `HOST:PORT` of each of the other validators.
     pub(crate) peers: Vec<(String, String)>,
-    /// The `HOST:PORT` to advertise instead of the listening address in `network`.
+    /// The `HOST:PORT` to advertise to peers, overriding the listening address (the `network` field).
     pub(crate) advertise: Option<String>,
     /// The sources from which a replica copies the chain. Empty for a validator.
     pub(crate) follow: Vec<ChainSource>,
@@ -46,7 +46,7 @@ pub(crate) struct Settings {
     pub(crate) map_gib: usize,
     /// The size in MiB at which the block file and the receipts file are closed. 0 means never.
     pub(crate) file_mib: usize,
-    /// Stores up to this size in MiB are checked at startup, larger ones in the background.
+    /// The size limit, in MiB, for checking a store at startup. Larger stores are checked in the background.
     pub(crate) check_mib: usize,
     pub(crate) log: LogSettings,
 }

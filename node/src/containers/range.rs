@@ -133,7 +133,7 @@ struct KeyedRow {
     stored: Bytes,
 }
 
-/// Orders the values of a key column, which are either all integers or all strings.
+/// Returns the sort key for a value in a key column. A column's values are either all integers or all strings.
 fn sort_key(value: &Value) -> (i64, &str) {
     match value {
         Value::Integer(number) => (*number, ""),

@@ -105,8 +105,8 @@ impl SweepWorker {
     }
 
     /// Rows expire by block time, which does not advance on an idle network. If rows have expired according to the
-    /// local clock, this method submits an empty sweep to force a new block. The sweep is empty because listing the
-    /// rows could get it rejected: the local clock may be ahead of block time.
+    /// local clock, this method submits an empty sweep to force a new block. A sweep that listed the rows could be
+    /// rejected, because the local clock may be ahead of block time.
     fn advance_block_time(&self) -> Result<()> {
         let state = ScannedState::Newest(&self.node.reader);
         let now_ms = wall_ms();

@@ -21,7 +21,7 @@ const WAITING_PER_PEER: usize = 8;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Question {
-    /// Batches of a block, by index.
+    /// Some of a block's batches, selected by their indices.
     Entries { block: BlockId, indices: Vec<u32> },
     /// Consecutive committed blocks.
     Run { from_height: u64 },
@@ -98,8 +98,8 @@ impl Answerer {
         })
     }
 
-    /// Returns the block's batches at `indices`, as many as fit into one message. A rejected batch is not part of the
-    /// block, so it is available only while it is in the pool.
+    /// Returns the block's batches at `indices`, as many as fit into one message. For a rejected batch, the block
+    /// stores only the rejection, so the batch itself is available only while it is in the pool.
     fn entries(&self, id: BlockId, indices: &[u32]) -> Result<Option<Entries>, StoreError> {
         // Look among the executed blocks first, then among the committed ones. A commit publishes the new head before
         // it drops the executed block, so this order cannot miss a block.

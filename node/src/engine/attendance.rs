@@ -102,7 +102,7 @@ mod tests {
         assert_eq!(
             missed,
             [validator(4); 11],
-            "only views 1 to 11 count; 12 to 20 are in their grace period"
+            "only views 1 to 11 should count; 12 to 20 are in their grace period"
         );
     }
 

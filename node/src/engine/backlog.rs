@@ -28,7 +28,7 @@ impl Backlog {
         self.shrank.notify_all();
     }
 
-    /// Waits until the committer has caught up enough, or has stopped.
+    /// Waits until the committer's backlog is below `BLOCKS`, or the committer has stopped.
     pub(super) fn wait(&self, fault: &Fault) {
         let mut blocks = self.blocks.lock();
         while *blocks >= BLOCKS && fault.get().is_none() {

@@ -89,7 +89,7 @@ impl Driver {
         Ok(())
     }
 
-    /// Waits for events or the core's deadline. `None` when the node stops.
+    /// Waits for events or for the core's deadline. Returns `None` when the node is stopping.
     fn next_turn(&self, events: &Receiver<EngineEvent>) -> Option<Turn> {
         let first = match self.core.next_deadline() {
             None => events.recv().map_err(|_| RecvTimeoutError::Disconnected),

@@ -60,7 +60,7 @@ impl EngineHandle {
         let _ = self.inputs.send(Input::Timing(timing).into());
     }
 
-    /// Queues a peer's message. `permit` counts it against the peer's quota until it is handled.
+    /// Queues a peer's message. Until the message is handled, `permit` counts it against the peer's quota.
     pub(crate) fn take(&self, from: ValidatorId, message: VerifiedMessage, permit: Permit) {
         // Fails only if the driver has stopped.
         let _ = self.inputs.send(EngineEvent::Message { from, message: Box::new(message), permit });
@@ -139,8 +139,8 @@ impl EngineHandle {
         }
     }
 
-    /// An explanation if a quorum is reachable but cannot finalize blocks, because too many validators lost
-    /// their vote history.
+    /// Returns an explanatory message if a quorum is reachable but cannot finalize blocks because too many validators
+    /// have lost their vote history.
     pub(crate) fn too_many_forgot(&self) -> Option<String> {
         let shown = self.shown.lock();
         let is_so = shown.status.is_quorum_heard && !shown.status.is_quorum_voting;

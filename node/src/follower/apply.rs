@@ -15,7 +15,7 @@ use super::status::FollowerStatus;
 use crate::fault::Fault;
 use crate::runs::{Fetched, VerifiedRun};
 
-/// How often the idle thread checks whether it must stop.
+/// How often the thread, while idle, checks whether it must stop.
 const TICK: Duration = Duration::from_millis(100);
 /// How often state and receipts are synced. After a power loss, the next start recomputes the unsynced part from the
 /// blocks.

@@ -9,7 +9,7 @@ use parking_lot::{Condvar, Mutex};
 
 use crate::thread;
 
-/// Maximum bytes of queued lines. Further lines are dropped and counted.
+/// The maximum total size of the queued lines, in bytes. Further lines are dropped and counted.
 const WAITING_BYTES: usize = 1 << 20;
 /// Timeout for flushing the log at exit.
 const PATIENCE: Duration = Duration::from_secs(1);
@@ -36,7 +36,7 @@ struct Queue {
 struct Piece {
     bytes: Vec<u8>,
     lines: u64,
-    /// How many of the lines that followed these were dropped because the queue was full.
+    /// The number of lines after this piece that were dropped because the queue was full.
     dropped: u64,
 }
 

@@ -94,11 +94,14 @@ mod tests {
         let begin = Instant::now();
         let moment = Duration::from_millis(1);
         assert!(claims.claim(peer, [1; 16], a, begin));
-        assert!(claims.claim(peer, [1; 16], b, begin), "the same process may connect twice");
+        assert!(claims.claim(peer, [1; 16], b, begin), "the same process must be allowed to connect twice");
         assert!(!claims.claim(peer, [2; 16], c, begin));
         assert!(!claims.holds(peer, c));
         claims.release(peer, a);
-        assert!(!claims.claim(peer, [2; 16], c, begin), "must fail while the first process is connected");
+        assert!(
+            !claims.claim(peer, [2; 16], c, begin),
+            "the claim must fail while the first process is connected"
+        );
         claims.release(peer, b);
         assert!(
             claims.claim(peer, [2; 16], c, begin),

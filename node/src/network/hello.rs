@@ -33,7 +33,7 @@ pub(super) async fn ask<S: AsyncRead + AsyncWrite + Unpin>(
         stream.read_u8().await
     };
     let answer = timeout(SILENCE, asked).await.map_err(|_| StreamError::Silent)??;
-    Answer::of(answer).ok_or_else(|| StreamError::Junk(format!("invalid answer to the process id: {answer}")))
+    Answer::of(answer).ok_or_else(|| StreamError::Junk(format!("invalid reply to our process id: {answer}")))
 }
 
 /// Reads the id of the peer's process.

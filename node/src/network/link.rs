@@ -62,7 +62,7 @@ pub(super) enum News {
     Heard { peer: NetKey, connection: ConnectionId },
     /// The peer accepts this node's messages.
     Up { peer: NetKey },
-    /// The peer is linked to another process with this node's key.
+    /// The peer is already linked to another process that uses this node's key.
     Busy { peer: NetKey, connection: ConnectionId },
     /// A stream has ended, which makes its connection unusable.
     Ended { peer: NetKey, connection: ConnectionId, error: StreamError },

@@ -65,7 +65,7 @@ struct LinkTable {
     epoch: u64,
     believed: usize,
     entries: BTreeMap<NetKey, LinkEntry>,
-    /// The traffic of peers that are no longer listed, so that the totals never decrease.
+    /// The traffic of peers that are no longer listed. It is kept so that the totals never decrease.
     of_former_peers: Totals,
 }
 
@@ -214,8 +214,8 @@ impl Links {
     }
 
     /// Records why there is no link to a peer, and logs the reason if it has changed. A refusal is logged as a warning,
-    /// because it does not clear up by itself. If more validators refuse than can be faulty, an error that lists them
-    /// is logged as well.
+    /// because it does not clear up by itself. If the number of refusing validators exceeds the number that may be
+    /// faulty, also logs an error that lists them.
     pub(super) fn note(&self, key: NetKey, trouble: LinkProblem) {
         let Some(entry) = self.table.read().entries.get(&key).cloned() else { return };
         let peer = entry.config.name;

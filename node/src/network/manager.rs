@@ -102,7 +102,7 @@ impl<I: Inbox> ConnectionManager<I> {
         }
         for (key, LinkEntry { config, .. }) in &entries {
             let Ok(public) = ed25519::PublicKey::try_from_bytes(&key.0) else {
-                tracing::error!(peer = %config.name, "no link: its net key is not an ed25519 key");
+                tracing::error!(peer = %config.name, "cannot link to this peer: its net key is not an ed25519 key");
                 continue;
             };
             let id = PublicKey::from(public).to_peer_id();

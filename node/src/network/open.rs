@@ -30,7 +30,7 @@ pub(crate) struct Config {
     pub(crate) address: SocketAddr,
 }
 
-/// Performs the network I/O for the links. It is bound to its port but has not started yet.
+/// A network layer that is bound to its port but not yet started. Once started, it performs the I/O for the links.
 pub(crate) struct Network {
     swarm: Swarm<ConnectionGate>,
     links: Links,

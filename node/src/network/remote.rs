@@ -15,16 +15,16 @@ const RETRY_MOST: Duration = Duration::from_secs(2);
 /// The length of a ban after a protocol violation. It doubles each time, up to `BAN_MOST`.
 const BAN: Duration = Duration::from_secs(1);
 const BAN_MOST: Duration = Duration::from_secs(60);
-/// How long peers must keep reporting another process with this node's key before this node believes them. The period
-/// is long enough for the peers to time out a process that has died.
+/// How long peers must keep reporting that another process uses this node's key before this node believes them. The
+/// period is long enough for the peers to time out a process that has died.
 const DISPLACED: Duration = Duration::from_secs(7);
 /// How long a link must have been stable for its next state change to be logged at info level.
 const TOLD: Duration = Duration::from_secs(1);
 /// Maximum number of connections per peer, including those being closed. It allows for one in each direction, plus a
 /// replacement for each.
 const CONNECTIONS: usize = 4;
-/// How many connections in a row a peer must close before this node treats it as a refusal. A single close may just
-/// mean that the peer has shut down.
+/// How many connections in a row a peer must close before this node concludes that it is being refused. A single closed
+/// connection may just mean that the peer has shut down.
 const HANG_UPS: u32 = 3;
 
 pub(super) struct Remote {

@@ -131,7 +131,7 @@ impl OutboundUpgrade<Stream> for Agree {
 }
 
 impl Streams {
-    /// Opens no streams until [`Open`] arrives.
+    /// Creates a handler that opens no streams until it receives [`Open`].
     pub(super) fn new(names: Names) -> Self {
         Self { names, wanted: VecDeque::new(), outcomes: VecDeque::new() }
     }

@@ -130,7 +130,7 @@ async fn nodes_with_another_network_or_an_unknown_key_are_refused(transport: Tra
     ] {
         node.is_told(peer, &trouble).await;
     }
-    // Every dial has now failed at least once, and none has left a link behind.
+    // Every dial has now failed at least once, and none has resulted in a link.
     for node in [0, 1] {
         let node = place(node);
         let is_up = |from: &Node| from.links.states().iter().any(|it| it.peer == node && it.is_up);

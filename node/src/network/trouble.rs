@@ -22,7 +22,7 @@ pub(crate) enum LinkProblem {
     HangsUp,
     /// The peer is connected to another process that uses this node's keys.
     Busy,
-    /// The peer is banned after a protocol violation.
+    /// The peer is banned because it violated the protocol.
     Banned(String),
 }
 

@@ -42,7 +42,7 @@ pub(crate) struct Archive {
     lineage: Lineage,
     /// The last block appended.
     cursor: Cursor,
-    /// All epochs that have begun by the cursor's height, except epoch 0.
+    /// All epochs up to and including that of the next block, except epoch 0.
     epochs: Vec<Epoch>,
     unfinished: Option<UnfinishedFile>,
     _lock: FileLock,

@@ -32,7 +32,7 @@ pub(super) struct RunAnswer {
     pub(super) run: Option<EncodedRun>,
     /// The source's newest block.
     pub(super) head: Option<Cursor>,
-    /// How far the source is behind the network, if it knows.
+    /// How far the source is behind the network, or `None` if the source does not know.
     pub(super) behind: Option<Duration>,
 }
 

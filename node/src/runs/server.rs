@@ -68,8 +68,8 @@ impl RunSource for RunServer {
     }
 }
 
-/// Encodes the same run that a validator would be sent, plus the receipts for each block body. If the receipts are
-/// large, fewer bodies are included.
+/// Encodes the run that this node would send to a validator, and adds the receipts for each block body. If the receipts
+/// are large, fewer bodies are included.
 pub(super) fn prepare(
     ledger: &Ledger,
     origin: Option<Rollback>,

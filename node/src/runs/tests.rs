@@ -28,7 +28,7 @@ impl Chain {
         Self { ledger: testing::ledger(folder.path(), &network), network, _folder: folder }
     }
 
-    /// Adds a block for each number, and returns the run of these blocks.
+    /// Commits one block for each number, and returns a run that contains the new blocks.
     fn grow(&self, numbers: impl IntoIterator<Item = u32>) -> Vec<u8> {
         let first = self.ledger.head().height + 1;
         for number in numbers {
@@ -144,7 +144,7 @@ fn of_an_old_run_only_the_blocks_that_rollbacks_kept_are_taken() {
     let fork = Chain::new().grow(11..=15);
     assert!(
         refusal(verify(&chain, &fork, 0)).starts_with("invalid run"),
-        "a fork without the rollback target should be refused"
+        "a fork that does not contain the rollback target should be refused"
     );
 }
 

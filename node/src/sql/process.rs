@@ -1,4 +1,4 @@
-//! The node's handle on a worker process.
+//! The node's handle to an SQL worker process.
 
 use std::io;
 use std::os::fd::OwnedFd;

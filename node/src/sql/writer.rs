@@ -78,7 +78,7 @@ struct WriterState {
     folder: PathBuf,
     reader: Reader,
     file: Option<QueryFile>,
-    /// Whether a query has arrived. The file is created only once there is a query or a container.
+    /// Whether a query has arrived. The SQL file is not created until a query arrives or a container exists.
     is_wanted: bool,
     report: watch::Sender<SqlProgress>,
     stop: CancellationToken,

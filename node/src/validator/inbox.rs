@@ -21,7 +21,7 @@ use crate::quota::PeerQuotas;
 use crate::role::RoleContext;
 use crate::runs::{FollowerFrame, LinkAnswer};
 
-/// How long to wait for this node to enter the next epoch if a peer's first frame of that epoch arrives early.
+/// If a peer's first frame of the next epoch arrives early, wait at most this long for this node to enter that epoch.
 const EARLY: Duration = Duration::from_millis(500);
 /// Per-peer limits on the number and total size of messages queued for the driver.
 pub(crate) const WAITING_MESSAGES: usize = 256;
@@ -35,7 +35,7 @@ pub(crate) struct PeerInbox {
     batches: PeerIntake,
     history: HistoryServer,
     links: Links,
-    /// For each peer, the epoch of its most recent frame that arrived before this node reached that epoch. This node
+    /// For each peer, the last epoch that this node waited for because a frame from that peer arrived early. This node
     /// waits for an epoch at most once per peer.
     awaited: Mutex<BTreeMap<NetKey, u64>>,
 }

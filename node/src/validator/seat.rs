@@ -25,8 +25,8 @@ pub(super) struct Departure {
 }
 
 impl Departure {
-    /// Finds this node's last departure, searching back as far as epoch `first`. The node must have no seat in the
-    /// current epoch.
+    /// Finds this node's most recent departure from the committee, searching back as far as epoch `first`. The node
+    /// must have no seat in the current epoch.
     pub(super) fn find(epochs: &Epochs, first: u64, keys: &VoteKeys) -> Result<Option<Self>, StoreError> {
         for number in (first..epochs.current().number).rev() {
             let topology = &epochs.get(number)?.topology;
@@ -37,8 +37,8 @@ impl Departure {
         Ok(None)
     }
 
-    /// Reports whether this node may be switched off. The node is needed until a quorum of the next committee has the
-    /// boundary block (SPEC 3.16 E8).
+    /// Reports whether this node can safely be shut down. The node is needed until a quorum of the next committee has
+    /// the boundary block (SPEC 3.16 E8).
     fn progress(&self, context: &ValidatorContext, source: &LinkedSource) -> Transition {
         let Epoch { height, topology, .. } = &*self.epoch;
         let is_replaced = topology.validators().any(|(_, validator)| validator.name == self.name);

@@ -26,7 +26,7 @@ use crate::reason::reason;
 use crate::runs::LinkedSource;
 use crate::vote_keys::VoteKeys;
 
-/// How often to check this node's links and lag while an agreed change is pending or the node has no seat.
+/// How often to check this node's links and its lag while an agreed change is pending or the node has no seat.
 const TICK: Duration = Duration::from_millis(100);
 
 pub(super) enum Wakeup {
@@ -163,7 +163,7 @@ impl Supervisor {
         self.worker = Some(worker);
         self.terms.send_replace(term);
         // If batches arrived during the switch, the new engine has not been notified of them, and the new validators
-        // have not received them. Catch up on both.
+        // have not received them. Notify the engine and send the batches now.
         self.term().pool_changed();
         self.context.broadcast.send_pending();
         let Epoch { number, height, topology, .. } = &*self.state.epoch;
@@ -276,7 +276,7 @@ impl EpochState {
         self.epoch.number < self.reached
     }
 
-    /// Picks up newly agreed changes, declarations and addresses.
+    /// Picks up newly agreed changes, as well as new declarations and addresses.
     fn follow_membership(&mut self, context: &ValidatorContext) -> Result<()> {
         let stored = context.state_of(setting::TOPOLOGY)?;
         // If the stored committee differs from this epoch's, a boundary has just been committed. The supervisor's next

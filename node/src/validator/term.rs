@@ -64,7 +64,7 @@ impl CurrentTerm {
         self.terms.borrow().clone()
     }
 
-    /// Waits until the node has entered this epoch, or is shutting down.
+    /// Waits until the node has reached `epoch` or is shutting down.
     pub(super) async fn reached(&self, epoch: u64) {
         let _ = self.terms.clone().wait_for(|term| term.committee.epoch() >= epoch).await;
     }

@@ -1,5 +1,5 @@
-//! Compares two builds. It alternates short runs of the two, each on a new network, so that background load on the
-//! machine affects both builds alike.
+//! Compares two builds by alternating short runs of each, so that background load on the machine affects both builds
+//! alike. Every run uses a new network.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -27,7 +27,7 @@ pub(crate) enum Compare {
         /// Binary to evaluate
         #[arg(long, value_name = "DGT")]
         with: PathBuf,
-        /// Network, as CLUSTERSxNODES
+        /// Network shape, as CLUSTERSxNODES
         #[arg(long, default_value = "1x4")]
         shape: Shape,
         /// Curve to use for all signatures
@@ -85,7 +85,7 @@ impl Compare {
 /// Runs the benchmark once against `binary`, in a separate process and on a new network.
 fn measure(binary: &Path, words: &str) -> Figures {
     let binary = binary.canonicalize().unwrap_or_else(|error| panic!("{}: {error}", binary.display()));
-    let file = tempfile::NamedTempFile::new().expect("creating a temporary file");
+    let file = tempfile::NamedTempFile::new().expect("cannot create a temporary file");
     let mut command = Command::new(std::env::current_exe().expect("finding this benchmark's executable"));
     command.args(words.split(' ')).arg("--json").arg(file.path());
     command.env("DGT_BINARY", binary).env("DGT_BENCH_RUNS", "1");

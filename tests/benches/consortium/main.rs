@@ -65,7 +65,7 @@ struct Full {
     /// Signature verifications per second across all cores; skips the calibration
     #[arg(long, hide = true)]
     verifications: Option<f64>,
-    /// Append every set of figures to this file, as a line of JSON
+    /// Append each set of figures to this file as one line of JSON
     #[arg(long, value_name = "FILE")]
     json: Option<PathBuf>,
 }
@@ -217,7 +217,7 @@ impl Kind {
 }
 
 /// Measures the latency of single transactions in two ways. First they are sent at intervals, so that the network is
-/// idle when each arrives. Then each is sent as soon as all nodes have decided the previous one. The time of a disk
+/// idle when each arrives. Then each is sent as soon as all nodes have decided the previous one. The latency of a disk
 /// sync is shown for comparison.
 fn lone(shape: Shape, stand: &mut Stand, output: &mut Output) {
     let calibration = show_calibration(output);

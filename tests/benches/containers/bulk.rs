@@ -14,7 +14,8 @@ const AGGREGATE: &str = "SELECT count(*), min(value), max(value), avg(value) FRO
 const GROUPED: &str = "SELECT count(*), avg(value) FROM readings GROUP BY meter";
 const REPEATS: u32 = 5;
 
-/// Measures PostgreSQL. Returns the rows loaded per second, and the milliseconds that each aggregate query takes.
+/// Benchmarks PostgreSQL. Returns the number of rows loaded per second, and the duration of each aggregate query in
+/// milliseconds.
 pub(crate) fn postgres(rows: u32) -> (f64, [f64; 2]) {
     let server = Postgres::start_durable();
     server.create_database("bench");

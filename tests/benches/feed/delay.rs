@@ -43,8 +43,11 @@ fn watch_source(source: &Client, stop: &Receiver<()>, commits: &mpsc::Sender<(i6
 }
 
 async fn watch_mirror(database: &str, commits: Receiver<(i64, Instant)>) -> Vec<Duration> {
-    let session =
-        Destination::resolve(Some(database)).expect("a URI").connect().await.expect("opening a connection");
+    let session = Destination::resolve(Some(database))
+        .expect("invalid URI")
+        .connect()
+        .await
+        .expect("opening a connection");
     session.client.batch_execute("LISTEN ledger").await.expect("listening");
     let query = session.client.prepare("SELECT FROM ledger.blocks WHERE height = $1").await.expect("a query");
     let mut delays = Vec::new();

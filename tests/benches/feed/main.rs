@@ -24,7 +24,7 @@ const MIRROR: &str = "mirror";
 #[derive(Debug, Parser)]
 #[command(name = "feed")]
 struct Arguments {
-    /// The network, as CLUSTERSxNODES
+    /// The network's shape, as CLUSTERSxNODES
     #[arg(long, default_value = "1x4")]
     shape: Shape,
     /// Number of batches in flight while peak throughput is measured

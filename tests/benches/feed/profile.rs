@@ -17,7 +17,8 @@ pub(crate) struct Profile {
 
 impl Profile {
     pub(crate) fn start(postgres: &Postgres, feed: &Feed, nodes: Vec<i32>) -> Self {
-        let backend = postgres.psql(SUPERUSER, BACKEND).parse().expect("finding the feed's backend");
+        let backend =
+            postgres.psql(SUPERUSER, BACKEND).parse().expect("cannot find the feed's PostgreSQL backend");
         let pids = [nodes, vec![feed.pid()], vec![backend]];
         Self { before: pids.each_ref().map(|pids| CpuTimes::of_all(pids)), pids }
     }

@@ -91,7 +91,7 @@ fn pauses(network: &Testnet) -> Figures {
 
 fn pause_ms(network: &Testnet, epoch: &Value) -> u64 {
     let header = BASE64.decode(epoch["header"].as_str().expect("a header").as_bytes()).expect("base64");
-    let boundary = BlockHeader::decode(header.into()).expect("a valid header");
+    let boundary = BlockHeader::decode(header.into()).expect("the header should be valid");
     network.wait_height(0, boundary.height + 1);
     let next = network.client(0).get(&format!("/dag?start={:#018x}&limit=1", boundary.height + 1));
     let time_ms = next["data"][0]["time_ms"].as_str().and_then(|text| text.parse::<u64>().ok());

@@ -26,7 +26,8 @@ pub(crate) fn measure(growth: &mut Growth) {
     }
 }
 
-/// Wipes the last node and measures its sync. Then measures its startup time after a clean stop and after a kill.
+/// Wipes the last node and measures how long it takes to catch up. Then measures its startup time after a clean stop
+/// and after a kill.
 fn fetch_and_start(stand: &mut Stand, made: &Figures) -> Figures {
     let transactions = stand.transactions() as f64;
     let network = stand.network();

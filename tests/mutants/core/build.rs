@@ -11,9 +11,9 @@ mod patch;
 mod table;
 
 fn main() {
-    let source =
-        Path::new(&env::var("CARGO_MANIFEST_DIR").expect("set by cargo")).join("../../../consensus/src");
-    let target = PathBuf::from(env::var("OUT_DIR").expect("set by cargo")).join("consensus");
+    let source = Path::new(&env::var("CARGO_MANIFEST_DIR").expect("cargo should set it"))
+        .join("../../../consensus/src");
+    let target = PathBuf::from(env::var("OUT_DIR").expect("cargo should set it")).join("consensus");
     println!("cargo::rerun-if-changed={}", source.display());
     println!("cargo::rerun-if-changed=src");
     println!("cargo::rerun-if-changed=build.rs");
@@ -44,7 +44,7 @@ fn main() {
 /// Gives the copied crate its own `quorum` module, so that mutants can patch that module too.
 fn add_quorum(path: &Path, files: &mut BTreeMap<String, String>) {
     println!("cargo::rerun-if-changed={}", path.display());
-    let quorum = fs::read_to_string(path).expect("reading quorum.rs");
+    let quorum = fs::read_to_string(path).expect("failed to read quorum.rs");
     files.insert("quorum.rs".to_owned(), quorum.replace("use crate::", "use ledger_types::"));
     let root = files.get_mut("lib.rs").expect("the crate should have a lib.rs");
     *root = root.replace("pub use ledger_types::quorum;", "pub mod quorum;");
@@ -59,7 +59,7 @@ fn read(root: &Path, folder: &Path, files: &mut BTreeMap<String, String>) {
         } else if path.extension().is_some_and(|extension| extension == "rs") {
             let name = path
                 .strip_prefix(root)
-                .expect("the path is under `root`")
+                .expect("the path should be under `root`")
                 .to_string_lossy()
                 .replace('\\', "/");
             files.insert(name, fs::read_to_string(&path).expect("reading a source file"));

@@ -1,4 +1,4 @@
-//! The tests crate's simulator and Twins harness, built against the mutated consensus crate.
+//! The simulator and the Twins harness from the `tests` crate, built against the mutated consensus crate.
 #![forbid(unsafe_code)]
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test harness fails by panicking")]
 

@@ -23,7 +23,7 @@ fn a_shrunk_scenario_is_smaller_and_violates_the_same_invariant_again() {
         };
         let (scenario, violation) = (0..SEEDS).find_map(exposing).expect(name);
         let shrunk = shrink(&scenario).expect(name);
-        let replayed = shrunk.scenario.to_text().parse().expect("the scenario's text can be parsed");
+        let replayed = shrunk.scenario.to_text().parse().expect("the scenario's text should parse");
         let again = run(&replayed, Verbosity::Figures).violation.expect(name);
         mutant::set(None);
         assert_eq!((again.at_ms, &again.text), (shrunk.violation.at_ms, &shrunk.violation.text), "{name}");

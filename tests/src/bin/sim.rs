@@ -211,7 +211,7 @@ fn main() -> Result<ExitCode> {
                 outcome.blocks, outcome.events, outcome.virtual_ms
             );
             println!(
-                "views to progress {:?}, progress required {}",
+                "views until progress: {:?}, progress required: {}",
                 outcome.views_to_progress, outcome.must_progress
             );
             println!("trace {:016x}", outcome.trace);

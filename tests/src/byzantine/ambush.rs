@@ -31,9 +31,9 @@ pub(super) struct Ambush {
 }
 
 impl Ambush {
-    /// Sends a different block to each half of the nodes, with only the votes that honest nodes need to see before they
-    /// vote. Returns the ambush and the second proposal. The caller must pass that proposal to the faces (the faulty
-    /// validators' honest cores) that follow the second half.
+    /// Sends a different block to each half of the nodes, plus only those votes that honest nodes must see before they
+    /// will vote. Returns the ambush and the second proposal. The caller must pass that proposal to the faces (the
+    /// honest cores that faulty validators run) that follow the second half.
     pub(super) fn lay(stage: &mut Stage<'_>, halves: Halves, propose: &Propose) -> (Self, Propose) {
         let second = rival(stage, propose);
         let both = [propose.candidate(), second.candidate()];

@@ -50,7 +50,7 @@ impl Ballots {
     }
 }
 
-/// Builds a certificate of this epoch without checking its votes.
+/// Builds a certificate for this epoch without checking the votes.
 pub(super) fn paste(
     stage: &Stage<'_>,
     certified: Certified,

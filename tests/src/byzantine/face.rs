@@ -15,7 +15,7 @@ use ledger_types::{BlockHeader, BlockId, Signature, ValidatorId, VoteKey};
 use super::Stage;
 use crate::sim::execution::{self, Order};
 
-/// A header is dropped once its block is this many heights below the head.
+/// A header is dropped once it is this many blocks behind the head.
 const KEPT_HEIGHTS: u64 = 16;
 /// The number of final blocks kept to answer requests.
 const KEPT_DECIDED: usize = 32;

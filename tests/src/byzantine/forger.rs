@@ -1,9 +1,9 @@
 //! Impersonates other validators and proposes out of turn. This tests the rules in SPEC 3.4: every message needs the
 //! signature of its sender, and only the view's leader may propose.
 //!
-//! For each proposed block it forges a vote from every honest validator. The signature is either all zeros, or the
-//! forger's own, or a copy from another vote. It also proposes in views that others lead, and forges other validators'
-//! proposals, requests, heartbeats and guard messages.
+//! For each proposed block it forges a vote from every honest validator. The signature is all zeros, or is the forger's
+//! own, or is copied from another vote. The forger also proposes in views that others lead, and forges other
+//! validators' proposals, requests, heartbeats and guard messages.
 
 use consensus::guard::Incarnation;
 use consensus::message::{GuardRequest, Heartbeat, RUN_BODIES};

@@ -21,7 +21,7 @@ use super::proposals::Proposals;
 use super::twist::{Twist, say};
 use crate::sim::execution::{self, Order};
 
-/// How far in the future a block's timestamp is set, so that honest nodes do not vote for the block.
+/// The offset that puts a block's timestamp so far in the future that honest nodes do not vote for the block.
 const TOMORROW_MS: u64 = 86_400_000;
 /// A fork starts at most this many blocks before the correct parent.
 const STEPS: u64 = 3;

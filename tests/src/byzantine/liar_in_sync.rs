@@ -1,7 +1,7 @@
 //! Attacks the catch-up protocol (SPEC 3.11) by giving false answers to requests. A node must execute nothing without a
 //! finalization, and a bad answer must cost it no more than a retry with the next peer.
 //!
-//! It ignores some requests and answers the rest as follows:
+//! The attacker ignores some requests and answers the rest as follows:
 //! - for blocks: wrong bodies, wrong heights, headers that do not form a chain, or invalid certificates
 //! - for a proposal: a different proposal
 //! - for entries: garbage
@@ -150,7 +150,7 @@ fn answer_run(stage: &mut Stage<'_>, face: &Face, to: ValidatorId, from_height: 
         },
         _ => match face.decided().next_back() {
             Some((newest, certificate)) => {
-                // The newest block is valid and final, but the blocks from the requested height up to it are missing.
+                // Send only the newest block. It is valid and final, but the requested blocks before it are missing.
                 (run.headers, run.certificate) = (vec![newest.clone()], Some(certificate.clone()));
                 run.bodies.truncate(1);
                 "answered with the newest block only"

@@ -50,7 +50,7 @@ impl LyingArbitrator {
             let Some(certificate) = paste(stage, certified, votes) else { return };
             let halves = self.plot.halves_of_view(stage, certified.view());
             stage.send(halves.half(0), &Message::Certificate(certificate.clone()));
-            stage.act("sent a valid certificate to one half only");
+            stage.act("sent a valid certificate to only one half of the network");
             self.kept.push(certificate);
         }
     }

@@ -31,7 +31,7 @@ impl LyingCluster {
         Self { plot, proposals: Proposals::default(), ambush: None }
     }
 
-    /// Sends FINALIZE to the first half and NULLIFY to the second.
+    /// Sends FINALIZE to one half of the honest nodes and NULLIFY to the other half.
     fn waver(&mut self, stage: &mut Stage<'_>, candidate: Candidate) {
         let own = stage.own;
         let view = candidate.view;

@@ -8,7 +8,7 @@ use ledger_types::ValidatorId;
 use super::Stage;
 use crate::random::Random;
 
-/// How many random splits of the honest nodes are tried to find one in which both halves can reach a quorum.
+/// The maximum number of random attempts to split the honest nodes into two halves that can both reach a quorum.
 const ATTEMPTS: usize = 64;
 /// The number of splits that are remembered.
 const KEPT: usize = 64;
@@ -18,7 +18,7 @@ const KEPT: usize = 64;
 pub(super) struct Halves([Vec<ValidatorId>; 2]);
 
 impl Halves {
-    /// The members of half 0 or 1, in order.
+    /// The validators in the given half (0 or 1), in order.
     pub(super) fn half(&self, index: usize) -> &[ValidatorId] {
         &self.0[index & 1]
     }

@@ -1,6 +1,6 @@
-//! Replays messages: later, to other recipients, in another order, and from other networks. This tests the rule in SPEC
-//! 3.4 that binds every signature to one network, epoch and committee. It also tests all code that must recognise old
-//! messages.
+//! Replays messages after a delay, to other recipients, or in a different order. Also replays messages from other
+//! networks. This tests the rule in SPEC 3.4 that binds every signature to one network, epoch and committee. It also
+//! tests all code that must recognise old messages.
 
 use bytes::Bytes;
 use consensus::{Committee, Message, Vote};

@@ -23,7 +23,7 @@ use super::{Character, Stage};
 /// Prefixes for messages between faces, one for each half. No regular message begins with these bytes.
 const MARKS: [u8; 2] = [0xa0, 0xb0];
 
-/// The interval at which the halves are chosen anew. Each new split is another chance to cause a fork.
+/// The interval at which the honest nodes are split into new halves. Each new split is another chance to cause a fork.
 const TURN_MS: u64 = 8_000;
 
 pub(super) struct SplitBrain {
@@ -100,7 +100,7 @@ impl SplitBrain {
             let voters = stage.liars;
             stage.send(halves.half(face), &message);
             support(stage, halves.half(face), propose.candidate(), voters);
-            // The other half may accept the block, so the faces that follow that half must know it too.
+            // The other half may accept the block, so the faces that follow that half must also learn of the block.
             tell_accomplices(stage, other, Recipients::Others, &message);
             faces[other].hear(stage, stage.own, message);
             stage.act("proposed to one half");

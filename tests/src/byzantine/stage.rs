@@ -40,7 +40,7 @@ impl Stage<'_> {
         self.liars.iter().copied().filter(|id| *id != self.own).collect()
     }
 
-    /// Expands `to` into the validators that an honest sender would address.
+    /// Returns the validators to which an honest node would send a message addressed to `to`.
     pub(super) fn audience(&self, to: Recipients) -> Vec<ValidatorId> {
         let others = || self.committee.topology().validators().map(|(id, _)| id).filter(|id| *id != self.own);
         match to {

@@ -21,8 +21,8 @@ use crate::sim::mixing;
 
 const SECONDS: u64 = 1_000;
 
-/// A toy signer: the signature is a hash keyed by the public key. Anyone could forge such a signature, but the
-/// characters never try.
+/// A toy signer: the signature is a hash keyed by the public key. Anyone could forge such a signature, but the faulty
+/// validators in these tests never try to.
 #[derive(Clone)]
 struct Toy(VoteKey);
 

@@ -81,6 +81,7 @@ fn within(root: &Path, path: &Path) -> PathBuf {
 }
 
 fn copy(from: &Path, to: &Path) {
-    std::fs::create_dir_all(to.parent().expect("a file has a parent folder")).expect("creating a folder");
+    std::fs::create_dir_all(to.parent().expect("a file should have a parent folder"))
+        .expect("creating a folder");
     std::fs::copy(from, to).unwrap_or_else(|error| panic!("copying {}: {error}", from.display()));
 }

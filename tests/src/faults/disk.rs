@@ -45,7 +45,7 @@ impl Image {
     }
 }
 
-/// The files of a node on its disk.
+/// The files on a node's disk.
 #[derive(Clone, Debug)]
 pub struct Disk {
     files: BTreeMap<Place, Image>,

@@ -1,6 +1,6 @@
 //! Injects disk faults into a real `dgt` process, and simulates power losses.
 //!
-//! The preloaded library `shim.c` intercepts the process's file operations. It fails any operation that matches a
+//! The preloaded library `shim.c` intercepts the process's file operations. It makes an operation fail if it matches a
 //! [`Rule`], and records everything written to the node's files ([`recording`]). From a recording, [`disk`] derives
 //! what the disk may contain after a power loss at any moment. [`outcome`] then checks whether a node can recover from
 //! that disk state.
@@ -168,7 +168,7 @@ fn shim() -> &'static Path {
             .arg(source);
         run(&mut cc).ok();
         // Replace the library with an atomic rename, because another process may be using the old one.
-        std::fs::rename(&new, &library).expect("renaming the new shim library");
+        std::fs::rename(&new, &library).expect("failed to rename the new shim library");
         library
     })
 }

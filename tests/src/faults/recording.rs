@@ -71,7 +71,7 @@ pub fn read(path: &Path) -> Vec<Event> {
         events.push(match kind {
             1 | 2 => Event::Write {
                 place: place(),
-                offset: usize::try_from(offset).expect("the offset fits in usize"),
+                offset: usize::try_from(offset).expect("the offset should fit in usize"),
                 bytes: bytes.to_vec(),
                 is_through: kind == 2,
             },
@@ -88,11 +88,13 @@ pub fn read(path: &Path) -> Vec<Event> {
 
 /// The batches that an HTTP response reports as committed.
 fn committed(answer: &[u8]) -> Vec<String> {
-    let body = answer.iter().position(|byte| *byte == b'{').expect("a JSON body");
+    let body = answer.iter().position(|byte| *byte == b'{').expect("the body should be JSON");
     let mut documents = serde_json::Deserializer::from_slice(&answer[body..]).into_iter::<Value>();
-    let answer =
-        documents.next().expect("a JSON document").expect("the record should contain the whole response");
-    let statuses = answer["data"].as_array().expect("a list of statuses").iter();
+    let answer = documents
+        .next()
+        .expect("the body should be JSON")
+        .expect("the record should contain the whole response");
+    let statuses = answer["data"].as_array().expect("data should be a list of statuses").iter();
     let committed = statuses.filter(|status| status["status"] == "COMMITTED");
     committed.map(|status| status["id"].as_str().expect("an id").to_owned()).collect()
 }

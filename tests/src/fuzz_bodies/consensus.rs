@@ -1,4 +1,4 @@
-//! Fuzz bodies for the messages and records of validators.
+//! Fuzzes the messages and records of validators.
 
 use bytes::Bytes;
 use consensus::{Ed25519Verifier, Frame, Record, Route};

@@ -17,14 +17,14 @@ static STATE: LazyLock<MemoryContext> = LazyLock::new(|| {
     let mut state = MemoryContext::new(1_000);
     for (key, value) in [(AUTHORIZED_KEYS, signer().to_string().as_str()), (PROTOCOL, "2")] {
         let proposal = transaction("sawtooth_settings", &settings::propose(key, value, "").payload);
-        state.apply(&registry(), &proposal).expect("the settings are valid");
+        state.apply(&registry(), &proposal).expect("the settings proposal should be valid");
     }
     state.begin_block().expect("protocol 2 is known");
     for (container, verb) in
         [("t", create()), ("t", Verb::Put(vec![row()])), ("u", create()), ("u", Verb::Drop)]
     {
         let payload = Payload::new(name(container), verb).encode();
-        state.apply(&registry(), &transaction(FAMILY, &payload)).expect("the payloads are valid");
+        state.apply(&registry(), &transaction(FAMILY, &payload)).expect("the payload should be valid");
     }
     state
 });
@@ -108,7 +108,7 @@ pub(super) fn valid_values() -> Vec<Vec<u8>> {
 fn create() -> Verb {
     let columns = ColumnType::ALL.map(|kind| Column::new(name(kind.name()), kind));
     let schema =
-        TableSchema::new(columns.into(), &[name("TIMESTAMP"), name("STRING")]).expect("a valid schema");
+        TableSchema::new(columns.into(), &[name("TIMESTAMP"), name("STRING")]).expect("invalid schema");
     Verb::Create(schema, TableOptions { keep_ms: Some(500), ..TableOptions::default() })
 }
 
@@ -129,7 +129,7 @@ fn row() -> Row {
 }
 
 fn name(text: &str) -> Identifier {
-    text.parse().expect("a valid name")
+    text.parse().expect("the name should be valid")
 }
 
 fn signer() -> PublicKey {

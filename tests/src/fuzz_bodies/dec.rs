@@ -1,4 +1,4 @@
-//! The fuzz body for payloads of the `dec` family.
+//! Fuzzes the payloads of the `dec` family.
 
 use std::sync::LazyLock;
 
@@ -24,11 +24,11 @@ static STATE: LazyLock<MemoryContext> = LazyLock::new(|| {
     let voter = SIGNER.key.public_key().to_string();
     for (key, value) in [(AUTHORIZED_KEYS, voter.as_str()), (PROTOCOL, "2"), (DEC_FAUCET, "9")] {
         let proposal = transaction("sawtooth_settings", &settings::propose(key, value, "").payload);
-        state.apply(&registry(), &proposal).expect("the settings are valid");
+        state.apply(&registry(), &proposal).expect("the settings should be valid");
     }
     state.begin_block().expect("protocol 2 is known");
     commands()
-        .for_each(|it| state.apply(&registry(), &transaction("dec", &it)).expect("the commands are valid"));
+        .for_each(|it| state.apply(&registry(), &transaction("dec", &it)).expect("a setup command failed"));
     state
 });
 

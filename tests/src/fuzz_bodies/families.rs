@@ -138,5 +138,5 @@ pub(super) fn transaction(family: &str, payload: &[u8]) -> Transaction {
     let header = header.encode_to_vec().into();
     let payload = Bytes::copy_from_slice(payload);
     Transaction::from_parts(TransactionId::ZERO, header, payload)
-        .expect("fuzz payloads are below the size limit")
+        .expect("a fuzz payload should be below the size limit")
 }

@@ -7,9 +7,9 @@ use txfamilies::container::{Column, ColumnType, Row, TableSchema, Value};
 
 /// Parses the input as CSV. Writing the parsed rows back as CSV and parsing them again must yield the same rows.
 pub fn csv_file(input: &[u8]) -> bool {
-    let columns = ColumnType::ALL.map(|kind| Column::new(kind.name().parse().expect("a valid name"), kind));
+    let columns = ColumnType::ALL.map(|kind| Column::new(kind.name().parse().expect("invalid name"), kind));
     let schema =
-        TableSchema::new(columns.into(), &["long".parse().expect("a valid name")]).expect("a valid schema");
+        TableSchema::new(columns.into(), &["long".parse().expect("invalid name")]).expect("invalid schema");
     let Some(rows) = good_rows(input, &schema).filter(|rows| !rows.is_empty()) else { return false };
     let mut written = ColumnType::ALL.map(ColumnType::name).join(",");
     for row in &rows {
@@ -28,7 +28,7 @@ fn good_rows(input: &[u8], schema: &TableSchema) -> Option<Vec<Row>> {
     let options = CsvOptions { times, ..CsvOptions::default() };
     let mut file = Cursor::new(input);
     let table = CsvTable::survey(&mut file, schema, &options).ok()?;
-    let rows = table.rows(&mut file).ok()?.map(|row| row.expect("`survey` already read every record"));
+    let rows = table.rows(&mut file).ok()?.map(|row| row.expect("rereading a surveyed record"));
     Some(rows.filter_map(|row| row.values.ok()).collect())
 }
 

@@ -19,7 +19,7 @@ pub fn mutate(input: &mut Vec<u8>, others: &[Vec<u8>], random: &mut Random) {
 
 fn mutate_once(input: &mut Vec<u8>, others: &[Vec<u8>], random: &mut Random) {
     let mut place = |len: usize| {
-        usize::try_from(random.below(0..len as u64 + 1)).expect("invariant: bounded by a usize length")
+        usize::try_from(random.below(0..len as u64 + 1)).expect("invariant: the result is at most `len`")
     };
     let at = place(input.len());
     let to = place(input.len());

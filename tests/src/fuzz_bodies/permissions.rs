@@ -26,7 +26,7 @@ static STATE: LazyLock<MemoryContext> = LazyLock::new(|| {
     ] {
         state
             .apply(&registry(), &transaction(&family_name, &payload))
-            .expect("the initial payloads are valid");
+            .expect("the initial payloads should be valid");
         state.begin_block().expect("protocol 2 is known");
     }
     state

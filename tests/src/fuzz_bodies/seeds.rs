@@ -52,7 +52,7 @@ pub(super) fn committee() -> &'static Committee {
             delegate: true,
         };
         let cluster = Cluster { name: "c1".to_owned(), validators: (0..4).map(validator).collect() };
-        let topology = Topology::new(vec![cluster]).expect("four validators form a valid topology");
+        let topology = Topology::new(vec![cluster]).expect("four validators should form a valid topology");
         Committee::new(NetworkId([3; 32]), EPOCH, topology, &BlockId::ZERO)
     })
 }
@@ -82,7 +82,7 @@ fn batches() -> Vec<proto::Batch> {
 }
 
 fn sound_batches() -> Vec<Batch> {
-    batches().into_iter().map(|batch| Batch::from_proto(batch).expect("a valid seed")).collect()
+    batches().into_iter().map(|batch| Batch::from_proto(batch).expect("the seed should be valid")).collect()
 }
 
 pub(super) fn batch_frame() -> Vec<Vec<u8>> {
@@ -154,7 +154,7 @@ fn header(entry_count: usize, next_cfg_hash: Option<ConfigHash>) -> BlockHeader 
         parent: BlockId([4; 64]),
         proposer: committee.leader(VIEW),
         time_ms: 1_700_000_000_000,
-        entry_count: entry_count.try_into().expect("the entry count fits in its field"),
+        entry_count: entry_count.try_into().expect("the entry count should fit in its field"),
         receipt_count: 2,
         entries_root: Hash([5; 32]),
         state_root: Hash([6; 32]),
@@ -225,7 +225,7 @@ pub(super) fn bgt_wallets() -> Vec<Vec<u8>> {
     let batch = sign_batch(&key(Curve::Ed25519, "alice"), &[open("a"), open("b")]);
     let mut state = MemoryContext::new(0);
     for transaction in batch.transactions {
-        let transaction = Transaction::from_proto(transaction).expect("a valid seed");
+        let transaction = Transaction::from_proto(transaction).expect("the seed should be valid");
         state.apply(&registry(), &transaction).expect("creating a wallet");
     }
     state.state().values().map(|value| value.to_vec()).collect()
@@ -337,7 +337,8 @@ pub(super) fn network_file() -> Vec<Vec<u8>> {
     settings.max_batches_per_block = Some(300);
     settings.other.insert("a.b".to_owned(), "\"quoted\"\n\u{e9}".to_owned());
     let clusters = committee().topology().clusters().to_vec();
-    let full = NetworkFile::new("full", 1, settings, clusters).expect("a valid network").to_toml();
+    let full =
+        NetworkFile::new("full", 1, settings, clusters).expect("the network should be valid").to_toml();
     [small, large, &full].map(|text| text.as_bytes().to_vec()).into()
 }
 

@@ -78,7 +78,7 @@ pub fn proposal(name: &str) -> Vec<u8> {
 }
 
 fn line(name: &str) -> Vec<u8> {
-    let length = u8::try_from(name.len() + 1).expect("the protocol name is short");
+    let length = u8::try_from(name.len() + 1).expect("the protocol name should be short");
     [&[length], name.as_bytes(), b"\n"].concat()
 }
 

@@ -69,8 +69,9 @@ pub fn doors(network: &Testnet) -> Vec<Door> {
         let text = std::fs::read_to_string(&path).expect("reading the node's settings");
         let settings = text.lines().skip_while(|line| *line != "[network]");
         let address = settings.filter_map(|line| line.strip_prefix("address = ")).next();
-        let address = address.expect("an address in [network]").trim_matches('"').parse();
-        Door { validator, address: address.expect("an address") }
+        let address =
+            address.expect("the [network] section should have an address").trim_matches('"').parse();
+        Door { validator, address: address.expect("the address should be valid") }
     };
     file.topology().validators().enumerate().map(door).collect()
 }
@@ -91,7 +92,7 @@ impl Liar {
             let path = network.home(index).path().join("keys").join(name);
             let text = std::fs::read_to_string(path).expect("reading the node's key");
             let secret = HEXLOWER.decode(text.trim().as_bytes()).expect("the key should be valid hex");
-            <[u8; 32]>::try_from(secret).expect("the key has 32 bytes")
+            <[u8; 32]>::try_from(secret).expect("the key should have 32 bytes")
         };
         let secret =
             ed25519::SecretKey::try_from_bytes(&mut read("net.priv")).expect("the net key should be valid");
@@ -101,7 +102,8 @@ impl Liar {
             process: [7; 16],
             own: doors[index].validator,
             doors: doors.into_iter().enumerate().filter(|(at, _)| *at != index).map(|(_, it)| it).collect(),
-            vote_key: PrivateKey::from_bytes(Curve::Ed25519, read("vote.priv")).expect("a valid vote key"),
+            vote_key: PrivateKey::from_bytes(Curve::Ed25519, read("vote.priv"))
+                .expect("vote.priv should be valid"),
             committee: Arc::new(Committee::new(file.network_id(), 0, topology, &genesis.id())),
             genesis,
         }
@@ -213,7 +215,8 @@ impl Liar {
         let mut tick_at = begin;
         loop {
             let next = told.recv_timeout(tick_at.saturating_duration_since(Instant::now()));
-            let now_ms = u64::try_from(begin.elapsed().as_millis()).expect("the elapsed time fits in u64");
+            let now_ms =
+                u64::try_from(begin.elapsed().as_millis()).expect("the elapsed time should fit in u64");
             let turn = match next {
                 Ok((from, bytes)) => {
                     self.on_stage(now_ms, &mut random, |stage| character.on_message(stage, from, &bytes))
@@ -303,6 +306,6 @@ fn genesis_header(file: &NetworkFile) -> BlockHeader {
         },
         registry: Arc::new(txfamilies::registry()),
     });
-    let ledger = ledger.expect("opening a new ledger");
-    ledger.reader().header(0).expect("a readable block store").expect("block 0 should exist")
+    let ledger = ledger.expect("a new ledger should open");
+    ledger.reader().header(0).expect("the store should be readable").expect("block 0 should exist")
 }

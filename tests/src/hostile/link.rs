@@ -1,4 +1,4 @@
-//! A link to a node that works like a real peer's link. It uses libp2p's Yamux, three streams in each direction, and
+//! Links to a node in the same way as a real peer does: with libp2p's Yamux, three streams in each direction, and
 //! framed messages.
 
 use std::collections::VecDeque;

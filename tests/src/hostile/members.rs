@@ -260,18 +260,20 @@ impl Attacker {
         raw.open(SECOND).await?;
         let begin = proposal(BLOCKS);
         raw.data(SECOND, &begin).await?;
-        let mut credit = CREDIT - u32::try_from(begin.len()).expect("the protocol name is short");
+        let mut credit = CREDIT - u32::try_from(begin.len()).expect("the length should fit in u32");
         let entries = Entries { block: BlockId([3; 64]), entries: vec![7; LARGE].into() };
         let message = Message::Entries(entries).encode();
-        let length = u32::try_from(message.len()).expect("the length fits in u32").to_be_bytes();
+        let length = u32::try_from(message.len()).expect("the length should fit in u32").to_be_bytes();
         let frame = [&length[..], &message].concat();
         let mut rest = &frame[..];
         loop {
             while credit > 0 {
-                let size =
-                    rest.len().min(usize::try_from(credit).expect("the credit fits in usize")).min(64 << 10);
+                let size = rest
+                    .len()
+                    .min(usize::try_from(credit).expect("the credit should fit in usize"))
+                    .min(64 << 10);
                 raw.data(SECOND, &rest[..size]).await?;
-                credit -= u32::try_from(size).expect("the chunk size fits in u32");
+                credit -= u32::try_from(size).expect("the chunk size should fit in u32");
                 rest = if size == rest.len() { &frame[..] } else { &rest[size..] };
                 self.acts.add();
             }

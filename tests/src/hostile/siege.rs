@@ -121,8 +121,8 @@ pub fn phase() -> Duration {
 }
 
 impl Siege {
-    /// Treats the network's running nodes as the honest nodes, and measures a baseline without an attack. The future
-    /// `company` runs in the background during that measurement.
+    /// Treats the network's running nodes as the honest nodes, and measures a baseline without an attack. `company` is
+    /// a future that runs in the background during that measurement.
     pub fn of(network: Testnet, company: impl Future<Output = ()> + Send + 'static) -> Self {
         let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build();
         let runtime = runtime.expect("creating the Tokio runtime");
@@ -139,7 +139,7 @@ impl Siege {
         siege
     }
 
-    /// The commit latencies without an attack.
+    /// The commit latencies measured while no attack was running.
     pub fn peace(&self) -> &Latency {
         &self.peace
     }
@@ -173,13 +173,13 @@ impl Siege {
         while begin.elapsed() < time || latency.millis.is_empty() {
             self.batches += 1;
             let batch = sign_batch(&alice, &[set(&format!("siege-{}", self.batches), 1)]);
-            let to =
-                usize::try_from(self.batches).expect("the batch count fits in usize") % self.honest.len();
+            let to = usize::try_from(self.batches).expect("the batch count should fit in usize")
+                % self.honest.len();
             let client = self.network.client(self.honest[to]);
             let given = Instant::now();
             let deadline = given + crate::testnet::PATIENCE;
             loop {
-                let answer = client.try_submit(std::slice::from_ref(&batch)).expect("submitting a batch");
+                let answer = client.try_submit(std::slice::from_ref(&batch)).expect("the node should answer");
                 if answer.status == 202 {
                     break;
                 }

@@ -43,7 +43,7 @@ pub(super) struct Carried {
     pub(super) decided: Instant,
     /// The rejection reason, if any.
     pub(super) rejection: Option<String>,
-    /// How many times a node refused the batch because it was busy.
+    /// How many times a busy node refused the batch.
     pub(super) refusals: u64,
 }
 
@@ -105,7 +105,7 @@ impl Driver {
         }
     }
 
-    /// Posts batches until the deadline passes or the supply is exhausted.
+    /// Posts batches until the deadline passes or there are none left to post.
     ///
     /// # Errors
     /// The first error from any node.
@@ -197,7 +197,7 @@ impl Driver {
         &self.carried
     }
 
-    /// The longest delay between a batch's scheduled time and its posting, in an open-loop run.
+    /// The longest delay in an open-loop run between the time a batch was due and the time it was posted.
     pub(super) fn lag(&self) -> Duration {
         self.lag
     }

@@ -178,8 +178,8 @@ impl Node {
         Ok(self.get::<Listed>(&nothing).await?.head)
     }
 
-    /// Fetches one page of the chain that ends at `head`, newest block first. The page begins at `start`, or at `head`
-    /// if `start` is `None`.
+    /// Fetches one page of blocks, newest first, from the chain whose head is `head`. The page begins at `start`, or at
+    /// `head` if `start` is `None`.
     pub(super) async fn blocks(&self, head: &BlockId, start: Option<&str>) -> Result<Blocks> {
         let start = start.map(|start| format!("&start={start}")).unwrap_or_default();
         self.get(&format!("/blocks?head={head}&limit={BLOCKS_PER_PAGE}{start}")).await

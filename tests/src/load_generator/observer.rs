@@ -56,7 +56,7 @@ impl Observer {
     }
 }
 
-/// A decision that may still be pending.
+/// A handle for awaiting a batch's decision, which may still be pending.
 pub(super) struct Answer(oneshot::Receiver<Result<Decision, String>>);
 
 impl Answer {

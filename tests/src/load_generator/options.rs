@@ -10,7 +10,7 @@ const WINDOW: u32 = 64;
 /// By default, a closed-loop run pre-signs this many transactions for each second of its duration.
 const SUPPLY_PER_SECOND: u64 = 6_000;
 
-/// Post signed batches to nodes and measure what they commit
+/// Post signed batches to nodes and measure what the nodes commit
 #[derive(Clone, Debug, Parser, Serialize)]
 #[command(name = "load", max_term_width = 110)]
 pub struct Options {
@@ -51,13 +51,13 @@ pub struct Options {
     /// Percentage of transactions that change a single hot account
     #[arg(long, value_name = "PERCENT", default_value_t = 0, value_parser = clap::value_parser!(u8).range(0..=100))]
     pub hot_share: u8,
-    /// Pad each payload that changes an account to this size by adding an entry that the family ignores [default: no
-    /// padding; a payload is then about 40 bytes]
+    /// The size of each payload that changes an account. Payloads are padded with an entry that the family ignores
+    /// [default: no padding; a payload is then about 40 bytes]
     #[arg(long, value_name = "BYTES",
           value_parser = clap::value_parser!(u32).range(1..=PAYLOAD_BYTES as i64))]
     pub payload_bytes: Option<u32>,
-    /// Transactions to sign in advance; the run ends when they are used up [default: enough for --rate, or 6000 per
-    /// second in a closed loop]
+    /// Number of transactions to sign in advance; the run ends when they are used up [default: enough for --rate, or
+    /// for 6000 per second in a closed loop]
     #[arg(long, value_name = "N")]
     pub transactions: Option<u64>,
     /// Seed for keys, accounts and random choices; each seed works only once per chain [default: random]

@@ -9,10 +9,10 @@ use parking_lot::Mutex;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, interval};
 
-/// How often the line is updated.
+/// How often the progress line is updated.
 const EVERY: Duration = Duration::from_millis(250);
 
-/// The progress of a run, in transactions.
+/// The progress of a load test, counted in transactions.
 #[derive(Debug)]
 pub(super) struct Counters {
     posted: AtomicU64,

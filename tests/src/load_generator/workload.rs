@@ -142,7 +142,7 @@ impl Prepared {
 /// Pads a payload, which is a CBOR map, to exactly `bytes` bytes by adding an entry. Returns the map unchanged if even
 /// an empty entry would make it too long.
 fn padded(map: Bytes, bytes: usize) -> Bytes {
-    /// The key `Pad` and the header of a byte string with a four-byte length field.
+    /// CBOR for the map key `Pad`, followed by the header of a byte string with a four-byte length field.
     const ENTRY: [u8; 5] = [0x63, b'P', b'a', b'd', 0x5a];
     let Some(padding) = bytes.checked_sub(map.len() + ENTRY.len() + size_of::<u32>()) else { return map };
     let mut longer = map.to_vec();
@@ -153,7 +153,7 @@ fn padded(map: Bytes, bytes: usize) -> Bytes {
     longer.into()
 }
 
-/// Creates the batches `0..count` on all cores.
+/// Creates the batches `0..count` in parallel, using all CPU cores.
 fn in_parallel(count: u64, make: impl Fn(u64) -> Prepared + Sync) -> Vec<Prepared> {
     let threads = std::thread::available_parallelism().map_or(1, |threads| threads.get() as u64);
     let share = count.div_ceil(threads).max(1);

@@ -113,18 +113,21 @@ impl Verifying {
         let signature = key.sign(&message);
         // A typical batch has about 100 signatures.
         let claims = [SignedMessage { key: &public, message: &message, signature }; 100];
-        let ours = per_second(SPAN, || verify_all(claims).expect("valid signatures")) * claims.len() as f64;
+        let ours =
+            per_second(SPAN, || verify_all(claims).expect("verification failed")) * claims.len() as f64;
         let crates: &(dyn Fn() + Sync) = match &public {
             PublicKey::Ed25519(bytes) => &|| {
-                let key = ed25519_dalek::VerifyingKey::from_bytes(bytes).expect("a key");
+                let key = ed25519_dalek::VerifyingKey::from_bytes(bytes).expect("the key should be valid");
                 let signature = ed25519_dalek::Signature::from_bytes(&signature.0);
-                key.verify_strict(&message, &signature).expect("a valid signature");
+                key.verify_strict(&message, &signature).expect("the signature should be valid");
             },
             PublicKey::Secp256k1(bytes) => &|| {
-                let key = secp256k1::PublicKey::from_byte_array_compressed(*bytes).expect("a key");
-                let signature = secp256k1::ecdsa::Signature::from_compact(&signature.0).expect("a signature");
+                let key = secp256k1::PublicKey::from_byte_array_compressed(*bytes)
+                    .expect("the key should be valid");
+                let signature =
+                    secp256k1::ecdsa::Signature::from_compact(&signature.0).expect("invalid signature");
                 let digest = secp256k1::Message::from_digest(sha256(&[&message]).0);
-                secp256k1::ecdsa::verify(&signature, digest, &key).expect("a valid signature");
+                secp256k1::ecdsa::verify(&signature, digest, &key).expect("the signature should be valid");
             },
         };
         Self { curve, ours, one_core: per_second(SPAN, crates), all_cores: on_all_cores(crates) }
@@ -148,12 +151,13 @@ fn synced_commits(folder: &Path) -> f64 {
         number += 1;
         let mut writer = file.write().expect("starting a write transaction");
         writer.put(&number.to_be_bytes(), &[1; 300]).expect("writing test data");
-        writer.commit().expect("a synced commit");
+        writer.commit().expect("committing the write transaction");
     })
 }
 
 fn fdatasync_ms(folder: &Path) -> f64 {
-    let mut file = std::fs::File::create(folder.join("calibration")).expect("creating the file");
+    let mut file =
+        std::fs::File::create(folder.join("calibration")).expect("cannot create the calibration file");
     let mut sync = || {
         file.write_all(&[1; 4_096]).expect("writing test data");
         let start = Instant::now();
@@ -175,7 +179,7 @@ pub fn ceiling(verifications: f64, nodes: usize, batch_size: u32) -> f64 {
 pub fn at_most(ceiling: f64, nodes: usize, batch_size: u32) -> f64 {
     /// The number of verifications per second on two otherwise idle cores.
     const QUIET: f64 = 40_000.0;
-    /// The fraction of CPU time left for verification, since all other work uses the same cores.
+    /// The fraction of CPU time available for verification. The rest goes to other work on the same cores.
     const SHARE: f64 = 0.9;
     SHARE * ceiling.max(self::ceiling(QUIET, nodes, batch_size))
 }

@@ -5,10 +5,11 @@ use std::collections::BTreeMap;
 /// The kernel reports CPU time in hundredths of a second.
 const TICKS_PER_SECOND: f64 = 100.0;
 
-/// The CPU seconds of a process, in total and by thread name. Trailing numbers are stripped from the names.
+/// The CPU time that a process has used, in seconds, in total and by thread name. Trailing numbers are stripped from
+/// the names.
 #[derive(Clone, Debug, Default)]
 pub struct CpuTimes {
-    /// The total, which includes threads that have already exited.
+    /// The total CPU time, including that of threads that have already exited.
     total: f64,
     threads: BTreeMap<String, f64>,
 }
@@ -23,7 +24,7 @@ impl CpuTimes {
             std::fs::read_to_string(format!("/proc/{pid}/stat")).expect("reading the process's stat file");
         let mut times = Self { total: name_and_seconds(&process).1, threads: BTreeMap::new() };
         for task in std::fs::read_dir(format!("/proc/{pid}/task")).expect("listing the process's threads") {
-            let path = task.expect("a thread").path().join("stat");
+            let path = task.expect("reading a thread's directory entry").path().join("stat");
             // The thread may have exited since the directory was listed.
             let Ok(stat) = std::fs::read_to_string(path) else { continue };
             let (name, seconds) = name_and_seconds(&stat);

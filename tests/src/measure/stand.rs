@@ -22,7 +22,7 @@ use crate::testnet::Testnet;
 const SECONDS: u32 = 30;
 /// The default length of the warm-up. `DGT_BENCH_WARM_UP` overrides it.
 const WARM_UP: u32 = 5;
-/// The seed from which the accounts are derived. Runs use the seeds 1, 2, and so on.
+/// The seed from which the accounts are derived. It is separate from the seeds of the runs, which are 1, 2, and so on.
 const ACCOUNTS: u64 = 1_000_000;
 /// The memory limit for transactions signed in advance.
 const SIGNED_BYTES: f64 = 3e9;

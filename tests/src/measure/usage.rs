@@ -32,7 +32,7 @@ pub struct Usage {
     pub on_disk: f64,
     /// The number of frames that the nodes sent to each other.
     pub frames: f64,
-    /// The size of these frames.
+    /// The total size of the frames counted in `frames`.
     pub frame_bytes: f64,
 }
 
@@ -52,7 +52,7 @@ impl Gauge {
     /// # Panics
     /// If a node has exited or does not respond.
     pub fn look(&self) -> Usage {
-        let size = |path: &PathBuf| std::fs::metadata(path).expect("a node's file").len() as f64;
+        let size = |path: &PathBuf| std::fs::metadata(path).expect("the file should exist").len() as f64;
         // Read the fastest-changing figures first, because the nodes take a while to return their metrics.
         let cpu = CpuTimes::of_all(&self.pids);
         let dirtied = self.pids.iter().map(|pid| dirtied(*pid)).sum();
@@ -65,7 +65,7 @@ impl Gauge {
         Usage { cpu, dirtied, written, on_disk, frames, frame_bytes }
     }
 
-    /// The highest memory use of any node since its start, in bytes.
+    /// The highest peak memory use among the nodes, in bytes. Each node's peak covers the time since it started.
     pub fn peak_memory(&self) -> f64 {
         self.pids.iter().map(|pid| memory::of(*pid).peak).max().unwrap_or_default() as f64
     }

@@ -49,7 +49,10 @@ impl Postmaster {
             let _ = sender.send(Pid::from_child(&child));
             let _ = child.wait();
         });
-        Self { pid: receiver.recv().expect("receiving the server's process id"), parent: Some(parent) }
+        Self {
+            pid: receiver.recv().expect("the thread should send the server's process id"),
+            parent: Some(parent),
+        }
     }
 
     pub(super) fn is_running(&self) -> bool {

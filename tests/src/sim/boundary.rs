@@ -10,7 +10,7 @@ use super::scenario::Mishap;
 use super::shell::{Process, Shell};
 
 impl Common {
-    /// Handles the first commit of a boundary by any node.
+    /// Called when the first node commits a boundary.
     pub(super) fn end_epoch(&mut self, boundary: &BlockHeader, certificate: Option<&Certificate>) {
         let epoch = boundary.next_epoch();
         self.recorder.tell(|| format!("epoch {epoch} begins after block {}", boundary.height));

@@ -26,12 +26,12 @@ impl ClockPlan {
         self.monotonic_start_ms + u64::try_from(elapsed).unwrap_or(0)
     }
 
-    /// The first true time at which the monotonic clock shows at least `monotonic_ms`.
+    /// The earliest true simulation time at which the node's monotonic clock shows at least `monotonic_ms`.
     pub fn true_ms(&self, monotonic_ms: u64) -> u64 {
         let wanted = i128::from(monotonic_ms.saturating_sub(self.monotonic_start_ms));
         let rate = 1_000_000 + i128::from(self.rate_ppm);
         let guess = u64::try_from(wanted * 1_000_000 / rate).unwrap_or(u64::MAX).saturating_sub(1);
-        // Rounding makes the guess at most a step or two too low.
+        // Because of rounding, the guess may be too low, but only by a step or two.
         (guess..).find(|it| self.monotonic_ms(*it) >= monotonic_ms).unwrap_or(u64::MAX)
     }
 

@@ -74,7 +74,8 @@ pub(super) struct Common {
 impl Common {
     pub(super) fn new(scenario: Scenario, verbosity: Verbosity, random: &mut Random) -> Self {
         let rosters = scenario.rosters();
-        let header = genesis(&rosters[0].topology(scenario.signatures).expect("scenarios have valid shapes"));
+        let header =
+            genesis(&rosters[0].topology(scenario.signatures).expect("the topology should be valid"));
         let id = header.id();
         let places = scenario.places();
         let verifier = scenario.signatures.verifier();
@@ -157,7 +158,7 @@ impl Common {
         self.lineage.origin().map_or(0, |origin| origin.height)
     }
 
-    /// Schedules the boundary faults that `moment` triggers.
+    /// Schedules the epoch-boundary faults that are triggered when this epoch reaches `moment`.
     pub(super) fn reach(&mut self, epoch: u64, moment: Moment) {
         for fault in self.aimed.extract_if(.., |fault| fault.epoch == epoch && fault.moment == moment) {
             let at_ms = self.now_ms + fault.delay_ms;

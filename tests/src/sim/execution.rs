@@ -40,7 +40,7 @@ pub fn body(batches: &[u64]) -> Bytes {
     batches.iter().flat_map(|batch| entry(*batch)).collect::<Vec<u8>>().into()
 }
 
-/// Decodes the batches of a body or an ENTRIES message. Returns `None` if an entry is malformed.
+/// Decodes the batches in a block body or in an ENTRIES message. Returns `None` if an entry is malformed.
 pub fn batches(body: &[u8]) -> Option<Vec<u64>> {
     let entries = body.chunks(ENTRY_BYTES);
     let batch = |bytes: &[u8]| {

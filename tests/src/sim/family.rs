@@ -17,7 +17,7 @@ use super::{LEAST_BLOCKS, mixing};
 use crate::byzantine::Casting;
 use crate::random::Random;
 
-/// How often a family includes a kind of fault.
+/// How often the scenarios of a family include a given kind of fault.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Share {
     Never,
@@ -39,7 +39,7 @@ impl Share {
     }
 }
 
-/// Restricts the scenarios that are drawn. The default allows all of them.
+/// Restricts which random scenarios are generated. The default allows all of them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Family {
     /// Fixed cluster sizes. They must be compatible with the fault model.
@@ -52,13 +52,13 @@ pub struct Family {
     /// Lost messages and long delays.
     pub losses: Share,
     pub partitions: Share,
-    /// Kills and power losses.
+    /// Process kills and power losses.
     pub crashes: Share,
     /// Failing and slow disks, flipped bits.
     pub disks: Share,
     /// Clocks with large errors.
     pub clocks: Share,
-    /// Restores from old copies of the files, in a way that the node can detect at its next start.
+    /// Faults in which a node's files are replaced by old copies, in a way that the node can detect at its next start.
     pub restores: Share,
     /// Rollbacks of a whole machine, which the node cannot detect at startup. Such a node counts as faulty.
     pub rollbacks: Share,
@@ -211,7 +211,7 @@ impl Scenario {
         }
     }
 
-    /// Draws the nodes on one side of a partition.
+    /// Randomly picks the nodes for one side of a partition.
     fn draw_side(&self, random: &mut Random) -> u64 {
         let size = self.size() as u64;
         match random.below(0..3) {
@@ -229,7 +229,8 @@ impl Scenario {
     }
 }
 
-/// Draws the duration of the phase in which faults occur. It is shorter in large networks, which are slow to simulate.
+/// Randomly picks the duration of the phase in which faults occur. It is shorter in large networks, which are slow to
+/// simulate.
 fn draw_duration(size: usize, random: &mut Random) -> u64 {
     random.below(match size {
         0..12 => 4_000..20_000,
@@ -284,8 +285,8 @@ fn draw_cast(model: Model, shape: &[usize], family: &Family, random: &mut Random
     nodes.into_iter().map(|node| Role { node, casting: casting(), begin_ms: 0 }).collect()
 }
 
-/// Draws faulty nodes within the limits of M2: some entirely faulty clusters, plus some nodes in the other clusters.
-/// Returns at least one node.
+/// Picks faulty nodes at random, within the limits of fault model M2: some entirely faulty clusters, plus some nodes in
+/// the other clusters. Returns at least one node.
 fn draw_m2(shape: &[usize], random: &mut Random) -> Vec<usize> {
     let is_full = random.once_in(2);
     let upto = |most: usize, random: &mut Random| if is_full { most } else { index(random, 0, most + 1) };

@@ -48,7 +48,7 @@ pub enum Moment {
     Ready,
     /// A boundary was proposed.
     Proposed,
-    /// The first node has committed the boundary.
+    /// The boundary has just been committed for the first time, by any node.
     Final,
     /// The targeted node has completed the given step of its switch to the next epoch (SPEC 3.16 E4).
     Step(Step),
@@ -121,7 +121,7 @@ impl Scenario {
         places
     }
 
-    /// All planned faults that affect a single node.
+    /// All planned single-node faults, each with the node that it affects.
     pub(super) fn troubles(&self) -> impl Iterator<Item = (usize, Trouble)> {
         let aimed = self.membership.faults.iter().filter_map(|fault| match fault.harm {
             Harm::Node { node, trouble, .. } => Some((node, trouble)),

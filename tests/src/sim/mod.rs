@@ -52,7 +52,7 @@ pub use scenario::{Drill, Load, Mishap, Model, Role, Scenario, Slowness, Trouble
 pub use shrink::{Shrunk, shrink};
 pub use summary::{Summary, shape_name};
 
-/// Plays a scenario to its end or to the first violation.
+/// Runs a scenario until it ends or the first violation occurs.
 pub fn run(scenario: &Scenario, verbosity: Verbosity) -> Outcome {
     world::World::new(scenario, verbosity).run()
 }

@@ -1,4 +1,4 @@
-//! The result of a run.
+//! The result of a simulation run.
 
 use super::record::{Acts, Counters};
 

@@ -15,7 +15,7 @@ const LONG_BACKLOG: usize = 8 * BLOCK_BATCHES;
 pub(super) enum Assembled {
     /// The complete body.
     Whole(Bytes),
-    /// The indices of missing entries. Empty if the refs are malformed or do not match the header.
+    /// The indices of the missing entries. Empty if the entry references are malformed or do not match the header.
     Missing(Vec<u32>),
 }
 

@@ -39,7 +39,7 @@ pub(super) enum Event {
     Heal,
     /// The periodic poll, in which nodes without a seat copy blocks and nodes may declare themselves READY.
     Poll,
-    /// A fault occurs that was timed to coincide with a boundary.
+    /// A fault that is timed to coincide with a boundary.
     Harm(Harm),
 }
 

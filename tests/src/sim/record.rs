@@ -1,4 +1,4 @@
-//! Records a run: counters, a hash of the trace and, if requested, one line per event.
+//! Records a simulation: counters, a hash of the trace and, if requested, one line per event.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +15,8 @@ pub enum Verbosity {
 /// Counters, keyed by name. Names have the form `"group: name"`, so that related counters sort together in reports.
 pub type Counters = BTreeMap<&'static str, u64>;
 
-/// How often faulty validators performed each action, keyed by character (the kind of faulty behaviour) and action.
+/// How many times the faulty validators performed each action, keyed by character (the kind of faulty behaviour) and
+/// action.
 pub type Acts = BTreeMap<(&'static str, &'static str), u64>;
 
 pub(super) struct Recorder {

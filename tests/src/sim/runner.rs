@@ -29,7 +29,7 @@ pub fn play(seeds: Range<u64>, family: &Family, jobs: usize) -> Summary {
     std::thread::scope(|scope| {
         let threads: Vec<_> = (0..jobs.max(1)).map(|_| scope.spawn(work)).collect();
         threads.into_iter().fold(Summary::default(), |mut all, thread| {
-            all.merge(thread.join().expect("joining a simulation thread"));
+            all.merge(thread.join().expect("a simulation thread panicked"));
             all
         })
     })

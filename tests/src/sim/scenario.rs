@@ -109,12 +109,12 @@ pub enum Trouble {
     BitFlips,
     /// The node's files are copied while it runs.
     Copied,
-    /// The node is stopped, its files are copied, and it starts again, as in a backup.
+    /// The node is stopped, its files are copied, and it is restarted, as for an offline backup.
     CopiedAtRest,
     /// The copied files are restored, except for `vote-generation`. If the copy was made while the node was stopped,
     /// the node can detect at startup that the files are old.
     Restored,
-    /// The copy is restored on a new machine, with the keys but without `vote-generation`.
+    /// The copy is restored on a new machine that has the keys but not the `vote-generation` file.
     RestoredElsewhere,
     /// Only the vote store is restored from the copy.
     VotesRestored,
@@ -131,7 +131,7 @@ pub enum Trouble {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Slowness {
-    /// The maximum duration of a vote store sync that is not slow.
+    /// The maximum duration of a normal (not slow) vote store sync.
     pub sync_ms: u64,
     /// The share of slow syncs and executions, per mille.
     pub slow_permille: u64,

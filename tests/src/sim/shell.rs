@@ -327,7 +327,7 @@ impl Shell {
         }
     }
 
-    /// Makes the writes in flight durable as one transaction.
+    /// Makes the in-flight writes durable in a single transaction.
     pub(super) fn write_in_flight(&mut self) -> Vec<PersistId> {
         let in_flight = std::mem::take(&mut self.in_flight);
         let (ids, changes): (Vec<PersistId>, Vec<Vec<Change>>) = in_flight.into_iter().unzip();
@@ -345,7 +345,7 @@ impl Shell {
         }
     }
 
-    /// Handles a planned tick. The core's deadline may have changed since it was planned.
+    /// Handles a scheduled tick. The core's deadline may have changed since the tick was scheduled.
     pub(super) fn on_tick(&mut self, common: &mut Common) {
         if self.tick_ms != Some(common.now_ms) {
             return;

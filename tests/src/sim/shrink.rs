@@ -18,8 +18,7 @@ const OTHER_SEEDS: u64 = 3;
 /// items.
 type List = (fn(&Scenario) -> usize, fn(&mut Scenario, Range<usize>));
 
-/// The lists to shorten. Those with the most effect on the network's size come first, because small networks run
-/// faster.
+/// The lists to shorten. The lists that most affect the network's size come first, because small networks run faster.
 const LISTS: [List; 8] = [
     (|it| it.membership.changes.len(), |it, range| it.membership.changes.truncate(range.start.max(1))),
     (|it| it.membership.faults.len(), |it, range| drop(it.membership.faults.drain(range))),

@@ -23,7 +23,7 @@ pub struct Summary {
     pub distributions: BTreeMap<String, BTreeMap<u64, u64>>,
     /// The violation message of each failing seed.
     pub violations: BTreeMap<u64, String>,
-    /// Some of the seeds that committed too few blocks to count as a meaningful test.
+    /// Examples of seeds whose runs committed too few blocks to count as a meaningful test.
     pub not_run: Vec<u64>,
     /// The largest number of views that any run needed to resume progress after the faults ended, paired with that
     /// run's seed.
@@ -59,7 +59,7 @@ impl Summary {
         if outcome.must_progress {
             self.sum("liveness: demanded", 1);
             if let (Some(views), Some(waited_ms)) = (outcome.views_to_progress, outcome.progress_ms) {
-                self.observe("views to progress", views);
+                self.observe("views until progress", views);
                 self.slowest = self.slowest.max((views, outcome.seed));
                 self.observe("ms to progress", waited_ms / 10 * 10);
             }

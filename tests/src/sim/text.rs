@@ -28,10 +28,12 @@ impl Scenario {
             return Err(format!("more faulty validators than {} allows", self.model.name()));
         }
         if self.drill.is_some() && !self.suits_drill() {
-            return Err("a drill needs at most 8 nodes, and must keep a quorum if any one is down".into());
+            return Err(
+                "a drill allows at most 8 nodes, and a quorum must remain when any one node is down".into()
+            );
         }
-        // If a node's files were copied while it ran and are later restored, it cannot detect at startup that they are
-        // old.
+        // A node that is restored from a copy taken while it was running cannot detect at startup that its files are
+        // out of date.
         let is_hot = |node| self.mishaps.iter().any(|it| it.node == node && it.trouble == Trouble::Copied);
         if (0..size).any(|node| is_hot(node) && self.liars() >> node & 1 == 0) {
             return Err("a running honest node's files may be copied only for a machine rollback".into());

@@ -20,7 +20,7 @@ const VIEWS_TO_PROGRESS: u64 = 20;
 /// The time limit for committing a new block after the faults end. The block then has the same amount of time to reach
 /// every live node.
 const PATIENCE_MS: u64 = 400_000;
-/// How long a run continues after the faults end when progress is not required.
+/// If progress is not required, a run continues for this long after the faults end.
 const EPILOGUE_MS: u64 = 6_000;
 /// How often clients resubmit uncommitted batches.
 const RESUBMIT_MS: u64 = 1_000;
@@ -327,7 +327,9 @@ impl World {
                 self.common.oracle.violate(text);
             }
             Some(_) if self.is_change_due() && waited_ms > PATIENCE_MS => {
-                self.common.oracle.violate("a committee change did not become READY in time".to_owned());
+                self.common
+                    .oracle
+                    .violate("the nodes were not READY for a committee change in time".to_owned());
             }
             Some(progress) if self.common.now_ms > progress.at_ms + PATIENCE_MS => {
                 let late: Vec<String> = self

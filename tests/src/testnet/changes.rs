@@ -19,7 +19,7 @@ impl Testnet {
     /// numbered from 0.
     pub fn start_newcomer(&mut self, cluster: u16) -> ChangeStep {
         let index = self.len();
-        let node = u16::try_from(self.cluster(cluster).len()).expect("the cluster size fits in u16");
+        let node = u16::try_from(self.cluster(cluster).len()).expect("the cluster size should fit in u16");
         let validator = ValidatorId { cluster, node };
         let home = Home::within(&self.folder, format!("{FOLDER}/{validator}"));
         let port = free_ports(PORTS_PER_NODE);
@@ -85,7 +85,7 @@ fn read_key(path: &Path) -> PrivateKey {
     let read = |extension| std::fs::read_to_string(path.with_extension(extension)).expect("reading a key");
     let public: PublicKey = read("pub").trim().parse().expect("parsing the public key");
     let secret = HEXLOWER.decode(read("priv").trim().as_bytes()).expect("the key should be valid hex");
-    PrivateKey::from_bytes(public.curve(), secret.try_into().expect("the key has 32 bytes"))
+    PrivateKey::from_bytes(public.curve(), secret.try_into().expect("the key should be 32 bytes long"))
         .expect("the private key should be valid")
 }
 

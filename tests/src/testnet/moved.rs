@@ -19,7 +19,7 @@ impl Testnet {
             std::fs::read_to_string(home.path().join("etc/dgt.toml")).expect("reading the node's settings")
         };
         let old: Vec<u16> = self.seats.iter().flat_map(|seat| ports(&settings(&seat.home))).collect();
-        let first = *old.iter().min().expect("a network has ports");
+        let first = *old.iter().min().expect("the network should have at least one port");
         let base = free_ports(self.seats.len() as u64 * PORTS_PER_NODE);
         let seat = |seat: &Seat| {
             let from = &seat.home;

@@ -4,7 +4,7 @@
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Counts {
     pub delivered: u64,
-    /// Messages that were dropped because the sender and the recipient were in different groups.
+    /// The number of messages dropped because the sender and the recipient were in different groups.
     pub withheld: u64,
     /// The number of heights at which a block became final.
     pub blocks: u64,

@@ -107,7 +107,7 @@ fn ten_thousand_clients_share_the_available_connections() {
     victim.stop();
 }
 
-/// A client that occupies a connection as long as it can.
+/// A client that holds a connection open for as long as it can.
 #[derive(Clone, Copy, Debug)]
 enum Sloth {
     Silent,

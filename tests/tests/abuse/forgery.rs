@@ -23,7 +23,7 @@ pub(crate) fn transaction(
     proto::Transaction { header: header.into(), header_signature, payload: signed.payload }
 }
 
-/// Builds a batch with one transaction. `change` is applied to the transaction's header before it is signed.
+/// Builds a batch with one transaction. `change` modifies the transaction's header before signing.
 pub(crate) fn with_header(
     key: &PrivateKey,
     change: impl FnOnce(&mut proto::TransactionHeader),

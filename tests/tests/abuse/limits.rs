@@ -13,7 +13,7 @@ use crate::forgery::{raw, with_header};
 use crate::victim::{Victim, kind};
 use crate::wire::{exchange, post, request};
 
-/// One batch per limit, each just over that limit (by one), paired with the expected error text.
+/// For each limit, a batch that exceeds it by one, paired with the expected error text.
 fn too_large() -> Vec<(&'static str, proto::Batch)> {
     let bob = key(Curve::Ed25519, "bob");
     let changed = |change: fn(&mut proto::TransactionHeader)| with_header(&bob, change);

@@ -155,7 +155,7 @@ fn subscribers_that_never_read_are_replaced_by_others() {
             readers.spawn_on(read_to_the_end(reader), runtime.handle());
         }
     }
-    assert!(answers.of("503") > 0, "no subscriber was refused: {answers:?}");
+    assert!(answers.of("503") > 0, "at least one subscriber should be refused: {answers:?}");
     victim.add(&answers);
     victim.survived("subscribers that never read");
     victim.stop();

@@ -1,4 +1,4 @@
-//! Many concurrent requests and responses of maximum size.
+//! Tests many concurrent maximum-size requests and responses.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -22,7 +22,7 @@ use crate::streams::connect;
 use crate::victim::{Answers, Victim};
 use crate::wire::{post, request};
 
-/// Timeout of each step.
+/// The timeout for each step.
 const PATIENCE: Duration = Duration::from_secs(180);
 
 /// Builds a valid batch that almost fills a block. Its payloads are padded with a large field that the family ignores.

@@ -1,4 +1,4 @@
-//! The output of commands in a terminal.
+//! Tests what commands print when they run in a terminal.
 
 use std::process::Command;
 

@@ -127,7 +127,7 @@ impl Browser {
     pub(crate) fn tab_to(&mut self, selector: &str) -> &mut Self {
         let key = if selector.starts_with("header") { "Shift+Tab" } else { "Tab" };
         let has_focus = format!("{selector}:focus-visible");
-        assert!((0..100).any(|_| self.press(key).count(&has_focus) == 1), "Tab does not reach {selector}");
+        assert!((0..100).any(|_| self.press(key).count(&has_focus) == 1), "Tab should reach {selector}");
         self
     }
 

@@ -36,7 +36,7 @@ pub(crate) fn compare(browser: &mut Browser, client: &Client, network_file: &Pat
     let invalid = by_page.iter().filter(|is_valid| !**is_valid).count();
     // Some changed proofs stay valid, because the changed byte is in a field that the proof does not cover, such as the
     // block number.
-    assert!(invalid > count / 2, "only {invalid} changed proofs are invalid");
+    assert!(invalid > count / 2, "most changed proofs should be invalid, but only {invalid} are");
     println!("the verdicts agree on {count} proofs and their changed copies; {invalid} copies are invalid");
 }
 

@@ -64,7 +64,7 @@ impl Sample {
             .unwrap();
         let overdraft = signed(&[pay(5_000)]);
         let Outcome::Invalid { message, .. } = client.decide(&overdraft) else {
-            panic!("overdraft not rejected")
+            panic!("the overdraft should have been rejected")
         };
         client.commit(&signed(&[pay(1), pay(2), pay(3)]));
         Self {

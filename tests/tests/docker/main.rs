@@ -29,7 +29,7 @@ fn is_skipped() -> bool {
     obstacle.is_some()
 }
 
-/// A batch that sets an intkey name not used before.
+/// A batch that sets an intkey entry with a name that has not been used before.
 fn new_batch() -> proto::Batch {
     static COUNT: AtomicU32 = AtomicU32::new(0);
     let name = format!("observed{}", COUNT.fetch_add(1, Ordering::Relaxed));

@@ -72,7 +72,7 @@ fn a_rollback_brings_removed_validators_back() {
     let [to_removal, to_agreed] =
         [removal, agreed].map(|to| format!("rollback --to-height {} --to-block {}", to.height, to.id()));
     let tried = on_folder(network.home(1), &format!("{to_removal} --dry-run")).ok();
-    assert_says(&tried, "committee       c1-1\nthis node       has no vote key of this committee");
+    assert_says(&tried, "committee       c1-1\nthis node       has no vote key in this committee");
     for index in 0..4 {
         assert_says(&on_folder(network.home(index), &to_agreed).ok(), "c1-1, c1-2, c1-3, c1-4\n");
     }
@@ -88,8 +88,8 @@ fn a_rollback_brings_removed_validators_back() {
     assert_equal(&[0, 1, 2, 3].map(|index| network.home(index)));
 }
 
-/// A file's digest covers its format version, which changes when the file is closed or a boundary is stored in it. Even
-/// so, a chain must have the same digests whether it is stored in one pair of files or in several.
+/// A file's digest covers its format version, which changes when the file is closed or when an epoch boundary is stored
+/// in it. Even so, a chain must have the same digests whether it is stored in one pair of files or in several.
 #[test]
 fn closed_files_and_epochs_give_the_digests_of_a_single_file() {
     let numbered = Layout::PairPerMib.new_home();

@@ -179,7 +179,7 @@ fn dependencies_must_come_first() {
         "a dependency that is earlier in the same block must count as satisfied"
     );
     chain.commit(&[one(&inc("a", 2).after(id_of(&base, 0)).after(id_of(&on_base, 0)))]);
-    assert_eq!(chain.value("a"), Some(4), "a dependency may be in an earlier block");
+    assert_eq!(chain.value("a"), Some(4), "a dependency in an earlier block must count as satisfied");
 
     let (alice, public) = (alice(), alice().public_key());
     let first = inc("a", 3).sign(&alice, &public);

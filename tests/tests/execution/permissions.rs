@@ -89,7 +89,7 @@ fn the_most_specific_role_decides() {
 
 #[test]
 fn other_roles_restrict_nobody() {
-    // "transactor." has the same address as "transactor".
+    // The role "transactor." (with a trailing dot) has the same address as the role "transactor".
     let roles = ["network", "transactor.", "transactor.transaction_signer.xo"].map(|name| role(name, "a"));
     let mut chain = chain_with(&[policy("a")]);
     govern(&mut chain, &roles);

@@ -48,7 +48,7 @@ const NO_REJECTION: [&str; 9] = [
     "PrivateKey(of ",
 ];
 
-/// Steps for the rejections that are hard to trigger: they need a buggy family, invalid state or a very long wait.
+/// Steps that trigger the hard-to-reach rejections, which need a buggy family, invalid state or a very long wait.
 fn more_steps() -> Vec<Step> {
     let admin = key(Curve::Ed25519, "admin");
     let alice = key(Curve::Ed25519, "alice");

@@ -132,7 +132,7 @@ fn a_disk_that_fills_up_during_a_write_is_reported_as_full() {
 #[test]
 fn memory_maps_grow_repeatedly_under_load() {
     let (home, _) = stopped::node();
-    // Give each file the smallest possible map: `dgt load` takes the size from the dump.
+    // Give each file the smallest possible LMDB map size. `dgt load` takes that size from the dump.
     for name in FILES {
         let file = home.file(name);
         let dump = home.scratch("dump");

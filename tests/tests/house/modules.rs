@@ -1,4 +1,4 @@
-//! Parses a crate into its modules, with the types and imports of each. Test modules are skipped.
+//! Parses a crate into modules, and collects each module's types and imports. Test modules are skipped.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};

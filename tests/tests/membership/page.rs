@@ -8,7 +8,7 @@ use crate::common::{
     ADMIN, assert_says, batch, dgt, suggested, wait_all_vote_in, wait_for_words, wait_votes_in,
 };
 
-/// The commands in the section of docs/membership.md whose heading starts with `heading`.
+/// The commands in one section of docs/membership.md. The section's heading starts with `heading`.
 pub(crate) fn recipe<const N: usize>(heading: &str) -> [String; N] {
     let page = std::fs::read_to_string(workspace::root().join("docs/membership.md")).unwrap();
     let section = page.split("\n## ").find(|section| section.starts_with(heading)).unwrap();

@@ -32,7 +32,7 @@ enum Token {
     Text(String),
     /// A number or a duration.
     Number(String),
-    /// An operator of one or two characters, or a bracket.
+    /// A one- or two-character operator, or a bracket.
     Sign(String),
 }
 
@@ -153,7 +153,7 @@ fn tokens(expression: &str) -> Result<Vec<Token>, String> {
 
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Sample {
-    /// Includes the suffix, such as `_total` or `_bucket`.
+    /// The metric's name, including any suffix such as `_total` or `_bucket`.
     pub(crate) name: String,
     pub(crate) labels: BTreeMap<String, String>,
     pub(crate) value: f64,

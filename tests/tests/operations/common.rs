@@ -46,7 +46,7 @@ impl Site {
         run(&mut self.command(token, words))
     }
 
-    /// Sends a request to the admin port. `route` is a method and a path.
+    /// Sends a request to the admin port. `route` is an HTTP method and a path, separated by a space.
     pub(crate) fn send(&self, route: &str, headers: &[(&str, &str)], body: &str) -> Answer {
         let (method, path) = route.split_once(' ').unwrap();
         let request = Request::builder().method(method).uri(format!("{}{path}", self.admin));

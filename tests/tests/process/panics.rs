@@ -87,7 +87,7 @@ fn the_process_stops_after_a_panic_even_if_another_thread_hangs() {
     assert!(ended.stderr.contains("the thread consensus panicked"), "{ended:?}");
     assert!(
         begun.elapsed() >= STOPPING,
-        "a thread should hang, but the node took only {:?}",
+        "a hung thread should delay the exit, but the node exited after only {:?}",
         begun.elapsed()
     );
     assert!(begun.elapsed() < STOPPING + SLOWNESS, "{:?}", begun.elapsed());

@@ -1,4 +1,4 @@
-//! A node stops promptly, even while DNS lookups for its peers are still in progress.
+//! Tests that a node stops promptly, even while DNS lookups for its peers are still in progress.
 
 use std::time::{Duration, Instant};
 

@@ -17,9 +17,9 @@ static int is_meant(const char *variable) {
     return thread && !prctl(PR_GET_NAME, name) && !strncmp(name, thread, strlen(thread));
 }
 
-// Hangs in the thread named by SHIM_HANGS. Fails once in the thread named by SHIM_PANICS, which makes Rust's clock
-// functions panic. SHIM_CALL selects which call fails (default: the first). Calls are counted only after the file named
-// by SHIM_TRIGGER appears.
+// Hangs in the thread named by SHIM_HANGS. In the thread named by SHIM_PANICS it returns an error once, which makes
+// Rust's clock functions panic. SHIM_CALL selects which call fails (default: the first). Calls are counted only after
+// the file named by SHIM_TRIGGER appears.
 int clock_gettime(clockid_t clock, struct timespec *time) {
     static __thread int calls;
     const char *call = getenv("SHIM_CALL"), *trigger = getenv("SHIM_TRIGGER");

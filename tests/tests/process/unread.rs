@@ -1,4 +1,5 @@
-//! A node keeps running when nothing reads its output: a terminal may be paused, a log collector may hang.
+//! Tests that a node keeps running when nothing reads its output, as when a terminal is paused or a log collector
+//! hangs.
 
 use std::fs::File;
 use std::io::{PipeReader, PipeWriter, Read as _, Write as _, pipe};
@@ -106,7 +107,7 @@ fn a_node_reports_how_many_log_lines_a_slow_reader_missed() {
     node.stop();
     let text = read.join().unwrap();
     let (_, report) =
-        text.split_once("log lines were dropped").expect("the log does not report the dropped lines");
+        text.split_once("log lines were dropped").expect("the log should report the dropped lines");
     let count = report.split_once("lines=").unwrap().1.split_whitespace().next().unwrap();
     assert!(count.parse::<u64>().unwrap() > 0, "{count}");
     assert!(report.contains("SIGTERM: stopping"), "logging did not resume");

@@ -60,7 +60,7 @@ fn a_running_archive_feeds_a_replica_and_continues_after_a_kill() {
         let mut running =
             archive(&home, &node).args(["--every", every]).stdout(Stdio::null()).spawn().unwrap();
         stopped::fill(&node, every);
-        // With `--every 1h`, the archiver is killed before it finishes its file.
+        // Skip these checks for `--every 1h`: in that case the archiver is killed before it finishes its file.
         if every != "1h" {
             wait_same_head(replica.client(), node.client());
             assert!(run(&mut archive(&home, &node)).failed(1).contains("archive.lock"));

@@ -1,4 +1,4 @@
-//! The change that a committed transaction made to a container. It is used to update copies in other databases.
+//! Describes what a committed transaction changed in a container, so that copies in other databases can be updated.
 
 use ledger_types::Transaction;
 use ledger_types::receipt::Receipt;
@@ -28,7 +28,7 @@ impl ContainerChange {
         }
     }
 
-    /// Derives the change from a committed transaction and its receipt; for such input it never fails. Returns `None`
+    /// Derives the change from a transaction and its receipt. Never fails for a committed transaction. Returns `None`
     /// if the transaction belongs to another family, or if it is a sweep, which has no visible effect.
     pub fn of(transaction: &Transaction, receipt: &Receipt) -> Result<Option<Self>, String> {
         if transaction.header.family_name != FAMILY || transaction.header.family_version != VERSION {

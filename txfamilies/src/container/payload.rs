@@ -136,7 +136,8 @@ impl Alteration {
     }
 }
 
-/// The fields of every verb. All fields are read before any is interpreted, because `Verb` may be the map's last key.
+/// The fields that any of the verbs can have. All fields are read before any is interpreted, because `Verb` may be the
+/// map's last key.
 #[derive(Default)]
 struct PayloadFields {
     verb: Option<String>,

@@ -40,7 +40,7 @@ impl Column {
     }
 }
 
-/// A validated list of columns and a key. A column keeps its position and type for the lifetime of the container.
+/// A container's validated columns and key. A column keeps its position and type for the lifetime of the container.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TableSchema {
     columns: Vec<Column>,

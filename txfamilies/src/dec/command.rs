@@ -97,7 +97,7 @@ pub enum Order {
         to: AccountId,
         quantity: Quantity,
     },
-    /// Transfers tokens. The rules ignore `price`. It only states the seller's asking price in an
+    /// Transfers tokens. The rules ignore `price`, which only states the seller's asking price in an
     /// [`Offer`](super::Offer).
     TokenTransfer {
         token: TokenId,

@@ -1,4 +1,4 @@
-//! The events in the family's receipts.
+//! The events that the `dec` family records in its receipts.
 
 use ledger_types::TransactionId;
 use ledger_types::receipt::{Event, Receipt};

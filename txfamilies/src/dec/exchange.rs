@@ -77,7 +77,7 @@ impl Offer {
         }
     }
 
-    /// Checks that it is safe for the seller to post the transfer with this payment.
+    /// Checks that it is safe for the seller to post the transfer together with this payment.
     pub fn check_payment(&self, payment: &Transaction) -> Result<(), &'static str> {
         let (payload, payer) = part(payment)?;
         check(payload.command == self.payment_command(), "it does not pay the price to the seller")?;

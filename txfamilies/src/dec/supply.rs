@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use super::names::TokenId;
 use super::records::DecRecord;
 
-/// The amounts in a set of records, summed by category, in units.
+/// The amounts in a set of records, summed by category and counted in the coin's smallest unit.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Supply {
     pub total: i128,

@@ -125,7 +125,7 @@ rules! {
             "The limit must be more than 0 and at most {bound}"
         PeriodBound { bound: u64 } "An account's spend period is at least the minimum set for the account."
             "The spend period must be at least {bound} s"
-        Frozen { account: AccountId } "A frozen account can receive funds, but cannot give orders or sell."
+        Frozen { account: AccountId } "A frozen account can receive funds, but cannot issue commands or sell."
             "The account {account} is frozen"
         SwitchedOff "An account that is switched off cannot send coins or tokens."
             "The account is switched off"
@@ -163,7 +163,7 @@ rules! {
             "The signer has begun 100 commands that still wait for approvals"
         NotNow { approvals: usize, needed: usize } "A command with `now` never waits for more approvals."
             "The command must be executed now, but has only {approvals} of {needed} approvals"
-        Cancelled "If several approvals are needed, `cancel` also voids the signer's earlier approvals not yet counted."
+        Cancelled "If several approvals are needed, `cancel` also voids the signer's earlier, uncounted approvals."
             "The approval was not signed after the signer's latest cancellation"
     }
     "Sales" {
@@ -195,7 +195,7 @@ rules! {
             "A hold must end in the future, within 366 days"
         HoldExists { name: Label } "A payer's holds have different names."
             "The payer already has a hold {name}"
-        NoHold { name: Label } "A hold is released or refunded once."
+        NoHold { name: Label } "A hold can be released or refunded only once."
             "The payer has no hold {name}"
         DifferentHold "A command for one hold does not apply to a later hold of the same name."
             "The hold has another payee, or was made by another transaction"

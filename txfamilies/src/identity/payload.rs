@@ -36,7 +36,7 @@ impl Payload {
         IdentityPayload { r#type: kind.into(), data: data.into() }.encode_to_vec()
     }
 
-    /// Decodes a payload. Errors have Sawtooth's messages.
+    /// Decodes a payload. The error messages match Sawtooth's.
     pub fn decode(bytes: &[u8]) -> Result<Self, ApplyError> {
         let malformed = |_| ApplyError::invalid("Failed to unmarshal IdentityTransaction");
         let message = IdentityPayload::decode(bytes).map_err(malformed)?;

@@ -48,7 +48,7 @@ impl Payload {
         encoder.into_writer()
     }
 
-    /// Decodes a payload. Errors have Sawtooth's messages.
+    /// Decodes a payload. The error messages match Sawtooth's.
     pub fn decode(bytes: &[u8], protocol: Protocol) -> Result<Self, ApplyError> {
         let fields = read_payload(bytes, protocol)
             .map_err(|_| ApplyError::invalid("Invalid payload serialization"))?;

@@ -1,8 +1,8 @@
 //! Open proposals and the votes on them. The setting `sawtooth.settings.vote.proposals` stores them as a
 //! `SettingCandidates` message in base64.
 //!
-//! The size of the open proposals is limited so that there is always room for another vote. Otherwise one authorized
-//! key could fill the setting, and no proposal could ever be decided again.
+//! The total size of the open proposals is limited so that there is always room for another vote. Otherwise one
+//! authorized key could fill the setting that stores them, and no proposal could ever be decided again.
 
 use data_encoding::BASE64;
 use ledger_types::family::{ApplyError, Context};
@@ -56,7 +56,7 @@ impl OpenProposals {
         self.0.candidates.is_empty()
     }
 
-    /// Adds a proposal, with its proposer's vote to accept it.
+    /// Adds a proposal and records its proposer's vote to accept it.
     pub(super) fn open(
         &mut self,
         id: String,

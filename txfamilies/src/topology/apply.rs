@@ -12,7 +12,7 @@ use super::payload::{Declaration, FAMILY};
 pub struct TopologyFamily;
 
 impl TopologyFamily {
-    /// The rejection message that tells a node to resubmit its declaration.
+    /// The error message with which a declaration is rejected when the node should resubmit it.
     pub const SECOND_CHANGE: &str = "The committee has already changed in this block: try again";
 }
 

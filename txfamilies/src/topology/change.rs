@@ -64,7 +64,7 @@ fn is_delegate_by_default() -> bool {
 }
 
 /// Whether the JSON uses the documented form rather than one of serde's alternative encodings. Serde can also
-/// deserialize a struct from an array, so `[[...], true]` would set `force` without voters ever seeing that word.
+/// deserialize a struct from an array, so `[[...], true]` would set `force` although voters never see the word "force".
 fn has_documented_form(json: &str) -> bool {
     let is_step =
         |step: &Value| step.as_object().is_some_and(|fields| !fields.values().any(Value::is_object));

@@ -30,7 +30,7 @@ const ROTATED: &str = "dgt.topology.rotated";
 pub struct Membership {
     /// The committee that votes on the next block.
     pub committee: Topology,
-    /// The waiting changes, oldest first. Each is valid for `committee`.
+    /// The agreed changes that have not taken effect yet, oldest first. Each is valid for `committee`.
     pub agreed: Vec<AgreedChange>,
     /// Each validator's `HOST:PORT`, by name. A validator from the network file has no entry until it declares an
     /// address.

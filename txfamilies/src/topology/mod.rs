@@ -1,8 +1,8 @@
 //! The committee on the ledger (docs/membership.md).
 //!
 //! Members agree on a [`TopologyChange`] by a vote on the setting `dgt.topology`. The change waits in the
-//! [`Membership`] until the required nodes have declared themselves ready. Nodes sign such [`Declaration`]s with their
-//! vote keys, in the family `dgt_topology` 1.0.
+//! [`Membership`] until the required nodes have declared themselves ready. Each [`Declaration`] is a transaction of the
+//! family `dgt_topology` 1.0, signed with the node's vote key.
 //!
 //! The errors of this module become rejections, so their wording must not change.
 

@@ -1,5 +1,5 @@
-//! xcert 1.0: stores one X.509 certificate for each owner, without parsing it. Only the owner and the key that stored
-//! the first certificate may replace it.
+//! xcert 1.0: stores one X.509 certificate for each owner, without parsing it. A certificate may be replaced only by
+//! its owner or by the key that stored that owner's first certificate.
 
 mod apply;
 mod payload;

@@ -32,7 +32,8 @@ impl Payload {
         .into_bytes()
     }
 
-    /// Decodes a payload. The `space` field is ignored unless the action is `take`. Errors have Sawtooth's messages.
+    /// Decodes a payload. The `space` field is ignored unless the action is `take`. The error messages match
+    /// Sawtooth's.
     pub fn decode(bytes: &[u8]) -> Result<Self, ApplyError> {
         let malformed = || ApplyError::invalid("Invalid payload serialization");
         let text = std::str::from_utf8(bytes).map_err(|_| malformed())?;

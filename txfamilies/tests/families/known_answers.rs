@@ -36,10 +36,10 @@ fn private_key(vectors: &Value, public: &str) -> PrivateKey {
     let secret = keys.filter(|key| key["public"] == public).map(|key| bytes(&key["private"])).next();
     let secret =
         secret.and_then(|secret| secret.try_into().ok()).expect("the vectors should contain this key");
-    PrivateKey::from_bytes(Curve::Secp256k1, secret).expect("a valid key")
+    PrivateKey::from_bytes(Curve::Secp256k1, secret).expect("the key should be valid")
 }
 
-/// Builds and signs a transaction with the fields of a vector.
+/// Builds and signs a transaction from the fields of a test vector.
 fn build(vectors: &Value, vector: &Value) -> proto::Transaction {
     let fields = &vector["header_fields"];
     let unsigned = UnsignedTransaction {

@@ -28,11 +28,11 @@ pub(crate) fn public(number: u8) -> String {
     key(number).public_key().to_string()
 }
 
-/// A state under protocol 2, in which key 1 may change settings.
+/// A context that runs under protocol 2 and allows key 1 to change settings.
 pub(crate) fn under_protocol_2() -> MemoryContext {
     let mut context = MemoryContext::new(0);
     for (key, value) in [(setting::AUTHORIZED_KEYS, &*public(1)), (setting::PROTOCOL, "2")] {
-        apply(&mut context, 1, &propose(key, value, "")).expect("a valid setting");
+        apply(&mut context, 1, &propose(key, value, "")).expect("the setting should be accepted");
     }
     context.begin_block().expect("protocol 2 is known");
     context

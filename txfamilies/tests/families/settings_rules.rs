@@ -29,7 +29,7 @@ fn governed(numbers: &[u8], threshold: u32) -> MemoryContext {
     apply(&mut context, by, &propose(AUTHORIZED_KEYS, &keys(numbers.iter().copied()), ""))
         .expect("setting the initial authorized keys should succeed");
     apply(&mut context, by, &propose(APPROVAL_THRESHOLD, &threshold.to_string(), ""))
-        .expect("the initial threshold can be set");
+        .expect("setting the initial threshold should succeed");
     context
 }
 

@@ -12,7 +12,9 @@ fn store(verb: Verb, owner: &str, value: &[u8]) -> UnsignedTransaction {
 }
 
 fn stored(context: &MemoryContext, owner: &str) -> Vec<u8> {
-    decode_certificates(&context.state()[&address(owner)]).expect("a valid value")[owner].xcert.to_vec()
+    decode_certificates(&context.state()[&address(owner)]).expect("the value should decode")[owner]
+        .xcert
+        .to_vec()
 }
 
 #[test]

@@ -61,7 +61,7 @@ fn errors_have_the_messages_that_clients_know() {
     }
     assert_eq!(run(&mut context, 2, take(9)), error("Invalid Action: Game has ended"));
     run(&mut context, 9, Action::Delete).unwrap();
-    assert!(context.state().is_empty(), "anybody may delete a game");
+    assert!(context.state().is_empty(), "anybody should be able to delete a game");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Samples the node at fixed intervals, and encodes what has changed as the events of `/live`.
+//! Samples the node's status, blocks and views at fixed intervals, and encodes the changes as events for `/live`.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -19,7 +19,7 @@ use crate::shared::{ApiContext, ApiState};
 
 /// The interval between `blocks` events.
 const TICK: Duration = Duration::from_millis(250);
-/// The interval between `status` and `view` events, in ticks.
+/// How often the sampler checks for `status` and `view` events to send, in ticks.
 const SECOND: u64 = 4;
 /// An unchanged status is repeated after this many ticks, so that listeners can tell a quiet node from a dead one.
 const KEEP_ALIVE: u64 = 5 * SECOND;

@@ -1,4 +1,4 @@
-// The texts about containers and their rows.
+// UI texts for containers and their rows.
 
 export const containers = {
   none: 'There are no containers. Create one:',

@@ -1,4 +1,4 @@
-// The texts about proofs.
+// UI texts for proofs.
 
 export const checks = {
   block: 'Let your browser verify that this block is final.',

@@ -64,7 +64,7 @@ impl FileUpdate<'_> {
         Ok(())
     }
 
-    /// Applies one block. Returns the number of changes to containers, weighted by their size.
+    /// Applies one block. Returns the number of changes to containers, with each change weighted by its size.
     fn apply_block(&mut self, header: &BlockHeader) -> Result<usize, FileError> {
         let receipts = self.receipts_in(&namespace(), header.height)?;
         if receipts.is_empty() {

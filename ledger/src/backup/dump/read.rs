@@ -8,8 +8,8 @@ use super::DumpError;
 use super::text::{DATA_END, HEADER_END};
 use crate::store::KeyValue;
 
-/// The maximum length of a value, so that a single line cannot exhaust memory. LMDB supports longer values, but dgt
-/// never writes them.
+/// The maximum length of a value. The limit keeps a single line from exhausting memory. LMDB supports longer values,
+/// but dgt never writes them.
 pub const MAX_VALUE_BYTES: usize = 256 << 20;
 /// The longest key that LMDB supports.
 const MAX_KEY_BYTES: usize = 511;

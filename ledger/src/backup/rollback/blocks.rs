@@ -21,8 +21,8 @@ pub(super) fn truncate(blocks: &NumberedStore, to: &Head, after: &Lineage) -> Re
             writer.delete(&schema::epoch(block.header.next_epoch()))?;
         }
     }
-    // Start below `to`: index records are written with a delay, so some records of the remaining blocks were written at
-    // heights that are now being removed.
+    // Start below `to`. Index records are written with a delay, so some records for the blocks that are kept were
+    // written together with blocks that are now being removed.
     for height in (to.height + 1).saturating_sub(SLICES)..=head {
         delete_places(&mut writer, &blocks.read_block(height)?, to.height)?;
     }

@@ -6,8 +6,8 @@
 //! because the block store is behind the network file. When the rollback is run again, the stores' network ids show
 //! which of them still need to be rolled back.
 //!
-//! If a store has several files, its write transaction runs on the file that contains the agreed block and makes that
-//! file the newest one again. Once the transaction commits, the later files are no longer part of the store, even if
+//! If a store has several files, the transaction runs on the file that contains the agreed block, which becomes the
+//! store's newest file again. Once the transaction commits, the later files are no longer part of the store, even if
 //! the process dies before removing them.
 
 mod blocks;

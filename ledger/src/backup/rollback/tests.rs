@@ -1,4 +1,4 @@
-//! Tests that roll back the files of a stopped node.
+//! Tests for rolling back the files of a stopped node.
 
 mod pairs;
 
@@ -168,7 +168,8 @@ fn a_node_refuses_to_start_until_an_interrupted_rollback_is_completed() {
         let to = Rollback { height: 2, block: ids[2] };
         let after = Lineage::from(NETWORK).then(to);
         first_steps(folder.path(), count, &to);
-        // Start with the new lineage: a real rollback updates the network file before its first step.
+        // Start the ledger with the new lineage, because a real rollback updates the network file before its first
+        // step.
         let refusal = start(folder.path(), &after).unwrap_err();
         assert!(matches!(refusal, LedgerError::NotRolledBack { .. }), "{refusal}");
         assert!(refusal.to_string().contains("dgt rollback --to-height 2"), "{refusal}");

@@ -1,4 +1,4 @@
-//! Finds and deletes the sets in a folder.
+//! Finds and deletes the backup sets in a folder.
 
 use std::fs;
 use std::io::ErrorKind;
@@ -39,7 +39,7 @@ impl StoredSet {
         Ok(sets)
     }
 
-    /// Whether a folder has the name of an unfinished set.
+    /// Whether a folder's name marks it as an unfinished backup set.
     pub(super) fn is_temporary(folder: &Path) -> bool {
         folder.extension().is_some_and(|extension| extension == "tmp")
     }

@@ -15,7 +15,7 @@ use crate::backup::dump::{DATA_END, open_dump, push_hex_line};
 /// The number of bytes read between two progress reports.
 const REPORT_BYTES: usize = 1 << 20;
 
-/// Checks that a folder contains a complete set and that the files match the manifest.
+/// Checks that a folder contains a complete backup set and that the files match the manifest.
 pub fn check_set(folder: &Path, progress: &mut OnProgress<'_>) -> Result<Manifest, SetError> {
     let manifest = Manifest::read(folder)?;
     if let Some(path) = manifest.names().map(|name| folder.join(name)).find(|path| !path.is_file()) {

@@ -31,7 +31,7 @@ pub struct Restoring<'a> {
     pub replace: bool,
 }
 
-/// The files loaded from a set, still in the staging folder. They are removed on drop.
+/// The files loaded from a backup set, still in the staging folder. They are removed on drop.
 pub struct Staged {
     manifest: Manifest,
     data: PathBuf,

@@ -12,7 +12,7 @@ use crate::place::{Head, TransactionPlace};
 use crate::roots;
 use crate::store::{NumberedStore, StoreError, schema};
 
-/// A block's state changes. `None` deletes an address.
+/// A block's state changes. `None` means that the value at the address is deleted.
 pub(super) type BlockChanges = BTreeMap<Address, Option<Bytes>>;
 
 /// Checks the receipt store block by block.

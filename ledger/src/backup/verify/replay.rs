@@ -109,7 +109,7 @@ fn reaching(file: &File, height: u64) -> Result<Option<Snapshot<'_>>, StoreError
     }
 }
 
-/// Compares a record that a block produced with the stored one.
+/// Checks that the stored record equals `expected`, which a block produced.
 fn compare(view: &Snapshot<'_>, key: &[u8], expected: &[u8]) -> Result<(), StoreError> {
     let file = view.file_name();
     let damaged = |reason| StoreError::damaged(file, data_encoding::HEXLOWER.encode(key), reason);

@@ -31,11 +31,11 @@ pub struct VerifyOptions<'a> {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum VerifyStep {
-    /// Checks the pages of the files and the checksums (seals) of their records. Progress is in bytes.
+    /// Checks the pages of the files and the checksums (seals) of their records. Progress is counted in bytes.
     Pages,
-    /// Compares every record with the value derived from the blocks. Progress is in blocks.
+    /// Compares every record with the value derived from the blocks. Progress is counted in blocks.
     Records,
-    /// Replays every block. Progress is in blocks.
+    /// Replays every block. Progress is counted in blocks.
     Execution,
 }
 

@@ -130,7 +130,7 @@ impl Load {
         Self { random, addresses, count: seed << 32, made: Vec::new(), batches: Vec::new() }
     }
 
-    /// The candidates for a block.
+    /// Generates the candidate batches for one block.
     pub(super) fn candidates(&mut self, since_height: u64) -> Vec<PendingBatch> {
         let count = 2 + self.random.below(9);
         (0..count).map(|_| self.candidate(since_height)).collect()
@@ -204,8 +204,8 @@ impl Load {
         self.made(inputs, outputs, dependencies, payload)
     }
 
-    /// Returns a prefix of the address. It is usually the whole address, sometimes nearly all of it, and occasionally
-    /// of any length, including zero.
+    /// Returns a prefix of the address. The prefix is usually the whole address, and sometimes nearly all of it.
+    /// Occasionally it has a random length, which may be zero.
     fn prefix(&mut self, address: &Address) -> String {
         let bytes = match self.random.below(32) {
             0 => self.random.below(36),

@@ -107,7 +107,7 @@ fn only_conflicting_batches_share_a_group() {
     }
 }
 
-/// For any set of prefixes, `overlaps` calls `join` at most twice as many times as there are accesses.
+/// For any set of prefixes, the number of times that `overlaps` calls `join` is at most twice the number of accesses.
 #[test]
 fn the_number_of_joins_is_bounded_by_the_declarations() {
     let mut random = Random(7);

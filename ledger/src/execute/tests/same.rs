@@ -216,7 +216,7 @@ fn parallel_execution_gives_the_same_result_as_sequential_execution() {
         "{batches} batches: {conflicting} conflict, {valid} valid, {rejected} rejected, {deferred} deferred, \
          {left} left"
     );
-    assert!(conflicting * 10 >= batches * 3, "{conflicting} of {batches} batches conflict");
+    assert!(conflicting * 10 >= batches * 3, "only {conflicting} of {batches} batches conflict");
     assert!(split * 2 > CHAINS * BLOCKS, "only {split} blocks had more than one group");
     assert!(detected > batches / 20, "only {detected} invalid proposals were detected");
     let least = batches / 50;

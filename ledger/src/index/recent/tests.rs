@@ -18,7 +18,7 @@ use crate::{Ledger, OpenOptions, Reader};
 /// A chain height at which every slice of the index has been written at least twice.
 const HEIGHT: u64 = 170;
 
-/// A chain whose blocks were committed one by one. Index 0 is genesis.
+/// A chain whose blocks were committed one by one. `blocks[0]` is the genesis block.
 struct Chain {
     folder: TempDir,
     blocks: Vec<Block>,
@@ -160,7 +160,7 @@ fn the_index_is_complete_and_does_not_depend_on_how_the_chain_was_committed() {
             }
         }
         drop(ledger);
-        assert!(stored(folder.path()) == chain.records(HEIGHT), "in groups of {group}");
+        assert!(stored(folder.path()) == chain.records(HEIGHT), "{group} blocks per commit: wrong records");
         let reader = Reader::of_stopped(folder.path(), crate::testing::NETWORK).unwrap();
         for (place, transaction) in chain.transactions(0..=HEIGHT) {
             assert_eq!(reader.transaction_place(&transaction.id).unwrap(), Some(place));

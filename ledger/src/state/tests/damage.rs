@@ -83,7 +83,7 @@ fn forged(node: TreeNode, at: &Index, forgery: Forgery) -> TreeNode {
             let mut present: Vec<_> = children.iter_mut().filter(|place| place.is_some()).collect();
             let at = at.index(present.len());
             let place = &mut *present[at];
-            *place = match (forgery, place.expect("only occupied slots were selected")) {
+            *place = match (forgery, place.expect("the selected slot should be occupied")) {
                 (Forgery::Kind, Child::Leaf(leaf, hash)) => Some(Child::Branch(leaf.version, hash)),
                 (Forgery::Kind, Child::Branch(version, hash)) => {
                     Some(Child::leaf(Leaf { version, key_hash: hash, value_hash: hash }))

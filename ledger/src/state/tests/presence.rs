@@ -24,7 +24,7 @@ fn prefixes() -> Vec<AddressPrefix> {
     vec![AddressPrefix::ALL, prefix(&[0x1c; 3]), prefix(&[0x5b; 31]), one, prefix(&[0]), prefix(&[0xff])]
 }
 
-/// Start addresses for queries: every test address, its two neighbours, and both ends of the address space.
+/// The addresses at which queries start: every test address, its two neighbours, and both ends of the address space.
 fn starts() -> Vec<Option<Address>> {
     let around = ADDRESSES.iter().flat_map(|address| {
         let mut below = *address;

@@ -12,7 +12,7 @@ use crate::state::key::NodeKey;
 use crate::state::source::{LoadedBranch, NodeSource};
 use crate::state::{StateError, Top};
 
-/// A store with the top of the tree in memory.
+/// A store that keeps the top levels of the tree in memory.
 struct WithTop<'a> {
     nodes: &'a BTreeMap<Vec<u8>, Bytes>,
     top: &'a Top,

@@ -7,8 +7,8 @@ const BITS: usize = 12;
 /// The number of Bloom blocks in the filter's first part (half a megabyte). Each further part has four times as many as
 /// the one before.
 const FIRST_BLOCKS: usize = 1 << 14;
-/// The maximum number of blocks in a part (128 MiB). Once a part of this size is full, further ids are still added to
-/// it, which raises the false positive rate.
+/// The maximum number of filter blocks in a part (128 MiB). Once a part of this size is full, further ids are still
+/// added to it, which raises the false positive rate.
 const MOST_BLOCKS: usize = 1 << 22;
 
 /// A Bloom filter that grows by adding parts. It uses 1.5 bytes per id when full, and four to five times as much just

@@ -1,5 +1,5 @@
-//! Compact sets of ids with false positives but no false negatives. Nearly all lookups are for new ids, and a file's
-//! filter rules out most of them without searching the file.
+//! Filters: compact sets of ids that can give false positives but no false negatives. Nearly all lookups are for new
+//! ids, and a file's filter rules out most of them without searching the file.
 
 mod bloom;
 mod file_ids;

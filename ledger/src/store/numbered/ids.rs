@@ -28,7 +28,7 @@ impl NumberedStore {
 
     /// The files that may contain an id, newest first.
     pub(crate) fn candidates(&self, key: &[u8]) -> Vec<&File> {
-        debug_assert!(self.kind.is_id(key), "filters contain only ids");
+        debug_assert!(self.kind.is_id(key), "the key must be an id, because filters contain only ids");
         let id = Fingerprint::of(key);
         let filters = self.ids.read();
         let found = filters.iter().enumerate().rev().filter(|(_, filter)| filter.may_have(id));

@@ -36,7 +36,7 @@ pub(crate) struct NumberedStore {
     /// while it is being closed, and closing it does not have to wait for them.
     slots: Vec<OnceLock<Box<NumberedFile>>>,
     count: AtomicUsize,
-    /// For each file, a filter that tells which ids it may contain.
+    /// One filter per file, which tells whether the file may contain a given id.
     ids: RwLock<Vec<FileIds>>,
     leftovers: Vec<FileName>,
 }
@@ -54,7 +54,7 @@ impl NumberedStore {
 
     /// The file with the number `index + 1`.
     pub(crate) fn get(&self, index: usize) -> &NumberedFile {
-        self.slots[index].get().expect("invariant: a file is stored before it is counted")
+        self.slots[index].get().expect("invariant: every slot below the file count holds a file")
     }
 
     /// All files, oldest first.

@@ -97,7 +97,7 @@ fn open(path: &Path) -> Result<(String, std::fs::File), StoreError> {
     }
 }
 
-/// One state of a file, ready to be checked.
+/// The pages of a file as of one transaction, ready to be checked.
 pub struct Pages<'a> {
     image: Image<'a>,
     snapshot: FileState,
@@ -117,8 +117,8 @@ impl<'a> Pages<'a> {
         Ok(Self { image, snapshot })
     }
 
-    /// Checks all pages and calls `visit` for each record, in key order. The values still have their seals, which are
-    /// not checked.
+    /// Checks all pages and calls `visit` for each record, in key order. Each value still includes its seal (checksum),
+    /// which is not verified.
     pub fn walk(self, visit: &mut Visit<'_>) -> Result<PageCount, StoreError> {
         let image = &self.image;
         let FileState { meta, page: meta_page, follows_empty } = self.snapshot;
@@ -167,7 +167,7 @@ fn check_seals(name: &str) -> impl FnMut(u64, &[u8], &[u8]) -> Result<(), StoreE
 /// The free list of one state of the file. It maps each transaction to the pages that it freed.
 struct FreeList<'a> {
     image: &'a Image<'a>,
-    /// The last transaction that freed a page.
+    /// The last LMDB transaction that freed a page.
     newest: Option<u64>,
     /// One pair per free page: the number of the free-list page that lists it, and the number of the free page itself.
     pages: Vec<(u64, u64)>,

@@ -167,7 +167,10 @@ fn a_changed_byte_is_detected_or_has_no_effect() {
                 dead += 1;
                 if dead % 10 == 0 {
                     std::fs::write(&copy, &changed).unwrap();
-                    assert!(read_by_lmdb(&copy) == sample.records, "byte {at}: LMDB reads different records");
+                    assert!(
+                        read_by_lmdb(&copy) == sample.records,
+                        "byte {at}: LMDB should read the same records"
+                    );
                 }
             }
         }
@@ -211,8 +214,8 @@ fn swapped_zeroed_truncated_and_stale_pages_are_detected() {
         }
     }
     let count = read(&newer).unwrap().0;
-    // Only the two meta pages and free pages may be zeroed or swapped unnoticed. Stale pages are not checked here,
-    // because the old version of a page often equals the current one.
+    // Zeroing or swapping a page may go unnoticed only for the two meta pages and for free pages. Stale pages are not
+    // checked here, because the old version of a page often equals the current one.
     let [zeroed, swapped, _stale] = unseen;
     assert!(zeroed.max(swapped) <= 2 + count.free, "{unseen:?} of {count:?}");
     assert!(!is_sound(newer[..newer.len() / 2].to_vec()), "a file cut in half passed the check");

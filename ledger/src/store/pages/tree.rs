@@ -89,7 +89,8 @@ impl<'a> Tree<'a> {
         }
     }
 
-    /// Whether a page's keys ascend and are within its bounds. Keys before index `first` are ignored.
+    /// Whether a page's keys are in ascending order and within the page's bounds. Keys before index `first` are
+    /// ignored.
     fn is_in_order(&self, nodes: &[PageEntry<'_>], first: usize, bounds: Bounds<'_>) -> bool {
         let keys = nodes.get(first..).unwrap_or_default();
         let is_below = |a: &[u8], b: &[u8]| self.compare(a, b) == Ordering::Less;
@@ -103,7 +104,7 @@ impl<'a> Tree<'a> {
 }
 
 impl PageWalk<'_, '_> {
-    /// Walks a page and everything below it. `levels` is 1 at a leaf.
+    /// Walks a page and everything below it. `levels` is the height of this subtree, which is 1 for a leaf page.
     fn page(&mut self, number: u64, from: u64, levels: u16, bounds: Bounds<'_>) -> Result<(), StoreError> {
         let image = self.tree.image;
         self.used.take(image, number, from)?;

@@ -14,7 +14,7 @@ use crate::source::{ImportError, SourceRow, quoted};
 use crate::time::TimeOptions;
 
 pub struct GridDbTable {
-    /// The container's name in GridDB. It may be invalid on the ledger, which allows fewer characters in names.
+    /// The container's name in GridDB. It may be invalid on the ledger, whose rules for names are stricter.
     pub name: String,
     pub schema: TableSchema,
     pub options: TableOptions,

@@ -81,7 +81,7 @@ impl Authorities {
         now: UnixTime,
     ) -> Result<(), Error> {
         let server = parse(der)?;
-        // This path bypasses rustls and its revocation check, so take it only if there is no revocation list.
+        // This shortcut bypasses rustls and its revocation check, so take it only if there is no revocation list.
         if !self.has_revocations {
             let is_version_1 = server.tbs_certificate.version == Version::V1;
             if self.roots.iter().any(|root| *root == server || is_version_1 && has_issued(root, &server)) {

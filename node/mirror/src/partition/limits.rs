@@ -18,7 +18,7 @@ const LIMITS: [&str; 2] = ["MinLimit", "MaxLimit"];
 pub(super) enum KeySlice {
     /// A substring, compared case-insensitively.
     Text { start: u16, length: usize },
-    /// The code of one character.
+    /// The code point of the character at `start`.
     Code { start: u16 },
 }
 

@@ -64,7 +64,7 @@ fn occupy(verifiers: &Verifiers, source: BatchSource) -> Sender<()> {
     release
 }
 
-/// Drops a value and asserts that this does not block on unfinished verification jobs.
+/// Drops a value and asserts that the drop does not wait for unfinished verification jobs.
 fn stops(what: impl Send + 'static) {
     let (tell, stopped) = channel();
     std::thread::spawn(move || {

@@ -52,7 +52,7 @@ impl ImportRows {
             (name, true) => self.import_export(out, &writer, name.as_ref(), path),
             (Some(name), false) => self.import_csv(out, &writer, &name, path),
             (None, false) => {
-                bail!("expected a container and a CSV file, or the _properties.json of a GridDB export")
+                bail!("expected a container name and a CSV file, or the _properties.json of a GridDB export")
             }
         }
     }
@@ -119,7 +119,7 @@ impl ImportRows {
     }
 }
 
-/// The container into which a GridDB container is imported. It may not exist on the ledger yet.
+/// The container into which a GridDB container is imported. It might not exist on the ledger yet.
 struct ImportTarget {
     definition: Definition,
     exists: bool,

@@ -42,7 +42,7 @@ impl<'a> BatchPipeline<'a> {
         pipeline.drain(|_| ())
     }
 
-    /// Signs and submits a payload. If the window is full, first waits for the oldest batch.
+    /// Signs and submits a payload. If `WINDOW` batches are already pending, first waits for the oldest one.
     pub(super) fn push(&mut self, payload: &Payload) -> Result<()> {
         while self.pending.len() >= WINDOW {
             self.settle_oldest()?;

@@ -1,4 +1,4 @@
-//! Reads definitions and stored rows from a node's state.
+//! Reads container definitions and stored rows from a node's state.
 
 use anyhow::{Context as _, Error, Result, ensure};
 use ledger_types::{Address, AddressPrefix};

@@ -14,7 +14,7 @@ use crate::cli::bgt::Signing;
 use crate::cli::item::number_at;
 use crate::cli::submit;
 
-/// How long a signed transaction stays valid. Until it expires, anyone can resubmit a rejected transaction.
+/// How long a signed transaction stays valid. Anyone can resubmit a rejected transaction until it expires.
 const VALID_MS: u64 = 3_600_000;
 
 /// A signing key, and the nodes to which the signed batches are submitted.

@@ -67,8 +67,8 @@ pub(in crate::cli) enum Exchange {
     },
 }
 
-/// The terms that the user agreed to. The file is checked against them, because the other party could have substituted
-/// a different valid offer.
+/// The terms that the user agreed to. The offer file is checked against them, because the other party could have
+/// substituted a different valid offer.
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Deal {
     #[command(flatten)]

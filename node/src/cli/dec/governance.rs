@@ -79,7 +79,7 @@ pub(in crate::cli) struct Appoint {
 #[derive(Debug, Args)]
 #[command(group = ArgGroup::new("change").required(true).multiple(true))]
 pub(in crate::cli) struct Govern {
-    /// The account.
+    /// The account to change.
     account: String,
     /// The account's payment limit, which its owners cannot exceed or raise; 0 for no limit.
     #[arg(long, group = "change", value_name = "AMOUNT")]

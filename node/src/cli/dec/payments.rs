@@ -42,8 +42,8 @@ pub(in crate::cli) enum Payments {
     /// Return a hold's coins to the payer. The payee or arbiter can do this at any time, the payer only after the
     /// deadline.
     Refund(Settle),
-    /// Withdraw your approval of a pending command. If the account needs only one signature, this instead voids all
-    /// commands signed with the given transfer id.
+    /// Withdraw your approval of a pending command. If the account needs only one signature, this instead voids every
+    /// signed command that has the given transfer id.
     Cancel {
         /// The transfer id.
         tid: Label,
@@ -112,7 +112,7 @@ impl Settle {
         let name = self.name;
         let hold = wallet.node.record::<Hold>(&RecordName::Hold(payer, name.clone()))?;
         let hold = hold.with_context(|| {
-            format!("{payer} has no hold {name}; use --payer to name the account that created it")
+            format!("{payer} has no hold named {name}; use --payer to name the account that created it")
         })?;
         wallet.send(out, Order::Settle { how, name, payer, payee: hold.payee, made_by: Some(hold.made_by) })
     }

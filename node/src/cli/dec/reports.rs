@@ -166,7 +166,7 @@ fn report_supply(out: &mut dyn Write, supply: &Supply, decimals: u8, format: Doc
     let pools = coins(supply.pools)?;
     let burnt = coins(supply.burnt)?;
     let sum = format!("accounts {accounts} + holds {holds} + pools {pools} + burnt {burnt}");
-    ensure!(supply.coins_add_up(), "the total of {total} differs from {sum}");
+    ensure!(supply.coins_add_up(), "the total supply ({total}) does not equal {sum}");
     if let Some(token) = supply.unbalanced_token() {
         bail!("the holdings of the token {token} differ from its supply");
     }

@@ -23,7 +23,7 @@ pub(in crate::cli) struct Sell {
     /// Sell only to this account.
     #[arg(long, value_name = "ACCOUNT")]
     customer: Option<String>,
-    /// When the offer ends: 2030-01-31T12:00:00Z, or a duration such as 14d.
+    /// When the offer ends: a time such as 2030-01-31T12:00:00Z, or a duration such as 14d.
     #[arg(long, value_name = "TIME", value_parser = deadline)]
     until: Option<u64>,
     /// End the offer now.

@@ -40,7 +40,7 @@ pub(in crate::cli) enum Tokens {
         #[command(flatten)]
         owner: AsOwner,
     },
-    /// Create tokens, as their issuer.
+    /// As the issuer, create tokens.
     Mint {
         #[command(flatten)]
         lot: Lot,

@@ -1,4 +1,4 @@
-//! Signs and submits commands, and reports their outcome.
+//! Signs and submits DEC commands, and reports their outcome.
 
 use std::io::Write;
 use std::time::{Duration, UNIX_EPOCH};
@@ -132,7 +132,8 @@ impl<'a> Wallet<'a> {
         submit::submit(self.node.0, vec![batch])
             .and_then(|()| submit::report(out, self.node.0, std::slice::from_ref(&id), self.wait))
             .map_err(|error| anyhow!("{error:#}\nthe signed command stays valid until {expires}, and anyone who has it can post it again"))?;
-        // The batch is already committed, so a failure here is only a warning. An error could make a script pay twice.
+        // The batch is already committed, so a failure here is only a warning. Exiting with an error could make a
+        // script pay twice.
         if !self.wait.is_zero()
             && let Err(error) = self.report_approvals(out, &first, &id)
         {

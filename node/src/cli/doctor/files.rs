@@ -18,8 +18,8 @@ use crate::reason::reason;
 /// After a crash, the state store is at most this many blocks behind the block store.
 const BEHIND: u64 = 128;
 
-/// Checks that a stopped node's files are complete and readable, and belong to its network. Also returns the committee
-/// recorded in the node's newest state, if it can be read.
+/// Checks that a stopped node's files are complete and readable, and that they belong to its network. Also returns the
+/// committee recorded in the node's newest state, if it can be read.
 pub(super) fn files(home: &Home, genesis: &Genesis) -> (Vec<Finding>, Option<Membership>) {
     let data = home.data();
     if FileName::any_in(&data).is_none() {
@@ -87,7 +87,7 @@ fn fix_of(error: &LedgerError) -> &'static str {
         LedgerError::Store(StoreError::Damaged { .. } | StoreError::DamagedPage { .. }) => {
             "restore from a backup; state and receipts can be rebuilt with `dgt start --rebuild`"
         }
-        LedgerError::Store(StoreError::HeldByStockTool { .. }) => "wait until the mdb_ tool has finished",
+        LedgerError::Store(StoreError::HeldByStockTool { .. }) => "wait until the LMDB tool has finished",
         _ => "see docs/operating.md, Messages",
     }
 }

@@ -18,7 +18,8 @@ const OTHER_FILES: u64 = 256;
 /// The file descriptors that a node keeps open for each closed pair and its filter files. After a restart it needs half
 /// as many.
 const FILES_PER_PAIR: u64 = 8;
-/// The number of threads that a node starts in addition to those that depend on the number of processors.
+/// The number of threads that a node starts regardless of the processor count. Per-processor threads are counted
+/// separately.
 const OTHER_THREADS: usize = 16;
 
 /// Checks the limits on open files, file size and address space. Uses the node's limits if it is running, and this

@@ -15,7 +15,7 @@ use crate::home::Home;
 use crate::network::Transport;
 use crate::reason::reason;
 
-/// The largest clock skew between nodes that is not reported, in milliseconds.
+/// Clock skew between nodes is reported only if it exceeds this many milliseconds.
 pub(super) const CLOCK_MS: u64 = 500;
 
 /// Checks that the node can listen on its addresses. Call this only while the node is stopped.
@@ -85,7 +85,7 @@ pub(super) fn disk(home: &Home, settings: &Settings, least_gib: u64) -> Vec<Find
             let what = format!("{}: {error}", data.display());
             findings.push(Finding::error(
                 what,
-                "make it readable for the node's user; `dgt init` creates missing folders",
+                "make it readable by the node's user; `dgt init` creates missing folders",
             ));
         }
         Ok(free) if free < RESERVE_BYTES => {
@@ -124,7 +124,9 @@ fn numbered_files(data: &Path) -> Vec<Finding> {
     let moved = paths.filter(|path| path.is_symlink()).filter_map(|link| {
         let (what, fix) = match link.canonicalize() {
             Ok(target) => (FileSystemKind::of(&target).trouble(&target)?, "move the file to a local disk"),
-            Err(error) => (format!("the symlink {} is broken: {error}", link.display()), "mount its disk"),
+            Err(error) => {
+                (format!("the symlink {} is broken: {error}", link.display()), "mount the target's disk")
+            }
         };
         Some(Finding::warning(what, fix))
     });
@@ -132,7 +134,7 @@ fn numbered_files(data: &Path) -> Vec<Finding> {
     let most = FileName::LAST_NUMBER;
     let few_left = (pairs > most / 10 * 9).then(|| {
         let what = format!(
-            "the ledger has {pairs} of at most {most} file pairs; the last pair will never be closed"
+            "the ledger uses {pairs} of {most} possible file pairs; the last possible pair is never closed"
         );
         Finding::warning(what, "raise store.file_mib (docs/large-ledgers.md)")
     });

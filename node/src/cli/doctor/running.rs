@@ -1,4 +1,4 @@
-//! Checks running nodes using the status that they report.
+//! Checks on running nodes, based on the status that each node reports.
 
 use std::time::Duration;
 
@@ -150,8 +150,7 @@ fn links(node: &Value) -> Vec<Finding> {
     let off: Vec<_> = clocks.iter().filter(|(_, ms)| ms.unsigned_abs() > CLOCK_MS).collect();
     let all = |sign: fn(i64) -> bool| off.iter().filter(|(_, ms)| sign(*ms)).count();
     let with_us = clocks.len() - off.len();
-    // Blame this node's clock if the peers whose clocks are off in the same direction outnumber the peers that agree
-    // with it.
+    // Blame this node's clock if more peers' clocks are off in one direction than agree with this node's.
     let is_own = all(i64::is_positive).max(all(i64::is_negative)) > with_us;
     let named: Vec<String> =
         off.iter().map(|(validator, ms)| format!("{validator} is {}", offset(*ms))).collect();
@@ -162,7 +161,8 @@ fn links(node: &Value) -> Vec<Finding> {
             findings.push(Finding::error(what, CLOCK_FIX));
         }
         (false, false) => {
-            let what = format!("the clocks of some peers differ from this one: {}", named.join(", "));
+            let what =
+                format!("the clocks of some peers differ from this node's clock: {}", named.join(", "));
             findings.push(Finding::warning(
                 what,
                 "ask the peers' operators to synchronize their clocks with NTP",
@@ -224,7 +224,7 @@ fn status(url: &str) -> Result<(Value, Option<i64>), String> {
     Ok((node, Some(offset_ms)))
 }
 
-/// The difference between two clocks as text: `2.0 s behind`, `400 days ahead`.
+/// Formats the difference between two clocks, for example as `2.0 s behind` or `400 days ahead`.
 fn offset(ms: i64) -> String {
     let seconds = ms.unsigned_abs() as f64 / 1000.0;
     let side = if ms < 0 { "behind" } else { "ahead" };

@@ -127,7 +127,7 @@ fn blocks(source: &dyn Source, what: What, from: u64, to: u64, sink: &mut Sink<'
     written
 }
 
-/// The number and time of the block that contains an item. The export adds them to the item.
+/// The height and time of the block that contains an item. The export adds both fields to the item.
 struct Position {
     number: Value,
     time: Value,

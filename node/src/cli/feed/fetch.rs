@@ -20,7 +20,7 @@ const POLL: Duration = Duration::from_secs(2);
 /// The result of one request.
 pub(super) struct Arrival {
     pub(super) rows: Option<RunRows>,
-    /// The height that the source claims to have.
+    /// The height that the source claims to have reached.
     pub(super) source_height: Option<u64>,
     /// Whether all blocks that existed when the thread started have been fetched. False while all sources fail.
     pub(super) is_in_step: bool,

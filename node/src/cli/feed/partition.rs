@@ -18,7 +18,7 @@ const SKEWED_PERCENT: usize = 90;
 
 #[derive(Debug, Args)]
 pub(super) struct Partition {
-    /// A zkDB configuration, with a section for each partition.
+    /// A zkDB configuration file, with a section for each partition.
     #[arg(value_name = "FILE")]
     configuration: PathBuf,
     /// The container whose table is partitioned.

@@ -30,8 +30,8 @@ pub(super) struct Join {
     /// only the first one.
     #[arg(required = true, value_name = "URL", value_delimiter = ',', value_parser = node_url)]
     urls: Vec<String>,
-    /// The network's id, which is used to verify the network file. Get it from a member you trust; `dgt status` shows
-    /// it.
+    /// The network's id, which is used to verify the network file. Get the id from a member you trust; `dgt status`
+    /// shows it.
     #[arg(long, value_name = "ID")]
     network_id: NetworkId,
     /// The id of a recent block, also from a member you trust. It protects against a chain forged with the keys of
@@ -51,7 +51,7 @@ pub(super) struct Join {
     /// loopback only, if --address is a loopback address].
     #[arg(long, value_name = "ADDRESS")]
     listen: Option<SocketAddr>,
-    /// Address of the REST interface [default: loopback, at a port 7 higher than that of --address].
+    /// Address of the REST interface [default: loopback, on the port of --address plus 7].
     #[arg(long, value_name = "ADDRESS", env = "DGT_API_ADDRESS")]
     api: Option<SocketAddr>,
     /// The node's folder. Existing keys and data are kept.

@@ -37,7 +37,7 @@ pub(super) enum Mdb {
 /// The tool's arguments, which [`Options`] parses.
 #[derive(Debug, Args)]
 pub(super) struct Words {
-    /// The options and operands of the stock tool.
+    /// The options and operands, as for the original LMDB tool.
     #[arg(trailing_var_arg = true, allow_hyphen_values = true, value_name = "WORD")]
     words: Vec<OsString>,
 }

@@ -1,5 +1,5 @@
-//! Helpers for the commands that change the committee. They read the committee from a node, describe changes, and check
-//! evidence.
+//! Helpers for the commands that change the committee. The helpers read the committee from a node, describe changes,
+//! and check evidence.
 
 pub(super) mod evidence;
 pub(super) mod signer;

@@ -193,7 +193,7 @@ mod tests {
         ]
     }
 
-    /// Prints the rows one by one.
+    /// Prints the rows one by one and returns the output.
     fn printed(format: Format, rows: &[Row], head: Option<&str>) -> String {
         let mut out = Vec::new();
         let list = List::new(&mut out, format, COLUMNS);

@@ -2,7 +2,8 @@
 
 use std::io::{self, ErrorKind, Write};
 
-/// A wrapper for standard output that records whether the reader has closed the pipe, as the `head` command does.
+/// A wrapper for standard output that records whether the reader has closed the pipe. For example, `head` closes it
+/// early.
 pub(in crate::cli) struct Stdout {
     stdout: io::Stdout,
     is_closed: bool,

@@ -12,7 +12,7 @@ const WIDEST: usize = 1_000;
 /// A table whose column widths come from its first rows. Wider cells in later rows are not truncated.
 pub(super) struct Table {
     widths: Vec<usize>,
-    /// Spaces between columns.
+    /// The number of spaces between columns.
     gutter: usize,
     /// The width of the terminal. `None` if the output is not a terminal, in which case values are never truncated.
     terminal: Option<usize>,

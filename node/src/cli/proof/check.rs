@@ -81,7 +81,7 @@ enum End {
     Other(Digest, Digest),
 }
 
-/// The bit that chooses the left or right subtree at a depth.
+/// The bit of `key` that selects the left or right subtree at `depth`.
 fn bit(key: &Digest, depth: usize) -> bool {
     key[depth / 8] >> (7 - depth % 8) & 1 == 1
 }

@@ -1,4 +1,4 @@
-//! Fetches `GET /network` page by page, and verifies it.
+//! Fetches the network's history from `GET /network` page by page, and verifies it.
 
 use anyhow::{Context as _, Result, ensure};
 use genesis::NetworkFile;

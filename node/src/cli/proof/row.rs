@@ -34,7 +34,7 @@ pub(super) fn check_row(
     )
 }
 
-/// Whether two values are equal. A float also matches without its `.0`, because browsers and `jq` drop that suffix.
+/// Whether two values are equal. A float such as `1.0` also matches `1`, because browsers and `jq` drop the `.0`.
 fn agrees(shown: &Value, proven: &Value) -> bool {
     match (shown, proven) {
         (Value::Array(shown), Value::Array(proven)) => {

@@ -1,4 +1,4 @@
-//! Reads a node's response, and also reads the network file against which the response is verified.
+//! Reads the two inputs to verification: a node's response and the network file to check it against.
 
 use std::path::{Path, PathBuf};
 

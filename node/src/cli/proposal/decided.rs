@@ -1,4 +1,5 @@
-//! Reads the effect of a settings transaction from its receipt, so that concurrent votes do not affect the result.
+//! Determines what a settings transaction did. It reads the transaction's receipt, which concurrent votes cannot
+//! affect.
 
 use std::time::Duration;
 

@@ -20,8 +20,8 @@ use crate::wiring::write_whole;
 const USER: u32 = 65_532;
 /// The file name used for Compose files. docker-compose 1.29 does not always accept the newer name `compose.yaml`.
 const FILE: &str = "docker-compose.yml";
-/// The node's folder in the image. Containers that run no node mount a tmpfs at this path, so that Docker does not
-/// create an anonymous volume.
+/// The node's folder in the image. Docker containers that do not run a node mount a tmpfs at this path, so that Docker
+/// does not create an anonymous volume.
 const HOME: &str = "/dgt";
 /// The path at which Docker containers mount the network's folder.
 const NET: &str = "/net";
@@ -190,7 +190,7 @@ fn peers(plan: Plan, cluster: u16, far: impl Fn(ValidatorId) -> String) -> Strin
 /// Who can reach a node's network port.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Reach {
-    /// Only containers on this machine.
+    /// Only Docker containers on this machine.
     Host,
     /// Other machines, too.
     World,
@@ -234,8 +234,8 @@ fn node_service(plan: Plan, own: ValidatorId, reach: Reach) -> String {
     text
 }
 
-/// A container that creates the keys and the network file in the volumes on the first start. It is the only container
-/// that runs as root, and it has just two capabilities.
+/// A Docker container that, on the first start, creates the keys and the network file in the volumes. It is the only
+/// container that runs as root, and it has just two capabilities.
 fn create_service(name: &str, plan: Plan) -> String {
     let clusters = plan.clusters();
     let nodes = plan.nodes();
@@ -254,7 +254,7 @@ fn create_service(name: &str, plan: Plan) -> String {
 /// A Docker container that starts only when all nodes are healthy. Its purpose is to make `docker-compose up` wait for
 /// the nodes.
 fn ready_service(plan: Plan) -> String {
-    // The container does not query the nodes, since they may be behind a proxy or use TLS.
+    // The `ready` service does not query the nodes, since they may be behind a proxy or use TLS.
     let mut text = format!("\n  ready:\n    <<: *container\n    tmpfs: [{HOME}]\n    command: [version]\n");
     text += "    network_mode: none\n    healthcheck: {disable: true}\n    depends_on:\n";
     plan.validators()

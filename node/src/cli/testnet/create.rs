@@ -69,7 +69,7 @@ impl Create {
         }
         let parent = target.parent().with_context(|| format!("{} cannot be created", target.display()))?;
         std::fs::create_dir_all(parent).with_context(|| format!("creating {}", parent.display()))?;
-        // Build in a temporary folder and rename it, so that the network appears atomically.
+        // Build the network in a temporary folder and then rename the folder, so that the network appears atomically.
         let beside = tempfile::Builder::new().prefix(".dgt-testnet-").tempdir_in(parent);
         let beside = beside.with_context(|| format!("creating a folder in {}", parent.display()))?;
         let made = beside.path().join("network");

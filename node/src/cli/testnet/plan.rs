@@ -31,12 +31,12 @@ pub(super) struct NodePorts {
     pub(super) admin: SocketAddr,
 }
 
-/// Clusters of equal size, their quorum rule, and the ports of their nodes.
+/// The layout of a test network: clusters of equal size, the quorum rule, and the nodes' ports.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Plan {
     clusters: u16,
     nodes: u16,
-    /// The start of a consecutive port range; `None` for the fixed plan.
+    /// The first port of a consecutive range, or `None` to use the default ports.
     port_base: Option<u16>,
     quorum: QuorumChoice,
 }

@@ -23,7 +23,7 @@ pub(super) fn keys(root: &Path) -> PathBuf {
     root.join("keys")
 }
 
-/// The folder of one node: `dgt_clust/c2/dgt1` for `c2-1`.
+/// The folder of one node, for example `dgt_clust/c2/dgt1` for node `c2-1`.
 pub(super) fn node_folder(root: &Path, validator: ValidatorId) -> PathBuf {
     root.join(node_place(validator))
 }

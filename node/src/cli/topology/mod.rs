@@ -214,7 +214,7 @@ fn withdrawal(connection: &Connection, name: String) -> Result<ChangeStep> {
     Ok(ChangeStep::Withdraw { name })
 }
 
-/// Combines the changes in several files into one.
+/// Reads several change files and combines them into one change.
 fn read_changes(files: &[PathBuf]) -> Result<TopologyChange> {
     let mut combined = TopologyChange::default();
     for file in files {

@@ -157,7 +157,7 @@ fn below_the_quorum_writes_are_refused_with_the_numbers() {
     assert!(one.not_ready().unwrap().contains("until 2 more are back"));
     assert_eq!(one.refusal(), None, "the node should still take part in consensus");
     one.fault.set("a fault".to_owned());
-    assert_eq!(one.not_ready().unwrap(), "a fault", "the fault takes precedence");
+    assert_eq!(one.not_ready().unwrap(), "a fault", "the fault should take precedence");
 }
 
 #[test]

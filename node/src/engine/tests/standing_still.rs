@@ -37,7 +37,7 @@ fn after_a_slow_block_the_next_leader_proposes_a_smaller_one() {
         let heard = bench.execute_all(BlockSizer::new(budget), [check, build]);
         let Some(EngineEvent::Input(input)) = heard.last() else { panic!("no answer") };
         let Input::ProposalBuilt { header: built, .. } = &**input else { panic!("{input:?}") };
-        assert_eq!(built.entry_count, entries, "with a budget of {budget:?}");
+        assert_eq!(built.entry_count, entries, "wrong entry count with a budget of {budget:?}");
     }
 }
 

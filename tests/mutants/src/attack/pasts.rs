@@ -71,8 +71,8 @@ pub const SILENCE_WHILE_AWAY: Attack =
 pub const SILENCE_WHILE_SCATTERED: Attack =
     Attack { name: "one silent, batches reach some nodes, 1x4", draw: |seed| fall_silent(seed, false) };
 
-/// Four of seven nodes lose vote history at once. One of the four loses a block that it alone had finalized. Of the
-/// other three nodes, two lag and one is disconnected for a while.
+/// Four of seven nodes lose their vote history at the same time. One of the four loses a block that it alone had
+/// finalized. Of the other three nodes, two lag and one is disconnected for a while.
 pub const FOUR_FORGET: Attack = Attack {
     name: "four lose votes, two lag, 1x7",
     draw: |seed| {
@@ -95,10 +95,10 @@ pub const FOUR_FORGET: Attack = Attack {
     },
 };
 
-/// One of four nodes loses its latest votes, which reached no peer. Of the other three nodes, one is faulty and
-/// misreports its own votes, one lags, and one is up to date but disconnected.
+/// One of four nodes loses its record of its latest votes, which no peer received. Of the other three nodes, one is
+/// faulty and misreports its own votes, one lags, and one is up to date but disconnected.
 pub const ONE_FORGETS: Attack = Attack {
-    name: "one loses votes, one faulty, one lags, 1x4",
+    name: "one loses votes, one is faulty, one lags, 1x4",
     draw: |seed| {
         let (mut scenario, mut random) = busy(seed, &[4]);
         let order = shuffled(&mut random, 4);

@@ -1,4 +1,5 @@
-//! Draws short scenarios in which the committee changes. Most of their faults are timed to coincide with a boundary.
+//! Generates short random scenarios in which the committee changes. Most of their faults are timed to coincide with a
+//! boundary.
 
 use consensus::Timing;
 
@@ -235,8 +236,8 @@ impl Draft<'_> {
         });
     }
 
-    /// Applies `change` to the scenario. Keeps it only if every committee stays within the fault model and at least one
-    /// boundary is still certain to be reached.
+    /// Applies `change` to the scenario. Reverts the change unless every committee stays within the fault model and at
+    /// least one boundary is still certain to be reached.
     fn attempt(&mut self, change: impl FnOnce(&mut Self)) {
         let before = self.scenario.clone();
         change(self);

@@ -7,7 +7,7 @@ use crate::random::Random;
 
 const HOUR_MS: u64 = 3_600_000;
 
-/// Draws a clock with small errors.
+/// Generates a random clock with small errors.
 pub(super) fn draw_good(random: &mut Random) -> ClockPlan {
     ClockPlan {
         monotonic_start_ms: random.below(0..100_000_000),
@@ -17,7 +17,7 @@ pub(super) fn draw_good(random: &mut Random) -> ClockPlan {
     }
 }
 
-/// A number between `-most` and `most`.
+/// A random number from `-most` to `most`, inclusive.
 fn between(random: &mut Random, most: u64) -> i64 {
     let most = i64::try_from(most).unwrap_or(i64::MAX);
     i64::try_from(random.below(0..2 * most.unsigned_abs() + 1)).unwrap_or(0) - most

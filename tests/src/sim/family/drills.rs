@@ -1,4 +1,4 @@
-//! Draws drills: fixed sequences of faults in an idle network.
+//! Generates random drills. A drill is a fixed sequence of faults in an idle network.
 
 use super::super::mixing;
 use super::super::oracle::Arithmetic;

@@ -64,7 +64,7 @@ impl Arithmetic {
                 >= self.cluster_quorum
     }
 
-    /// Whether `nodes` includes a quorum of the given cluster's members. Always true if the quorum is by nodes.
+    /// Whether `nodes` includes a quorum of the given cluster's validators. Always true if the quorum is by nodes.
     pub(crate) fn has_section(&self, cluster: u16, nodes: u64) -> bool {
         let cluster = usize::from(cluster);
         let parts = self.clusters.get(cluster).zip(self.node_quorums.get(cluster));

@@ -64,7 +64,7 @@ impl Tally {
         let are_held = self.stored_floor(disk) >= first || is_bridged(&holds_notarization, &holds_cover);
         if !can_exist || !are_held {
             self.violate(format!(
-                "E3: {name} voted for a boundary again in view {view} without the required certificates"
+                "E3: {name} voted again for a boundary, in view {view}, without the required certificates"
             ));
         }
     }

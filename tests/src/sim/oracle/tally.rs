@@ -19,7 +19,7 @@ pub(in crate::sim) struct Terms<'a> {
     pub(in crate::sim) verifier: Arc<dyn Verifier>,
     /// The block that this epoch's first proposal builds on: genesis, a boundary or the origin.
     pub(in crate::sim) base: &'a BlockHeader,
-    /// All nodes that are faulty at any time, one bit per node.
+    /// The nodes that are faulty at some point in the scenario, one bit per node.
     pub(in crate::sim) liars: u64,
 }
 

@@ -61,18 +61,22 @@ impl Tally {
         let Some((kind, from_view, view)) = wire::signed_views(bytes) else { return };
         let name = self.name(node);
         if wire::signed_epoch(bytes) != Some(self.epoch) {
-            self.violate(format!("E2: {name} signed kind {kind} with the wrong epoch"));
+            self.violate(format!("E2: {name} signed a message of kind {kind} with the wrong epoch"));
         }
         if disk.durable_epoch() < self.epoch {
-            self.violate(format!("E4: {name} signed kind {kind} before the boundary was durable"));
+            self.violate(format!(
+                "E4: {name} signed a message of kind {kind} before the boundary was durable"
+            ));
         }
         if kind != FINALIZE && view > entered {
-            self.violate(format!("V0: {name} signed kind {kind} in view {view} while in view {entered}"));
+            self.violate(format!(
+                "V0: {name} signed a message of kind {kind} for view {view} while in {entered}"
+            ));
         }
         let floor = self.stored_floor(disk);
         if from_view <= floor {
             self.violate(format!(
-                "V6: {name} signed kind {kind} for views {from_view}..{view} at floor {floor}"
+                "V6: {name} signed a message of kind {kind} for views {from_view}..{view} at floor {floor}"
             ));
         }
         let written = writes.iter().rev().find(|change| change.key() == guard_key(self.epoch));
@@ -83,7 +87,7 @@ impl Tally {
         match guard {
             None if self.pasts[node].owes_guard => {
                 self.violate(format!(
-                    "E5: {name} signed kind {kind} in view {view} after dropping its guard"
+                    "E5: {name} signed a message of kind {kind} in view {view} after dropping its guard"
                 ));
             }
             None => {}
@@ -91,13 +95,13 @@ impl Tally {
                 let bound = stored_bound(&value).unwrap_or(0);
                 if from_view <= bound {
                     self.violate(format!(
-                        "guard: {name} signed kind {kind} for views {from_view}..{view}, bound {bound}"
+                        "guard: {name} signed a message of kind {kind} for views {from_view}..{view}, bound {bound}"
                     ));
                 }
             }
             Some(_) => {
                 self.violate(format!(
-                    "guard: {name} signed kind {kind} in view {view} before its guard had a bound"
+                    "guard: {name} signed a message of kind {kind} in view {view} before its guard had a bound"
                 ));
             }
         }

@@ -38,7 +38,7 @@ pub(super) struct Header {
 
 impl From<&BlockHeader> for Header {
     fn from(header: &BlockHeader) -> Self {
-        read_header(&header.encode()).expect("an encoded header always decodes")
+        read_header(&header.encode()).expect("an encoded header should decode")
     }
 }
 

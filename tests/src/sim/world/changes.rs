@@ -1,5 +1,5 @@
-//! Simulates the members and operators during a committee change. They wait for nodes to become READY, shut down
-//! removed validators, help stranded validators catch up, and roll the network back.
+//! Simulates what members and operators do during a committee change: waiting for nodes to become READY, shutting down
+//! removed validators, helping stranded validators catch up, and rolling the network back.
 
 use std::cmp::Ordering;
 

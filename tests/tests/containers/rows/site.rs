@@ -90,8 +90,8 @@ pub(super) fn put_numbers(numbers: impl IntoIterator<Item = i64>) -> Verb {
     Verb::Put(numbers.into_iter().map(|number| vec![Value::Integer(number)]).collect())
 }
 
-/// Creates a container with the rows 1 and 3 and drops it, then creates and drops it 254 more times. The next container
-/// of that name reuses the row addresses of the first.
+/// Creates a container, writes the rows with ids 1 and 3, and drops it. Then creates and drops it 254 more times. The
+/// next container of that name reuses the row addresses of the first.
 pub(super) fn drop_255_times() -> impl Iterator<Item = Verb> {
     let again = (1..255).flat_map(|_| [create("id LONG", 1, None), Verb::Drop]);
     [create("id LONG", 1, None), put_numbers([1, 3]), Verb::Drop].into_iter().chain(again)

@@ -86,7 +86,7 @@ impl Case<'_> {
         }
         self.site.catch_up();
         assert_eq!(self.site.file().height(), self.site.chain.head().height);
-        assert!(self.compare_sql(), "a table is incomplete");
+        assert!(self.compare_sql(), "every table should be complete");
     }
 
     fn commit_block(&mut self) {

@@ -45,7 +45,7 @@ pub(super) fn decode(fields: &mut PayloadMap<'_>) -> Decoded<Charter> {
     })
 }
 
-/// Decodes an issuer, given as an account id or as a public key. A public key is also recorded in `keys`.
+/// Decodes an issuer, given as an account id or as a public key. If it is a public key, also records it in `keys`.
 fn issuer(field: PayloadField<'_>, keys: &mut BTreeMap<AccountId, String>) -> Decoded<AccountId> {
     let Ok(key) = field.as_str()?.parse::<PublicKey>() else { return field.parse() };
     let account = AccountId::of_key(&key);

@@ -47,7 +47,7 @@ fn reference(record: &RecordName) -> Item<'static> {
     Item::Array(vec![name.into(), group.as_str().into(), DID.into()])
 }
 
-/// Returns the record for the payload's `Name` field and the account, if any, for its `To` field.
+/// Returns the values of the payload's `Name` and `To` fields: a record name and an optional account.
 fn subject(command: &Command, by: AccountId) -> (RecordName, Option<AccountId>) {
     match command {
         Command::Emission(_) | Command::Appoint(_) | Command::CancelPayout => (RecordName::Coin, None),

@@ -39,7 +39,8 @@ pub struct Payload {
 impl Payload {
     pub const DEFAULT_VALID: u64 = 3_600;
 
-    /// A command on behalf of the signer's own account, valid for an hour in any network.
+    /// A command on behalf of the signer's own account. It is valid for an hour, and is not tied to a particular
+    /// network.
     pub fn new(command: impl Into<Command>, timestamp_ms: u64) -> Self {
         Self {
             command: command.into(),

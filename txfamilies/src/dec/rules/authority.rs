@@ -114,8 +114,8 @@ impl Act<'_> {
     }
 }
 
-/// The hash that owners approve. For a hold's release or refund, it covers the id of the transaction that created the
-/// hold, so approvals do not carry over to a later hold with the same name.
+/// The hash that owners approve. When a hold is released or refunded, the hash includes the id of the transaction that
+/// created the hold, so approvals do not carry over to a later hold with the same name.
 fn order_digest(book: &mut Book<'_>, order: &Order) -> Applied<[u8; 32]> {
     let mut order = order.clone();
     if let Order::Settle { name, payer, made_by, .. } = &mut order {

@@ -1,4 +1,4 @@
-//! What each verb does, and who may use it.
+//! Tests what each verb does, and who may use it.
 
 use ledger_types::setting::CONTAINER_ADMINS;
 use serde_json::json;

@@ -53,8 +53,8 @@ impl Generator {
         (key_of(self.mostly(signer)), payload)
     }
 
-    /// Draws the acting account, the command and its transfer id. Returns `None` if the state has nothing for the
-    /// chosen kind of command to act on.
+    /// Randomly picks an acting account, a command and the command's transfer id. Returns `None` if the state has
+    /// nothing for the chosen kind of command to act on.
     fn draw(&mut self, model: &Model, now_ms: u64) -> Option<(AccountId, Command, Option<Label>)> {
         if self.once_in(3) {
             let ((payer, tid), proposal) = self.pick(&model.proposals)?;

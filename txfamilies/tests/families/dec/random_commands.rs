@@ -23,7 +23,7 @@ struct Counts {
     rejected: u64,
     waiting: u64,
     executed: u64,
-    /// Commands that were executed after collecting several approvals.
+    /// The number of commands that were executed after collecting several approvals.
     completed: u64,
 }
 

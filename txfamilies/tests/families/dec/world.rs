@@ -113,7 +113,7 @@ impl World {
         BANKS[..2].iter().for_each(|voter| self.key(*voter, command.clone()).commits());
     }
 
-    /// Prepares a command from `key`, timestamped with the current time.
+    /// Prepares a command with `key` as the signer and the current time as the timestamp.
     pub(super) fn key(&mut self, key: u8, command: impl Into<Command>) -> Attempt<'_> {
         let payload = Payload::new(command, self.now_ms);
         self.post(key, &payload)

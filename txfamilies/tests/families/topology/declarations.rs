@@ -1,4 +1,4 @@
-//! The READY, ROTATE and ADDRESS declarations of nodes.
+//! Tests the READY, ROTATE and ADDRESS declarations that nodes make.
 
 use ledger_types::NetworkId;
 use txfamilies::UnsignedTransaction;

@@ -38,7 +38,7 @@ impl Network {
     }
 
     pub(super) fn set(&mut self, key: &str, value: &str) {
-        self.send(MEMBER, &propose(key, value, "")).expect("a valid setting");
+        self.send(MEMBER, &propose(key, value, "")).expect("the setting should be accepted");
     }
 
     /// Applies a transaction in a new block.
@@ -74,7 +74,8 @@ impl Network {
     }
 
     pub(super) fn membership(&self) -> Membership {
-        Membership::decode(&self.context.state()[&setting::address(TOPOLOGY)]).expect("a valid state")
+        Membership::decode(&self.context.state()[&setting::address(TOPOLOGY)])
+            .expect("the membership should be valid")
     }
 
     pub(super) fn waiting(&self) -> Vec<String> {

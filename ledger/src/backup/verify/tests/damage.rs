@@ -1,4 +1,4 @@
-//! Damaged, missing and unexpected records.
+//! Tests that verification finds damaged, missing and unexpected records.
 
 use std::sync::Arc;
 
@@ -120,8 +120,8 @@ fn an_index_record_that_is_written_too_early_is_detected() {
 fn an_intact_block_of_another_chain_is_detected() {
     let sample = Sample::new();
     let mut history = history();
-    // Reject a different batch in block 1. This changes the ids of block 1 and all later blocks, but not the state, the
-    // receipts or the index positions.
+    // Put a different rejected batch in block 1. This changes the ids of block 1 and all later blocks, but not the
+    // state, the receipts or the index positions.
     history[0][1] = put(8, b"refuse");
     let key = schema::block_by_height(3);
     let other = Sample::of(&history);

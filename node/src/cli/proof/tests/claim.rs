@@ -30,7 +30,7 @@ fn refusal(answer: &Value) -> String {
     format!("{:#}", proven(&mut ANCHOR.clone(), answer).unwrap_err())
 }
 
-/// A node's response for `address`, when the state contains a single value.
+/// A node's response to a request for `address`, from a state that contains a single value.
 fn state_answer(address: Address) -> Value {
     let value = Bytes::from_static(b"value");
     let changes = BTreeMap::from([(Address([1; 35]), Some(value.clone()))]);

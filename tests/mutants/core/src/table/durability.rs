@@ -1,9 +1,9 @@
 //! Mutants of the rules for durability (SPEC 3.5, V5 and V6) and for restarts: what must be durable before a message is
 //! sent, and what a restart must restore.
 //!
-//! No mutant loses the stored floor, because that loss would have no effect. The finalization that raised the floor is
-//! written at the same time, and is kept until there is a higher one. A restart would derive the same floor from that
-//! finalization.
+//! There is no mutant that loses the stored floor, because losing it would have no effect. The finalization that raised
+//! the floor is written together with the floor, and is kept until there is a higher finalization. A restart would
+//! derive the same floor from it.
 //!
 //! The mutants that lose votes at a restart also disable the rollback guard. Otherwise the guard would detect the loss
 //! of any vote that a peer has received.
@@ -70,7 +70,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "v6-nullify-below-floor",
-        breaks: "V6: the range of a NULLIFY reaches below the floor",
+        breaks: "V6: the view range of a NULLIFY extends below the floor",
         patches: &[Patch {
             file: "safety.rs",
             find: "locked.max(bound).max(self.floor)",
@@ -79,7 +79,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "v6-votes-dropped-without-floor",
-        breaks: "V6: old votes of this node are deleted, but the floor does not rise",
+        breaks: "V6: this node's old votes are deleted, but the floor is not raised",
         patches: &[
             Patch {
                 file: "safety.rs",

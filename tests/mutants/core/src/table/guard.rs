@@ -82,7 +82,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "guard-range-below-bound",
-        breaks: "the range of a NULLIFY reaches below the bound",
+        breaks: "the view range of a NULLIFY extends below the guard's bound",
         patches: &[Patch {
             file: "safety.rs",
             find: "locked.max(bound).max(",

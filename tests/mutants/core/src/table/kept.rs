@@ -32,7 +32,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "guard-forgives-nothing",
-        breaks: "lost votes up to the bound trigger the rollback guard again",
+        breaks: "lost votes in views up to the guard's bound trigger the rollback guard again",
         patches: &[Patch {
             file: "core/guard.rs",
             find: "self.safety.set_silence(silence, self.guard.bound);",

@@ -24,7 +24,7 @@ pub struct Mutant {
 pub struct Patch {
     /// The path relative to `consensus/src`.
     pub file: &'static str,
-    /// Matched without regard to white space.
+    /// The text to replace. Matching ignores whitespace.
     pub find: &'static str,
     pub replace: &'static str,
 }

@@ -44,7 +44,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "quorum-node-less-one",
-        breaks: "one node fewer is enough for a cluster certificate",
+        breaks: "a cluster certificate needs one vote fewer than the quorum",
         patches: &[Patch {
             file: "quorum.rs",
             find: "filter(|(count, least)| count >= least)",

@@ -11,7 +11,7 @@ use super::{Mutant, Patch};
 pub(super) const MUTANTS: &[Mutant] = &[
     Mutant {
         name: "v0-nullify-ahead",
-        breaks: "V0: a node signs NULLIFY for a view it has not entered when a peer asks",
+        breaks: "V0: at a peer's request, a node signs NULLIFY for a view it has not entered",
         patches: &[
             Patch {
                 file: "safety.rs",
@@ -27,7 +27,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "v1-notarize-twice",
-        breaks: "V1: a second proposal of the same view gets a vote too",
+        breaks: "V1: a node also votes for a second proposal in the same view",
         patches: &[
             Patch {
                 file: "safety.rs",
@@ -166,7 +166,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "v3-after-nullify",
-        breaks: "V3: a node signs FINALIZE in a view that it has given up",
+        breaks: "V3: a node signs FINALIZE in a view after giving up on that view",
         patches: &[Patch {
             file: "safety.rs",
             find: "&& !is_given_up",
