@@ -131,7 +131,10 @@ impl ContainerAccess<'_> {
         if let Some(keep_ms) = alteration.keep_ms {
             let shrinks = keep_ms.unwrap_or(u64::MAX) < definition.options.keep_ms.unwrap_or(u64::MAX);
             if shrinks && definition.options.insert_only && privilege != Privilege::Admin {
-                return reject(format!("{} is insert-only, so Keep can only grow", self.name));
+                return reject(format!(
+                    "{} is insert-only, so its retention (Keep) can only be increased",
+                    self.name
+                ));
             }
             definition.expired_until = definition.expiry_limit(self.now_ms);
             definition.options.keep_ms = keep_ms;

@@ -39,7 +39,7 @@ impl TableOptions {
     pub fn check(&self, schema: &TableSchema) -> Result<(), String> {
         match self.keep_ms {
             Some(_) if !schema.is_time_series() => {
-                Err("Keep needs a key that begins with a TIMESTAMP".to_owned())
+                Err("Keep needs a key whose first column is a TIMESTAMP".to_owned())
             }
             Some(ms) if !(1..=KEEP_MS).contains(&ms) => Err(format!("Keep must be from 1 to {KEEP_MS} ms")),
             _ => Ok(()),

@@ -38,7 +38,7 @@ impl FromStr for Identifier {
             && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_.-".contains(&byte));
         if !is_valid {
             return Err(format!(
-                "invalid name {}: use up to {NAME_CHARACTERS} characters of A-Z a-z 0-9 _ . - and begin with a letter",
+                "invalid name {}: use up to {NAME_CHARACTERS} characters from A-Z a-z 0-9 _ . - and begin with a letter",
                 quoted(text)
             ));
         }

@@ -103,9 +103,9 @@ fn part(transaction: &Transaction) -> Result<(Payload, AccountId), &'static str>
     // transaction onto the transfer, and that other transaction would satisfy the payment's dependency.
     check(transaction.verify_signature().is_ok(), "its signature is invalid")?;
     let header = &transaction.header;
-    check(header.family_name == "dec" && header.family_version == "1.0", "it is not of the family dec")?;
+    check(header.family_name == "dec" && header.family_version == "1.0", "it is not a dec transaction")?;
     let payload = Payload::decode(&transaction.payload).map_err(|_| "its payload is invalid")?;
-    check(payload.now, "it does not set `now`, so it may be only an approval")?;
+    check(payload.now, "it does not set `now`, so it might only count as an approval")?;
     let account = payload.by.unwrap_or_else(|| AccountId::of_key(&transaction.signer));
     Ok((payload, account))
 }

@@ -54,7 +54,7 @@ rules! {
         AmbiguousField "A field that appears at several nesting levels of `Value` has the same value at each."
             "The payload has two different values for one field"
         UnknownVerb "The verb is one that `/tx_families` lists."
-            "The family dec has no such verb"
+            "The dec family has no such verb"
         Unsupported { reason: &'static str } "Roles, tips, heartbeats, counters and asset types are not supported."
             "Not supported: {reason}"
         ForeignDid "Any DID (decentralized identifier) in a payload is the network's DID. There is only one coin."
@@ -70,7 +70,7 @@ rules! {
         Unbalanced "No command changes the sum of all coins, or makes a token's holdings differ from its supply."
             "The command would create or lose coins or tokens"
         Unreadable "Each state value is a valid record of the kind expected at its address."
-            "The state has an invalid record of the family dec"
+            "The state contains an invalid dec record"
     }
     "Amounts and names" {
         NotANumber "An amount is an integer, a double, or decimal text such as `10.25`."
@@ -84,11 +84,11 @@ rules! {
         Zero "A transferred amount is not zero."
             "Amount must be more than 0"
         InvalidAccount "An account's checksum is correct."
-            "An account is 0x and 44 lower-case hex characters that end with its checksum"
+            "An account must be 0x followed by 44 lower-case hex characters, ending in a valid checksum"
         InvalidLabel "Names, invoice numbers and transfer ids are short."
             "A name or id must have 1 to 64 bytes"
         InvalidToken "A token's id is short, and differs from the coin's."
-            "A token's id has 3 to 12 characters of A-Z and 0-9, and is not DEC"
+            "A token id must be 3 to 12 characters from A-Z and 0-9, and must not be DEC"
     }
     "The coin" {
         NoCoin "The coin must be issued (`emission`) before any other command is valid."
@@ -146,7 +146,7 @@ rules! {
     }
     "Approvals" {
         InvalidSigners "Owners, issuers and signers each form an m-of-n group of distinct accounts."
-            "There must be 1 to 16 different signers, of whom at least 1 and at most all are needed"
+            "There must be 1 to 16 distinct signers, and the threshold must be between 1 and their number"
         NotASigner "Only current owners may approve an account's commands, and only current issuers a payout."
             "The signer is not authorized for this account"
         NoTid "`burn`, `cancel` and commands that need several approvals have a transfer id."
@@ -160,11 +160,11 @@ rules! {
         ApprovedTwice "Each signer's approval counts only once."
             "The signer has already approved this"
         TooManyPending "An owner can be the initiator of at most 100 pending commands."
-            "The signer has begun 100 commands that still wait for approvals"
+            "The signer has already initiated 100 commands that await approval"
         NotNow { approvals: usize, needed: usize } "A command with `now` never waits for more approvals."
             "The command must be executed now, but has only {approvals} of {needed} approvals"
         Cancelled "If several approvals are needed, `cancel` also voids the signer's earlier, uncounted approvals."
-            "The approval was not signed after the signer's latest cancellation"
+            "The approval must be signed after the signer's latest cancellation"
     }
     "Sales" {
         ForeignTargetId "A target's id is derived from its creator's key and its name."
@@ -202,7 +202,7 @@ rules! {
         MayNotRelease "A release pays the payee, so the payee cannot order it."
             "Only the payer or the arbiter can release a hold"
         MayNotRefund "A refund pays the payer, so the payer cannot order it until the hold expires."
-            "Only the payee or the arbiter can refund a hold, or the payer once its time is up"
+            "A hold can be refunded only by the payee, by the arbiter, or by the payer after it expires"
     }
     "Tokens" {
         TokenExists { token: TokenId } "A token's id belongs to the first account that defines it."
@@ -212,7 +212,7 @@ rules! {
         NotTheIssuer "Only the account that defined a token may mint it."
             "Only the token's issuer can mint it"
         WrongKind "A command's quantity matches the token's kind."
-            "A fungible token needs an amount, and a unique token an item"
+            "A fungible token needs an amount, and a unique token needs an item"
         AboveCap { cap: Decimal } "A token's supply stays within its cap."
             "The token's supply would exceed its cap of {cap}"
         ItemExists { item: Label } "An item is minted once, even if it has been burnt."

@@ -42,7 +42,8 @@ impl TransactionFamily for TopologyFamily {
             Declaration::Rotate { vote_key, proof } => {
                 let signed = Declaration::rotation_bytes(network_id, node);
                 let verified = PublicKey::Ed25519(vote_key.0).verify(&signed, &proof);
-                verified.map_err(|_| "The proof is not a signature of the new vote key for this network")?;
+                verified
+                    .map_err(|_| "The proof was not signed with the new vote key, or not for this network")?;
                 membership.rotate(node, vote_key, now_ms)
             }
             Declaration::Address(address) => membership.set_address(node, address).map(|()| Vec::new()),

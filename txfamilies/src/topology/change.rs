@@ -170,7 +170,7 @@ impl ChangeStep {
         // Two machines must not share a vote key, or the old machine could impersonate the new one.
         if current.validators().any(|(_, known)| known.vote_key == *vote_key && known.net_key != *net_key) {
             return Err(format!(
-                "The vote key of {name} is in use with another net key: a new machine needs a new one"
+                "The vote key of {name} is in use with another net key: a new machine needs a new vote key"
             ));
         }
         check_endpoint(name, address)
@@ -206,7 +206,7 @@ fn add(clusters: &mut Vec<Cluster>, cluster: &str, validator: Validator) -> Resu
     check_name(&validator.name)?;
     if named(clusters, &validator.name).is_ok() {
         return Err(format!(
-            "There already is a validator {}: replace it, or choose another name",
+            "Validator {} already exists: replace it, or choose another name",
             validator.name
         ));
     }

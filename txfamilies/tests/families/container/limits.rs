@@ -107,7 +107,7 @@ fn names_are_safe_in_sqlite_and_postgresql() {
         tables.accepts("create", table(json!({"Name": name})));
     }
     for name in ["", "1a", "_a", "a b", "a\"", "a\0", "aé", &"a".repeat(64)] {
-        let rule = "use up to 63 characters of A-Z a-z 0-9 _ . - and begin with a letter";
+        let rule = "use up to 63 characters from A-Z a-z 0-9 _ . - and begin with a letter";
         let message =
             format!("invalid payload: \"Name\": invalid name \"{}\": {rule}", name.escape_default());
         tables.rejects("create", table(json!({"Name": name})), &message);
@@ -130,7 +130,7 @@ fn a_key_consists_of_distinct_columns_of_certain_types() {
         (json!({"Key": []}), "a key must have 1 to 16 columns"),
         (json!({"Key": ["k", "K"]}), "column k is in the key twice"),
         (json!({"Columns": []}), "there is no column k"),
-        (json!({"Keep": 1}), "Keep needs a key that begins with a TIMESTAMP"),
+        (json!({"Keep": 1}), "Keep needs a key whose first column is a TIMESTAMP"),
     ] {
         tables.rejects("create", table(fields), &format!("invalid payload: {reason}"));
     }

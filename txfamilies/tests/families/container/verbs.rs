@@ -112,7 +112,11 @@ fn insert_only_binds_the_owner_but_not_an_admin() {
     tables.rejects("drop", json!({}), "t is insert-only, so it cannot be dropped");
     for (keep, shorter) in [(json!(10), 9), (json!(11), 10), (json!(null), 1_000_000)] {
         tables.accepts("alter", json!({"Keep": keep}));
-        tables.rejects("alter", json!({"Keep": shorter}), "t is insert-only, so Keep can only grow");
+        tables.rejects(
+            "alter",
+            json!({"Keep": shorter}),
+            "t is insert-only, so its retention (Keep) can only be increased",
+        );
     }
     apply(&mut tables.context, 1, &propose(CONTAINER_ADMINS, &format!("{},{}", public(8), public(9)), ""))
         .unwrap();
@@ -144,7 +148,7 @@ fn alter_renames_adds_and_indexes_columns() {
         (json!({"Rename": [["w", "ctid"]]}), "the column name ctid is reserved by PostgreSQL"),
         (json!({"Rename": [["x", "y"]]}), "there is no column x"),
         (json!({"Index": ["x"]}), "there is no column x"),
-        (json!({"Keep": 1}), "Keep needs a key that begins with a TIMESTAMP"),
+        (json!({"Keep": 1}), "Keep needs a key whose first column is a TIMESTAMP"),
     ] {
         tables.rejects("alter", fields, message);
     }

@@ -25,7 +25,10 @@ fn read(transfer: &Payload) -> Result<Offer, &'static str> {
 #[test]
 fn the_buyer_refuses_an_unsafe_offer() {
     for (transfer, problem) in [
-        (Payload { now: false, ..transfer() }, "it does not set `now`, so it may be only an approval"),
+        (
+            Payload { now: false, ..transfer() },
+            "it does not set `now`, so it might only count as an approval",
+        ),
         (Payload { network: None, ..transfer() }, "it was not signed for this network"),
         (Payload { by: Some(id(BOB)), ..transfer() }, "seller and buyer are the same account"),
         (Payload { timestamp_ms: 1, valid: 86_400, ..transfer() }, "it was not signed within the last hour"),
@@ -45,7 +48,7 @@ fn the_buyer_refuses_an_offer_that_another_transaction_would_satisfy() {
     let mut forged = signed(ALICE, &transfer);
     forged.id = other.id;
     assert_eq!(Offer::read(forged, NetworkId::ZERO, DAY_MS).err(), Some("its signature is invalid"));
-    assert_eq!(Offer::read(other, NetworkId::ZERO, DAY_MS).err(), Some("it is not of the family dec"));
+    assert_eq!(Offer::read(other, NetworkId::ZERO, DAY_MS).err(), Some("it is not a dec transaction"));
 }
 
 #[test]
@@ -54,7 +57,7 @@ fn the_seller_refuses_any_other_payment() {
     assert_eq!(offer.check_payment(&signed(BOB, &offer.payment())), Ok(()));
     let honest = || Payload::decode(&offer.payment().payload).unwrap();
     for (payment, problem) in [
-        (Payload { now: false, ..honest() }, "it does not set `now`, so it may be only an approval"),
+        (Payload { now: false, ..honest() }, "it does not set `now`, so it might only count as an approval"),
         (Payload { command: pay(ALICE, 49).into(), ..honest() }, "it does not pay the price to the seller"),
         (Payload { command: pay(MALLORY, 50).into(), ..honest() }, "it does not pay the price to the seller"),
         (Payload { by: Some(id(ALICE)), ..honest() }, "it is not from the buyer's account"),

@@ -86,7 +86,7 @@ fn a_node_rotates_at_once_but_not_often() {
 fn a_rotation_needs_an_unused_key_and_its_signature() {
     let mut network = Network::of(&[4]);
     for foreign in [rotation(NetworkId([1; 32]), 1, 9), rotation(NetworkId::ZERO, 2, 9)] {
-        let refusal = "The proof is not a signature of the new vote key for this network";
+        let refusal = "The proof was not signed with the new vote key, or not for this network";
         assert_eq!(network.send(1, &foreign).unwrap_err(), refusal);
     }
     let id = network.propose(&[add(5, 1)]).unwrap();

@@ -67,7 +67,7 @@ fn invalid_steps_are_refused_even_by_force() {
         (remove(9), "There is no validator n9"),
         (replace(9, 8), "There is no validator n9"),
         (delegate(9, true), "There is no validator n9"),
-        (fifth("name", "n1"), "There already is a validator n1: replace it, or choose another name"),
+        (fifth("name", "n1"), "Validator n1 already exists: replace it, or choose another name"),
         (fifth("name", ""), name),
         (fifth("name", "--force"), name),
         (fifth("name", &"n".repeat(65)), name),
@@ -77,7 +77,7 @@ fn invalid_steps_are_refused_even_by_force() {
         (fifth("net_key", &off_curve), "The net key of n5 is not a valid ed25519 public key"),
         (
             fifth("vote_key", &public(1)),
-            "The vote key of n5 is in use with another net key: a new machine needs a new one",
+            "The vote key of n5 is in use with another net key: a new machine needs a new vote key",
         ),
         (fifth("address", "n5.example"), "The address of n5 is not HOST:PORT"),
         (delegate(1, true), "The change would have no effect"),
