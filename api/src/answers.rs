@@ -46,7 +46,7 @@ pub(crate) struct GuardedBody<T> {
 }
 
 impl<T> GuardedBody<T> {
-    /// Wraps `body`, and keeps the guard `until_then` alive until the body is dropped.
+    /// Wraps `body`. The guard passed as `until_then` stays alive until the body is dropped.
     pub(crate) fn new(body: Body, until_then: T) -> Self {
         Self { body, part_bytes: usize::MAX, rest: Bytes::new(), _until_then: until_then }
     }

@@ -53,8 +53,8 @@ impl Call {
         known.is_some_and(|known| known.split(',').any(|known| known.trim() == tag))
     }
 
-    /// A copy of the request with its parameters percent-encoded. Use it to build links if the parameters may contain
-    /// arbitrary text, because links in Sawtooth's format do not encode them.
+    /// A copy of the request with its parameters percent-encoded. Links in Sawtooth's format do not encode parameters,
+    /// so build links from this copy if the parameters can contain arbitrary text.
     pub(crate) fn percent_encoded(&self) -> Self {
         Self { query: self.query.percent_encoded(), ..self.clone() }
     }

@@ -1,4 +1,4 @@
-//! Reads blocks and headers at heights that are already committed, so a missing one is an error.
+//! Reads blocks and headers at heights known to be committed. A missing block or header is therefore an error.
 
 use std::fmt::Display;
 

@@ -134,7 +134,7 @@ struct ChangeShape {
     address: Address,
     #[serde(rename = "type")]
     kind: &'static str,
-    /// Empty for a delete.
+    /// The new value. Empty if the change is a deletion.
     value: String,
 }
 

@@ -27,7 +27,7 @@ pub(crate) struct Envelope<T> {
     paging: Option<Paging>,
 }
 
-/// The `paging` object: the `start` and `limit` that the client requested, and the next page if there is one.
+/// The `paging` object: the `start` and `limit` that the client requested, and a link to the next page if there is one.
 #[derive(Debug, Serialize)]
 pub(crate) struct Paging {
     pub(crate) limit: Option<u64>,
@@ -71,9 +71,9 @@ impl<T: Serialize> Envelope<T> {
         json::response(StatusCode::OK, self)
     }
 
-    /// The response to a request for an item by its id: 304 if the client has cached it, otherwise 200. The item never
-    /// changes, but a rollback may remove it, so clients must revalidate their copy each time. Shared caches must not
-    /// store the response, because its link depends on the request's headers.
+    /// The response to a request for an item by its id: 304 if the client has cached the item, otherwise 200. The item
+    /// never changes, but a rollback may remove it, so clients must revalidate their copy each time. Shared caches must
+    /// not store the response, because its `link` field depends on the request's headers.
     pub(crate) fn ok_unless_known(&self, call: &Call, id: &impl Display) -> Response {
         // The ETag includes the node's version, because another version may return more fields.
         let tag = format!("W/\"{}-{id}\"", env!("CARGO_PKG_VERSION"));

@@ -224,7 +224,7 @@ impl ApiError {
         Self { kind: ErrorKind::NodeNotReady, detail: reason.to_owned() }
     }
 
-    /// An error whose message ends with the reason.
+    /// Creates an error whose message ends with `reason`.
     pub(crate) fn with_reason(kind: ErrorKind, reason: impl std::fmt::Display) -> Self {
         Self { kind, detail: reason.to_string() }
     }

@@ -14,7 +14,7 @@ const HEADERS: u64 = 256;
 pub(crate) struct FinalityProof {
     /// `None` for the first block, which the members agree on before voting starts.
     pub(crate) certificate: Option<Certificate>,
-    /// The header of the block, then those of its descendants up to the block that the certificate names.
+    /// The block's header, followed by the headers of its descendants, up to the block that the certificate is for.
     pub(crate) headers: Vec<BlockHeader>,
 }
 

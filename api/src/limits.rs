@@ -1,4 +1,4 @@
-//! The limits that a node sets for its clients. They are local settings, so they may differ between nodes.
+//! The limits that a node imposes on its clients. They are local settings, so they may differ between nodes.
 
 use std::time::Duration;
 
@@ -20,7 +20,7 @@ pub struct ApiLimits {
     pub body_timeout: Duration,
     /// The maximum number of batches in a submitted list.
     pub batches_per_list: usize,
-    /// The maximum number of ids in a query or JSON array.
+    /// The maximum number of ids that a request may list, in its query string or in a JSON array.
     pub ids: usize,
     /// The number of items per page if the client sets no limit.
     pub page_default: usize,
@@ -36,8 +36,8 @@ pub struct ApiLimits {
     pub connections: usize,
     /// How long the header of a request may take to arrive, and how long a new connection may stay silent.
     pub header_timeout: Duration,
-    /// How long a connection may stay idle between requests. Keep this above the idle timeout of any proxy, usually 60
-    /// s. Otherwise the node may close a connection just as the proxy sends a request on it.
+    /// How long a connection may stay idle between requests. Keep this above any proxy's idle timeout, which is usually
+    /// 60 seconds. Otherwise the node may close a connection just as the proxy sends a request on it.
     pub idle_timeout: Duration,
     /// The maximum number of concurrent subscriptions (WebSockets and event streams). Further subscriptions are
     /// refused.

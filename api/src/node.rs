@@ -19,7 +19,7 @@ pub struct NodeDescription {
     pub families: Vec<FamilyDescription>,
 }
 
-/// Reports the properties of a node that change while it runs.
+/// Reports a node's dynamic state: the properties that change while the node runs.
 pub trait StatusSource: Send + Sync + 'static {
     fn status(&self) -> NodeStatus;
 
@@ -147,7 +147,8 @@ pub enum TransitionStage {
 /// The state of a replica.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Following {
-    /// An upper bound on the replica's lag: the replica has every final block that is older than this.
+    /// An upper bound on the replica's lag: the replica has every final block that is more than this many milliseconds
+    /// old.
     pub behind_ms: u64,
     pub sources: Vec<FollowedSource>,
 }

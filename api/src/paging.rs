@@ -94,7 +94,7 @@ impl<T: Listed> Page<T> {
 }
 
 impl<T> Page<T> {
-    /// Builds a page from items that the source has already paged. `next` is where the next page begins.
+    /// Builds a page from items that have already been limited to one page. `next` is where the next page begins.
     pub(crate) fn of(items: Vec<T>, next: Option<String>, request: &PageRequest) -> Self {
         Self { items, start: request.start.clone().unwrap_or_default(), limit: request.items, next }
     }

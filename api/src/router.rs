@@ -18,7 +18,7 @@ use crate::routes::{
 use crate::shared::{ApiContext, ApiState};
 use crate::{after, answers, error};
 
-/// The API of one node. Every GET route also supports HEAD.
+/// Builds the router for a node's API. Every GET route also supports HEAD.
 pub fn router(state: ApiState, limits: ApiLimits) -> Router {
     let cors = limits.cors.layer();
     let shared = Arc::new(ApiContext::new(state, limits));

@@ -1,5 +1,5 @@
-//! The interface through which the API gets runs of final blocks. The node implements it, because a run contains
-//! a message of the consensus protocol.
+//! The interface through which the API gets runs of final blocks. The node implements it, because a run contains a
+//! consensus message and this crate does not depend on `consensus`.
 
 use std::future::Future;
 use std::pin::Pin;

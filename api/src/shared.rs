@@ -46,7 +46,7 @@ pub(crate) struct ApiContext {
     pub(crate) api: ApiState,
     pub(crate) limits: ApiLimits,
     pub(crate) permissions: HeadPermissions,
-    /// Memory for request bodies, in permits of [`PERMIT_BYTES`].
+    /// The memory budget for request bodies. Each permit represents [`PERMIT_BYTES`] bytes.
     bodies: Arc<Semaphore>,
     /// Memory for responses that clients have not read yet, in permits of [`PERMIT_BYTES`].
     answers: Arc<Semaphore>,

@@ -243,7 +243,7 @@ impl AsyncWrite for ClientSocket {
         self.writing.limit(context, outcome)
     }
 
-    /// Closes the writing side, and lets the client finish sending.
+    /// Closes the write half of the socket, and lets the client finish sending.
     fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
         if self.lingering.is_none() {
             let outcome = Pin::new(&mut self.stream).poll_shutdown(context);

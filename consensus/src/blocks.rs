@@ -62,7 +62,7 @@ impl TrackedBlock {
         }
     }
 
-    /// A block from the vote store.
+    /// A block restored from the vote store.
     pub(crate) fn restored(propose: Propose, body: Bytes) -> Self {
         let check = Check::Waiting(Some(KnownBody { body, is_stored: true }));
         Self { check, ..Self::proposed(propose) }
@@ -289,8 +289,8 @@ impl BlockTree {
         Path::Complete(path)
     }
 
-    /// Makes a child of the head the new head. Returns the blocks on other branches, which can no longer be decided,
-    /// and whether each has a stored body.
+    /// Advances the head to its child `id`. Returns the blocks on other branches, which can no longer be decided, and
+    /// whether each has a stored body.
     pub(crate) fn advance(&mut self, id: BlockId) -> Vec<(BlockId, bool)> {
         let Some(block) = self.by_id.remove(&id) else { return Vec::new() };
         let header = block.header().clone();

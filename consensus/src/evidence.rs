@@ -31,7 +31,7 @@ pub struct SignedProposal {
 }
 
 impl Evidence {
-    /// Returns evidence if the votes have the same signer and conflict.
+    /// Returns evidence if the two votes conflict and have the same signer.
     pub fn votes(first: Vote, second: Vote) -> Option<Self> {
         let excludes = first.signer == second.signer
             && (are_exclusive(&first.statement, &second.statement)
@@ -56,7 +56,7 @@ impl Evidence {
         }
     }
 
-    /// The view of the first statement.
+    /// The view of the first of the two conflicting statements.
     pub fn view(&self) -> u64 {
         match self {
             Self::Votes([first, _]) => first.statement.view(),

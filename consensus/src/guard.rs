@@ -16,7 +16,8 @@ pub struct Incarnation {
 /// Facts about the vote store that do not come from its records.
 #[derive(Clone, Copy, Debug)]
 pub struct Host {
-    /// The incarnation in `vote-generation`. This file is stored next to the keys and is excluded from backups.
+    /// The incarnation recorded in the `vote-generation` file, which is stored next to the keys and excluded from
+    /// backups.
     pub file: Option<Incarnation>,
     /// Identifies the store. Any copy has a different id, whether it is a restored backup, a loaded dump or a copied
     /// file.
@@ -49,8 +50,8 @@ impl Incarnation {
 /// How much a node can trust its vote store at startup, when it has not yet asked any peer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Standing {
-    /// The store and `vote-generation` agree. The store has all votes, unless both were reverted to older copies
-    /// together. Only peers can detect that case.
+    /// The store and `vote-generation` agree. The store therefore has all votes, unless it was reverted to an older
+    /// copy together with `vote-generation`. Only peers can detect that case.
     Current,
     /// `vote-generation` is missing or behind the store, and the store is not a copy. There is no way to tell whether
     /// the store is outdated.
@@ -67,7 +68,7 @@ pub enum Standing {
 /// The result of comparing the vote store with `vote-generation` at startup.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Start {
-    /// The incarnation that the store contained.
+    /// The incarnation that was in the store before this start.
     pub previous: Option<Incarnation>,
     /// The new incarnation. Before the shell calls `Core::restore`, it writes the incarnation to the store, syncs the
     /// store, and then updates `vote-generation`.

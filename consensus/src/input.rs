@@ -16,7 +16,7 @@ pub struct Now {
     pub wall_ms: u64,
 }
 
-/// One event. [`Core::handle`](crate::Core::handle) returns all effects that result from it.
+/// An event for the core to handle. [`Core::handle`](crate::Core::handle) returns all effects that result from it.
 #[allow(clippy::large_enum_variant, reason = "an input is moved once, never kept")]
 #[derive(Clone, Debug)]
 pub enum Input {
@@ -26,7 +26,7 @@ pub enum Input {
         /// pending if it is not final yet and is valid in the state of the committed head.
         since_ms: Option<u64>,
     },
-    /// Answers `BuildProposal`: the block is built and executed.
+    /// The response to `BuildProposal`: the block has been built and executed.
     ProposalBuilt {
         /// The view from `BuildProposal`.
         view: u64,

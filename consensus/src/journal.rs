@@ -74,7 +74,7 @@ impl Journal {
         Some((PersistId(self.last_closed), std::mem::take(&mut self.changes)))
     }
 
-    /// Records that a `Persist` is complete. Ignores numbers that were never issued.
+    /// Records that a `Persist` is complete. `id` is capped at the last id that was issued.
     pub(crate) fn on_persisted(&mut self, id: PersistId) {
         self.synced = self.synced.max(id.0.min(self.last_closed));
     }

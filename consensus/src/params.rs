@@ -23,7 +23,7 @@ pub struct Params {
 pub struct Timing {
     /// The initial estimate of the message delay between connected nodes.
     pub delta_ms: u64,
-    /// The upper limit of that estimate.
+    /// The upper limit of the message delay estimate.
     pub delta_max_ms: u64,
     /// The time allowed for executing a block.
     pub execution_ms: u64,

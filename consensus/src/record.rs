@@ -13,7 +13,7 @@ use crate::evidence::Evidence;
 use crate::guard::Incarnation;
 use crate::message::{Propose, Vote};
 
-/// The lowest tag of an archive record. [`crate::Core::restore`] needs only the records with lower tags.
+/// The lowest tag that an archive record can have. [`crate::Core::restore`] needs only the records with lower tags.
 pub const ARCHIVE_TAG: u8 = 0x20;
 
 const PROPOSED: u8 = 0x01;

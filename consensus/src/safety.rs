@@ -44,8 +44,9 @@ pub(crate) struct Safety {
     /// therefore sign nothing in this epoch, and must not overwrite the floor's record (V6).
     has_left_epoch: bool,
     silence: Silence,
-    /// The highest view in which this node may have cast votes that it has lost. The node never signs in this or an
-    /// earlier view again, so receiving one of those lost votes from a peer does not retrigger the rollback guard.
+    /// The highest view in which this node may have cast votes that are missing from its vote store. The node never
+    /// signs in this or an earlier view again, so receiving one of those votes from a peer does not retrigger the
+    /// rollback guard.
     forgiven: u64,
     proposed: BTreeMap<u64, BlockId>,
     notarized: BTreeMap<u64, Vote>,
@@ -54,8 +55,8 @@ pub(crate) struct Safety {
 }
 
 impl RestoredSafety {
-    /// Starts without any signed statements. The floor is at least the view of the committed head, because a committed
-    /// block stays final even if the record of its finalization is lost.
+    /// Creates a safety state with no signed statements. The floor is at least the view of the committed head, because
+    /// a committed block stays final even if the record of its finalization is lost.
     pub(crate) fn new(
         committee: Arc<Committee>,
         own: ValidatorId,
@@ -104,7 +105,7 @@ impl RestoredSafety {
         self.0.proposed.range(self.0.floor + 1..).map(|(_, block)| *block)
     }
 
-    /// The votes above the floor.
+    /// The votes in views above the floor.
     pub(crate) fn votes(&self) -> impl Iterator<Item = Vote> + '_ {
         let kinds = [VoteKind::Notarize, VoteKind::Nullify, VoteKind::Finalize];
         let votes = kinds.into_iter().flat_map(|kind| self.0.votes(kind).range(self.0.floor + 1..));
@@ -186,8 +187,8 @@ impl Safety {
         self.votes(kind).contains_key(&view)
     }
 
-    /// Returns the highest of the floor, the rollback guard's bound, and the last view up to `view` in which this node
-    /// signed FINALIZE. A NULLIFY that ends at `view` may cover only views above the result.
+    /// Returns the highest of three views: the floor, the rollback guard's bound, and the last view up to `view` in
+    /// which this node signed FINALIZE. A NULLIFY that ends at `view` may cover only views above the result.
     pub(crate) fn locked_up_to(&self, view: u64) -> u64 {
         let locked = self.finalized.range(..=view).next_back().map_or(0, |(view, _)| *view);
         let bound = match self.silence {
@@ -312,7 +313,7 @@ impl Safety {
         self.forget_below_floor(journal);
     }
 
-    /// Drops the votes and proposals up to the floor.
+    /// Drops the votes and proposals of all views up to the floor.
     pub(crate) fn forget_below_floor(&mut self, journal: &mut Journal) {
         let epoch = self.committee.epoch();
         let floor = self.floor;

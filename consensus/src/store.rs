@@ -4,7 +4,7 @@
 use crate::guard::{Host, Incarnation, Standing, Start};
 use crate::record::{Change, Record};
 
-/// Keeps records across crashes.
+/// Storage for the records that must survive a crash.
 pub trait VoteStore {
     type Error;
 

@@ -9,7 +9,7 @@ use ledger_types::BlockHeader;
 use ledger_types::certificate::VoteKind;
 
 const HOUR_MS: u64 = 3_600_000;
-/// After the network has been idle for this long, a timestamp just after the parent block's is too old for a new block.
+/// Once the network has been idle for this long, a new block that is dated just after its parent counts as too old.
 const IDLE_MS: u64 = 20_000;
 
 /// A node that leads none of the first four views in a seven-node network.

@@ -26,7 +26,7 @@ fn before_boundary() -> (Subject, BlockHeader) {
     (node, boundary)
 }
 
-/// Returns a node in view 2, and a boundary block that is notarized but not final.
+/// Returns a node that is in view 2, together with a boundary block that is notarized but not final.
 fn at_open_boundary() -> (Subject, BlockHeader) {
     let (mut node, boundary) = before_boundary();
     assert_eq!(node.hear_block(&boundary), [(Notarize, 1)]);

@@ -490,7 +490,7 @@ fn a_lone_node_has_nobody_to_ask() {
     assert_eq!(
         node.core.status().duty,
         Duty::Forgot,
-        "a lone node must stay guarded: no peer can give it a bound"
+        "a lone node must keep abstaining: no peer can give it an upper bound on its lost votes"
     );
 }
 

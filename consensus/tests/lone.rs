@@ -49,7 +49,7 @@ fn a_block_costs_three_syncs_with_these_records() {
             world.sync(0);
             assert!(
                 world.sent.len() > sent || world.nodes[0].height() == height,
-                "each sync must be followed by a message or the commit"
+                "after each sync, the node must either send a message or commit the block"
             );
         }
         let expected: [&[&str]; 3] = [

@@ -1,5 +1,5 @@
-//! Tests nodes that are restored from backups onto new machines (SPEC 3.10). A backup lacks `vote-generation`, the file
-//! that would show whether the vote store is out of date.
+//! Tests for nodes that are restored from backups onto new machines (SPEC 3.10). A backup lacks `vote-generation`, the
+//! file that would show whether the vote store is out of date.
 
 mod common;
 

@@ -120,7 +120,7 @@ fn messages_from_before_a_rollback_are_invalid_after_it() {
         verdict(Message::Certificate(certificate.clone())).is_err(),
         "an old finalization must be refused unless it is part of a run"
     );
-    assert!(run(agreed(&chain[..2])).is_err(), "an uncertified run must end at the origin");
+    assert!(run(agreed(&chain[..2])).is_err(), "a run without a certificate must end at the origin");
     assert!(run(agreed(&chain[..4])).is_err(), "a run must not include a rolled-back block");
     // A fork of the old network must not replace the origin.
     let fork = node.child(&chain[1], 5);

@@ -1,5 +1,5 @@
-//! Tests heartbeats, catch-up help for lagging peers, abandoning a view without waiting for its timeout, and request
-//! rate limits (SPEC 3.5 and 3.8).
+//! Tests for heartbeats, catch-up help for lagging peers, abandoning a view without waiting for its timeout, and
+//! request rate limits (SPEC 3.5 and 3.8).
 
 mod common;
 

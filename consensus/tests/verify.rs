@@ -1,4 +1,4 @@
-//! Tests message verification. A message that fails verification never reaches the core.
+//! Tests for message verification. A message that fails verification never reaches the core.
 
 mod common;
 

@@ -154,7 +154,7 @@ impl NetworkFile {
         &self.topology
     }
 
-    /// The id of the first committee.
+    /// The configuration hash that identifies the first committee.
     pub fn cfg_hash(&self) -> ConfigHash {
         self.topology.cfg_hash()
     }

@@ -1,5 +1,6 @@
-//! The pool of batches that wait for a block. It is limited in batch count and in bytes. A batch stays in the pool
-//! until a committed block contains or rejects it, so no batch is lost if a proposed block does not become final.
+//! The pool of batches that wait for a block. Both the number of batches and their total size are limited. A batch
+//! stays in the pool until a committed block contains or rejects it, so no batch is lost if a proposed block does not
+//! become final.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
@@ -68,7 +69,8 @@ impl ReadyBatches {
         self.of_clients.values().take(1).chain(self.of_peers.values().take(1))
     }
 
-    /// Iterates over all ready batches, alternating between clients and peers until one source runs out.
+    /// Iterates over all ready batches, alternating between clients and peers. When one side runs out, the other side's
+    /// remaining batches follow.
     fn in_turn(&self) -> impl Iterator<Item = &BatchId> {
         let mut clients = self.of_clients.values();
         let mut peers = self.of_peers.values();
@@ -83,7 +85,7 @@ impl ReadyBatches {
     }
 }
 
-/// The batches that are not yet included or rejected in a committed block.
+/// The batches that no committed block has included or rejected yet.
 #[derive(Default)]
 pub struct Pool {
     inner: Mutex<Inner>,
@@ -309,7 +311,7 @@ impl Inner {
         }
     }
 
-    /// Sets or clears the missing dependency of a batch, and moves it between `ready` and `waiting`.
+    /// Sets or clears a batch's missing dependency, and moves the batch between `ready` and `waiting` accordingly.
     fn set_missing(&mut self, id: &BatchId, missing: Option<String>) {
         let Some(pooled) = self.batches.get_mut(id) else { return };
         let arrival = pooled.arrival;

@@ -27,7 +27,7 @@ impl Hasher for Rfc6962 {
     }
 }
 
-/// The hash of a leaf: SHA-256 of byte 0, the domain, the value's length (`u32`) and the value.
+/// The hash of a leaf: SHA-256 of a zero byte, the domain, the value's length (`u32`) and the value.
 pub fn leaf(domain: &[u8], value: &[u8]) -> Hash {
     let len = u32::try_from(value.len()).expect("invariant: a leaf is never larger than a block");
     sha256(&[&[0], domain, &len.to_be_bytes(), value])

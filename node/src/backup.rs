@@ -69,7 +69,7 @@ pub(crate) fn create_incremental(
     Ok(set.publish()?)
 }
 
-/// Returns the height of the set `base`, after checking that its newest block is on this node's chain.
+/// Returns the height of the backup set in `base`, after checking that its newest block is on this node's chain.
 fn base_height(base: &Path, ledger: &Ledger, lineage: &Lineage) -> Result<u64> {
     let Manifest { network_id: found, height, block_id, .. } = Manifest::read(base)?;
     let expected = lineage.current();

@@ -17,7 +17,8 @@ const REMOTE: [(u32, &str); 11] = [
     (0x7375_7245, "Coda"),
     (0x0bd0_0bd0, "Lustre"),
 ];
-/// FUSE, which covers all userspace file systems. Some are remote, such as sshfs and GlusterFS; others are local.
+/// The magic number of FUSE, shared by all userspace file systems. Some of them are remote, such as sshfs and
+/// GlusterFS; others are local.
 const FUSE: u32 = 0x6573_5546;
 const TMPFS: u32 = 0x0102_1994;
 
@@ -29,7 +30,7 @@ pub(crate) enum FileSystemKind {
     Remote(&'static str),
     /// A userspace file system, possibly remote.
     Fuse,
-    /// tmpfs.
+    /// An in-memory file system (tmpfs).
     Memory,
 }
 

@@ -124,8 +124,8 @@ impl Home {
         self.keys().join("vote-generation")
     }
 
-    /// The file that records the newest epoch that this node has entered. It is created at the node's first boundary.
-    /// Once it exists, the node's keys and peers need not be in the network file.
+    /// The file that records the newest epoch that this node has entered. It is created at the node's first epoch
+    /// boundary. Once it exists, the node's keys and peers no longer have to be listed in the network file.
     pub(crate) fn changed_committee_marker(&self) -> PathBuf {
         self.keys().join("committee-changed")
     }

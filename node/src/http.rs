@@ -18,7 +18,7 @@ static ROOTS: LazyLock<RootCerts> = LazyLock::new(|| {
 
 /// The configuration for requests to `url`. HTTP error statuses are returned as responses, not as errors.
 pub(crate) fn config(url: &str) -> ConfigBuilder<AgentScope> {
-    // Load the root certificates only for HTTPS, because loading them takes longer than a typical command.
+    // Load the root certificates only for HTTPS, because loading them takes longer than running a typical command.
     let is_https = url.parse::<Uri>().is_ok_and(|url| url.scheme_str() == Some("https"));
     let roots = if is_https { ROOTS.clone() } else { RootCerts::new_with_certs(&[]) };
     let tls = tls().root_certs(roots).build();
@@ -31,8 +31,8 @@ pub(crate) fn tls() -> TlsConfigBuilder {
         .unversioned_rustls_crypto_provider(Arc::new(rustls::crypto::ring::default_provider()))
 }
 
-/// Removes the username and password from a URL, for use in messages. The URL is not parsed, because even a malformed
-/// one may contain a password.
+/// Removes the username and password from a URL, for use in messages. Does not use a URL parser, because the password
+/// must be removed even if the URL is malformed.
 pub(crate) fn without_password(url: &str) -> String {
     let (scheme, rest) = url.split_at(url.find("://").map_or(0, |at| at + "://".len()));
     // If the text before the first slash is a plain `HOST` or `HOST:PORT`, any @ belongs to the path.

@@ -294,7 +294,7 @@ fn place(
     };
     let name = names::both(topology, swapped);
     let what = format!(
-        "the network file has the vote key in {keys} as the net_key of {name}: the two keys are swapped"
+        "the network file lists the vote key from {keys} as the net_key of {name}: the two keys are swapped"
     );
     let fix = format!(
         "if the file is wrong, correct vote_key and net_key of {name} in it; this creates a new network, \

@@ -26,14 +26,14 @@ use crate::thread;
 pub(crate) use audit::{AuditLog, audit_to};
 use lines::LogQueue;
 
-/// The longest accepted filter, in bytes.
+/// The maximum length of a log filter, in bytes.
 const LEVEL_BYTES: usize = 1024;
 /// How long to wait for the startup banner to be written, in case standard output is blocked.
 const GREETING: Duration = Duration::from_secs(1);
 
-/// The queue of log lines, set when logging starts.
+/// The queue of log lines. It is initialized when logging starts.
 static LINES: OnceLock<LogQueue> = OnceLock::new();
-/// The queue of the audit log, if it has its own files.
+/// The audit log's queue. Set only if the audit log is written to its own files.
 static AUDIT_LINES: OnceLock<LogQueue> = OnceLock::new();
 
 /// Parses a log filter: a single level such as `warn`, or levels by target such as `info,consensus=debug`.
@@ -98,7 +98,7 @@ fn log_panic(panic: &PanicHookInfo<'_>) {
     }
 }
 
-/// Prints the reason for exiting to standard error, after any queued log lines.
+/// Prints why the process is exiting. The text goes to standard error, after any queued log lines.
 pub(crate) fn last_words(text: &str) {
     match LINES.get() {
         Some(lines) => lines.put(format!("{text}\n").as_bytes()),

@@ -68,7 +68,7 @@ impl NewNode {
     /// Writes the key files that are missing from the folder.
     ///
     /// # Errors
-    /// Fails if a write fails, or if one of the missing files has been created since the keys were read.
+    /// Fails if a write fails, or if a key file that was missing when the keys were read has since been created.
     pub(crate) fn write(&self, home: &Home) -> Result<()> {
         for (name, key) in [("vote", &self.vote), ("net", &self.net), ("admin", &self.admin)] {
             if self.is_missing(name) {

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-/// The lag, in final blocks, at which progress reporting starts.
+/// Progress reporting starts when the node is this many final blocks behind.
 const LAG: u64 = 32;
 /// How often progress is logged.
 const EVERY: Duration = Duration::from_secs(2);

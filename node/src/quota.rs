@@ -61,7 +61,9 @@ impl InboxQuota {
 impl Permit {
     pub(crate) fn unlimited() -> Self {
         let take = || Arc::new(Semaphore::new(1)).try_acquire_owned();
-        let (Ok(_frame), Ok(_bytes)) = (take(), take()) else { unreachable!("a new semaphore has room") };
+        let (Ok(_frame), Ok(_bytes)) = (take(), take()) else {
+            unreachable!("a new semaphore always has a permit")
+        };
         Self { _frame, _bytes }
     }
 }

@@ -34,7 +34,7 @@ pub(crate) trait RunningRole {
     fn disconnect(&self);
 }
 
-/// The services that a role provides to the REST interface.
+/// The services that a node provides to the REST interface, depending on its role.
 pub(crate) struct RoleServices {
     pub(crate) intake: Arc<dyn BatchIntake>,
     pub(crate) status: Arc<dyn StatusSource>,

@@ -43,8 +43,9 @@ pub(crate) fn detach(name: &str, run: impl FnOnce() + Send + 'static) -> io::Res
     Builder::new().name(name.to_owned()).spawn(run).map(drop)
 }
 
-/// Runs `work` at low priority and waits for it. On a busy core, it gets about a tenth of the CPU time. A panic becomes
-/// an error. The work runs on a new thread, because a thread that has lowered its priority cannot raise it again.
+/// Runs `work` at low priority and waits for it. On a busy CPU core, the work gets about a tenth of the time. A panic
+/// becomes an error. The work runs on a new thread, because a thread that has lowered its priority cannot raise it
+/// again.
 pub(crate) fn at_low_priority<T: Send>(name: &str, work: impl FnOnce() -> T + Send) -> anyhow::Result<T> {
     std::thread::scope(|scope| {
         let thread = Builder::new().name(name.to_owned()).spawn_scoped(scope, || {

@@ -364,7 +364,7 @@ fn end_soon() {
 fn raise_limit_of_open_files() {
     use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
     let maximum = getrlimit(Resource::Nofile).maximum;
-    // If this fails, `dgt doctor` reports the low limit.
+    // Ignore a failure here: `dgt doctor` reports the limit if it is too low.
     let _ = setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum });
 }
 

@@ -56,7 +56,7 @@ fn main() {
     net.stop_all();
 }
 
-/// The mean size of the first 1,000 values under a prefix.
+/// The mean size of the first 1,000 state values under an address prefix.
 fn mean_bytes(net: &Testnet, prefix: &str) -> usize {
     let page = net.client(0).get(&format!("/state?address={prefix}&limit=1000"));
     let values = page["data"].as_array().unwrap();

@@ -21,7 +21,7 @@ use txfamilies::intkey::NAMESPACE;
 
 /// The default number of accounts. `DGT_BENCH_ACCOUNTS` overrides it.
 const ACCOUNTS: u32 = 200_000;
-/// The size of the receive buffer, which must fit a whole response.
+/// The size of the receive buffer, which must be large enough for a whole response.
 const ANSWER_BYTES: usize = 16 * 1_024;
 
 #[derive(Debug, Parser)]
@@ -85,7 +85,8 @@ impl Target {
         }
     }
 
-    /// Reads random values sequentially on one connection until `stop` is set. Returns the latency of each read.
+    /// Reads randomly chosen values, one at a time over a single connection, until `stop` is set. Returns the latency
+    /// of each read.
     async fn read(&self, seed: u64, stop: &AtomicBool) -> Vec<Duration> {
         let mut random = Random::new(seed);
         let mut stream = TcpStream::connect(&self.host).await.expect("opening a connection");
@@ -96,7 +97,7 @@ impl Target {
             let address = &self.addresses[random.index(self.addresses.len())];
             let request = format!("GET /state/{address} HTTP/1.1\r\nHost: {}\r\n\r\n", self.host);
             let start = Instant::now();
-            stream.write_all(request.as_bytes()).await.expect("sending the request");
+            stream.write_all(request.as_bytes()).await.expect("cannot send the request");
             let bytes = receive(&mut stream, &mut answer).await;
             times.push(start.elapsed());
             // A correct response contains the requested address, in its `link` field.

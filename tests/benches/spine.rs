@@ -245,7 +245,8 @@ impl StateFile {
         (cpu * 1e6 / puts, wall * 1e6 / puts, (bytes(&self.file) - size) / puts)
     }
 
-    /// Measures reads of single values. Each value is verified against the Merkle tree, as for REST responses.
+    /// Measures reads of single values. Each value is verified against the Merkle tree, just as it would be for a REST
+    /// response.
     fn reads_per_second(&self, keys: usize) -> f64 {
         let mut number = 0;
         per_second(Duration::from_secs(2), || {

@@ -80,7 +80,7 @@ impl Client {
         read(self.agent.get(format!("{}{path}", self.url)).call()?)
     }
 
-    /// Posts batches as one list.
+    /// Posts the batches in a single request.
     ///
     /// # Errors
     /// If there is no response.

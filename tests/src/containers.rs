@@ -33,7 +33,7 @@ const CROWD_PATIENCE: Duration = Duration::from_secs(10);
 pub const HOME: &str = "/dgt";
 
 /// Returns the reason why Docker containers cannot run on this machine, or `None` if they can. Also cleans up after
-/// killed test processes.
+/// test processes that were killed.
 pub fn obstacle() -> Option<String> {
     let told = match Command::new("docker").arg("info").output() {
         Err(error) => return Some(format!("docker: {error}")),
@@ -306,7 +306,7 @@ pub fn nodes(text: &str, address: &str) -> Vec<(String, Client)> {
     found
 }
 
-/// Parses a node's name.
+/// Parses a node's name, such as `c1-2`, into its place.
 pub fn place(name: &str) -> Option<ValidatorId> {
     let (cluster, node) = name.strip_prefix('c')?.split_once('-')?;
     let index = |text: &str| text.parse::<u16>().ok()?.checked_sub(1);

@@ -130,8 +130,8 @@ impl Crowd {
     }
 }
 
-/// Submits batches to one node and returns their outcomes. Returns `None` if any batch is not committed or rejected in
-/// time, for example because the node is down, is disconnected, or has lost the batches.
+/// Submits batches to one node and returns their outcomes. Returns `None` if a batch is neither committed nor rejected
+/// in time, for example because the node is down, is disconnected, or has lost the batches.
 fn decide(node: &Client, batches: &[proto::Batch], ids: &[String]) -> Option<Vec<Outcome>> {
     let answer = node.try_submit(batches).ok()?;
     assert!([202, 429, 503].contains(&answer.status), "{answer:?}");

@@ -26,7 +26,7 @@ const NETWORK_PORT: u16 = 8101;
 const API_PORT: u16 = 8108;
 const ADMIN_PORT: u16 = 8115;
 
-/// The end of a link at which a packet is dropped.
+/// Which end of a link drops a packet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum End {
     Sender,
@@ -39,8 +39,8 @@ pub struct Namespaces {
     nodes: usize,
 }
 
-/// Returns the reason why namespaces cannot be created on this machine, or `None` if they can be. Also removes what
-/// killed test processes left behind.
+/// Returns the reason why namespaces cannot be created on this machine, or `None` if they can be. Also cleans up after
+/// test processes that were killed.
 pub fn obstacle() -> Option<String> {
     if !rustix::process::geteuid().is_root() {
         return Some("network namespaces need root".to_owned());

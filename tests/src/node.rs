@@ -249,7 +249,7 @@ impl Drop for Process {
     }
 }
 
-/// A node that serves requests. Dropping it kills it.
+/// A node that serves requests. Its process is killed on drop.
 pub struct Node {
     process: Process,
     greeting: Vec<String>,
@@ -308,7 +308,7 @@ impl Node {
 
 impl Drop for Node {
     fn drop(&mut self) {
-        // If the node runs under a tracer, killing the tracer does not end the node.
+        // Kill the node by its own process id: if it runs under a tracer, killing the tracer would not end it.
         if matches!(self.process.child.try_wait(), Ok(None)) {
             let _ = kill_process(self.pid, Signal::KILL);
         }

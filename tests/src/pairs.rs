@@ -40,8 +40,8 @@ pub fn close_at_every_mib(home: &Home) {
     written.expect("writing the settings");
 }
 
-/// A batch of more than 1 MiB that creates intkey entries. It fills the current pair of files, so the next block starts
-/// a new pair.
+/// A batch that is larger than 1 MiB and creates intkey entries. It fills the current pair of files, so the next block
+/// starts a new pair.
 pub fn filling(name: &str) -> proto::Batch {
     let padded = |index| {
         let mut transaction = set(&format!("{name}-{index}"), 1);

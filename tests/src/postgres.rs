@@ -19,7 +19,7 @@ use postmaster::{Postmaster, server_command};
 
 /// The name of the superuser, who needs no password. The default database has the same name.
 pub const SUPERUSER: &str = "postgres";
-/// The folder of Debian's PostgreSQL programs.
+/// The folder in which Debian installs the PostgreSQL programs.
 pub const PROGRAMS: &str = "/usr/lib/postgresql/15/bin";
 
 /// A PostgreSQL server. It stops when this value is dropped or the test process dies.
@@ -88,7 +88,7 @@ impl Postgres {
         command.env("PGUSER", SUPERUSER)
     }
 
-    /// A client program, such as `pg_dump`, that connects to this server.
+    /// Builds a command that runs a client program, such as `pg_dump`, against this server.
     pub fn client(&self, name: &str) -> Command {
         let mut command = Command::new(program(name));
         self.set_environment(&mut command).env("HOME", self.folder.path());
@@ -161,7 +161,7 @@ impl Postgres {
         self.write("postgresql.conf", &[&before, settings.as_bytes(), b"\n"].concat());
     }
 
-    /// Replaces pg_hba.conf and restarts. The superuser keeps its access through the socket.
+    /// Replaces pg_hba.conf and restarts the server. The superuser can still connect through the Unix socket.
     pub fn set_access_rules(&mut self, rules: &str) {
         self.write("pg_hba.conf", format!("local all {SUPERUSER} trust\n{rules}\n").as_bytes());
         self.restart();

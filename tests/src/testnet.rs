@@ -1,4 +1,5 @@
-//! A network of `dgt` processes on this machine, created with `dgt testnet create`. Dropping it kills the nodes.
+//! A network of `dgt` processes on this machine, created with `dgt testnet create`. The nodes are killed when the
+//! network is dropped.
 
 mod changes;
 mod moved;
@@ -279,8 +280,8 @@ impl Testnet {
         self.wait_committed(std::slice::from_ref(&batch.header_signature));
     }
 
-    /// Commits batches until all running nodes vote. A restarted node needs the view to advance, because it abstains
-    /// from any view in which it may already have voted.
+    /// Commits batches until all running nodes are voting. A restarted node votes only after the view has advanced,
+    /// because it abstains from any view in which it may already have voted.
     pub fn commit_until_all_vote(&self, name: &str) {
         let deadline = Instant::now() + PATIENCE;
         let alice = key(Curve::Ed25519, "alice");

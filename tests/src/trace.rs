@@ -236,7 +236,7 @@ mod tests {
         for to in [3, 5, 9, 11] {
             assert!(
                 early(12, to).contains("the block file is written after"),
-                "with the block write at {to}"
+                "a block write moved to index {to} should be reported as too early"
             );
             assert!(early(13, to).contains("COMMITTED is reported after"), "with the response at {to}");
         }
@@ -256,7 +256,7 @@ mod tests {
         );
         assert!(
             check(&moved(3, 2)).unwrap_err().contains("before its pages are synced"),
-            "must detect an early sync"
+            "the check must detect a sync that comes too early"
         );
         let mut failed = lines();
         failed[10] = r"7  fdatasync(5</d/pbft_consensus-01.lmdb>)  = -1 EIO (Input/output error)";

@@ -1,5 +1,5 @@
-//! Tests clients that connect through a load balancer. The balancer assigns connections to the nodes round-robin, so
-//! reads and writes reach different nodes.
+//! Tests for clients that connect through a load balancer. The balancer assigns connections to the nodes round-robin,
+//! so reads and writes reach different nodes.
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use std::process::Command;

@@ -1,5 +1,5 @@
-//! Tests networks of real nodes. A batch submitted to any node is committed exactly once on every node. Nodes recover
-//! from kills, pauses, outdated files and lost files, and no validator casts conflicting votes.
+//! Tests for networks of real nodes. A batch submitted to any node is committed exactly once on every node. Nodes
+//! recover from kills, pauses, outdated files and lost files, and no validator casts conflicting votes.
 //!
 //! `DGT_NETWORK_KILLS` sets the number of failures injected under load (default 20). `DGT_SYNC_BLOCKS` sets the number
 //! of blocks that a wiped node must fetch (default 300). `DGT_SEED` reproduces a run's random choices.
@@ -153,8 +153,8 @@ fn check_needed(network: &Testnet, paused: &[usize], name: &str) {
 fn killed_nodes_vote_again_after_a_restart() {
     let mut network = Testnet::start(2, 4);
     network.commit(0, &batch("before"));
-    // The four cases kill one node, one node per cluster, a whole cluster, and all nodes. After the restart, each case
-    // pauses some nodes so that a quorum needs the votes of the restarted nodes.
+    // There are four cases: kill one node, one node per cluster, a whole cluster, or all nodes. After the restart, some
+    // nodes are paused, so that no quorum can form without the restarted nodes.
     let all: Vec<usize> = (0..network.len()).collect();
     for (name, killed, paused) in [
         ("one", vec![1], vec![2, 5]),

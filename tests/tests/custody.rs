@@ -48,7 +48,7 @@ fn stock_tools_dump_and_load_every_file() {
     let digests = home.digests();
     for (name, digest) in FILES.into_iter().zip(&digests) {
         let file = home.file(name);
-        assert_eq!(lmdb::digest(&file), *digest, "`dgt digest` of {name}");
+        assert_eq!(lmdb::digest(&file), *digest, "`dgt digest` and the stock tools disagree on {name}");
         let dumped = lmdb::dump(&file);
         lmdb::load(&dumped, &file);
         assert!(lmdb::dump(&file) == dumped, "the dump of {name} changed after a reload");

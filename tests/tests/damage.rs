@@ -240,7 +240,7 @@ fn check_changed_bytes(site: &Site, flips: usize) {
         );
         all_named += named;
     }
-    // Not every change is reported, because a small file consists mostly of free pages and unused space.
+    // Not every corruption is reported, because a small file consists mostly of free pages and unused space.
     assert!(all_named > 0);
 }
 

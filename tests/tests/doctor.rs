@@ -482,7 +482,7 @@ fn read_only_folders_are_found() {
         run(Command::new("umount").arg("--lazy").arg(&path)).ok();
         let (refusal, found) = found.unwrap();
         assert!(refusal.contains("Read-only file system"), "{refusal}");
-        assert!(found.one("folder", "error", &[folder, "Read-only"]).fix.contains("mount it"));
+        assert!(found.one("folder", "error", &[folder, "Read-only"]).fix.contains("remount the file system"));
     }
     examine(&home).assert_no_findings();
 }

@@ -67,7 +67,8 @@ fn dgt_load_reads_standard_input_and_creates_the_file() {
 /// A folder into which the test loads dumps by calling the library directly.
 struct Place {
     folder: tempfile::TempDir,
-    /// A dump of the file that the folder contains before each load, or `None` if the folder starts empty.
+    /// Before each load, the folder contains a file with these records, given as a dump. `None` if the folder starts
+    /// empty.
     before: Option<String>,
 }
 

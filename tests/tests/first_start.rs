@@ -1,5 +1,5 @@
-//! Tests failures during a node's first start. The node reports a missing file instead of creating it, so that the next
-//! start can succeed once the problem is fixed.
+//! Tests how a node's first start can fail. If a key or the network file is missing, the node reports this and does not
+//! generate a replacement, so the next start succeeds once the file is put back.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 use std::collections::BTreeMap;
@@ -23,7 +23,7 @@ fn files(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     found
 }
 
-/// Expects startup to fail with an error that contains `words`, without changing any file.
+/// Asserts that startup fails with an error that contains `words`, and that no file is changed.
 fn refuses(home: &Home, start: Start, words: &[&str]) {
     let before = files(&home.path());
     let refusal = start.refusal();

@@ -99,7 +99,7 @@ fn members_create_a_network_from_their_public_key_files() {
         );
     }
 
-    // With two clusters of two nodes, no node failure is tolerated. The command warns about that.
+    // Two clusters of two nodes cannot tolerate any node failure. The command warns about that.
     let two = make(&["--out", "two.toml", "--clusters", "2"]);
     assert!(two.stderr.contains("warning") && two.stderr.contains("one cluster"), "{two:?}");
     assert_eq!(shown(&two.ok(), "may be down"), "c1: 0 of 2, c2: 0 of 2");

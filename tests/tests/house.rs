@@ -1,4 +1,4 @@
-//! Tests those rules in ARCHITECTURE.md that can be checked automatically.
+//! Tests for those rules in ARCHITECTURE.md that can be checked automatically.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 use std::collections::{BTreeMap, BTreeSet};

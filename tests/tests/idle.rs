@@ -50,7 +50,7 @@ fn an_idle_node_builds_no_blocks_and_writes_nothing() {
     node.stop();
 
     let node = home.start();
-    assert!(is_quiet(&home), "the restarted node wrote to its files while idle");
+    assert!(is_quiet(&home), "the restarted node should not write to its files while idle");
     assert_eq!(node.client().head(), head);
     node.stop();
 }

@@ -1,4 +1,4 @@
-//! A node detects the memory limit of its control group (cgroup), such as that of a Docker container.
+//! Tests that a node detects the memory limit of its control group (cgroup), such as that of a Docker container.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 use tests::control_group::{ControlGroup, Limits};

@@ -68,7 +68,7 @@ fn nodes_replaced_one_after_the_other_vote_again_without_help() {
         replace(&network, index, backup);
         network.start_node(index);
         let took = wait_until_it_votes(&network, index);
-        assert!(took < Duration::from_secs(10), "{} took {took:?} in an idle network", network.name(index));
+        assert!(took < Duration::from_secs(10), "{} took {took:?} to resume voting", network.name(index));
     }
     check(network);
 }

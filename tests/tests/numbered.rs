@@ -1,4 +1,4 @@
-//! Tests ledgers that have several pairs of files, and the recipes in docs/large-ledgers.md. Such ledgers are also
+//! Tests for ledgers that have several pairs of files, and the recipes in docs/large-ledgers.md. Such ledgers are also
 //! covered by the tests for kills, power losses, damage, full disks and interrupted rollbacks.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 

@@ -52,7 +52,7 @@ enum Kind {
 
 const KINDS: [Kind; 4] = [Kind::Clusters, Kind::Node, Kind::Direction, Kind::Halves];
 
-/// A partition.
+/// A network partition.
 #[derive(Clone, Debug)]
 struct Cut {
     kind: Kind,
@@ -61,7 +61,8 @@ struct Cut {
     /// If set, the partition takes down the network interface of the node with this index, and `blocked` is not used.
     unplugged: Option<usize>,
     end: End,
-    /// Groups of nodes that can still reach each other. Empty if only one direction is blocked.
+    /// Groups of nodes; the nodes within a group can still reach each other. Empty if traffic is blocked in only one
+    /// direction.
     groups: Vec<Vec<usize>>,
     lasts: Duration,
 }
@@ -71,7 +72,7 @@ impl fmt::Display for Cut {
         write!(f, "{:?} for {:?}", self.kind, self.lasts)?;
         match (self.unplugged, &self.groups[..]) {
             (Some(node), _) => write!(f, ", {node} unplugged"),
-            (None, []) => write!(f, ", {:?} dropped by the {:?}", self.blocked, self.end),
+            (None, []) => write!(f, ", packets on links {:?} dropped by the {:?}", self.blocked, self.end),
             (None, groups) => write!(f, ", split into {groups:?}, packets dropped by the {:?}", self.end),
         }
     }

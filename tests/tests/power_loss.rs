@@ -55,8 +55,8 @@ impl Extent {
     }
 }
 
-/// The height at which the recording ends. It is low for `PairPerMib`, because in that layout the node starts a new
-/// pair of files and the test simulates a power loss at every sync.
+/// The height at which the recording ends. It is low for `PairPerMib`: that case only needs the node to start a new
+/// pair of files, and it simulates power losses at every sync.
 fn blocks(layout: Layout) -> u64 {
     if layout == Layout::OnePair { 100 } else { 4 }
 }
@@ -73,7 +73,7 @@ fn submit(client: &Client, mut load: Load, blocks: u64) -> BTreeSet<String> {
     committed
 }
 
-/// Records a run of a node that already has a chain. Returns the disk before the run, the recorded events, and the
+/// Records the disk activity of a node that already has a chain. Returns the initial disk, the recorded events, and the
 /// node's folder afterwards.
 fn recorded_run(layout: Layout, random: &mut Random) -> (Disk, Vec<Event>, Home) {
     let home = layout.new_home();

@@ -230,7 +230,7 @@ fn check_killed_rollbacks(layout: Layout) {
         let mut command = home.command();
         command.args(arguments(&home, 3, &block)).stdout(Stdio::null()).stderr(Stdio::null());
         let mut process = command.spawn().unwrap();
-        // Sleep to pick a random moment for the kill. There is no event to wait for.
+        // Sleep for a random time before killing the process. There is no event to wait for.
         let micros = u64::try_from(length.as_micros()).unwrap();
         std::thread::sleep(Duration::from_micros(random.below(0..micros)));
         process.kill().unwrap();
@@ -325,7 +325,7 @@ fn a_network_can_be_moved_and_a_rolled_back_copy_is_a_separate_network() {
     moved.commit_until_all_vote("in the new place");
     check_stopped(&mut moved);
 
-    // Run a copy with the same keys alongside the network, as an operator might for experiments.
+    // Run a copy of the network, with the same keys, alongside the original, as an operator might for experiments.
     let mut trial = moved.moved("trial");
     roll_all_back(&trial, 0..4, (head.height, &head.id));
     moved.start_all();

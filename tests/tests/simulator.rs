@@ -24,7 +24,7 @@ const REGRESSIONS: [(u64, Option<Model>); 0] = [];
 /// Seeds that once revealed a bug in scenarios with committee changes.
 const REGRESSIONS_WITH_CHANGES: [u64; 6] = [3409, 4148, 8287, 35_040, 42_523, 141_113];
 
-/// Events that the runs without committee changes must cover: each event must occur in at least one run.
+/// Each of these events must occur in at least one of the runs that have no committee changes.
 const WITH_ONE_COMMITTEE: &[&str] = &[
     "drill: damage",
     "drill: restore",

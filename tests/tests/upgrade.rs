@@ -17,7 +17,7 @@ use tests::testnet::Testnet;
 use tests::{binary, refusals, released, workspace};
 use txfamilies::{UnsignedTransaction, sign_batch};
 
-/// A client that submits batches continuously, and avoids the node that is about to stop.
+/// A client that submits batches continuously, but not to the node that is about to stop.
 struct Writing<'a> {
     nodes: &'a [Client],
     away: Mutex<Option<usize>>,

@@ -44,14 +44,14 @@ impl UnsignedTransaction {
         self
     }
 
-    /// Adds a dependency.
+    /// Adds a dependency on another transaction.
     #[must_use]
     pub fn after(mut self, transaction_id: impl Into<String>) -> Self {
         self.dependencies.push(transaction_id.into());
         self
     }
 
-    /// Signs the transaction. Only `batcher` can sign a batch that contains it.
+    /// Signs the transaction. Any batch that includes the transaction must be signed by `batcher`.
     pub fn sign(&self, signer: &PrivateKey, batcher: &PublicKey) -> proto::Transaction {
         let header = proto::TransactionHeader {
             batcher_public_key: batcher.to_string(),
@@ -70,7 +70,7 @@ impl UnsignedTransaction {
     }
 }
 
-/// Signs transactions and their batch with one key.
+/// Signs the transactions, puts them in a batch and signs the batch, all with the same key.
 pub fn sign_batch(key: &PrivateKey, transactions: &[UnsignedTransaction]) -> proto::Batch {
     let batcher = key.public_key();
     batch_of(key, transactions.iter().map(|transaction| transaction.sign(key, &batcher)).collect())

@@ -80,7 +80,7 @@ fn check_anonymous(request: &Request) -> Result<(), String> {
             "add the first operator with `dgt operator add --home`"
         }
         _ if is_from_loopback(request) && has_literal_host(request) => return Ok(()),
-        _ => "a node without operators accepts this request only at localhost; see `dgt operator add`",
+        _ => "a node without operators accepts this request only via localhost; see `dgt operator add`",
     };
     Err(reason.to_owned())
 }

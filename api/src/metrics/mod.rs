@@ -50,7 +50,7 @@ impl Default for Metrics {
 }
 
 impl Metrics {
-    /// The metrics of a node whose network has these validators.
+    /// Creates a node's metrics. `validators` lists the network's validators.
     pub fn new(validators: impl Iterator<Item = ValidatorId>) -> Self {
         let mut registry = Registry::with_prefix(PREFIX);
         let requests = Family::default();

@@ -122,7 +122,7 @@ impl Pipeline {
             missed_votes: missed.clone(),
         };
         pipeline.add_validators(validators);
-        let about = "Duration of each stage between a request and a readable block";
+        let about = "Duration of each stage, from the arrival of a request until its block is readable";
         registry.register_with_unit("stage_duration", about, Unit::Seconds, by_stage);
         for (name, help, histogram) in [
             (

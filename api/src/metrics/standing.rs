@@ -58,7 +58,7 @@ const VALIDATOR_GAUGES: &[Read<u64>] = &[
     }),
 ];
 
-/// Sizes in bytes. Omitted if the operating system does not report them.
+/// Sizes in bytes. A size is omitted if the operating system does not report it.
 const SIZES: &[Read<Option<u64>>] = &[
     ("pool", "Size of the batches in the pool", |it| Some(it.status.pool_bytes as u64)),
     ("disk_free", "Free space on the disk with the ledger's files", |it| it.disk_free_bytes),

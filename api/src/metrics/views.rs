@@ -1,4 +1,4 @@
-//! What this node observed in its newest views: when the proposal, the votes and the certificates arrived.
+//! When the proposal, the votes and the certificates of each recent view arrived at this node.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};

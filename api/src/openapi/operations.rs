@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use crate::error::ErrorKind::{self, *};
 
-/// An HTTP method on a path.
+/// An API operation, identified by its HTTP method and path.
 pub(super) struct Operation {
     pub(super) method: &'static str,
     pub(super) path: &'static str,
@@ -166,7 +166,7 @@ impl Parameter {
                     "address",
                     false,
                     schema,
-                    "Return only addresses with one of these prefixes, separated by commas.",
+                    "Return only addresses that start with one of these comma-separated prefixes.",
                 )
             }
             Proof => {
@@ -340,7 +340,7 @@ pub(super) const OPERATIONS: &[Operation] = &[
         &[TooManyStreams]),
     get("/metrics", "getMetrics", "Metrics for Prometheus", &[],
         text("application/openmetrics-text", "OpenMetrics text."), &[]),
-    get("/network", "getNetwork", "The network file, the proofs of later committees, and addresses", &[FromEpoch],
+    get("/network", "getNetwork", "The network file, later committees' proofs, and validator addresses", &[FromEpoch],
         json("HistoryAnswer", "Bootstrap data for light clients and new nodes."), &[EpochInvalid, CertificateNotFound]),
     get("/openapi.json", "getOpenApi", "This description", &[], json("Any", "An OpenAPI document."), &[]),
     get("/peers", "getPeers", "The endpoints of the connected peers", &[], json("Peers", "The endpoints."), &[]),
@@ -367,7 +367,7 @@ pub(super) const OPERATIONS: &[Operation] = &[
         text("application/octet-stream", "A run of 1 to 64 blocks, encoded as in ledger/FORMAT.md."),
         &[HeightInvalid, Busy, RunTooLarge]),
     get("/state", "getState", "State values under an address prefix, sorted by address",
-        &[Head, Prefix, Text("from", "The address at which the list begins. Unlike `start`, it need not have a value."),
+        &[Head, Prefix, Text("from", "The address to list from. Unlike `start`, it may be an address with no value."),
             Start, Limit, Reverse("default"), After],
         json("StateList", "A page of values."),
         &[CountInvalid, PagingInvalid, SortInvalid, InvalidResourceId, InvalidStateAddress, BlockNotFound, StateNotKept,

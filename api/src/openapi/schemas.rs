@@ -1,4 +1,4 @@
-//! The schemas of the responses. Every property is present unless its schema omits it from `required`.
+//! The schemas of the responses. A property is always present unless its schema leaves it out of the `required` list.
 
 #![allow(clippy::needless_pass_by_value, reason = "passing schemas by value keeps the tables readable")]
 

@@ -66,7 +66,7 @@ impl NetworkState {
     }
 }
 
-/// As in all responses, 64-bit numbers are strings.
+/// The node's status. As in all responses, 64-bit numbers are serialized as strings.
 #[derive(Serialize)]
 struct NodeShape<'a> {
     catching_up: Option<CatchingUp>,

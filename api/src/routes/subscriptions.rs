@@ -135,7 +135,7 @@ impl Subscriber {
         }
     }
 
-    /// Sends the newest block at once, and every later block when it is committed.
+    /// Sends the newest block immediately, and each later block as it is committed.
     async fn subscribe(&mut self, prefixes: Vec<String>) -> Result<(), Gone> {
         let next = self.shared.api.reader.head().height;
         self.subscription = Some(Subscription { prefixes, next });

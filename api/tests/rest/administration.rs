@@ -1,4 +1,4 @@
-//! Metrics, caching, compression and CORS.
+//! Tests for metrics, caching, compression and CORS.
 
 use std::time::Duration;
 
@@ -190,14 +190,14 @@ async fn a_request_with_an_incomplete_header_times_out() {
     let mut slow = TcpStream::connect(node.address).await.unwrap();
     slow.write_all(b"GET /status HTTP/1.1\r\n").await.unwrap();
     let dripping = tokio::spawn(async move {
-        // Trickling bytes must not extend the header timeout.
+        // Sending one byte at a time must not extend the header timeout.
         let mut now_and_then = tokio::time::interval(Duration::from_millis(5));
         while slow.write_all(b"x").await.is_ok() {
             now_and_then.tick().await;
         }
     });
     let answer = tokio::time::timeout(Duration::from_secs(20), node.get("/status"));
-    assert_eq!(answer.await.expect("the slow client must lose the only slot").status, 200);
+    assert_eq!(answer.await.expect("the slow client should time out and free the only slot").status, 200);
     tokio::time::timeout(Duration::from_secs(20), dripping)
         .await
         .expect("the node should close the socket")

@@ -1,4 +1,5 @@
-//! The routes under `/dec` before the coin is issued. The `money` test covers them on a real node that has a coin.
+//! Tests the routes under `/dec` before the coin is issued. The `money` test covers them on a real node that has a
+//! coin.
 
 use api::{AccountChange, CoinError, CoinSource, StateAtHeight};
 use ledger_types::receipt::Receipt;

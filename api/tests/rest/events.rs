@@ -1,4 +1,4 @@
-//! Tests server-sent events.
+//! Tests for server-sent events.
 
 use std::time::Duration;
 

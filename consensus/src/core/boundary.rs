@@ -71,9 +71,9 @@ impl Core {
         }
     }
 
-    /// Whether `record` is a guard record whose lost votes may extend into a later epoch. They may, unless the record's
-    /// bound is at or below the view of the boundary that ended the record's epoch. This node knows that view only if
-    /// the boundary is its head.
+    /// Whether `record` is a guard record whose lost votes may extend into a later epoch. This is possible unless the
+    /// record's bound is at or below the view of the boundary that ended the record's epoch. This node knows that view
+    /// only if the boundary is its head.
     fn reaches_past_boundary(&self, record: &Record) -> bool {
         let Record::Guard { epoch, bound } = record else { return false };
         let head = &self.blocks.head().header;

@@ -72,8 +72,8 @@ impl Core {
         self.asked.as_ref().is_some_and(|asked| asked.is_sent)
     }
 
-    /// The peers to ask for missing blocks. This node needs every block up to the highest finalization or the origin.
-    /// Returns `None` if no block is missing.
+    /// The peers to ask for missing blocks, or `None` if no block is missing. This node needs every block up to the
+    /// highest finalized block or the origin.
     fn who_has_more(&self) -> Option<Vec<ValidatorId>> {
         if let Some(goal) = self.missed_goal() {
             let signers: Vec<_> = goal.signers().filter(|signer| *signer != self.own).collect();

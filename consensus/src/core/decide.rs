@@ -55,9 +55,9 @@ impl Core {
         Ok(())
     }
 
-    /// Whether a finalization at or below the floor is needed to replace the damaged one that is stored for the floor's
-    /// view. This node cannot just wait for a higher finalization: if the damaged one was for a boundary, no higher one
-    /// will ever come.
+    /// Whether this node needs `candidate`, a finalization at or below the floor, because its stored finalization for
+    /// the floor's view is damaged. The node cannot just wait for a higher finalization: if the damaged one was for a
+    /// boundary, no higher one will ever come.
     fn replaces_lost_finalization(&self, candidate: Candidate) -> bool {
         let floor = self.safety.floor();
         let head = &self.blocks.head().header;
@@ -93,8 +93,8 @@ impl Core {
     }
 
     /// The path from the head to the highest finalized block that is reachable through known blocks. Higher
-    /// finalizations are skipped if blocks are missing below them, because a restarted node has to commit the blocks in
-    /// its own files before it can fetch more.
+    /// finalizations are skipped if blocks are missing below them, because a restarted node has to commit the blocks that
+    /// it already has on disk before it can fetch more.
     pub(super) fn decided_path(&self) -> Option<Path> {
         let head = self.blocks.head().header.height;
         let above = self.finalizations.range(head..).rev();
@@ -154,7 +154,7 @@ impl Core {
         self.effects.push(Effect::Abandon { block });
     }
 
-    /// Called when the block store is durable up to `height`. Deletes the bodies of those blocks from the vote store,
+    /// Called when the blocks up to `height` are durable in the block store. Deletes their bodies from the vote store,
     /// along with the finalizations that are no longer needed.
     pub(super) fn on_durable(&mut self, height: u64) -> Result<(), Ignored> {
         let height = height.min(self.blocks.head().header.height);

@@ -6,7 +6,7 @@ use ledger_types::{BlockId, ValidatorId};
 
 use crate::message::Wanted;
 
-/// The blocks with missing entries, and the peers that were asked for them.
+/// The blocks with missing entries, and the peers that were asked for those entries.
 #[derive(Debug, Default)]
 pub(super) struct Gathers(BTreeMap<BlockId, Gather>);
 

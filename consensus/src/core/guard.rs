@@ -38,7 +38,7 @@ enum Phase {
     /// The node cannot prove that its vote store is up to date. It abstains in all views up to a provisional bound,
     /// unless the other nodes fail to finish one of those views in time.
     Patient { since_ms: u64 },
-    /// The node votes in all views above its durable bound.
+    /// The node votes in all views above the bound, which has been durably stored.
     Voting,
 }
 
@@ -49,7 +49,7 @@ struct PeerAnswer {
     mark: u64,
 }
 
-/// The latest signed messages seen from a peer. Guard answers send them back to that peer.
+/// The latest signed messages seen from a peer. This node sends them back to that peer in its guard answers.
 #[derive(Clone, Copy, Debug, Default)]
 struct Seen {
     request: Option<GuardRequest>,
@@ -75,7 +75,7 @@ pub(super) struct Guard {
     shown: u64,
     /// The current guard request and its hash.
     question: Option<(GuardRequest, Hash)>,
-    /// At most one answer per peer.
+    /// The answers to the current guard request, at most one per peer.
     answers: BTreeMap<ValidatorId, PeerAnswer>,
     ask_at_ms: u64,
     /// The latest signed messages received from each peer. At most one entry per peer.
@@ -186,8 +186,8 @@ impl Core {
     /// Starts the guard. Must run before anything is signed.
     pub(super) fn start_guard(&mut self) {
         if self.guard.phase == Phase::Asking && self.committee.topology().validators().count() == 1 {
-            // A single validator has no peers to ask, and no peer can have a certificate that contains one of its lost
-            // votes.
+            // A network's only validator has no peers to ask, and no peer can have a certificate that contains one of
+            // its lost votes.
             self.guard.phase = Phase::Voting;
         }
         self.obey_guard();
@@ -236,8 +236,8 @@ impl Core {
         true
     }
 
-    /// Records the outcome of the startup check, so that the next start need not determine again whether the vote store
-    /// is out of date.
+    /// Records the outcome of the startup check. At its next start, the node then does not have to check again whether
+    /// the vote store is out of date.
     fn settle(&mut self) {
         let Guard { start, quiet, foreign, .. } = self.guard;
         if quiet > self.guard.bound {
@@ -430,8 +430,8 @@ impl Core {
         if let Some(proof) = answer.proof.clone() {
             let _ignored = self.on_certificate(proof);
         }
-        // A mark must be backed by a certificate or by this node's floor. The floor counts because no certificate
-        // exists at the first start after a rollback.
+        // A mark must be backed by a certificate or by this node's floor. The floor is accepted too, because no
+        // certificate exists at the first start after a rollback.
         let certified = answer.proof.as_ref().map_or(0, Certificate::view);
         let proven = certified.max(self.safety.floor()).saturating_add(2);
         if answer.mark > proven {
@@ -441,7 +441,7 @@ impl Core {
         Ok(())
     }
 
-    /// The certificate of the highest view.
+    /// The certificate with the highest view.
     fn newest_certificate(&self) -> Option<&Certificate> {
         let passed = self
             .views

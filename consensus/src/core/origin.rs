@@ -30,7 +30,7 @@ impl Core {
         self.keep_guard()
     }
 
-    /// When the rollback guard must run next.
+    /// The time at which the rollback guard must next run.
     pub(super) fn guard_deadline_above_origin(&self) -> Option<u64> {
         if self.only_follows() { None } else { self.guard_deadline() }
     }

@@ -19,8 +19,8 @@ const SILENCE_MS: u64 = 5_000;
 /// view up to which the peer must not vote.) The delay is long enough for several nodes to start together on a busy
 /// machine.
 const DOUBT_MS: u64 = 15_000;
-/// A peer is assumed to have learned its own vote bound once this many milliseconds have passed since it last asked for
-/// the bound.
+/// Once this many milliseconds have passed since a peer last asked for its own vote bound, the peer is assumed to have
+/// learned the bound.
 const ASKED_MS: u64 = 3_000;
 /// A peer that lags by more than this many views is sent certificates to help it catch up, even while the network is
 /// busy.
@@ -104,8 +104,8 @@ impl Core {
         }
     }
 
-    /// How long a peer still counts as not voting after the last such request from it. This must exceed the interval at
-    /// which the peer repeats the request, which is twice the estimated message delay.
+    /// How long a peer still counts as not voting after its last request (see `note_not_voting`). This must exceed the
+    /// interval at which the peer repeats the request, which is twice the estimated message delay.
     fn asked_ms(&self) -> u64 {
         ASKED_MS.max(self.timing.delta_max_ms.saturating_mul(3))
     }
@@ -230,7 +230,7 @@ impl Core {
         }
     }
 
-    /// When the next heartbeat is due; `None` without peers.
+    /// When the next heartbeat is due, or `None` if this node has no peers.
     pub(super) fn heartbeat_deadline(&self) -> Option<u64> {
         (self.committee.topology().validators().nth(1).is_some()).then_some(self.peers.heartbeat_at_ms)
     }

@@ -89,7 +89,7 @@ impl Core {
         }
     }
 
-    /// The first evidence against each faulty validator, ordered by validator.
+    /// The first piece of evidence against each faulty validator, ordered by validator.
     pub fn evidence(&self) -> impl Iterator<Item = &Evidence> {
         self.evidence.values()
     }

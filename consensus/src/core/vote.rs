@@ -12,7 +12,7 @@ use crate::journal::Unsynced;
 use crate::message::{Message, Vote};
 use crate::views::ViewState;
 
-/// How long a proposal may take to arrive, in milliseconds, in addition to the maximum duration of a view.
+/// The time allowed for a proposal to arrive, in milliseconds, on top of the maximum duration of a view.
 const TRANSIT_MS: u64 = 10_000;
 
 /// The result of checking the current view's proposal against rule V2 (SPEC 3.5).

@@ -1,7 +1,7 @@
 //! The messages between validators. SPEC 3.4 defines their encodings.
 //!
 //! [`Message::decode`] turns bytes into a [`Message`], and [`Message::verify`] turns that into a [`VerifiedMessage`]. A
-//! core accepts only verified messages, so it can always trust who signed them.
+//! core accepts only verified messages, so it can always be sure who signed them.
 
 mod codec;
 mod frame;
@@ -122,7 +122,7 @@ pub struct BlockRange {
 
 /// The maximum number of headers in one [`BlockRange`].
 pub const RUN_HEADERS: usize = 1_024;
-/// The maximum number of bodies in one [`BlockRange`]. If they are large, fewer are sent, but at least one.
+/// The maximum number of bodies in one [`BlockRange`]. Fewer are sent if they are large, but always at least one.
 pub const RUN_BODIES: usize = 64;
 
 /// Every validator sends a heartbeat once a second. Heartbeats reveal unreachable and lagging validators and are used

@@ -15,7 +15,7 @@ use super::{Committed, WALL_START_MS};
 pub fn key(node: usize) -> PrivateKey {
     PrivateKey::from_bytes(
         Curve::Ed25519,
-        [u8::try_from(node).expect("the node's number fits in u8") + 1; 32],
+        [u8::try_from(node).expect("the node's number should fit in u8") + 1; 32],
     )
     .expect("any bytes should be a valid key")
 }

@@ -34,7 +34,7 @@ pub struct Subject {
     pub now: Now,
     pub core: Core,
     pub start: Start,
-    /// The vote store. Every write is durable at once.
+    /// The vote store. Every write is immediately durable.
     pub store: Store,
     /// If set, writes are not reported as durable until the test calls `give_receipts`.
     pub holds_receipts: bool,

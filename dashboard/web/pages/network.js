@@ -1,4 +1,4 @@
-// The Network page: health, speed, the ring diagram of votes, the validators and the newest blocks, all live.
+// The Network page, updated live: health, speed, validators, the newest blocks, and the ring diagram of votes.
 
 import { readValidators } from '../node/ledger.js';
 import { nodeTime, watch } from '../node/live.js';

@@ -1,4 +1,4 @@
-// The table of validators. It shows which are down, behind or Byzantine, or have a wrong clock.
+// The table of validators. It marks those that are down, behind or Byzantine, and those whose clock is wrong.
 
 import { labels, network as words } from '../words/en.js';
 import { duration, fill, number } from '../words/format.js';

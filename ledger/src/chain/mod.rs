@@ -100,7 +100,8 @@ impl Ledger {
         Ok(self.keep(executed))
     }
 
-    /// Executes a stored block and adds it to the executed blocks. Its rejections are not rechecked.
+    /// Executes a stored block and adds it to the executed blocks. The batch rejections recorded in it are not
+    /// rechecked.
     pub fn replay(&self, block: &ledger_types::Block) -> Result<Arc<Executed>, LedgerError> {
         let executed =
             self.on_parent(&block.header.parent, |view| Ok(self.executor.replay(view, block)?))?;

@@ -25,7 +25,7 @@ pub struct MomentFile<'a> {
 }
 
 impl Ledger {
-    /// Takes a consistent snapshot of all files between two commits. Commits are not blocked once this returns.
+    /// Takes a consistent snapshot of all files while no commit is in progress. Commits can continue once this returns.
     pub fn hold(&self) -> Result<Moment<'_>, StoreError> {
         let writing = self.writing.lock();
         Moment::releasing(&self.committed, &self.consensus, Some(writing))

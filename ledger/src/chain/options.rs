@@ -29,9 +29,8 @@ pub struct OpenOptions {
     pub file_bytes: u64,
     /// Rebuilds state and receipts from the blocks.
     pub rebuild: bool,
-    /// The size limit, in bytes, for stores that are checked before they are opened ([`crate::store::pages`]). Larger
-    /// stores are checked later by [`crate::Ledger::check_large_files`]. The vote store is always checked before it is
-    /// opened.
+    /// Stores of up to this many bytes are checked before they are opened ([`crate::store::pages`]). Larger stores are
+    /// checked later by [`crate::Ledger::check_large_files`]. The vote store is always checked before it is opened.
     pub check_bytes: u64,
     pub genesis: GenesisBlock,
     pub registry: Arc<dyn FamilyRegistry>,

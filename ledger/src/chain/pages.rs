@@ -21,8 +21,8 @@ pub(super) fn check_before_opening(
     for name in names {
         let path = name.path_in(directory);
         match size(name) {
-            // An empty file counts as damaged unless the block store is empty too, which means that the node's first
-            // start was interrupted.
+            // An empty file counts as damaged unless the block store is empty too. In that case the node's first start
+            // was interrupted.
             0 if size(FileName::first(FileKind::Block)) == 0 && !FileName::has_later_pairs(directory) => {}
             _ if kind == FileKind::Consensus => _ = pages::check_structure(&path)?,
             bytes if is_small || bytes == 0 => _ = pages::check(&path, &mut |_| {})?,
@@ -33,9 +33,9 @@ pub(super) fn check_before_opening(
 }
 
 impl Ledger {
-    /// Checks the newest file of each store that was too large to be checked before it was opened. Blocks may be
-    /// committed during the check, but no freed page is reused until it ends. `go_on` is called for every record; if it
-    /// returns `false`, the check stops with an `Interrupted` error.
+    /// Some stores are too large to be checked before they are opened. This checks the newest file of each such store.
+    /// Blocks may be committed during the check, but no freed page is reused until the check ends. `go_on` is called
+    /// for every record; if it returns `false`, the check stops with an `Interrupted` error.
     pub fn check_large_files(&self, check_bytes: u64, go_on: &dyn Fn() -> bool) -> Result<(), StoreError> {
         for file in self.large_stores(check_bytes).filter_map(|mut files| files.pop()) {
             let found = file.check_pages(go_on)?;
@@ -49,7 +49,7 @@ impl Ledger {
         self.large_stores(check_bytes).flat_map(|files| files.into_iter().rev().skip(1)).collect()
     }
 
-    /// For each store larger than `check_bytes`, its files, oldest first.
+    /// Returns one list of files, oldest first, for each store that is larger than `check_bytes`.
     fn large_stores(&self, check_bytes: u64) -> impl Iterator<Item = Vec<&File>> {
         let CommittedStores { block, receipts, merkle, .. } = &*self.committed;
         let [block, receipts] =

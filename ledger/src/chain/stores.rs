@@ -12,8 +12,8 @@ use crate::store::{
     ConsensusFile, Durability, File, FileKind, FileLock, FileName, NumberedStore, StoreError, lineage, schema,
 };
 
-/// Opens the four stores and checks that they belong to the network. A rebuild needs the block store, so it removes the
-/// old state and receipts only after the block store is known to be complete.
+/// Opens the four stores and checks that they belong to the network. A rebuild needs the block store, so the old state
+/// and receipts are removed only after the block store is known to be complete.
 pub(super) fn open_stores(
     directory: &Path,
     lock: FileLock,

@@ -109,7 +109,7 @@ impl Ledger {
     }
 }
 
-/// How many of `blocks` go into the next write; at least one.
+/// How many of `blocks` to include in the next write. Always at least one.
 fn blocks_of_next_write(blocks: &[Arc<Executed>]) -> usize {
     let mut transactions = 0;
     let mut bytes = 0;

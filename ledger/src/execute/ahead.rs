@@ -44,7 +44,7 @@ pub(super) struct Pause {
 }
 
 struct Lists {
-    /// How many more batch lists to execute without planning.
+    /// How many more batch lists to execute before planning resumes.
     left: u32,
     /// The length of the next pause, in batch lists. A pause begins when a plan has only one group.
     next: u32,
@@ -71,8 +71,8 @@ impl Pause {
     }
 }
 
-/// The maximum backoff: the most batch lists in a row for which planning is skipped. Planning takes about 5% as long as
-/// execution, so a longer pause would save little and would delay the return to parallel execution.
+/// The maximum backoff, as the number of consecutive batch lists for which planning is skipped. Planning takes about 5%
+/// as long as execution, so a longer pause would save little and would delay the return to parallel execution.
 pub(super) const LONGEST_PAUSE: u32 = 4;
 
 /// The minimum number of transactions for parallel execution. Executing this many takes about a millisecond, while
@@ -128,7 +128,7 @@ impl Ahead {
     }
 }
 
-/// Outcomes with the indices of their batches.
+/// Batch results, each paired with the index of its batch.
 type Placed = Vec<(usize, BatchResult)>;
 
 impl Ground<'_> {

@@ -9,7 +9,7 @@ use ledger_types::{Address, Batch, Hash, Rejection, Transaction, TransactionId};
 use super::work::Work;
 use crate::roots;
 
-/// State changes: the new value, or `None` for a delete.
+/// Maps each changed address to its new value, or to `None` if the value was deleted.
 pub(crate) type StateChanges = BTreeMap<Address, Option<Bytes>>;
 
 pub(super) type BatchVerdict = Result<BatchEffects, Box<Rejection>>;

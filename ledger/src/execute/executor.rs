@@ -39,8 +39,8 @@ pub struct PendingBatch {
     /// Whether the batch has waited too long for its dependencies. If `true`, a missing dependency causes a rejection.
     /// If `false`, the batch keeps waiting.
     pub waited_enough: bool,
-    /// The height of the head when the batch arrived. If a block above this height has rejected the batch, the batch is
-    /// not proposed again.
+    /// The height of the head when the batch arrived. If a block above this height records a rejection of the batch,
+    /// the batch is not proposed again.
     pub since_height: u64,
 }
 

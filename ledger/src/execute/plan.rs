@@ -17,7 +17,8 @@ use std::collections::HashMap;
 
 use ledger_types::{AddressPrefix, Batch, Hash, TransactionId};
 
-/// Planning is not worthwhile if transactions declare more than this many inputs, outputs and dependencies on average.
+/// Planning is not worthwhile if the average transaction declares more than this many inputs, outputs and dependencies
+/// in total.
 const DECLARED_PER_TRANSACTION: usize = 16;
 
 /// A group of batches, as ascending indices into the batch list. Batches in different groups do not conflict.

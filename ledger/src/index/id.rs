@@ -13,7 +13,7 @@ use crate::store::schema::{self, StoreKey};
 /// identical files.
 pub(crate) const SLICES: u64 = 64;
 
-/// Returns the height at which the index record is written for an id that appears in the block at `height`.
+/// Given an id that appears in the block at `height`, returns the height at which its index record is written.
 pub(crate) fn written_at(height: u64, id: &impl Id) -> u64 {
     let turns = (id.slice() + SLICES - height % SLICES) % SLICES;
     height.saturating_add(turns)
@@ -25,7 +25,7 @@ pub(crate) trait Id: Copy + Ord + Hashed + Display {
     type Place: ChainPosition;
 
     fn key(&self) -> StoreKey;
-    /// The first byte of the id, which follows the tag byte in the key.
+    /// The first byte of the id. In the key, this byte follows the tag byte.
     fn first_byte(&self) -> u8;
 
     fn slice(&self) -> u64 {
@@ -36,7 +36,7 @@ pub(crate) trait Id: Copy + Ord + Hashed + Display {
 /// The position of an item in the chain.
 pub(crate) trait ChainPosition: Copy {
     fn height(&self) -> u64;
-    /// The value of the index record.
+    /// Encodes `self` as the value of an index record.
     fn stored(&self) -> impl AsRef<[u8]>;
     /// Parses the value of an index record.
     fn of_stored(stored: &[u8]) -> Option<Self>;

@@ -10,7 +10,7 @@ use crate::state::{presence, tree};
 use crate::state_file::{self, StateView};
 use crate::store::StoreError;
 
-/// The value of an address after a block that wrote to it.
+/// The value that an address had after a block wrote to it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Revision {
     pub height: u64,
@@ -44,7 +44,7 @@ impl Reader {
             let damaged = |error| {
                 StoreError::damaged(
                     self.0.receipts.at(height).name(),
-                    format!("a receipt of block {height}"),
+                    format!("of a receipt in block {height}"),
                     error,
                 )
             };

@@ -53,7 +53,8 @@ impl Reader {
             ItemId::Block(id) => self.height_of(&id)?,
             ItemId::Batch(id) => self.batch_place(&id)?.map(|place| place.height),
             ItemId::Transaction(id) => self.transaction_place(&id)?.map(|place| place.batch.height),
-            // If a batch was rejected and later committed, only the commit counts, as in the batch's status.
+            // If a batch was rejected and later committed, only the commit counts. The batch's status follows the same
+            // rule.
             ItemId::Rejected(id) if self.batch_place(&id)?.is_some() => None,
             ItemId::Rejected(id) => self.rejection_height(&id)?,
         })

@@ -9,7 +9,7 @@ use super::hashing::{self, EMPTY_ROOT};
 /// A leaf of the tree: an address that has a value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Leaf {
-    /// The version that set the value.
+    /// The state version in which the value was set.
     pub(crate) version: u64,
     /// SHA-256 of the address.
     pub(crate) key_hash: Hash,
@@ -191,7 +191,8 @@ impl Branch {
         None
     }
 
-    /// Updates the hashes of all ranges that contain a changed slot. Bit `n` of `changed` stands for nibble `n`.
+    /// Updates the hashes of all ranges that contain a changed slot. Bit `n` of `changed` is set if the slot for nibble
+    /// `n` changed.
     pub(super) fn hash_ranges(&mut self, changed: u16) {
         for range in (1..16).rev() {
             let places = places(range);
@@ -212,7 +213,7 @@ impl Branch {
     }
 }
 
-/// A bitmap of the slots that the hash at index `range` of `Branch::hashes` covers. Bit `n` stands for nibble `n`.
+/// A bitmap of the slots covered by the hash `Branch::hashes[range]`. Bit `n` stands for nibble `n`.
 fn places(range: usize) -> u16 {
     let width = 16 >> range.ilog2();
     (u16::MAX >> (16 - width)) << (range * width - 16)

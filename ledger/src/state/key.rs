@@ -65,12 +65,12 @@ impl NodeKey {
         Self { version, ..*self }
     }
 
-    /// The height of the block that wrote the node.
+    /// The height of the block that wrote this tree node.
     pub fn version(&self) -> u64 {
         self.version
     }
 
-    /// The number of nibbles from the root, at most 64.
+    /// The length of the path from the root to this node, in nibbles. At most 64.
     pub(super) fn depth(&self) -> usize {
         usize::from(self.depth)
     }

@@ -12,7 +12,7 @@
 //! encoded as its age, its key hash and its value hash (32 bytes each). The age is the node's own version minus the
 //! version that wrote the child. It is encoded in LEB128 and usually takes one or two bytes.
 //!
-//! A node's hash does not cover the version numbers of its children. Those numbers are protected by the record's
+//! A tree node's hash does not cover the version numbers of its children. Those numbers are protected by the record's
 //! checksum (called its seal; see `store`).
 
 use std::ops::Deref;

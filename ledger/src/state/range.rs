@@ -1,5 +1,5 @@
-//! Range queries over addresses. A query seeks from one address to the next without iterating over an address's
-//! versions. A scan therefore costs the same whether an address changed once or a million times.
+//! Range queries over addresses. A query seeks directly from one address to the next, skipping the versions in between.
+//! A scan therefore costs the same whether an address changed once or a million times.
 
 use ledger_types::{Address, AddressPrefix};
 
@@ -9,7 +9,7 @@ use super::presence::{self, KEY_BYTES, PresenceCursor};
 /// Selects a range of the state at a height.
 #[derive(Clone, Debug)]
 pub struct StateQuery {
-    /// Only addresses with this prefix.
+    /// The scan returns only addresses with this prefix.
     pub prefix: AddressPrefix,
     /// The scan sees the state as it was after the block at this height.
     pub height: u64,
@@ -67,7 +67,7 @@ fn first(
     }
 }
 
-/// The next address, in the query's direction, that has presence records.
+/// Returns the next address that has presence records, searching in the query's direction.
 fn beyond(
     cursor: &dyn PresenceCursor,
     address: &Address,

@@ -39,7 +39,7 @@ pub struct TreeUpdate {
 }
 
 impl TreeUpdate {
-    /// The keys and records of the nodes that the block writes, in ascending key order.
+    /// The keys and records of the tree nodes that the block writes, in ascending key order.
     pub fn nodes(&self) -> impl Iterator<Item = (&NodeKey, &[u8])> {
         self.nodes.iter().map(|(key, place)| (key, &self.records[place.clone()]))
     }
@@ -50,7 +50,7 @@ impl TreeUpdate {
         self.nodes().map(|(key, record)| (key.encode().to_vec(), Bytes::copy_from_slice(record)))
     }
 
-    /// The record of a node, if this update writes it.
+    /// The record of a tree node, or `None` if this update does not write that node.
     pub fn record(&self, key: &NodeKey) -> Option<&[u8]> {
         let at = self.nodes.binary_search_by_key(key, |(key, _)| *key).ok()?;
         Some(&self.records[self.nodes[at].1.clone()])

@@ -1,5 +1,5 @@
-//! Applies a block's changes to the tree. Each node above a change is read, changed and hashed once, however many
-//! changes are below it.
+//! Applies a block's changes to the tree. Each ancestor of a changed leaf is read, updated and hashed only once, no
+//! matter how many leaves change below it.
 
 use std::collections::BTreeMap;
 

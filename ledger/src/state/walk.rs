@@ -24,9 +24,9 @@ pub(crate) struct VersionChange {
     pub(crate) removed: BTreeMap<Hash, Leaf>,
 }
 
-/// Compares a version's tree with the previous version's, skipping the subtrees that they share. Checks every node that
-/// this version wrote against its key and against the hash stored in its parent. Also checks that any older node or
-/// leaf that this version refers to is part of the previous version.
+/// Compares a version's tree with the previous version's, skipping the subtrees that they share. Each node written by
+/// this version is checked against its key and against the hash stored in its parent. Also checks that any older node
+/// or leaf that this version refers to is part of the previous version.
 ///
 /// To validate a series of versions, check the first with [`whole`] and each later one with this function. The total
 /// cost is linear in the number of stored nodes.
@@ -148,7 +148,7 @@ impl TreeWalk<'_> {
         self.branches(place, old.as_deref(), new.as_deref())
     }
 
-    /// Removes the leaves that are in both trees from `added` and `removed`. These leaves did not change; they only
+    /// Removes from `added` and `removed` the leaves that are in both trees. These leaves did not change; they only
     /// moved because the tree around them grew or shrank.
     fn finish(mut self) -> Result<VersionChange, StateError> {
         let VersionChange { added, removed, .. } = &mut self.change;

@@ -1,4 +1,4 @@
-//! Tests with a network that keeps a limited number of state versions.
+//! Tests for a network that keeps only a limited number of state versions.
 
 use std::collections::BTreeMap;
 use std::path::Path;

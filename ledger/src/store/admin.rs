@@ -113,7 +113,7 @@ pub(crate) fn existing_files(directory: &Path, kind: FileKind) -> Result<Vec<Fil
 }
 
 /// Whether another process has the LMDB file at `path` open. The calling process must not have the file open, because
-/// this check would release its fcntl locks.
+/// this check would release the caller's own fcntl locks.
 pub fn is_open_somewhere(path: &Path) -> std::io::Result<bool> {
     super::lock::ReaderTable::of(path).is_held()
 }

@@ -24,8 +24,8 @@ pub(crate) fn put(writer: &mut Writer<'_>, epoch: &Epoch) -> Result<(), StoreErr
     schema::set_format(writer, schema::EPOCHS_FORMAT_VERSION)
 }
 
-/// Reads the epoch of a stopped node's next block, using only the block store. `None` means epoch 0. The caller must
-/// hold the folder's lock.
+/// Reads the epoch to which a stopped node's next block belongs, using only the block store. `None` means epoch 0. The
+/// caller must hold the folder's lock.
 pub fn newest_in(directory: &Path) -> Result<Option<Epoch>, StoreError> {
     // Check the pages first, because reading a damaged one could crash LMDB.
     pages::check_stores(directory, &[FileKind::Block])?;

@@ -48,7 +48,7 @@ pub enum StoreError {
     MissingFile { name: FileName, first_height: u64, last_height: Option<u64> },
     #[error("{name}: does not match {other}: {reason}")]
     Mismatch { name: FileName, other: FileName, reason: String },
-    /// No data is lost, but without a filter, id lookups may have to search the file itself.
+    /// A file's id filter could not be stored. No data is lost, but id lookups may have to search the file itself.
     #[error("{name}: storing its filter failed: {source}")]
     NoFilter { name: FileName, source: std::io::Error },
     /// A page of the file violates the LMDB format.

@@ -35,8 +35,8 @@ impl File {
         Self::open_growing(path, self.durability, self.most_map_bytes.unwrap_or(0))
     }
 
-    /// Changes the file in one transaction. If the map is too small, the transaction is undone, the map grows, and
-    /// `change` runs again.
+    /// Modifies the file in one transaction. If the memory map is too small, the transaction is aborted, the map is
+    /// enlarged, and `change` runs again.
     pub fn change(
         &self,
         change: impl Fn(&mut Writer<'_>) -> Result<(), StoreError>,

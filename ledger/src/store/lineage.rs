@@ -40,7 +40,7 @@ pub(crate) fn records(lineage: &Lineage) -> impl Iterator<Item = (schema::StoreK
     })
 }
 
-/// Writes the rollbacks of a network into its new, empty block store, in one transaction.
+/// Records a network's past rollbacks in a new, empty block store, in one transaction.
 pub(crate) fn begin(file: &File, lineage: &Lineage) -> Result<(), StoreError> {
     if lineage.rollbacks().is_empty() || !file.read()?.is_empty()? {
         return Ok(());

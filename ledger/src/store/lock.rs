@@ -111,7 +111,7 @@ impl ReaderTable {
         Self(table.into())
     }
 
-    /// Unlinks the table's file. Processes that have it open keep using it; others create a new one.
+    /// Unlinks the table's file. Processes that have the file open keep using it. Other processes create a new file.
     pub(super) fn unlink(&self) {
         let _ = std::fs::remove_file(&self.0);
     }

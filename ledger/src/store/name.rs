@@ -47,8 +47,8 @@ pub struct FileName {
 }
 
 impl FileName {
-    /// The highest file number. The block file and the receipts file with this number are never closed, since no files
-    /// can follow them.
+    /// The highest possible file number. The block file and the receipts file with this number are never closed, since
+    /// no files can follow them.
     pub const LAST_NUMBER: u16 = 256;
 
     pub fn first(kind: FileKind) -> Self {
@@ -90,7 +90,7 @@ impl FileName {
         names.into_iter().rfind(|name| name.kind == kind).unwrap_or(Self::first(kind))
     }
 
-    /// Whether a directory has any file with a number above 1.
+    /// Whether `directory` contains a file of any pair after the first.
     pub fn has_later_pairs(directory: &Path) -> bool {
         Self::all_in(directory).is_ok_and(|names| names.iter().any(|name| name.number > 1))
     }

@@ -1,4 +1,4 @@
-//! Read transactions.
+//! Read-only transactions on a store.
 
 use bytes::Bytes;
 use heed::{RoTxn, WithoutTls};
@@ -74,7 +74,7 @@ impl Snapshot<'_> {
         Ok(())
     }
 
-    /// The records that [`Snapshot::for_each_stored`] visits.
+    /// Iterates over the same records as [`Snapshot::for_each_stored`].
     pub(super) fn stored<'v>(
         &'v self,
         prefix: &[u8],

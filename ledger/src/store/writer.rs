@@ -8,7 +8,7 @@ use rustix::io::Errno;
 
 use super::{File, KeyValue, StoreError, free_space, seal};
 
-/// A write transaction. Nothing is visible before [`Writer::commit`].
+/// A write transaction. Readers see none of its changes before [`Writer::commit`].
 pub struct Writer<'a> {
     pub(super) file: &'a File,
     pub(super) transaction: RwTxn<'a>,

@@ -132,7 +132,7 @@ impl Batch {
         Ok(batch)
     }
 
-    /// Verifies the signatures of the batch and of every transaction. The error names the first invalid one.
+    /// Verifies the signatures of the batch and of every transaction. The error names the first invalid signature.
     pub fn verify(self) -> Result<Verified<Self>, BatchError> {
         let of_batch =
             SignedMessage { key: &self.signer, message: &self.header_bytes, signature: Signature(self.id.0) };
@@ -162,7 +162,7 @@ impl Batch {
         64 + 4 + self.header_bytes.len() + 4 + transactions.sum::<usize>()
     }
 
-    /// Appends the stored form (ledger/FORMAT.md, "batch").
+    /// Writes the batch in its storage format (ledger/FORMAT.md, "batch").
     pub fn encode(&self, writer: &mut Encoder) {
         writer.reserve(self.encoded_len()).raw(&self.id.0).bytes(&self.header_bytes);
         let count = u32::try_from(self.transactions.len()).expect("invariant: at most 1,000 transactions");

@@ -1,4 +1,4 @@
-//! The encoding of batches that one node sends to another: the concatenation of their stored forms.
+//! The wire format for a list of batches sent between nodes: the batches' stored encodings, concatenated.
 
 use bytes::Bytes;
 

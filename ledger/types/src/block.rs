@@ -1,4 +1,4 @@
-//! A block: a header and an ordered list of entries. The block's id is the hash of the header. Layout:
+//! A block: a header and an ordered list of entries. The block's id is the hash of the header. For the encoding, see
 //! ledger/FORMAT.md, "block".
 
 use std::sync::Arc;
@@ -32,9 +32,9 @@ pub struct BlockHeader {
     pub proposer: ValidatorId,
     /// The time on the proposer's clock, in milliseconds since 1970. Always later than the parent block's time.
     pub time_ms: u64,
-    /// Needed to verify a proof against `entries_root`.
+    /// The number of entries. It is needed to verify a proof against `entries_root`.
     pub entry_count: u32,
-    /// Needed to verify a proof against `receipts_root`.
+    /// The number of receipts. It is needed to verify a proof against `receipts_root`.
     pub receipt_count: u32,
     /// The Merkle root of the encoded entries.
     pub entries_root: Hash,
@@ -105,7 +105,7 @@ impl BlockHeader {
         self.epoch.saturating_add(self.is_boundary().into())
     }
 
-    /// SHA-512 of `"dgt-block"` and the encoded header.
+    /// The SHA-512 hash of `"dgt-block"` followed by the encoded header.
     pub fn id(&self) -> BlockId {
         BlockId(sha512(&[BLOCK_DOMAIN, &self.encode()]))
     }
@@ -296,7 +296,7 @@ impl Block {
         writer.finish()
     }
 
-    /// Reads the stored form. Headers and payloads are slices of the input, not copies.
+    /// Decodes a block from its storage format. Headers and payloads are slices of the input, not copies.
     pub fn decode(bytes: Bytes) -> Result<Self, BlockError> {
         let mut reader = Decoder::new(bytes);
         let header = BlockHeader::decode(reader.bytes("header")?)?;

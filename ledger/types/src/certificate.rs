@@ -1,7 +1,7 @@
 //! What validators sign when they vote, and the certificates made of those votes.
 //!
 //! This module guarantees only that a certificate is well-formed. The consensus crate verifies the signatures and
-//! checks that the signers are a quorum. Layouts: consensus/SPEC.md, "Encodings".
+//! checks that the signers are a quorum. For the byte layouts, see "Encodings" in consensus/SPEC.md.
 
 use std::collections::BTreeMap;
 

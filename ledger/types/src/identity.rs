@@ -58,7 +58,7 @@ fn address<const N: usize>(prefix: &str, parts: [(&str, usize); N]) -> Address {
     for (part, length) in parts {
         address.push_str(&sha256(&[part.as_bytes()]).to_string()[..length]);
     }
-    address.parse().expect("invariant: prefix and parts have 70 hex characters")
+    address.parse().expect("invariant: the prefix and parts total 70 hex characters")
 }
 
 /// Looks up a policy in `state_value`, the value stored at the policy's address. An undecodable value is treated as

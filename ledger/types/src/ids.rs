@@ -75,11 +75,11 @@ macro_rules! fixed_bytes {
 pub(crate) use fixed_bytes;
 
 fixed_bytes! {
-    /// The signature over the transaction's header.
+    /// A transaction's id, which is the signature over its header.
     TransactionId, 64
 }
 fixed_bytes! {
-    /// The signature over the batch's header.
+    /// A batch's id, which is the signature over its header.
     BatchId, 64
 }
 fixed_bytes! {
@@ -91,7 +91,7 @@ fixed_bytes! {
     NetworkId, 32
 }
 fixed_bytes! {
-    /// Identifies a committee: SHA-512/256 of `"dgt-cfg"` and the canonical topology.
+    /// Identifies a committee: the SHA-512/256 hash of `"dgt-cfg"` followed by the topology's canonical encoding.
     ConfigHash, 32
 }
 

@@ -82,8 +82,8 @@ impl Lineage {
         last.map_or(self.first, |(_, id)| *id)
     }
 
-    /// The block at this height to which the network was rolled back. `None` if there was no such rollback, or if a
-    /// later rollback discarded the block.
+    /// If the network was rolled back to a block at this height, returns that block's id. `None` if there was no such
+    /// rollback, or if a later rollback discarded the block.
     pub fn agreed(&self, height: u64) -> Option<BlockId> {
         let last = self.rollbacks.iter().rev().find(|(rollback, _)| rollback.height <= height);
         last.filter(|(rollback, _)| rollback.height == height).map(|(rollback, _)| rollback.block)

@@ -30,7 +30,7 @@ pub struct UnknownProtocol {
 }
 
 impl Protocol {
-    /// The newest rules that this program supports.
+    /// The newest version of the execution rules that this program supports.
     pub const NEWEST: Self = Self::V2;
 
     /// The version number that selects these rules in the `dgt.protocol` setting.

@@ -4,16 +4,16 @@
 //! a quorum among their own nodes (the node quorum). This second requirement does not apply if the topology selects the
 //! quorum by nodes (SPEC E12).
 //!
-//! With both requirements, any two quorums share an honest node under either fault model (SPEC 3.1), where `f` is
-//! [`faulty`]:
+//! With both requirements, any two quorums share an honest node under either fault model (SPEC 3.1). Here `f` stands
+//! for the function [`faulty`].
 //! - M1: at most `f(N)` of all `N` nodes are faulty.
 //! - M2: at most `f(C)` of the `C` clusters have more than `f(n_c)` faulty nodes, where `n_c` is the cluster's size.
 
 pub use crate::topology::faulty;
 use crate::topology::{QuorumRule, Topology, ValidatorId};
 
-/// The quorum of a group of `n` members: `ceil((n + f + 1) / 2)`. Any two such quorums share more than `f` members.
-/// Applies to the nodes of a cluster and to the clusters of a network.
+/// The quorum of a group of size `n`: `ceil((n + f + 1) / 2)`, where `f` is the number of faults tolerated. Any two
+/// such quorums overlap in more than `f` elements. Applies to the nodes of a cluster and to the clusters of a network.
 pub const fn group_quorum(size: usize) -> usize {
     (size + faulty(size) + 1).div_ceil(2)
 }
@@ -85,8 +85,8 @@ impl Quorum {
         self.flat_quorum
     }
 
-    /// Whether a set of nodes forms a quorum. `counts` is the number of distinct nodes from each cluster. Counts for
-    /// clusters that do not exist are ignored.
+    /// Whether a set of nodes forms a quorum. `counts` holds, for each cluster, the number of its distinct nodes in the
+    /// set. Counts for clusters that do not exist are ignored.
     pub fn is_met(&self, counts: &[usize]) -> bool {
         let clusters = counts.iter().zip(&self.node_quorums).filter(|(count, least)| count >= least).count();
         let nodes: usize = counts.iter().zip(&self.shape).map(|(count, size)| count.min(size)).sum();

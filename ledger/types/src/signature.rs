@@ -87,8 +87,8 @@ pub struct SignedMessage<'a> {
 /// signature. Larger groups would be barely faster.
 const TOGETHER: usize = 32;
 
-/// Verifies signatures, each by the rule of its scheme. ed25519 signatures are cheaper to verify in groups than
-/// individually. The error names the first invalid signature by its index.
+/// Verifies each signature according to its scheme. ed25519 signatures are cheaper to verify in groups than
+/// individually. The error contains the index of the first invalid signature.
 pub fn verify_all<'a>(
     claims: impl IntoIterator<Item = SignedMessage<'a>>,
 ) -> Result<(), (usize, SignatureError)> {

@@ -20,7 +20,7 @@ fixed_bytes! {
     NetKey, 32
 }
 
-/// The number of faulty members that a group of this size tolerates: `f` of `n = 3f + 1`.
+/// The number of faulty members that a group of this size tolerates: the `f` in `n = 3f + 1`.
 pub const fn faulty(size: usize) -> usize {
     size.saturating_sub(1) / 3
 }
@@ -68,7 +68,7 @@ impl Validator {
 pub struct Cluster {
     /// Unique among all clusters and validators.
     pub name: String,
-    /// Indexed by place, including vacant places.
+    /// The cluster's validators, indexed by place. Vacant places also have an entry.
     pub validators: Vec<Validator>,
 }
 

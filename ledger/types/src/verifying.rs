@@ -95,7 +95,7 @@ pub(crate) struct Strict {
 }
 
 impl Strict {
-    /// Adds a signature. Returns `false` if it can be seen to be invalid without checking its equation.
+    /// Adds a signature. Returns `false` if it fails the checks that precede the verification equation.
     #[must_use]
     pub(crate) fn add(
         &mut self,
@@ -264,7 +264,8 @@ mod tests {
         }
     }
 
-    /// The invalid signature must be identified even though all equations share one inversion.
+    /// The invalid signature must be identified even though the signatures are verified together, with one shared
+    /// inversion.
     #[test]
     fn the_first_invalid_signature_of_many_is_found() {
         let signing: Vec<_> = (0..20u8).map(|number| SigningKey::from_bytes(&[number; 32])).collect();

@@ -103,7 +103,7 @@ fn batches_that_sawtooth_refuses_are_refused_for_the_right_reason() {
 }
 
 fn key(number: u8) -> PrivateKey {
-    PrivateKey::from_bytes(Curve::Ed25519, [number; 32]).expect("any 32 bytes are an ed25519 key")
+    PrivateKey::from_bytes(Curve::Ed25519, [number; 32]).expect("any 32 bytes should be a valid ed25519 key")
 }
 
 fn sound_header(payload: &[u8]) -> proto::TransactionHeader {

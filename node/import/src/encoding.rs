@@ -69,7 +69,7 @@ impl TextEncoding {
     }
 }
 
-/// Reads the next part of a file without splitting a UTF-8 character. Returns false at the end.
+/// Reads the next part of a file without splitting a UTF-8 character. Returns `false` at the end of the file.
 fn read_whole_characters(file: &mut impl BufRead, part: &mut Vec<u8>) -> io::Result<bool> {
     part.clear();
     file.take(64 << 10).read_to_end(part)?;

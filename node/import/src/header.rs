@@ -20,7 +20,7 @@ const SEARCHED: usize = 20;
 pub(crate) enum CellUse {
     Column(usize),
     Ignored,
-    /// There is no heading, so the cells must be empty.
+    /// The column has no heading, so its cells must be empty.
     Unnamed,
 }
 

@@ -8,8 +8,8 @@ use crate::options::CsvOptions;
 use crate::source::quoted;
 use crate::time::DateOrder;
 
-/// A date and number format. It is detected per column, so a file may use day-first dates in one column and decimal
-/// points in another.
+/// A date and number format. It is detected per column, so one column of a file may be European (day-first dates) while
+/// another is American (decimal points).
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Notation {
     /// Decimal point; month before day.
@@ -35,7 +35,7 @@ impl Notation {
         }
     }
 
-    /// Parses a cell. A format that is set in `options` overrides this notation.
+    /// Parses a cell. If `options` specifies a format, that format takes precedence over this notation.
     pub(crate) fn parse(self, kind: ColumnType, cell: &str, options: &CsvOptions) -> Result<Value, String> {
         let text = cell.trim();
         match kind {

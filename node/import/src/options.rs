@@ -18,7 +18,7 @@ pub struct CsvOptions {
     pub headings: Vec<String>,
     /// Maps headings to columns, for columns whose name differs from the heading.
     pub mapped: Vec<(String, Identifier)>,
-    /// Headings whose cells are not imported.
+    /// The headings of the file's columns that are not imported.
     pub ignored: Vec<String>,
     /// Columns that the file lacks, each with the value to use in every row.
     pub constants: Vec<(Identifier, String)>,

@@ -20,7 +20,9 @@ pub enum ImportError {
     Io(#[from] std::io::Error),
     #[error("{0}")]
     Invalid(String),
-    #[error("cannot use the temporary file for checked rows (set TMPDIR to choose its folder): {0}")]
+    #[error(
+        "cannot use the temporary file that holds the checked rows (set TMPDIR to choose its folder): {0}"
+    )]
     Staging(#[from] rusqlite::Error),
 }
 

@@ -1,5 +1,5 @@
-//! Parses dates and times in common formats. They are first rewritten to ISO 8601, the format that the container family
-//! parses.
+//! Parses dates and times in common formats. The text is first converted to ISO 8601, the format that the container
+//! family parses.
 
 use std::str::FromStr;
 

@@ -62,8 +62,8 @@ impl OperatorFile {
         Ok(self.read()?.is_some())
     }
 
-    /// Returns `None`, which disables authentication, only if the file does not exist. An empty or unreadable file, or
-    /// a dangling symlink, must not have that effect.
+    /// Reads the operators. `None` disables authentication, so it is returned only if the file does not exist, and
+    /// never for an empty or unreadable file or a dangling symlink.
     fn read(&self) -> Result<Option<Vec<StoredOperator>>> {
         if self.0.symlink_metadata().is_err_and(|error| error.kind() == ErrorKind::NotFound) {
             return Ok(None);

@@ -14,7 +14,7 @@ use crate::quota::Permit;
 /// copy may be forged.
 pub(super) type Arrival = (BatchId, NetKey);
 
-/// Unverified batches from peers, bounded by each peer's quota.
+/// Unverified batches from peers. Each peer has a quota, which bounds the total.
 #[derive(Default)]
 pub(crate) struct Arriving {
     held: Mutex<ArrivingBatches>,

@@ -16,7 +16,7 @@ const FRAME_BYTES: usize = 1 << 20;
 
 /// How long a batch must be pending before it is resent, in milliseconds. Also the interval between resends.
 const REPEAT_MS: u64 = 2_000;
-/// Maximum number of batches per resend. Even one batch tells a peer that a block is needed.
+/// Maximum number of batches per resend. A single batch is enough to tell a peer that a new block is needed.
 const REPEATED: usize = 100;
 
 pub(crate) struct Broadcast {

@@ -55,7 +55,7 @@ pub(crate) struct ClientIntake {
 /// Batches queued for verification.
 struct ClientBatches {
     verifiers: Arc<Verifiers>,
-    /// Limit on concurrent jobs: one for each core.
+    /// The maximum number of concurrent jobs: one per CPU core.
     most_jobs: usize,
     waiting: Mutex<Waiting>,
     // Must be dropped last: dropping it ends the admission thread, after which shutdown closes the ledger's files.

@@ -1,4 +1,4 @@
-//! Finds the batches that a proposal refers to, whichever stage of admission they have reached.
+//! Finds the batches that a proposal refers to, no matter which stage of admission they have reached.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;

@@ -25,7 +25,7 @@ struct SharedJobs {
     changed: Condvar,
 }
 
-/// A FIFO queue of jobs for each source.
+/// Two FIFO job queues: one for clients and one for peers.
 #[derive(Default)]
 struct Queues {
     of_clients: VecDeque<Job>,

@@ -12,8 +12,8 @@ use super::genesis::execute_block_0;
 use super::sources::{NetworkChoice, SourceTracker};
 use crate::runs::{self, ChainSource, RunReader, RunVerifier};
 
-/// The long-poll timeout: how long a request waits for a new block. It can delay the completion of an archive file by
-/// up to this long.
+/// The long-poll timeout: how long a request waits for a new block. A waiting request can delay the completion of an
+/// archive file by up to this long.
 const POLL: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Args)]

@@ -45,7 +45,7 @@ enum Command {
     Show {
         /// The batch's id, or a prefix of it.
         batch_id: String,
-        /// Print only this field of the batch or its header.
+        /// Print only this field of the batch or of its header.
         #[arg(short, long)]
         key: Option<String>,
         #[command(flatten)]
@@ -101,7 +101,7 @@ impl Batch {
     }
 }
 
-/// Fetches the statuses of any number of batches. `wait` limits the total time.
+/// Fetches the statuses of any number of batches. `wait` limits the total time spent waiting for them to be decided.
 pub(super) fn statuses(connection: &Connection, ids: &[String], wait: Duration) -> Result<Vec<Value>> {
     let start = Instant::now();
     let mut statuses = Vec::with_capacity(ids.len());

@@ -22,8 +22,8 @@ pub(super) const PATIENCE: Duration = Duration::from_secs(30);
 const ANSWER_BYTES: u64 = 64 << 20;
 /// The error code returned when a state address has no value.
 const STATE_NOT_FOUND: u64 = 75;
-/// The error code returned when a node is not accepting batches. Older nodes start the error message with generic text,
-/// followed by [`REASON`].
+/// The error code returned when a node is not accepting batches. Older versions of dgt start the error message with
+/// generic text, followed by [`REASON`].
 const NOT_READY: u64 = 15;
 /// The text that precedes the reason in an error message.
 const REASON: &str = "Reason: ";
@@ -63,8 +63,8 @@ impl Connection {
         Self { url, accepts_any_certificate: false }
     }
 
-    /// A connection for probing the admin port of a node on this machine. The certificate is not verified, because it
-    /// rarely covers the local address and a probe sends no secrets.
+    /// A connection for probing the admin port of a node on this machine. The TLS certificate is not verified: it is
+    /// rarely valid for the local address, and a probe sends no secrets.
     pub(super) fn local_admin(settings: &Settings) -> Self {
         let scheme = if settings.admin_tls_certificate.is_some() { "https" } else { "http" };
         Self { url: format!("{scheme}://{}", reached(settings.admin)), accepts_any_certificate: true }

@@ -39,7 +39,7 @@ pub(super) struct HistoryOptions {
     /// Start at this block number (0x...) instead of the newest block.
     #[arg(short, long, value_name = "POSITION")]
     start: Option<String>,
-    /// List changes from at most this many blocks [default: all; 20 for a table in a terminal].
+    /// List changes from at most this many blocks [default: all, or 20 when a table is printed to a terminal].
     #[arg(short, long, visible_short_alias = 'n', value_name = "BLOCKS")]
     limit: Option<u64>,
     #[command(flatten)]

@@ -195,7 +195,7 @@ fn role_rows(connection: &Connection) -> Result<Vec<Row>> {
     Ok(roles.iter().map(|role| row(&[&role.name, &role.policy_name])).collect())
 }
 
-/// Merges the lists at all addresses with this prefix into one.
+/// Reads the lists stored at all addresses that start with `prefix`, and merges them into one.
 fn read_merged<L: Message + Default>(connection: &Connection, prefix: &str) -> Result<L> {
     let mut list = L::default();
     read_list(connection, "/state", &[("address", prefix)], &Window::default(), &mut |values| {

@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::output::Cell;
 
-/// The text at a JSON pointer such as `/header/signer_public_key`.
+/// The string in `item` at `path`, a JSON pointer such as `/header/signer_public_key`.
 pub(super) fn text_at<'a>(item: &'a Value, path: &str) -> Result<&'a str> {
     item.pointer(path).and_then(Value::as_str).with_context(|| format!("the response has no text at {path}"))
 }

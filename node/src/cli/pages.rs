@@ -18,7 +18,7 @@ pub(super) struct Window {
     /// Start at this item: an id, an address or a block number (0x...).
     #[arg(short, long, value_name = "POSITION")]
     start: Option<String>,
-    /// List at most this many items [default: all; 20 for a table in a terminal].
+    /// List at most this many items [default: all, or 20 when a table is printed to a terminal].
     #[arg(short, long, visible_short_alias = 'n', visible_alias = "count", value_name = "ITEMS")]
     limit: Option<u64>,
     /// Reverse the order.
@@ -50,7 +50,7 @@ impl Window {
         Self { limit: Some(limit), ..Self::default() }
     }
 
-    /// All items as of the block `head`.
+    /// A window that covers all items, as of the block `head`.
     pub(super) fn at(head: String) -> Self {
         Self { head: Some(head), ..Self::default() }
     }

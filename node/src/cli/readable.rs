@@ -7,9 +7,9 @@ use txfamilies::describe;
 use super::item::{bytes_at, text_at};
 use crate::clock::utc;
 
-/// The field with the summary of a payload or a state value.
+/// The name of the field that holds the summary of a payload or a state value.
 pub(super) const SUMMARY: &str = "summary";
-/// The field with a block's time.
+/// The name of the field that holds a block's time.
 pub(super) const TIME: &str = "time";
 
 /// Adds the time and summary fields to a block, batch or transaction, and to everything nested in it.
@@ -26,7 +26,7 @@ pub(super) fn annotate(document: &mut Value) {
     }
 }
 
-/// A block's time in UTC, or `None` if the node is an older version that does not report it.
+/// A block's time in UTC, or `None` if the node runs an older version that does not report the time.
 pub(super) fn time_of(block: &Value) -> Option<String> {
     block.get("time_ms")?.as_str()?.parse().ok().map(utc)
 }
@@ -40,7 +40,7 @@ pub(super) fn summary_of(transaction: &Value) -> Option<String> {
     describe::transaction(family, version, &bytes_at(transaction, "/payload").ok()?)
 }
 
-/// What a state value means, if its family is known.
+/// A human-readable description of a state value, if its family is known.
 pub(super) fn summary_of_value(value: &Value) -> Option<String> {
     let address: Address = text_at(value, "/address").ok()?.parse().ok()?;
     describe::state(&address, &bytes_at(value, "/data").ok()?)

@@ -36,7 +36,7 @@ pub(super) struct Rollback {
     dry_run: bool,
 }
 
-/// What remains to be done.
+/// The part of a rollback that remains to be done.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Step {
     /// The rollback is already complete.

@@ -55,14 +55,14 @@ impl Rotate {
         }
         let key = rotate(&connection, &signer, Duration::from_secs(self.wait))?;
         writeln!(out, "{} now votes with the key {key}", signer.name())?;
-        writeln!(out, "Update your copy of {}.", home.keys().join("vote.priv").display())?;
+        writeln!(out, "Update your backup of {}.", home.keys().join("vote.priv").display())?;
         writeln!(out, "The old key is kept in case of a rollback. To delete it, run")?;
         let url = self.url.map(|_| connection.flag()).unwrap_or_default();
         Ok(writeln!(out, "  dgt rotate --forget --home {}{url}", shell_word(&self.home.to_string_lossy()))?)
     }
 }
 
-/// Checks that the running node will be able to read the new key. The validator could no longer vote if the key were
+/// Checks that the running node will be able to read the new key. The validator would be unable to vote if the key were
 /// written to a copy of the node's folder, or if another user owned the key file.
 fn check_node_can_read(home: &Home) -> Result<()> {
     let lock = home.vote_lock();

@@ -1,4 +1,4 @@
-//! Expands abbreviated ids, such as those shown in tables in a terminal.
+//! Expands abbreviated ids, such as those that tables show when they are printed to a terminal.
 
 use anyhow::{Result, bail};
 use serde_json::Value;

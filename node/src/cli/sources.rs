@@ -69,8 +69,8 @@ impl SourceTracker {
         Some(run)
     }
 
-    /// Whether the sources have no more blocks. A busy network may never stop producing blocks, so this is also true
-    /// once a fetched block's time is later than the time at which this tracker was created.
+    /// Whether the sources have no more blocks. A busy network may never stop producing blocks, so this also returns
+    /// true after fetching a block whose timestamp is later than this tracker's creation.
     pub(super) fn has_reached_end(&self) -> bool {
         self.requests_without_blocks >= self.sources.len() || self.newest_block_ms > self.began_ms
     }

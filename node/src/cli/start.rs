@@ -92,7 +92,7 @@ fn greet(out: &mut dyn Write, started: &Started<'_>) -> std::io::Result<()> {
     out.flush()
 }
 
-/// Prints commands to try, except those that the node would currently refuse.
+/// Suggests commands for the user to try, omitting those that the node would currently refuse.
 fn suggest(out: &mut dyn Write, started: &Started<'_>) -> std::io::Result<()> {
     let Started { topology, seat, api, scheme, height, heard, is_quorum_heard, refusal, .. } = started;
     let program = std::env::args().next().unwrap_or_else(|| "dgt".to_owned());

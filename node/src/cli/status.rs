@@ -88,8 +88,8 @@ fn membership_lines(node: &Value) -> impl Iterator<Item = (&'static str, String)
     [text("epoch"), transition("joining"), transition("leaving"), text("change")].into_iter().flatten()
 }
 
-/// The status line that shows the network's state and how many more node failures it can tolerate. Replicas and older
-/// nodes do not report the state.
+/// The status line that shows the network's state and how many more node failures the network can tolerate. Replicas
+/// and older versions of dgt do not report this state.
 pub(super) fn network_state(node: &Value) -> Option<(&'static str, String)> {
     let may_fail = node["may_fail"].as_u64().map(|count| format!(", {count} more may fail"));
     Some(("state", format!("{}{}", node["network_state"].as_str()?, may_fail.unwrap_or_default())))

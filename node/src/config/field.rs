@@ -1,4 +1,4 @@
-//! Parses and formats setting values by type.
+//! Parses and formats the values of settings, according to each setting's type.
 
 use std::net::SocketAddr;
 use std::ops::RangeInclusive;

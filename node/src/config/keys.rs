@@ -108,7 +108,7 @@ pub(crate) const KEYS: &[SettingKey] = &[
     ),
     SettingKey::number(
         "api.limits.ids",
-        "The maximum number of ids in one query or JSON array.",
+        "The maximum number of ids in one query string or JSON array.",
         1..=100_000,
         |it| Field::Number(&mut it.limits.ids),
     ),
@@ -123,7 +123,7 @@ pub(crate) const KEYS: &[SettingKey] = &[
     }),
     SettingKey::number(
         "api.limits.page_bytes",
-        "The content size, in bytes, at which a page ends early.",
+        "A page of results ends early once its content reaches this many bytes.",
         1..=1024 * MIB,
         |it| Field::Number(&mut it.limits.page_bytes),
     ),

@@ -40,13 +40,13 @@ pub(crate) struct Settings {
     pub(crate) follow: Vec<ChainSource>,
     /// The sources from which a node copies the chain while it has validator keys but no seat in the committee.
     pub(crate) join: Vec<ChainSource>,
-    /// Whether this node submits sweeps of containers.
+    /// Whether this node submits transactions that sweep expired and dropped container rows from the state.
     pub(crate) sweep: bool,
     /// Maximum size of each LMDB file, in GiB. 0 means that only the disk limits the size.
     pub(crate) map_gib: usize,
     /// The size in MiB at which the block file and the receipts file are closed. 0 means never.
     pub(crate) file_mib: usize,
-    /// The size limit, in MiB, for checking a store at startup. Larger stores are checked in the background.
+    /// The size of the largest store that is checked at startup, in MiB. Larger stores are checked in the background.
     pub(crate) check_mib: usize,
     pub(crate) log: LogSettings,
 }

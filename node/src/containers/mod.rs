@@ -1,4 +1,4 @@
-//! Reads containers from the state, for the REST interface, proofs and sweeps.
+//! Reads containers from the state. Used by the REST interface, by proofs and by sweeps.
 
 mod claim;
 mod json;

@@ -35,12 +35,12 @@ pub(super) fn slots(
     state: ScannedState<'_>,
     start: Address,
 ) -> impl Iterator<Item = Result<DefinitionSlot, ReadError>> {
-    let namespace = NAMESPACE.parse().expect("invariant: a namespace is a prefix");
+    let namespace = NAMESPACE.parse().expect("invariant: the namespace is a valid address prefix");
     walk(state, namespace, Some(start), false, next_definition_address)
         .map(|found| DefinitionSlot::decode(&found?.1).map_err(damaged))
 }
 
-/// The values whose addresses have `prefix` and are within `range`, in ascending order.
+/// The values whose addresses start with `prefix` and are within `range`, in ascending order of address.
 pub(super) fn ascending(
     state: ScannedState<'_>,
     prefix: AddressPrefix,

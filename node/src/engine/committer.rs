@@ -50,8 +50,8 @@ pub(super) struct Committer {
 
 impl Committer {
     pub(super) fn run(self, decided: &Receiver<Decided>) {
-        // Treat no block as synced at first, because the previous process may not have synced its last blocks. The vote
-        // store still has those blocks.
+        // At first, assume that no block is synced, because the previous process may not have synced its last blocks.
+        // The vote store still has those blocks.
         let mut synced = 0;
         let mut watch = Watch::default();
         loop {

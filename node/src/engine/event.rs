@@ -17,7 +17,7 @@ pub(super) enum EngineEvent {
     /// The pool may have a batch to propose.
     PoolChanged,
     Stop,
-    /// Simulates a bug.
+    /// Makes the driver panic, to simulate a bug.
     #[cfg(test)]
     Panic,
 }

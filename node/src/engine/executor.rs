@@ -26,7 +26,7 @@ pub(super) enum Task {
     /// Build this node's proposal.
     Build { view: u64, parent: BlockId, time_ms: u64, allow_empty: bool },
     /// Assemble and check another validator's proposal. `refs` lists the proposal's entries (see `refs.rs`). `entries`
-    /// contains any of its batches that a peer has sent.
+    /// contains those of the proposal's batches that a peer has sent, if any.
     Check { header: BlockHeader, refs: Bytes, entries: Bytes },
     /// Check a block whose body was stored before a restart.
     CheckStored { header: BlockHeader, body: Bytes },
@@ -106,8 +106,8 @@ impl ExecutionThread {
             return Ok(Input::NothingToPropose { view });
         }
         if built.as_ref().is_err_and(LedgerError::is_unknown_protocol) {
-            // This version does not support the next block's execution rules. The committer stops the node
-            // once the parent is final.
+            // This version of dgt does not support the next block's execution rules. The committer stops the node once
+            // the parent is final.
             return Ok(Input::NothingToPropose { view });
         }
         let (executed, deferred) = built?;

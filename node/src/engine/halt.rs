@@ -1,5 +1,5 @@
-//! When a fork halts this node, the proof is saved in a file next to the keys. While the file exists, the node does not
-//! vote in the forked network, even after a restart.
+//! When a fork halts this node, the proof of the fork is saved in a file next to the keys. While the file exists, the
+//! node does not vote in the forked network, even after a restart.
 
 use std::path::{Path, PathBuf};
 
@@ -56,7 +56,7 @@ impl HaltFile {
         )
     }
 
-    /// Writes the proof durably.
+    /// Durably writes the proof of the fork.
     pub(super) fn write(&self, reason: &str, certificates: &[Certificate]) -> Result<()> {
         let encode = |certificate: &Certificate| {
             let mut writer = Encoder::new();

@@ -147,8 +147,8 @@ impl EngineHandle {
         is_so.then(|| too_few_vote(&shown.doubtful, &self.committee))
     }
 
-    /// Why the node is not ready: it refuses batches, or is not voting yet. A rolling restart or restore moves on to
-    /// the next node only once this returns `None`.
+    /// Why the node is not ready: either it refuses batches, or it is not voting yet. A rolling restart or restore
+    /// moves on to the next node only after this returns `None`.
     pub(crate) fn not_ready(&self) -> Option<String> {
         let is_alone = self.committee.topology().validators().nth(1).is_none();
         self.takes_no_batches().or_else(|| match self.status().duty {

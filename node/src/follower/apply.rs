@@ -81,7 +81,7 @@ impl Applier {
         let mut executed = Vec::new();
         let replayed =
             run.blocks().iter().try_for_each(|block| self.ledger.replay(block).map(|it| executed.push(it)));
-        // Write the certificates first, so that no crash leaves a block without its proof.
+        // Write the certificates first, so that a crash cannot leave a block without its proof.
         self.certificates.write(run)?;
         self.ledger.commit(&executed)?;
         for block in executed.iter().map(|executed| executed.block()) {

@@ -1,4 +1,4 @@
-//! Forwards client batches to a source, which verifies and admits them.
+//! Forwards batches from clients to a source node, which verifies and admits them.
 
 use std::sync::Arc;
 

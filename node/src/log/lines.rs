@@ -96,7 +96,7 @@ impl SharedQueue {
                 // The queue is empty now, so this message appears exactly where the dropped lines would have been.
                 tracing::error!(
                     lines = std::mem::take(&mut lost),
-                    "log lines were dropped: nobody read them"
+                    "log lines were dropped: the output was not being read"
                 );
             }
             is_taken = file.write_all(&piece.bytes).is_ok();
@@ -106,7 +106,7 @@ impl SharedQueue {
         }
     }
 
-    /// Waits for lines and takes all of them.
+    /// Waits until log lines are queued, then removes and returns all of them.
     fn next(&self) -> Piece {
         let mut queue = self.queue.lock();
         queue.is_writing = false;

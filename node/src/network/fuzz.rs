@@ -101,7 +101,7 @@ fn length() -> impl Strategy<Value = u32> {
     prop_oneof![0..40_u32, limit - 2..limit + 3, any::<u32>()]
 }
 
-/// Valid frames, followed by bytes that may not form a frame.
+/// Valid frames, followed by bytes that do not necessarily form a frame.
 fn stream() -> impl Strategy<Value = (Vec<Vec<u8>>, Vec<u8>)> {
     let bytes = |most| prop::collection::vec(any::<u8>(), 0..most);
     let claimed =

@@ -1,5 +1,5 @@
-//! The handshake at the start of a link, before any frame. The side that opens the stream sends its `ProcessId`, and
-//! the other side accepts or refuses that process.
+//! The handshake that starts a link, before any frame is sent. The side that opens the stream sends its `ProcessId`,
+//! and the other side accepts or refuses that process.
 
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use tokio::time::timeout;
@@ -33,7 +33,7 @@ pub(super) async fn ask<S: AsyncRead + AsyncWrite + Unpin>(
         stream.read_u8().await
     };
     let answer = timeout(SILENCE, asked).await.map_err(|_| StreamError::Silent)??;
-    Answer::of(answer).ok_or_else(|| StreamError::Junk(format!("invalid reply to our process id: {answer}")))
+    Answer::of(answer).ok_or_else(|| StreamError::Junk(format!("invalid reply ({answer}) to our process id")))
 }
 
 /// Reads the id of the peer's process.

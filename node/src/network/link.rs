@@ -33,8 +33,8 @@ pub(crate) trait Inbox: Send + Sync + 'static {
         frame: Bytes,
     ) -> impl Future<Output = Result<(), String>> + Send;
 
-    /// Reports that the peers in `by` are connected to another process that uses this node's keys. These peers
-    /// outnumber the validators that can be faulty, so the report is true and this process must stop.
+    /// Reports that the peers in `by` are connected to another process that uses this node's keys. There are too many
+    /// of these peers for all of them to be faulty, so the report is true and this process must stop.
     fn displaced(&self, by: &[ValidatorId]);
 }
 

@@ -174,7 +174,7 @@ impl Links {
         message.encode_frame(epoch).into()
     }
 
-    /// Queues a frame for validators.
+    /// Queues a frame to be sent to the validators in `to`.
     pub(crate) fn put(&self, to: Recipients, way: StreamKind, frame: &Bytes) {
         for LinkEntry { config, peer } in self.table.read().entries.values() {
             if config.place.is_some_and(|place| to == Recipients::Others || to == Recipients::One(place)) {

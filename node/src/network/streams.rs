@@ -24,7 +24,7 @@ pub(crate) enum StreamKind {
     Consensus,
     /// Responses that carry entries or runs of blocks. They can be several megabytes long.
     Blocks,
-    /// Batches from the sender's clients.
+    /// Batches that clients submitted to the sending node.
     Batches,
 }
 

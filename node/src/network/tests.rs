@@ -171,7 +171,8 @@ async fn the_reason_for_a_missing_link_is_reported(transport: Transport) {
     assert!(told.1.starts_with("no node answers at its address: "), "{told:?}");
     a.links_to(1).await;
     assert_eq!(a.links.states()[0].trouble, None);
-    // Node 2 dials this node, so the link comes up. Even so, this node keeps reporting the wrong address.
+    // Node 2 dials this node, so the link comes up. Even so, this node keeps reporting that its address for node 2 is
+    // wrong.
     let _c = town.start(2).await;
     a.links_to(2).await;
     let link = a.links.states().into_iter().find(|state| state.peer == place(2)).unwrap();
@@ -264,7 +265,7 @@ async fn a_port_in_use_is_reported_at_once(transport: Transport) {
     assert!(format!("{error:#}").contains(&town.addresses[0].to_string()), "{error:#}");
     // Two nodes cannot share a port either.
     let _other = town.start(1).await;
-    let error = open(town.config(1)).err().expect("opening another node's port should fail");
+    let error = open(town.config(1)).err().expect("listening on another node's port should fail");
     let expected = format!("listening on {}: Address already in use", town.addresses[1]);
     assert!(format!("{error:#}").starts_with(&expected), "{error:#}");
 }

@@ -14,7 +14,7 @@ const BURST: f64 = 4.0;
 /// How many bytes of a frame count as one unit of work. A unit is roughly the cost of verifying one signature, and each
 /// signature in a certificate takes up at least this many bytes.
 const UNIT_BYTES: usize = 72;
-/// The most units of work that a frame can be charged for its length. The only consensus frames that would exceed this
+/// A frame is charged by its length, up to this many units of work. The only consensus frames that would exceed this
 /// cap are proposals, which are long because of their batch ids, not their signatures.
 const FRAME_UNITS: usize = 64;
 

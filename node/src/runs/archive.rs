@@ -42,14 +42,15 @@ pub(crate) struct Archive {
     lineage: Lineage,
     /// The last block appended.
     cursor: Cursor,
-    /// All epochs up to and including that of the next block, except epoch 0.
+    /// The epochs from epoch 1 up to and including the next block's epoch.
     epochs: Vec<Epoch>,
     unfinished: Option<UnfinishedFile>,
     _lock: FileLock,
 }
 
 impl Archive {
-    /// Opens the archive, creating its folder if needed. An existing archive resumes after its last finished file.
+    /// Opens the archive, creating its folder if needed. If the archive exists, writing resumes after its last finished
+    /// file.
     pub(crate) fn open(folder: &Path, lineage: Lineage, block_0: BlockId) -> Result<Self> {
         std::fs::create_dir_all(folder).with_context(|| format!("creating {}", folder.display()))?;
         let lock = FileLock::take(&folder.join("archive.lock"))?;
@@ -70,7 +71,7 @@ impl Archive {
         self.epochs.last()
     }
 
-    /// Appends a run that starts right after the cursor. After an error, the archive must be dropped.
+    /// Appends a run that starts right after the cursor. After an error, the caller must drop `self`.
     pub(crate) fn append(&mut self, run: &VerifiedRun) -> Result<()> {
         let encoded = run.encoded().context("a run without receipts cannot be archived")?;
         let mut unfinished = self.unfinished.take().map_or_else(|| self.create_file(), Ok)?;

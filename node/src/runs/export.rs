@@ -13,7 +13,7 @@ use super::format::RunPrefix;
 use super::server::prepare;
 use crate::votes::finalization;
 
-/// The size at which a file is full.
+/// The size at which a file is considered full.
 const FILE_BYTES: usize = 64 << 20;
 
 /// Writes the blocks above `after` to one file, until the file is full or contains block `target`. Returns the file's

@@ -51,7 +51,7 @@ pub(super) struct RunFile {
 }
 
 impl RunFile {
-    /// Determines which blocks a file contains. Bodies are skipped, so damage in them is detected only during
+    /// Determines which blocks a file contains. Block bodies are skipped, so a damaged body is detected only during
     /// verification.
     pub(super) fn scan(path: PathBuf, name: RunFileName) -> Self {
         let first = name.first_height;

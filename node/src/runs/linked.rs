@@ -70,7 +70,8 @@ pub(crate) struct LinkedSource {
 struct LinkedState {
     awaited: Option<NetKey>,
     answer: Option<LinkAnswer>,
-    /// When each validator was last asked, plus any penalty. The validator with the earliest time is asked next.
+    /// For each validator, the time at which it was last asked, plus any penalty delay. The validator with the earliest
+    /// time is asked next.
     turns: BTreeMap<ValidatorId, Instant>,
     /// The head height that each validator reported in its last `NoRun` reply.
     heights: BTreeMap<ValidatorId, u64>,
@@ -99,8 +100,8 @@ impl LinkedSource {
         !self.links.reachable().is_empty()
     }
 
-    /// Asks the next validator for a run. Returns `None` if no link is up, or if the link goes down before the answer
-    /// arrives.
+    /// Requests a run from the next validator in turn. Returns `None` if no link is up, or if the link goes down before
+    /// the answer arrives.
     pub(super) fn ask(&self, from_height: u64) -> Result<Option<LinkAnswer>> {
         let mut state = self.state.lock();
         let next = self.links.reachable().into_iter().min_by_key(|(id, _)| state.turns.get(id).copied());

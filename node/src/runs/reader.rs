@@ -16,7 +16,7 @@ use crate::reason::reason;
 /// How long a source is used before the next one gets its turn. Without this limit, a slow source could hold the reader
 /// back.
 const TURN: Duration = Duration::from_secs(10);
-/// How long a failed source is skipped, provided that another node is available.
+/// How long to skip a source after it fails, provided that another node is available.
 const REST: Duration = Duration::from_secs(30);
 /// Minimum interval between the starts of two requests to the same source, if the first returned no blocks.
 const RETRY: Duration = Duration::from_millis(250);
@@ -32,7 +32,7 @@ pub(crate) struct Fetched {
 pub(crate) struct Delivery {
     /// `None` if the source has no newer blocks.
     pub(crate) run: Option<VerifiedRun>,
-    /// The height that the source claims to have.
+    /// The chain height that the source claims to have reached.
     pub(crate) height: Option<u64>,
     /// How far the source is behind the network, if it knows: the time since it was last known to be up to date.
     pub(crate) behind: Option<Duration>,
@@ -72,7 +72,7 @@ impl RunReader {
     }
 
     /// Creates a reader with `links` as its last source. Runs that arrive over links have no receipts, so the reader
-    /// cannot learn the next committee from them. It must therefore be replaced at each boundary.
+    /// cannot learn the next committee from them. The reader must therefore be replaced at each epoch boundary.
     pub(crate) fn with_links(
         sources: &[ChainSource],
         links: Option<Arc<LinkedSource>>,

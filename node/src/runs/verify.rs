@@ -73,7 +73,7 @@ impl VerifiedRun {
     }
 
     pub(crate) fn last(&self) -> &BlockHeader {
-        &self.blocks.last().expect("invariant: a verified run has a block").header
+        &self.blocks.last().expect("invariant: a verified run is never empty").header
     }
 
     /// Drops the blocks at or below the cursor, and checks that the remaining blocks directly follow it.
@@ -144,7 +144,7 @@ impl RunVerifier {
     }
 
     fn verify_blocks(&self, range: &BlockRange) -> Result<VerifiedRun> {
-        // Check finality first, so that bodies are decoded only if a quorum has signed for them.
+        // Check finality first, so that only the bodies of final blocks are decoded.
         let BlockRange { headers, bodies, certificate } = self.final_part(range)?;
         let blocks = headers.iter().zip(bodies).map(|(header, body)| {
             check_body(header, body).with_context(|| format!("invalid run: block {}", header.height))

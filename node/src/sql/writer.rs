@@ -18,7 +18,7 @@ use crate::thread::Joined;
 const COLLECT: Duration = Duration::from_millis(200);
 const RETRY: Duration = Duration::from_secs(1);
 
-/// The height of the SQL file, or the reason why the file cannot be used.
+/// The block height that the SQL file has reached, or the reason why the file cannot be used.
 pub(super) type SqlProgress = Result<u64, String>;
 
 enum WriterTask {
@@ -131,7 +131,7 @@ impl WriterState {
         };
         let has_more = file.step()?;
         if let Some(WriterTask::Reindex(answer)) = task {
-            // The operator may have disconnected.
+            // Ignore a send error: the operator may have disconnected.
             let _ = answer.send(file.reindex()?);
         }
         let reached = Ok(file.height());

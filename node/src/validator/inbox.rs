@@ -21,7 +21,8 @@ use crate::quota::PeerQuotas;
 use crate::role::RoleContext;
 use crate::runs::{FollowerFrame, LinkAnswer};
 
-/// If a peer's first frame of the next epoch arrives early, wait at most this long for this node to enter that epoch.
+/// If a peer's first frame for the next epoch arrives before this node has entered that epoch, the frame is held for at
+/// most this long.
 const EARLY: Duration = Duration::from_millis(500);
 /// Per-peer limits on the number and total size of messages queued for the driver.
 pub(crate) const WAITING_MESSAGES: usize = 256;

@@ -121,7 +121,8 @@ impl RunningRole for RunningValidator {
 
 impl Drop for RunningValidator {
     fn drop(&mut self) {
-        // Dropping `_supervisor` then joins the thread. Sending fails only if the thread has already ended.
+        // The thread is joined afterwards, when `_supervisor` is dropped. Sending fails only if the thread has already
+        // ended.
         let _ = self.wake.send(Wakeup::Stop);
     }
 }

@@ -26,8 +26,8 @@ pub(super) fn describe(evidence: &Evidence, epoch: u64, topology: &Topology) -> 
     }
 }
 
-/// For each machine that is still in the committee, returns the first evidence against it from earlier epochs, if any.
-/// Machines are identified by their net keys, so an offender cannot clear its record by rotating its vote key.
+/// For each machine that is still in the committee, returns the first piece of evidence against it from earlier epochs,
+/// if any. Machines are identified by their net keys, so an offender cannot clear its record by rotating its vote key.
 pub(super) fn earlier(role: &RoleContext, current: &Epoch) -> Result<Vec<Offender>, StoreError> {
     let mut offenders = BTreeMap::new();
     for record in LiveVotes(role.ledger.clone()).load()?.records {

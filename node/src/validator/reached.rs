@@ -11,7 +11,7 @@ use crate::home::Home;
 use crate::keys::write_line;
 use crate::text_file::read_text_file;
 
-/// Reads the recorded epoch. Returns 0 if there is none, or if it predates a rollback.
+/// Reads the recorded epoch. Returns 0 if there is no record, or if the record predates a rollback.
 pub(super) fn read(home: &Home, network_id: NetworkId) -> Result<u64> {
     let path = home.changed_committee_marker();
     if !path.exists() {

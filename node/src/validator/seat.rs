@@ -20,7 +20,7 @@ use crate::vote_keys::VoteKeys;
 #[derive(Clone)]
 pub(super) struct Departure {
     name: String,
-    /// The first epoch without this node.
+    /// The first epoch whose committee does not include this node.
     pub(super) epoch: Arc<Epoch>,
 }
 

@@ -42,7 +42,7 @@ pub(super) struct Supervisor {
     worker: Option<EpochWorker>,
 }
 
-/// The threads that add blocks. Dropping them syncs the ledger.
+/// The threads that add blocks to the ledger. Dropping them syncs the ledger to disk.
 enum EpochWorker {
     Engine(Engine),
     Follower { _threads: Follower },
@@ -231,7 +231,7 @@ impl EpochState {
         })
     }
 
-    /// Starts the engine if this node has a seat, otherwise a follower.
+    /// Starts the engine if this node has a seat. Otherwise starts a follower.
     fn begin(&self, context: &ValidatorContext, occasion: Occasion) -> Result<(EpochWorker, Arc<Term>)> {
         let ValidatorContext { role, home, .. } = context;
         let Epoch { number, topology, .. } = &*self.epoch;

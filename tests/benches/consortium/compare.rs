@@ -12,7 +12,7 @@ use tests::measure::{Calibration, Figures, Output, Shape, Summary, number_from_e
 
 /// The default number of runs of each build. `DGT_BENCH_RUNS` overrides it.
 const RUNS: u32 = 5;
-/// The default length of a measurement. `DGT_BENCH_SECONDS` overrides it.
+/// The default duration of a measurement. `DGT_BENCH_SECONDS` overrides it.
 const SECONDS: u32 = 15;
 /// The default number of accounts in each network. `DGT_BENCH_ACCOUNTS` overrides it.
 const ACCOUNTS: u32 = 20_000;

@@ -165,7 +165,7 @@ impl Full {
 }
 
 impl Kind {
-    /// The arguments for a closed-loop run. Its window is that of the peak measurement, multiplied by `times`.
+    /// The arguments for a closed-loop run. The in-flight limit is the peak measurement's limit multiplied by `times`.
     fn window(self, times: u32) -> String {
         let (_, in_flight) = IN_FLIGHT
             .into_iter()

@@ -51,7 +51,7 @@ fn main() {
     report("put rate, one node, relative to PostgreSQL", rate_of_one / postgres_rate, &Goal::AtLeast(0.35));
     report("put rate, 1x4, relative to PostgreSQL", rate_of_four / postgres_rate, &Goal::AtLeast(0.12));
     report(
-        "aggregate query time, relative to PostgreSQL",
+        "time of an aggregate query, relative to PostgreSQL",
         aggregate_ms[0] / postgres_ms[0],
         &Goal::AtMost(2.0),
     );

@@ -1,4 +1,4 @@
-//! Steady loads: how well the SQL thread keeps up, and how non-terminating queries affect commit latency.
+//! Measures, under steady load, how well the SQL thread keeps up and how non-terminating queries affect commit latency.
 
 use std::collections::VecDeque;
 use std::thread::{scope, sleep};

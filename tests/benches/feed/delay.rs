@@ -47,7 +47,7 @@ async fn watch_mirror(database: &str, commits: Receiver<(i64, Instant)>) -> Vec<
         .expect("invalid URI")
         .connect()
         .await
-        .expect("opening a connection");
+        .expect("cannot connect to the database");
     session.client.batch_execute("LISTEN ledger").await.expect("listening");
     let query = session.client.prepare("SELECT FROM ledger.blocks WHERE height = $1").await.expect("a query");
     let mut delays = Vec::new();

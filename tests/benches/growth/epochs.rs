@@ -95,7 +95,7 @@ fn pause_ms(network: &Testnet, epoch: &Value) -> u64 {
     network.wait_height(0, boundary.height + 1);
     let next = network.client(0).get(&format!("/dag?start={:#018x}&limit=1", boundary.height + 1));
     let time_ms = next["data"][0]["time_ms"].as_str().and_then(|text| text.parse::<u64>().ok());
-    time_ms.unwrap_or_else(|| panic!("no time in {next}")) - boundary.time_ms
+    time_ms.unwrap_or_else(|| panic!("no valid time_ms field in {next}")) - boundary.time_ms
 }
 
 /// Admits a new node. Measures the time from the moment the deciding vote is posted until a finalization contains the

@@ -6,7 +6,7 @@ use tests::measure::{Shape, Stand, number_from_env};
 
 use crate::{Growth, LOAD, accounts};
 
-/// The defaults of `DGT_MEMORY` and `DGT_CPUS` in a Compose project.
+/// The memory and CPU limits that a Compose project uses by default (`DGT_MEMORY` and `DGT_CPUS`).
 const LIMITS: Limits = Limits { memory_bytes: 4 << 30, processors: Some(1) };
 /// The default length of the chain, in transactions. `DGT_BENCH_TRANSACTIONS` overrides it.
 const TRANSACTIONS: u64 = 3_000_000;

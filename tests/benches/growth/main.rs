@@ -17,7 +17,7 @@ use clap::{Parser, ValueEnum};
 use ledger_types::signature::Curve;
 use tests::measure::{Calibration, Figures, Output, Shape, Stand, at_most, ceiling, number_from_env, words};
 
-/// The default number of accounts in every part except `accounts`. `DGT_BENCH_ACCOUNTS` overrides it.
+/// The default number of accounts in every part of the benchmark except `accounts`. `DGT_BENCH_ACCOUNTS` overrides it.
 const ACCOUNTS: u32 = 20_000;
 /// The numbers of accounts at which the benchmark's `accounts` part takes measurements.
 const SIZES: [u32; 2] = [100_000, 1_000_000];
@@ -30,7 +30,8 @@ const SHAPES: [(u16, u16); 5] = [(1, 1), (1, 2), (1, 4), (1, 8), (2, 4)];
 const PAYLOADS: [u32; 3] = [100, 1_000, 10_000];
 /// The load for all parts except `payloads`. It saturates every network in `SHAPES`.
 const LOAD: &str = "--batch-size 100 --window 64";
-/// The load for large payloads. Its window is smaller, because all batches in flight must fit into a node's pool.
+/// The load generator's options for large payloads. The window is smaller, because all batches in flight must fit into
+/// a node's pool.
 const LOAD_OF_LARGE: &str = "--batch-size 100 --window 32";
 
 #[derive(Debug, Parser)]
@@ -88,7 +89,7 @@ fn main() {
     }
 }
 
-/// The state shared by all parts.
+/// The state shared by all parts of the benchmark.
 struct Growth {
     output: Output,
     /// The number of ed25519 signatures that all CPU cores together verify per second.

@@ -11,9 +11,9 @@ mod patch;
 mod table;
 
 fn main() {
-    let source = Path::new(&env::var("CARGO_MANIFEST_DIR").expect("cargo should set it"))
+    let source = Path::new(&env::var("CARGO_MANIFEST_DIR").expect("CARGO_MANIFEST_DIR should be set"))
         .join("../../../consensus/src");
-    let target = PathBuf::from(env::var("OUT_DIR").expect("cargo should set it")).join("consensus");
+    let target = PathBuf::from(env::var("OUT_DIR").expect("OUT_DIR should be set")).join("consensus");
     println!("cargo::rerun-if-changed={}", source.display());
     println!("cargo::rerun-if-changed=src");
     println!("cargo::rerun-if-changed=build.rs");

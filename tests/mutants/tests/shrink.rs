@@ -8,7 +8,7 @@ const MUTANTS: [&str; 3] = ["restart-forgets-nullify", "quorum-2f-plus-1", "time
 /// The number of seeds to try. Each mutant must be exposed by at least one of them.
 const SEEDS: u64 = 50;
 
-/// The number of nodes, node faults, network cuts and faulty validators.
+/// Four counts: nodes, node faults, network cuts and faulty validators.
 fn size(scenario: &Scenario) -> [usize; 4] {
     [scenario.size(), scenario.mishaps.len(), scenario.network.cuts.len(), scenario.cast.len()]
 }

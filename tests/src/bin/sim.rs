@@ -13,7 +13,7 @@ use tests::byzantine::Casting;
 use tests::sim::{self, Family, Model, Scenario, Share, Summary, Verbosity};
 use tests::twins;
 
-/// The number of seeds between two saves of the state file.
+/// The state file is saved each time this many seeds have been run.
 const SEEDS_PER_SAVE: u64 = 200;
 
 /// Simulates networks of validators

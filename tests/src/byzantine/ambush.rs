@@ -32,8 +32,8 @@ pub(super) struct Ambush {
 
 impl Ambush {
     /// Sends a different block to each half of the nodes, plus only those votes that honest nodes must see before they
-    /// will vote. Returns the ambush and the second proposal. The caller must pass that proposal to the faces (the
-    /// honest cores that faulty validators run) that follow the second half.
+    /// will vote. Returns the ambush and the second proposal. The caller must pass that proposal to every face that
+    /// follows the second half. (A face is an honest core run by a faulty validator.)
     pub(super) fn lay(stage: &mut Stage<'_>, halves: Halves, propose: &Propose) -> (Self, Propose) {
         let second = rival(stage, propose);
         let both = [propose.candidate(), second.candidate()];

@@ -8,7 +8,7 @@ use ledger_types::certificate::{Certificate, CertificateVote, Certified};
 
 use super::Stage;
 
-/// The number of statements for which votes are kept.
+/// Votes are kept for at most this many statements.
 const KEPT: usize = 48;
 
 /// Votes, grouped by the statement that they would certify.

@@ -1,5 +1,5 @@
-//! Sends conflicting votes. Attacks V1, V3 and V4 (SPEC 3.5) and the lemmas that rely on them: a view notarizes at most
-//! one block (Lemma 2), and a finalized view is never nullified (Lemma 3).
+//! Sends conflicting votes. This attacks the rules V1, V3 and V4 (SPEC 3.5) and the lemmas that rely on them: a view
+//! notarizes at most one block (Lemma 2), and a finalized view is never nullified (Lemma 3).
 //!
 //! Half of the honest nodes receive the votes that an honest validator would send. The other half receive the opposite:
 //! NOTARIZE for another block, NULLIFY instead of FINALIZE, FINALIZE instead of NULLIFY. Sometimes one node receives

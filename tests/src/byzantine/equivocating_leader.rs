@@ -1,4 +1,5 @@
-//! Proposes two blocks in one view. Attacks V1 and Lemma 2 (SPEC 3.5 and 3.6): a view notarizes at most one block.
+//! Proposes two blocks in one view. This attacks V1 and Lemma 2 (SPEC 3.5 and 3.6): at most one block is notarized per
+//! view.
 //!
 //! In each view that it leads, it sends one block to one half of the honest nodes and another to the other half, and
 //! votes NOTARIZE and FINALIZE for both. In other views it is honest, so that it stays part of the network.

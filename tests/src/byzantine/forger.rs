@@ -56,7 +56,7 @@ impl Forger {
         stage.act("forged the leader's proposal");
     }
 
-    /// Usurps the next view if another validator leads it, by proposing a child of the newest proposal.
+    /// If another validator leads the next view, usurps that view by proposing a child of the newest proposal.
     fn usurp(stage: &mut Stage<'_>, propose: &Propose) {
         let header = &propose.header;
         let Some(view) = header.view.checked_add(1) else { return };

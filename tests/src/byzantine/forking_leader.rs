@@ -144,7 +144,7 @@ fn older(face: &Face, right: &Propose, steps: u64) -> Option<BlockHeader> {
     (parent.id() != right.header.parent).then(|| parent.clone())
 }
 
-/// Builds a proposal for the same view on another parent.
+/// Builds a proposal for the same view as `right`, but with a different parent.
 fn on_parent(stage: &Stage<'_>, face: &Face, right: &Propose, parent: &BlockHeader) -> Propose {
     let id = parent.id();
     let time_ms = right.header.time_ms.max(parent.time_ms.saturating_add(1));

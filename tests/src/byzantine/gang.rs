@@ -1,4 +1,4 @@
-//! Helpers that let several faulty validators propose and vote for two histories at once.
+//! Helpers that let several faulty validators propose and vote on two conflicting chains at once.
 
 use consensus::{Message, Propose};
 use ledger_types::certificate::{Candidate, Statement};

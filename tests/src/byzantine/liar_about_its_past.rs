@@ -1,5 +1,5 @@
-//! Gives false answers to the rollback guard (SPEC 3.10). Despite them, a node with lost vote history must not vote too
-//! early, and a node with complete history must eventually be allowed to vote.
+//! Gives false answers to the rollback guard (SPEC 3.10). Despite these answers, a node with lost vote history must not
+//! vote too early, and a node with complete history must eventually be allowed to vote.
 //!
 //! It answers GUARD_REQUESTs with a mark (the highest view in which it claims to have signed) that is too high or too
 //! low, with a random guard state (`standing`), and with old certificates and votes. A node that asks again gets a

@@ -46,7 +46,7 @@ impl LiarInSync {
                 Some(rival(stage, right))
             }
             _ => {
-                stage.act("answered with another proposal");
+                stage.act("answered with the wrong proposal");
                 newest.cloned()
             }
         };

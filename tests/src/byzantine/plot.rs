@@ -112,7 +112,8 @@ impl Plot {
                 (best, worth) = (other, other_worth);
             }
         }
-        // Evict the lowest turn. Turns come roughly in order, so it is the least likely to be needed again.
+        // Evict the entry with the lowest turn number. Turns come roughly in order, so that entry is the least likely
+        // to be needed again.
         if self.known.len() >= KEPT {
             self.known.pop_first();
         }

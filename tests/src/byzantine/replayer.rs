@@ -43,8 +43,8 @@ impl Replayer {
         }
     }
 
-    /// Sends votes for this block from all validators, individually or as a certificate. The votes are signed for
-    /// another network, epoch or committee.
+    /// Sends a vote for this block in the name of every validator, either individually or as a certificate. The votes
+    /// are signed for another network, epoch or committee.
     fn show_elsewhere(&mut self, stage: &mut Stage<'_>, candidate: Candidate) {
         if self.elsewhere.is_empty() {
             self.elsewhere = committees(stage);

@@ -1,6 +1,6 @@
-//! Withholds all messages, some kinds of messages, or messages to some peers. Attacks liveness: quorums, leader changes
-//! and requests must work with any `f` validators missing, and a certificate that reached only some nodes must
-//! eventually reach all of them (SPEC 3.5).
+//! Withholds all messages, some kinds of messages, or messages to some peers. This is an attack on liveness: quorums,
+//! leader changes and requests must work with any `f` validators missing, and a certificate that reached only some
+//! nodes must eventually reach all of them (SPEC 3.5).
 
 use std::collections::BTreeSet;
 

@@ -47,7 +47,7 @@ impl SplitBrain {
         self.plot.halves_of_turn(stage, stage.now_ms / TURN_MS)
     }
 
-    /// Sends the messages of a face.
+    /// Sends the messages of one face (one of the two honest cores).
     fn speak(&mut self, stage: &mut Stage<'_>, faces: &mut [Face; 2], face: usize, words: Vec<Word>) {
         let halves = self.halves(stage);
         for word in words {
@@ -100,7 +100,8 @@ impl SplitBrain {
             let voters = stage.liars;
             stage.send(halves.half(face), &message);
             support(stage, halves.half(face), propose.candidate(), voters);
-            // The other half may accept the block, so the faces that follow that half must also learn of the block.
+            // The other half of the nodes may accept the block, so the honest cores (faces) that follow that half must
+            // also learn of the block.
             tell_accomplices(stage, other, Recipients::Others, &message);
             faces[other].hear(stage, stage.own, message);
             stage.act("proposed to one half");

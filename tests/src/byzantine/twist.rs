@@ -22,7 +22,7 @@ pub(super) trait Twist {
     fn on_time(&mut self, _stage: &mut Stage<'_>, _face: &Face) {}
 }
 
-/// A character made of a [`Twist`] and an honest core. The core is created at the first message or tick.
+/// A [`Character`] that combines a [`Twist`] with an honest core. The core is created at the first message or tick.
 pub(super) struct Twisted<T> {
     twist: T,
     face: Option<Face>,

@@ -44,7 +44,7 @@ pub fn dec_payload(input: &[u8]) -> bool {
     true
 }
 
-/// Valid payloads: those of the legacy client from the test vectors, followed by those from [`commands`].
+/// Valid payloads: the legacy client's payloads from the test vectors, followed by the payloads from [`commands`].
 pub(super) fn seeds() -> Vec<Vec<u8>> {
     let vectors: Value = serde_json::from_str(include_str!("../../vectors/dec.json")).expect("valid JSON");
     let steps = (0..2).filter_map(|scenario| vectors["scenarios"][scenario]["steps"].as_array()).flatten();

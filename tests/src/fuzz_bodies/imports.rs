@@ -1,4 +1,4 @@
-//! Fuzz bodies for the files that `dgt container import` reads.
+//! The bodies of the fuzz targets for the files that `dgt container import` reads.
 
 use std::io::Cursor;
 

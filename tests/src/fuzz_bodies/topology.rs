@@ -1,4 +1,4 @@
-//! The bodies of the fuzz targets for committee changes, and valid inputs for those targets.
+//! Implements the fuzz targets for committee changes, and provides valid inputs for them.
 
 use std::sync::LazyLock;
 

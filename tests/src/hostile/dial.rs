@@ -1,4 +1,4 @@
-//! Connects to a node from any loopback address and performs the handshake, or only its first steps.
+//! Connects to a node from any loopback address, and performs all or part of the handshake.
 
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};

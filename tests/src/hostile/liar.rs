@@ -35,7 +35,7 @@ const LIFE: Duration = Duration::from_secs(1);
 const RETRY: Duration = Duration::from_millis(50);
 /// The capacity of the inbound message queue and of each outbound one.
 const WAITING: usize = 4_096;
-/// The LMDB map size of the temporary ledger that creates block 0.
+/// The LMDB map size of the temporary ledger that is used to create block 0.
 const MAP_BYTES: usize = 1 << 28;
 
 /// A node under attack.

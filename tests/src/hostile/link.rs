@@ -1,4 +1,4 @@
-//! Links to a node in the same way as a real peer does: with libp2p's Yamux, three streams in each direction, and
+//! Establishes a link to a node just as a real peer does: with libp2p's Yamux, three streams in each direction, and
 //! framed messages.
 
 use std::collections::VecDeque;
@@ -31,7 +31,7 @@ pub const BATCHES: &str = "/dgt/batches/1";
 const WELCOME: u8 = 1;
 /// The capacity of the queue of received frames. Frames are dropped while the queue is full.
 const HEARD: usize = 4_096;
-/// The size limit of a frame.
+/// The maximum size of a frame.
 const FRAME_BYTES: usize = consensus::message::MESSAGE_BYTES;
 
 pub type Stream = Compat<yamux::Stream>;
@@ -193,7 +193,7 @@ async fn listen(mut opened: mpsc::Receiver<yamux::Stream>, tell: mpsc::Sender<By
     }
 }
 
-/// Reads a stream opened by the node until the stream ends.
+/// Reads to the end of a stream that the node opened.
 async fn read(mut stream: Stream, tell: mpsc::Sender<Bytes>, ears: Ears) -> io::Result<()> {
     if dial::accept(&mut stream).await? == CONSENSUS {
         stream.read_exact(&mut [0; 16]).await?;

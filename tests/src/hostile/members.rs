@@ -172,7 +172,7 @@ impl Attacker {
             0 => ways.blocks.write_all(&u32::MAX.to_be_bytes()).await?,
             1 => {
                 ways.consensus
-                    .write_all(&u32::try_from(LARGE).expect("the length fits in u32").to_be_bytes())
+                    .write_all(&u32::try_from(LARGE).expect("the length should fit in u32").to_be_bytes())
                     .await?;
                 for _ in 0..100 {
                     ways.consensus.write_all(&[0]).await?;

@@ -55,8 +55,8 @@ pub(super) async fn walk(
     }
 }
 
-/// Counts a block's transactions. Each transaction found in `own` is removed from that set, so a duplicate counts as
-/// foreign.
+/// Counts a block's transactions as own or foreign. Each transaction found in `own` is removed from that set, so a
+/// duplicate counts as foreign.
 fn count(block: &Block, own: &mut BTreeSet<TransactionId>) -> Counted {
     let mut counted = Counted { id: block.id, own: 0, foreign: 0 };
     for id in block.batches.iter().flat_map(|batch| &batch.header.transaction_ids) {
@@ -74,8 +74,8 @@ impl Walk {
         sum(&self.0)
     }
 
-    /// Sums the counts of the blocks from `from` (exclusive) to `to` (inclusive). Both must be in this walk, except
-    /// that `from` may be the parent of the walk's oldest block.
+    /// Sums the counts of the blocks from `from` (exclusive) to `to` (inclusive). Both must be among the blocks that
+    /// this walk visited, except that `from` may be the parent of the oldest one.
     pub(super) fn between(&self, from: &BlockId, to: &BlockId) -> Count {
         let older_than = |id: &BlockId| self.0.iter().position(|it| it.id == *id).unwrap_or(self.0.len());
         sum(self.0.get(older_than(to)..older_than(from)).unwrap_or_default())

@@ -16,7 +16,7 @@ use super::node::{Node, Word};
 
 /// The number of concurrent requests.
 const QUESTIONS: usize = 16;
-/// The number of batches per request: the maximum that a node allows.
+/// The number of batch ids per status request, which is the maximum that a node allows.
 const IDS_PER_QUESTION: usize = 1_000;
 /// The pause before polling again for batches that the node does not know yet.
 const UNKNOWN_PAUSE: Duration = Duration::from_millis(2);
@@ -30,7 +30,7 @@ pub(super) struct Decision {
     pub(super) rejection: Option<String>,
 }
 
-/// A batch whose decision is awaited. Errors are passed as text, because one error may go to many receivers.
+/// A batch that is awaiting a decision. Errors are passed as text, because one error may go to many receivers.
 struct Awaited {
     id: BatchId,
     reply: oneshot::Sender<Result<Decision, String>>,

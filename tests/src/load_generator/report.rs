@@ -1,4 +1,4 @@
-//! The report of a run.
+//! The load generator's report of its results.
 
 use std::fmt::{self, Display, Formatter};
 use std::time::Duration;
@@ -63,9 +63,9 @@ pub struct Latency {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WholeRun {
     pub posted: u64,
-    /// The run's own transactions on the chain.
+    /// Transactions of this run that were committed.
     pub committed: u64,
-    /// Transactions of rejected batches.
+    /// Transactions whose batches were rejected.
     pub rejected: u64,
     /// Transactions whose batches were still undecided when the run ended.
     pub undecided: u64,

@@ -242,6 +242,9 @@ mod tests {
         let none = "--batch-size 50 --accounts 1000";
         let third = "--batch-size 50 --accounts 1000 --hot-share 33";
         assert!(most(payloads(none)) < 20, "no account should be hot");
-        assert!((250..420).contains(&most(payloads(third))), "the hot account should get about a third");
+        assert!(
+            (250..420).contains(&most(payloads(third))),
+            "the hot account should get about a third of the load"
+        );
     }
 }

@@ -34,7 +34,8 @@ pub(super) struct ChainFiles {
 }
 
 impl ChainFiles {
-    /// Opens a node's files for appending generated blocks. The node's chain must consist of exactly `blocks`.
+    /// Opens a node's files so that generated blocks can be appended. The node's chain must consist of exactly
+    /// `blocks`.
     pub(super) fn open(directory: &Path, blocks: &[Block; 2], changes: Changes) -> Result<Self> {
         let mut files = Self {
             directory: directory.to_owned(),

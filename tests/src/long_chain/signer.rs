@@ -9,8 +9,8 @@ const TEST_KEY: u64 = 0x7e57;
 
 pub(super) struct CheapSigner {
     pub(super) public_key: [u8; 32],
-    /// The first half of the signature (R) for the nonces 1, 2, and so on. Signatures also serve as ids, so varying the
-    /// nonce spreads the ids across the store's index.
+    /// The first half (R) of a signature, for each of the nonces 1, 2, and so on. Signatures also serve as ids, so
+    /// varying the nonce spreads the ids across the store's index.
     commitments: Vec<[u8; 32]>,
 }
 

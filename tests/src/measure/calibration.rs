@@ -139,7 +139,7 @@ fn on_all_cores(work: &(dyn Fn() + Sync)) -> f64 {
     let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
     std::thread::scope(|scope| {
         let cores: Vec<_> = (0..cores).map(|_| scope.spawn(|| per_second(SPAN, work))).collect();
-        cores.into_iter().map(|core| core.join().expect("a verifying thread should not panic")).sum()
+        cores.into_iter().map(|core| core.join().expect("a calibration thread should not panic")).sum()
     })
 }
 
@@ -159,7 +159,7 @@ fn fdatasync_ms(folder: &Path) -> f64 {
     let mut file =
         std::fs::File::create(folder.join("calibration")).expect("cannot create the calibration file");
     let mut sync = || {
-        file.write_all(&[1; 4_096]).expect("writing test data");
+        file.write_all(&[1; 4_096]).expect("cannot write to the calibration file");
         let start = Instant::now();
         file.sync_data().expect("syncing the file");
         start.elapsed().as_secs_f64() * 1e3

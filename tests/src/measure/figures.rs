@@ -90,7 +90,7 @@ impl Summary {
         names.filter_map(|name| Some((name.as_str(), self.figures.get(name)?)))
     }
 
-    /// The components (figures named `NAME/PART`), each as (`NAME`, `PART`, values).
+    /// The figures that are components of another figure (named `NAME/PART`), each as (`NAME`, `PART`, values).
     fn parts(&self) -> impl Iterator<Item = (&str, &str, &Spread)> {
         self.figures.iter().filter_map(|(name, spread)| {
             let (whole, part) = name.split_once('/')?;

@@ -61,7 +61,7 @@ impl FromStr for Shape {
     }
 }
 
-/// A running network with accounts.
+/// A running network to measure. Keeps count of the accounts that were created on it.
 pub struct Stand {
     network: Testnet,
     accounts: u32,
@@ -183,8 +183,8 @@ impl Stand {
     }
 }
 
-/// The number of transactions to sign in advance for a closed-loop run. It covers those committed during the run and
-/// those still in flight at the end, but is capped by the memory limit.
+/// The number of transactions to sign in advance for a closed-loop run: those that will be committed during the run,
+/// plus those still in flight at the end. The number is capped by the memory limit.
 fn supply(options: &Options, per_second: f64) -> u64 {
     let in_flight = f64::from(options.window.unwrap_or(1)) * f64::from(options.batch_size);
     let needed = per_second * f64::from(options.warm_up + options.seconds) + in_flight;

@@ -15,7 +15,7 @@ pub struct Gauge {
     pids: Vec<i32>,
     files: Vec<PathBuf>,
     clients: Vec<Client>,
-    /// The path of the kernel's statistics file for the disk that holds the nodes' data. The file may not exist.
+    /// The path of the kernel's statistics file for the disk that holds the nodes' data. The file might not exist.
     disk: PathBuf,
 }
 
@@ -65,7 +65,7 @@ impl Gauge {
         Usage { cpu, dirtied, written, on_disk, frames, frame_bytes }
     }
 
-    /// The highest peak memory use among the nodes, in bytes. Each node's peak covers the time since it started.
+    /// The largest of the nodes' peak memory figures, in bytes. Each peak is measured since that node started.
     pub fn peak_memory(&self) -> f64 {
         self.pids.iter().map(|pid| memory::of(*pid).peak).max().unwrap_or_default() as f64
     }
@@ -99,7 +99,7 @@ fn metric(text: &str, name: &str) -> f64 {
 
 /// The path of the kernel's statistics file for the disk that holds a folder.
 fn disk(folder: &Path) -> PathBuf {
-    let device = std::fs::metadata(folder).expect("a folder").st_dev();
+    let device = std::fs::metadata(folder).expect("reading the folder's metadata").st_dev();
     let major = rustix::fs::major(device);
     let minor = rustix::fs::minor(device);
     format!("/sys/dev/block/{major}:{minor}/stat").into()

@@ -10,7 +10,7 @@ use super::scenario::Mishap;
 use super::shell::{Process, Shell};
 
 impl Common {
-    /// Called when the first node commits a boundary.
+    /// Called the first time that any node commits a given boundary.
     pub(super) fn end_epoch(&mut self, boundary: &BlockHeader, certificate: Option<&Certificate>) {
         let epoch = boundary.next_epoch();
         self.recorder.tell(|| format!("epoch {epoch} begins after block {}", boundary.height));
@@ -49,8 +49,8 @@ impl Shell {
         }
     }
 
-    /// Injects any fault that is planned right after `step` of the transition from `epoch` to the next. Returns whether
-    /// the process has stopped.
+    /// Injects a fault if one is scheduled to follow `step` in the transition from `epoch` to the next epoch. Returns
+    /// whether the process has stopped.
     pub(super) fn crashes_after(&mut self, common: &mut Common, epoch: u64, step: Step) -> bool {
         if self.process != Process::Crossing || common.late_batch.is_some() {
             return false;

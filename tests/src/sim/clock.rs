@@ -13,7 +13,7 @@ pub struct ClockPlan {
     pub monotonic_start_ms: u64,
     /// How much faster than true time the monotonic clock runs, in parts per million. May be negative.
     pub rate_ppm: i64,
-    /// The wall clock's error at the beginning.
+    /// The wall clock's error at the start of the simulation.
     pub skew_ms: i64,
     /// Jumps of the wall clock, as pairs of (time of the jump, clock error after the jump).
     pub jumps: Vec<(u64, i64)>,

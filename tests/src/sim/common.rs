@@ -34,11 +34,11 @@ pub(super) struct Era {
     pub(super) first: BlockHeader,
     /// The block that the epoch's first proposal builds on: `first`, or the origin after a rollback.
     pub(super) base: BlockHeader,
-    /// The planned change that ends the epoch.
+    /// The planned committee change that ends the epoch.
     pub(super) handover: Option<Handover>,
     /// The nodes that are READY for that change, one bit per node.
     pub(super) ready: u64,
-    /// Whether enough nodes have declared READY, so that leaders may propose the change.
+    /// Whether enough nodes have declared READY for leaders to propose the change.
     pub(super) is_ending: bool,
 }
 
@@ -135,7 +135,7 @@ impl Common {
     }
 
     /// Restarts the liveness check. Views are counted from the highest view ever entered. The nodes' current views
-    /// would not do, because a node may be down right now.
+    /// cannot be used, because a node may be down right now.
     pub(super) fn await_progress(&mut self) {
         (self.progress, self.waits_from) = (None, self.oracle.entered());
     }

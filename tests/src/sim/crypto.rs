@@ -51,7 +51,7 @@ impl Signatures {
 
 fn private_key(index: usize) -> PrivateKey {
     PrivateKey::from_bytes(Curve::Ed25519, mixing::digest(index as u64, b"ed25519 vote key"))
-        .expect("any 32 bytes are an ed25519 key")
+        .expect("any 32 bytes should be a valid ed25519 private key")
 }
 
 #[derive(Clone, Debug)]

@@ -119,7 +119,7 @@ pub(super) enum Return {
     BesideItsKeys,
     /// Restored on a new machine that has the keys but not `vote-generation`.
     Elsewhere,
-    /// Restored as a snapshot of the whole machine, including `vote-generation`. The node cannot detect this at
+    /// The whole machine is restored from a snapshot, including `vote-generation`. The node cannot detect this at
     /// startup.
     Snapshot,
     /// Only the vote store is restored, on the same machine.
@@ -217,13 +217,14 @@ impl Disk {
         self.head().header.next_epoch()
     }
 
-    /// The epoch computed from the synced blocks only. A power loss cannot send the node back to an earlier epoch.
+    /// The epoch computed from the synced blocks only. A power loss cannot send the node back to an epoch before this
+    /// one.
     pub(super) fn durable_epoch(&self) -> u64 {
         self.chain[self.synced - 1].header.next_epoch()
     }
 
-    /// Looks up the finalization that proves the block at `height` final. It may certify a descendant, so the height of
-    /// the certified block is returned with it.
+    /// Looks up the finalization that proves that the block at `height` is final. The finalization may be for a
+    /// descendant, so the height of the certified block is returned with it.
     fn finalization(&self, height: u64) -> Option<(u64, Certificate)> {
         let Record::FinalizedAt { certificate, .. } = self.store.record(RecordKey::FinalizedAt { height })?
         else {

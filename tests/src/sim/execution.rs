@@ -17,7 +17,7 @@ pub const BLOCK_BATCHES: usize = 4;
 /// numbers.
 pub const FIRST_CHANGE: u64 = 1 << 40;
 
-/// A committee change. The block that contains `batch` is a boundary.
+/// A committee change. The block that contains `batch` is the last block of its epoch.
 #[derive(Clone, Copy, Debug)]
 pub struct Handover {
     pub batch: u64,
@@ -79,8 +79,8 @@ pub struct Order {
     pub time_ms: u64,
 }
 
-/// Builds a block for a committee. Does not check whether the parent already ended the committee's epoch: the core must
-/// reject such a block.
+/// Builds a block for a committee, even if the parent block already ended that committee's epoch. It is the core's job
+/// to reject such a block.
 pub fn build(
     committee: &Committee,
     handover: Option<Handover>,

@@ -45,7 +45,7 @@ pub struct Family {
     /// Fixed cluster sizes. They must be compatible with the fault model.
     pub shape: Option<Vec<usize>>,
     pub model: Option<Model>,
-    /// The exact number of faulty validators. By default the model determines it.
+    /// The exact number of faulty validators. If `None`, `model` determines the number.
     pub liars: Option<usize>,
     /// The characters (behaviours) that faulty validators may be given. By default, all are allowed.
     pub castings: Option<Vec<Casting>>,
@@ -60,7 +60,7 @@ pub struct Family {
     pub clocks: Share,
     /// Faults in which a node's files are replaced by old copies, in a way that the node can detect at its next start.
     pub restores: Share,
-    /// Rollbacks of a whole machine, which the node cannot detect at startup. Such a node counts as faulty.
+    /// Rollbacks of a whole machine. A node cannot detect such a rollback at startup, and counts as faulty after it.
     pub rollbacks: Share,
     /// Fixed sequences of faults in an idle network: see [`super::Drill`].
     pub drills: Share,
@@ -70,7 +70,7 @@ pub struct Family {
 }
 
 impl Family {
-    /// A scenario family with no faults and no faulty validators.
+    /// A scenario family with no injected faults and no faulty validators.
     #[must_use]
     pub fn calm() -> Self {
         let never = Share::Never;

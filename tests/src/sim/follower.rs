@@ -1,4 +1,4 @@
-//! Copies final blocks without a core, as newcomers and removed validators do.
+//! Simulates a node that runs no core and only copies final blocks, as newcomers and removed validators do.
 
 use consensus::message::BlockRange;
 use consensus::store::{Operator, begin};

@@ -23,8 +23,8 @@ pub(super) struct Liar {
     casting: Casting,
     /// The node's committed head when it became faulty. `None` after a rollback.
     head: Option<BlockHeader>,
-    /// The faulty behaviour (a [`Character`]) for each epoch in which the node has a seat. Those of earlier epochs keep
-    /// responding to lagging nodes.
+    /// The faulty behaviour (a [`Character`]) for each epoch in which the node has a seat. The characters of earlier
+    /// epochs keep responding to lagging nodes.
     characters: BTreeMap<u64, Box<dyn Character>>,
     random: Random,
 }
@@ -42,8 +42,8 @@ impl Liar {
     }
 
     pub(super) fn on_message(&mut self, common: &mut Common, from: usize, bytes: &Bytes) {
-        // A `Character` (a faulty behaviour) handles only one epoch, so its messages, in and out, carry no epoch
-        // number.
+        // A `Character` (a faulty behaviour) handles only one epoch, so the messages that it sends and receives carry
+        // no epoch number.
         let (epoch, message) = match open_frame(bytes) {
             Some((epoch, rest)) => (epoch, [&[1], rest].concat().into()),
             None => (common.epoch(), bytes.clone()),

@@ -89,8 +89,8 @@ impl Shell {
         }
         self.disk.restore(copy, to);
         // The operator must declare the node restored if the node would otherwise mistake the old vote store for the
-        // current one (SPEC 3.14). That happens when `vote-generation` is missing, and either the store contains only
-        // an incarnation or the node had no peers when the copy was made.
+        // current one (SPEC 3.14). That happens when `vote-generation` is missing, and either the store contains
+        // nothing but its incarnation record or the node had no peers when the copy was made.
         let looks_new = self.disk.store.live() <= 1 || !self.has_peers(common);
         if common.scenario.has_changes() && self.disk.file.is_none() && looks_new {
             self.operator = Operator::Restored;

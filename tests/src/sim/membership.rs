@@ -48,7 +48,7 @@ pub enum Moment {
     Ready,
     /// A boundary was proposed.
     Proposed,
-    /// The boundary has just been committed for the first time, by any node.
+    /// The first node to commit the boundary has just done so.
     Final,
     /// The targeted node has completed the given step of its switch to the next epoch (SPEC 3.16 E4).
     Step(Step),

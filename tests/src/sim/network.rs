@@ -47,17 +47,17 @@ pub struct NetworkPlan {
     pub loss_permille: u64,
     /// The share of messages that arrive twice, per mille. Applies in all phases.
     pub duplicate_permille: u64,
-    /// Delays during the faulty phase.
+    /// The message delay during the faulty phase.
     pub bad: Delay,
     /// The delay that applies before and after the faulty phase.
     pub calm: Delay,
     /// The start of the faulty phase. The phase ends at the same time as all other faults of the scenario.
     pub begin_ms: u64,
-    /// Partitions. None lasts past the end of the faulty phase.
+    /// The network partitions. All of them heal by the end of the faulty phase.
     pub cuts: Vec<Cut>,
 }
 
-/// The outcome of sending one message, with arrival times.
+/// The outcome of sending one message, including when each copy of it arrives.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Fate {
     Arrives(u64),

@@ -40,7 +40,7 @@ pub struct Outcome {
     /// The number of views from the end of the faults to the first block that contains a late batch. A batch is late if
     /// it was submitted after the faults ended.
     pub views_to_progress: Option<u64>,
-    /// Milliseconds from the end of the faults until any node commits a late batch.
+    /// Milliseconds from the end of the faults until any node commits a batch that was submitted after they ended.
     pub progress_ms: Option<u64>,
     pub counters: Counters,
     pub acts: Acts,

@@ -24,7 +24,7 @@ pub(super) enum Assembled {
 pub(super) struct Pool {
     /// Pending batches, with the monotonic time of their arrival.
     pending: BTreeMap<u64, u64>,
-    /// Batches whose content this node knows and can use to assemble blocks.
+    /// The batches whose content this node has, so that it can use them to assemble blocks.
     known: BTreeSet<u64>,
     committed: BTreeSet<u64>,
     /// The committed head and the blocks executed on top of it.

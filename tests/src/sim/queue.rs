@@ -11,7 +11,7 @@ use super::membership::Harm;
 pub(super) enum Event {
     /// A message arrives.
     Deliver { from: usize, to: usize, bytes: Bytes },
-    /// A batch arrives from a client or a peer's pool.
+    /// A batch arrives from a client or from a peer's pool.
     Batch { to: usize, batch: u64, is_forwarded: bool },
     /// A node's execution thread completes the task at the front of its queue.
     Execute { node: usize, life: u64 },
@@ -29,7 +29,7 @@ pub(super) enum Event {
     Start { node: usize, life: u64 },
     /// The operator restarts a node that runs as an observer.
     Operator { node: usize, life: u64 },
-    /// A node becomes faulty. `index` refers to `Scenario::cast`.
+    /// A node becomes faulty. `index` is the position of its entry in `Scenario::cast`.
     Turn { index: usize },
     /// A client submits the next batch.
     Submit,

@@ -57,7 +57,7 @@ impl Roster {
         self.seats().map(|(_, seat)| seat).find(|seat| seat.node == node)
     }
 
-    /// The validators, one bit per node.
+    /// A bit mask of the nodes that are validators.
     pub(super) fn nodes(&self) -> u64 {
         self.seats().fold(0, |set, (_, seat)| set | 1 << seat.node)
     }

@@ -1,4 +1,4 @@
-//! Simulates many seeds in parallel. Each simulation runs on a single thread.
+//! Runs simulations for many seeds in parallel. Each simulation runs on a single thread.
 
 use std::ops::Range;
 use std::sync::atomic::{AtomicU64, Ordering};

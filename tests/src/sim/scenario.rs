@@ -16,7 +16,7 @@ use crate::byzantine::Casting;
 pub enum Model {
     /// No faulty validators.
     Honest,
-    /// At most `f(N)` of all `N` nodes are faulty, in any clusters.
+    /// At most `f(N)` of all `N` nodes are faulty, regardless of which clusters they are in.
     M1,
     /// At most `f(C)` of the `C` clusters are entirely faulty. Every other cluster has at most `f(n)` faulty nodes,
     /// where `n` is its size.
@@ -105,7 +105,7 @@ pub enum Trouble {
     /// The next sync fails, and its data may or may not be written. The process stops.
     SyncFails,
     /// One bit flips in a stored record, then the machine loses power. On startup the node detects the damage. It signs
-    /// nothing until its operator restarts it and declares it restored.
+    /// nothing until its operator restarts it and declares that its vote store was restored.
     BitFlips,
     /// The node's files are copied while it runs.
     Copied,
@@ -121,7 +121,7 @@ pub enum Trouble {
     /// Only the block store is restored from the copy.
     BlocksRestored,
     /// The copy is restored together with `vote-generation`. The node cannot detect this at startup, so it counts as
-    /// faulty from now on, except in a drill.
+    /// faulty from now on, except in a drill (a fixed sequence of faults).
     MachineRolledBack,
     /// `vote-generation` is lost and the process is killed. The vote history stays complete.
     FileLost,
@@ -133,7 +133,7 @@ pub enum Trouble {
 pub struct Slowness {
     /// The maximum duration of a normal (not slow) vote store sync.
     pub sync_ms: u64,
-    /// The share of slow syncs and executions, per mille.
+    /// The share of syncs and executions that are slow, per mille.
     pub slow_permille: u64,
     /// The maximum duration of a slow sync or execution.
     pub slow_sync_ms: u64,
@@ -149,7 +149,7 @@ pub struct Slowness {
 pub struct Load {
     /// The number of batches submitted before the faults end.
     pub batches: u64,
-    /// The longest time between two batches.
+    /// The maximum interval between two consecutive batches.
     pub every_ms: u64,
     /// The share of nodes, in thousandths, that receive each batch directly from the client.
     pub reach_permille: u64,

@@ -305,8 +305,8 @@ impl Shell {
         self.check_size(common);
     }
 
-    /// Checks that the vote store stays bounded. It may keep a few live records per view since the last finalized view,
-    /// and a few per block that is not durable yet.
+    /// Checks that the vote store's size stays bounded. The store may keep a few live records for each view since the
+    /// last finalized view, and a few for each block that is not durable yet.
     fn check_size(&self, common: &mut Common) {
         let Some(status) = self.core.as_ref().map(Core::status) else { return };
         // Skip the check while writes are in flight, because they may delete records. Also skip it if the fault bounds

@@ -45,14 +45,14 @@ const SIMPLER: [fn(&mut Scenario); 5] = [
     |it| it.load = Load { reach_permille: 1_000, is_gossiped: true, ..it.load },
 ];
 
-/// The smallest failing scenario found within the run limit.
+/// The smallest failing scenario found within the allowed number of runs.
 #[derive(Clone, Debug)]
 pub struct Shrunk {
     /// The seed of the scenario that was shrunk.
     pub seed: u64,
     pub scenario: Scenario,
     pub violation: Violation,
-    /// The number of runs that shrinking took.
+    /// The number of simulation runs used to shrink the scenario.
     pub runs: u64,
 }
 

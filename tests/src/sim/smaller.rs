@@ -13,7 +13,8 @@ impl Scenario {
         self.network.begin_ms = self.network.begin_ms.min(end_ms);
         self.network.cuts.retain(|cut| cut.begin_ms < end_ms);
         self.cast.retain(|role| role.begin_ms < end_ms);
-        // Keep later clock jumps, but move them to `end_ms`. Some of them reset the clock when the faults end.
+        // Keep any later clock jumps, but move them to `end_ms`, because some of them correct the clock when the faults
+        // end.
         for (at_ms, _) in self.clocks.iter_mut().flat_map(|clock| &mut clock.jumps) {
             *at_ms = end_ms.min(*at_ms);
         }

@@ -17,7 +17,7 @@ const SHRUNK: usize = 3;
 /// Totals and distributions over many runs, in plain maps that serialize to any format.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Summary {
-    /// Totals by `"group: name"`.
+    /// Totals, keyed by strings of the form `"group: name"`.
     pub sums: BTreeMap<String, u64>,
     /// Histograms, keyed by the name of the measurement.
     pub distributions: BTreeMap<String, BTreeMap<u64, u64>>,
@@ -98,7 +98,7 @@ impl Summary {
         first.filter_map(|seed| shrink(&Scenario::draw(*seed, family)))
     }
 
-    /// Returns a total, or 0 if the name is unknown.
+    /// Returns the total with the given name, or 0 if there is none.
     pub fn get(&self, name: &str) -> u64 {
         self.sums.get(name).copied().unwrap_or(0)
     }

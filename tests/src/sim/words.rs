@@ -168,7 +168,7 @@ fn happens(mishap: &Mishap) -> String {
             format!("has its block store restored from the copy, down for {down_ms} ms")
         }
         Trouble::RestoredElsewhere => {
-            format!("is restored from the copy on a new machine, down for {down_ms} ms")
+            format!("is restored onto a new machine from the copy, down for {down_ms} ms")
         }
         Trouble::MachineRolledBack => {
             format!("has its whole machine rolled back to the copy, down for {down_ms} ms")

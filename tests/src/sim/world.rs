@@ -280,7 +280,7 @@ impl World {
         }
     }
 
-    /// Clients resubmit batches that stay uncommitted, because pools do not survive a crash.
+    /// Resubmits batches that are still uncommitted, as clients would, because pools do not survive a crash.
     fn resubmit(&mut self) {
         self.check_liveness();
         self.rescue_stranded();

@@ -1,6 +1,6 @@
-//! The results of many scenarios.
+//! Aggregates the results of many scenarios.
 
-/// Counts from one or more scenarios.
+/// Statistics collected from one or more scenarios.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Counts {
     pub delivered: u64,

@@ -103,7 +103,7 @@ impl<'a> World<'a> {
         }
     }
 
-    /// Heals the partitions and runs until a new block is final at all honest processes.
+    /// Heals the partitions, then keeps running until every honest process has finalized a new block.
     fn run_healed(&mut self) {
         self.is_healed = true;
         let heights: Vec<usize> = self.processes.iter().map(|process| process.chain.len()).collect();

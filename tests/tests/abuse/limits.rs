@@ -1,4 +1,4 @@
-//! Requests that exceed a limit by one.
+//! Tests for requests that exceed a limit by one.
 
 use ledger_types::limits::{
     ADDRESS_BYTES, ADDRESSES_PER_TRANSACTION, BATCHES_PER_LIST, FAMILY_NAME_BYTES, FAMILY_VERSION_BYTES,

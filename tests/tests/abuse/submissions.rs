@@ -121,7 +121,10 @@ fn a_transaction_takes_effect_once_under_any_valid_signature() {
     let probe = inc("counter", u32::MAX - 6);
     victim.client().commit(&sign_batch(&bob, &[probe]));
     let over = sign_batch(&bob, &[inc("counter", 1)]);
-    assert!(matches!(victim.client().decide(&over), Outcome::Invalid { .. }), "the counter must overflow");
+    assert!(
+        matches!(victim.client().decide(&over), Outcome::Invalid { .. }),
+        "one more increment must overflow"
+    );
     victim.survived("re-signed transactions");
     victim.stop();
 }

@@ -1,4 +1,4 @@
-//! The node that the abuse tests target, with the assertions that it survives unharmed.
+//! The node that the abuse tests target, and the assertions that check that it is unharmed.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;

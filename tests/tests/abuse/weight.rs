@@ -1,4 +1,4 @@
-//! Tests many concurrent maximum-size requests and responses.
+//! Tests for many concurrent maximum-size requests and responses.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -81,7 +81,7 @@ fn the_largest_bodies_share_a_bounded_memory() {
     let answers = send_at_once(victim.address(), CLIENTS, body);
     assert_eq!(answers.of("400/35"), CLIENTS, "{answers:?}");
     victim.add(&answers);
-    victim.survived("concurrent bodies of maximum size");
+    victim.survived("concurrent requests with bodies of maximum size");
     victim.stop();
 }
 
@@ -109,7 +109,7 @@ fn the_largest_pages_are_served_or_answered_with_503() {
     assert_eq!(answers.of("200") + answers.of("503/105"), CLIENTS, "{answers:?}");
     assert!(answers.of("200") > 0, "{answers:?}");
     victim.add(&answers);
-    victim.survived("concurrent pages of maximum size");
+    victim.survived("concurrent requests for pages of maximum size");
     victim.stop();
 }
 

@@ -1,4 +1,4 @@
-//! Tests submitting batches from a file and querying their status.
+//! Tests for submitting batches from a file and querying their status.
 
 use std::path::PathBuf;
 use std::process::Stdio;

@@ -14,7 +14,7 @@ const DESKTOP: u64 = 1280;
 
 pub(crate) struct Browser {
     pub(crate) chromium: Chromium,
-    /// The node's URL. Every request must begin with it.
+    /// The node's URL. The URL of every request must begin with it.
     base: String,
     /// Whether to tolerate the console errors that Chromium logs for failed requests, which some tests cause on
     /// purpose.

@@ -1,5 +1,5 @@
-//! Tests the dashboard with a simulated event stream from 64 validators at 10,000 tx/s, and measures the CPU and memory
-//! cost of a tab. The stream is built from a real node's responses, scaled up to 4 clusters of 16.
+//! Tests the dashboard with a simulated event stream from 64 validators at 10,000 tx/s, and measures how much CPU and
+//! memory a browser tab uses. The stream is built from a real node's responses, scaled up to 4 clusters of 16.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -221,10 +221,10 @@ fn cpu_of_tabs_and_node() {
     browser.open(network.client(0).url());
     browser.until("document.querySelector('.ring.final')");
     let [tab, all] = tab_percent(&mut browser, drop);
-    println!("idle tab: {tab:.2} % of a core (goal 0.5); all of Chromium {all:.2}");
+    println!("idle tab: {tab:.2} % of a core (goal 0.5 %); all of Chromium: {all:.2} %");
     let mut large = LargeNetwork::open(&mut browser, network.client(0));
     large.run(&mut browser, 400);
     let [tab, all] = tab_percent(&mut browser, |_| large.tick());
-    println!("busy tab: {tab:.2} % of a core (goal 5); all of Chromium {all:.2}");
+    println!("busy tab: {tab:.2} % of a core (goal 5 %); all of Chromium: {all:.2} %");
     browser.until(r"/Throughput (9,\d{3}|10,\d{3}) tx/.test(probe.text())");
 }

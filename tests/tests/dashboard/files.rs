@@ -1,4 +1,5 @@
-//! Checks the size limits of the dashboard's source files, type-checks them and runs their unit tests.
+//! Checks that the dashboard's source files stay within their size limits, type-checks the files, and runs their unit
+//! tests.
 
 use std::io::Write as _;
 use std::path::{Path, PathBuf};

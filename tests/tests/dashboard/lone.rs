@@ -194,7 +194,7 @@ fn proposals_and_replicas_are_shown() {
     let start = Start::new(&home).arg("--network").arg(lone.home.path().join("etc/network.toml"));
     let replica = start.arg("--follow").arg(lone.node.client().url()).serve();
     browser.open(replica.client().url());
-    browser.until("/REPLICA This copy.*Height 3 .*A replica hears no votes/.test(probe.text())");
+    browser.until("/REPLICA This copy.*Height 3 .*A replica receives no votes/.test(probe.text())");
     browser.screenshots("network-replica");
     // The REST documentation page has the same content security policy as the dashboard. The page has no favicon, so
     // Chromium's favicon request fails.

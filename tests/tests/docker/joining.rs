@@ -9,7 +9,8 @@ use tests::workspace;
 
 use crate::{Over, is_skipped, new_batch};
 
-/// Returns the recipe's Compose file and commands, adapted to the test's ports and project name.
+/// Returns the Compose file and commands from the section of `docs/docker.md` on adding and removing nodes, adapted to
+/// the test's ports and project name.
 fn recipe<const N: usize>(network: &Containers, fifth_port: u16) -> (String, [String; N]) {
     let page = std::fs::read_to_string(workspace::root().join("docs/docker.md")).unwrap();
     let section = page.split("\n## ").find(|section| section.starts_with("Adding and removing")).unwrap();

@@ -82,7 +82,7 @@ fn verify_names_a_wrong_committee_and_one_that_nothing_proves() {
             |value| Some([&[1], &value[1..]].concat()),
             "differs from what the blocks produce",
         ),
-        (BLOCK, record(4), |_| Some(vec![0]), "holds 4 records, but the blocks produce 3"),
+        (BLOCK, record(4), |_| Some(vec![0]), "has 4 records, but the blocks produce 3"),
         (BLOCK, vec![0], |meta| Some([&meta[..8], &[4], &meta[9..]].concat()), "the blocks require 5"),
         (CONSENSUS, finalization, |_| None, "nothing proves the committee of epoch 2"),
     ];

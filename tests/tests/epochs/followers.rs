@@ -52,7 +52,7 @@ fn an_archive_continues_after_rollbacks_to_a_boundary_and_below_one() {
         node = home.start();
         node.client().commit(&batch("after"));
         // The third boundary was caused by a committee change. Rolling back to that boundary's parent keeps the votes
-        // for the change, so it takes effect again without a new vote.
+        // for the change, so the change takes effect again without a new vote.
         if block == third.parent {
             wait_epoch(node.client(), 3);
         } else {

@@ -84,8 +84,8 @@ fn the_release_runs_a_network_of_four_until_its_first_boundary() {
     network.commit(1, &batch("fifth"));
     stop(&mut network);
     (1..4).for_each(|index| assert_release_refuses(network.home(index)));
-    // On node 0, the released version refuses to start with a different error. It looks up the vote key in the network
-    // file before it opens the ledger, and node 0's key has been rotated.
+    // The released version also refuses to start on node 0, but gives a different error. It looks up the vote key in
+    // the network file before it opens the ledger, and node 0's key has been rotated.
     assert_says(&Start::under(network.home(0), &released::instead()).refusal(), "vote key");
     assert_equal(&[0, 1, 2, 3].map(|index| network.home(index)));
 }

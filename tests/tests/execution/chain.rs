@@ -248,7 +248,7 @@ impl Chain {
         digests
     }
 
-    /// Copies the chain's files to a temporary folder. Closes and reopens the chain.
+    /// Closes the chain, copies its files to a temporary folder, and reopens it.
     pub(crate) fn copy(&mut self) -> TempDir {
         self.close();
         let copy = TempDir::new().unwrap();

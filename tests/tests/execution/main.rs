@@ -1,4 +1,4 @@
-//! Tests execution through the ledger's public interface, with real transaction families and real files.
+//! Tests for execution through the ledger's public interface, with real transaction families and real files.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 mod boundaries;
@@ -32,7 +32,8 @@ fn id_of(batch: &proto::Batch, index: usize) -> String {
     batch.transactions[index].header_signature.clone()
 }
 
-/// Commits the batch in its own block, asserts that it is rejected for `reason`, and returns the rejection message.
+/// Commits a block for this batch alone, asserts that the batch is rejected for `reason`, and returns the rejection
+/// message.
 fn rejected(chain: &mut Chain, batch: &proto::Batch, reason: Reason) -> String {
     chain.commit(std::slice::from_ref(batch));
     let rejection = chain.rejection(batch).unwrap_or_else(|| panic!("not rejected, expected {reason:?}"));
@@ -204,7 +205,11 @@ fn a_batch_waits_for_its_missing_dependency_and_then_commits() {
     let mut chain = Chain::new();
     let base = one(&set("a", 1));
     let waiting = one(&inc("a", 1).after(id_of(&base, 0)));
-    assert_eq!(chain.build_new(std::slice::from_ref(&waiting)).len(), 1, "the batch must wait");
+    assert_eq!(
+        chain.build_new(std::slice::from_ref(&waiting)).len(),
+        1,
+        "the batch must wait for its dependency"
+    );
     assert!(chain.rejection(&waiting).is_none());
     chain.commit(&[base]);
     assert_eq!(chain.build_new(&[waiting]), []);

@@ -1,4 +1,4 @@
-//! Tests starting a node whose files are outdated, half-written or locked, or have the wrong permissions.
+//! Tests how a node starts when its files are outdated, half-written or locked, or have the wrong permissions.
 
 use std::ffi::OsString;
 use std::fs::Permissions;

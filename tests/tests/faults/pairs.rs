@@ -43,7 +43,8 @@ fn a_kill_at_any_step_of_beginning_a_pair_loses_nothing() {
         // Kill the node while the old block file is being marked as closed, and just after that.
         (BLOCK, Through, 0),
         (NEXT_RECEIPTS, Open, 0),
-        // Kill the node while the new receipts file is incomplete, and just before the old one is marked as closed.
+        // Kill the node at two points: while the new receipts file is incomplete, and just before the old one is marked
+        // as closed.
         (NEXT_RECEIPTS, Sync, 0),
         (RECEIPTS, Write, 0),
         // Kill the node while it writes the new pair's first block, and while it writes that block's receipts.

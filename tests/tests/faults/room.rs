@@ -1,5 +1,5 @@
-//! A node that runs out of space stops voting and reports the reason, but still serves reads. It votes again once space
-//! has been freed and it is restarted.
+//! A node that runs out of space stops voting and reports the reason, but still serves reads. Once space has been
+//! freed, a restart makes the node vote again.
 
 use std::ffi::OsStr;
 

@@ -31,8 +31,8 @@ const ACCESS_RULES: &str = "
     host      all all        all trust";
 
 struct Servers {
-    /// The test cases call this site's PostgreSQL server `main`. That server listens on the port `$MAIN` and on a
-    /// socket in `$SOCKETS`, and uses TLS and `ACCESS_RULES`.
+    /// This site's PostgreSQL server is named `main` in the test cases. It listens on the port `$MAIN` and on a socket
+    /// in `$SOCKETS`, and uses TLS and `ACCESS_RULES`.
     site: Site,
     /// The server that `PGHOST` and `PGPORT` point to. It has no TLS and requires no password.
     spare: Postgres,

@@ -26,7 +26,7 @@ fn load(client: &Client, stop: &Receiver<()>) {
                 act("brief", Verb::Drop),
             ]);
         }
-        // The node may be down.
+        // Ignore errors, because the node may be down.
         let _ = client.try_submit(&[batch(&transactions)]);
     }
 }

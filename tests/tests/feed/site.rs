@@ -83,8 +83,8 @@ impl Site {
         assert_contains(&self.postgres.try_psql(MIRROR, script).failed(3), words);
     }
 
-    /// Builds a fresh mirror in `database`, runs the SQL script `setup` on it, and asserts that it equals the site's
-    /// mirror.
+    /// Builds a fresh mirror in `database` and runs the SQL script `setup` on it. Then asserts that the fresh mirror
+    /// equals the site's mirror.
     pub(crate) fn assert_equals_fresh(&self, database: &str, setup: &str) {
         self.postgres.create_database(database);
         run(self.feed(database).arg("--once")).ok();

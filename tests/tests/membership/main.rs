@@ -1,4 +1,4 @@
-//! Tests committee changes, using the same commands as an operator would.
+//! Tests for committee changes, using the same commands as an operator would.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 mod common;

@@ -1,4 +1,4 @@
-//! Tests the quorum rule that counts nodes instead of clusters, and the appointment of delegates.
+//! Tests the appointment of delegates, and the quorum rule that counts nodes instead of clusters.
 
 use tests::node::Home;
 use tests::testnet::Testnet;

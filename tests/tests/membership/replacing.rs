@@ -1,4 +1,4 @@
-//! Moving an existing validator to a new machine.
+//! Tests for moving an existing validator to a new machine.
 
 use tests::node::Start;
 use tests::testnet::Testnet;

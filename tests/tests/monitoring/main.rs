@@ -128,7 +128,7 @@ fn scrape(network: &Testnet, node: usize) -> Scrape {
     Scrape::read(&answer.text)
 }
 
-/// Asserts that `docs/monitoring.md` explains exactly the metrics that a node exports.
+/// Asserts that `docs/monitoring.md` documents all the metrics that a node exports, and no others.
 fn check_page(scrape: &Scrape) {
     let page = std::fs::read_to_string(workspace::root().join("docs/monitoring.md")).unwrap();
     let without_suffix = |name: &str| {

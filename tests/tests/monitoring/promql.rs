@@ -22,7 +22,7 @@ pub(crate) struct Selector {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Query {
     pub(crate) selectors: Vec<Selector>,
-    /// Labels in grouping and joining clauses.
+    /// The labels that the query's grouping and joining clauses refer to.
     pub(crate) groups: BTreeSet<String>,
 }
 

@@ -1,4 +1,4 @@
-//! Tests backing up running nodes, making incremental backup sets, and deleting sets.
+//! Tests for backing up running nodes, making incremental backup sets, and deleting sets.
 
 use std::fs;
 use std::io::Write as _;

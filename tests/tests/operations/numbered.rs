@@ -1,4 +1,4 @@
-//! Backups of a ledger whose older pairs of files are closed.
+//! Tests for backups of a ledger that has several pairs of files, of which the older ones are closed.
 
 use std::fs;
 use std::os::unix::fs::MetadataExt as _;

@@ -11,7 +11,7 @@ fn page(name: &str) -> String {
     std::fs::read_to_string(workspace::root().join("docs").join(name)).unwrap()
 }
 
-/// Runs the page's `sh` blocks as one script.
+/// Runs the `sh` code blocks of a documentation page as one script.
 fn run_recipes(site: &Site, name: &str) -> String {
     let script: String = page(name).split("```").filter_map(|block| block.strip_prefix("sh\n")).collect();
     let script =
@@ -29,5 +29,5 @@ fn the_recipes_for_backups_and_operators_work() {
     assert_says(&run_recipes(&site, "administration.md"), "audit=debug");
     assert_eq!(names(&set_in(&site.home, "")), ["nightly", "tuesday"]);
     let file = site.home.path().join("etc/operators.toml").metadata().unwrap();
-    assert_eq!(file.mode() & 0o777, 0o644, "the umask must not hide the file from the node");
+    assert_eq!(file.mode() & 0o777, 0o644, "the node must be able to read the file despite the umask");
 }

@@ -93,7 +93,7 @@ fn a_fork_with_valid_signatures_is_named_and_not_applied() {
 
     let twin = Start::new(&twin_home).arg("--trust-vote-store").serve();
     let fork = "another history: block 1 is";
-    // The twin is first behind the replica, then at the same height, then ahead.
+    // The twin starts out behind the replica, then reaches the same height, and then gets ahead.
     for (height, trouble) in
         ["it is at height 0, behind the local height 1", fork, fork].into_iter().enumerate()
     {

@@ -63,8 +63,8 @@ impl Definition {
         address
     }
 
-    /// The lowest possible address of a row whose key begins with this value. Only the first 8 bytes of a string are
-    /// used.
+    /// The lowest possible address of a row whose first key column has this value. Only the first 8 bytes of a string
+    /// are used.
     pub fn first_address(&self, first_of_key: &Value) -> Address {
         let order = match first_of_key {
             Value::Integer(number) => (number ^ i64::MIN).to_be_bytes(),

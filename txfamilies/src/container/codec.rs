@@ -1,7 +1,7 @@
 //! CBOR encoding of values and lists. Input is decoded directly into the expected types, and decoding fails as soon as
 //! a list exceeds its limit. Decoding a large payload into a generic tree could take a hundred times the payload's size
 //! in memory.
-#![allow(clippy::disallowed_types, reason = "the bits of floats are only copied")]
+#![allow(clippy::disallowed_types, reason = "floats are only copied bit for bit")]
 
 use std::collections::BTreeSet;
 

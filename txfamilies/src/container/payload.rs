@@ -136,8 +136,8 @@ impl Alteration {
     }
 }
 
-/// The fields that any of the verbs can have. All fields are read before any is interpreted, because `Verb` may be the
-/// map's last key.
+/// The union of the fields of all verbs. All fields are read before any is interpreted, because `Verb` may be the map's
+/// last key.
 #[derive(Default)]
 struct PayloadFields {
     verb: Option<String>,

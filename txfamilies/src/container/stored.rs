@@ -40,7 +40,8 @@ impl DefinitionSlot {
         }
     }
 
-    /// Whether a row of this slot's container is visible to readers. A sweep may delete rows that are not visible.
+    /// Whether `row`, which belongs to the container in this slot, is visible to readers. A sweep may delete rows that
+    /// are not visible.
     pub fn holds(&self, row: &StoredRow, block_time_ms: u64) -> bool {
         matches!(self, Self::Live(definition) if definition.holds(row, block_time_ms))
     }

@@ -64,7 +64,7 @@ impl Value {
 }
 
 /// Quotes the first 64 characters of a string, escaped to ASCII. Unlike `{:?}`, this does not depend on Unicode tables,
-/// so it is safe to use in rejections.
+/// so the result is safe to use in rejection messages.
 pub(super) fn quoted(text: &str) -> String {
     let mut characters = text.chars();
     let start: String = characters.by_ref().take(64).flat_map(char::escape_default).collect();
@@ -168,7 +168,7 @@ impl ColumnType {
         value.and_then(|value| self.accept(value).ok()).ok_or_else(|| self.mismatch(&quoted(text)))
     }
 
-    /// A value of this type as text, or `None` for NULL. Blobs are written in hex.
+    /// Formats a value of this type as text. Returns `None` for NULL. Blobs are written in hex.
     pub fn to_text(self, value: &Value) -> Option<String> {
         Some(match value {
             Value::Null => return None,

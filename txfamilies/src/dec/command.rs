@@ -144,12 +144,12 @@ impl From<Order> for Command {
     }
 }
 
-/// The terms on which the coin is issued. Only an [`Appointment`] changes them later.
+/// The terms on which the coin is issued. After that, only an [`Appointment`] can change them.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Charter {
     pub name: Label,
     pub total: Decimal,
-    /// A unit is 10^-`decimals` coins.
+    /// The number of decimal places: the smallest unit is 10^-`decimals` coins.
     pub decimals: u8,
     /// The foundation pool's share of the total, in percent.
     pub foundation_share: Decimal,

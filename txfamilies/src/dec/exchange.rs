@@ -55,8 +55,8 @@ impl Offer {
         Ok(Self { transfer, seller, buyer, token, quantity, price, payload })
     }
 
-    /// The buyer's payment, which expires with the offer. The buyer must sign it, naming the transfer's signer as
-    /// batcher.
+    /// The buyer's payment, which expires with the offer. The buyer must sign it and name the signer of the transfer as
+    /// its batcher.
     pub fn payment(&self) -> UnsignedTransaction {
         self.payment_payload().transaction(self.buyer).after(self.transfer.id.to_string())
     }

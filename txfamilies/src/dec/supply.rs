@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use super::names::TokenId;
 use super::records::DecRecord;
 
-/// The amounts in a set of records, summed by category and counted in the coin's smallest unit.
+/// The total amounts in a set of records, by category, in the coin's smallest unit.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Supply {
     pub total: i128,
@@ -14,7 +14,7 @@ pub struct Supply {
     pub holds: i128,
     pub pools: i128,
     pub burnt: i128,
-    /// For each token, its holdings minus its supply.
+    /// For each token, the total amount held minus its supply.
     excess: BTreeMap<TokenId, i128>,
 }
 

@@ -93,7 +93,7 @@ rules! {
     "The coin" {
         NoCoin "The coin must be issued (`emission`) before any other command is valid."
             "The emission has not been made yet"
-        SecondEmission "The coin is issued once."
+        SecondEmission "The coin can be issued only once."
             "The emission has already been made"
         NotAVoter "Only the keys that vote on settings may vote on `emission` and `appoint`."
             "The signer is not one of the network's voters"
@@ -147,7 +147,7 @@ rules! {
     "Approvals" {
         InvalidSigners "Owners, issuers and signers each form an m-of-n group of distinct accounts."
             "There must be 1 to 16 distinct signers, and the threshold must be between 1 and their number"
-        NotASigner "Only current owners may approve an account's commands, and only current issuers a payout."
+        NotASigner "Only current owners may approve an account's commands. Only current issuers may approve a payout."
             "The signer is not authorized for this account"
         NoTid "`burn`, `cancel` and commands that need several approvals have a transfer id."
             "This command needs a transfer id"
@@ -185,7 +185,7 @@ rules! {
             "The price is {price}"
         WrongInvoice "If the invoice has a number, the payment must include it."
             "The invoice number does not match"
-        WrongCustomer "An invoice that names a customer is only for that account."
+        WrongCustomer "If an invoice names a customer, only that account may pay it."
             "The invoice is for another customer"
     }
     "Holds" {

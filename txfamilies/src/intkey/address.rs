@@ -1,4 +1,4 @@
-//! Addresses of named integers in state.
+//! The state addresses of intkey's named integers.
 
 use ledger_types::Address;
 

@@ -25,7 +25,7 @@ pub const OPEN_PROPOSALS_BYTES: usize = 256 * 1024;
 /// The result of a vote.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Outcome {
-    /// The accepting votes have reached the threshold.
+    /// The votes to accept have reached the threshold.
     Accepted,
     /// The votes to reject have reached the threshold, or all keys have voted without reaching a decision.
     Closed,

@@ -1,4 +1,4 @@
-//! The keys that decide on settings, and the changes that they may make.
+//! The public keys that are authorized to vote on settings, and the changes that they may make.
 
 use ledger_types::family::{ApplyError, Context};
 use ledger_types::setting;

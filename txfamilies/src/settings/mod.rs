@@ -17,7 +17,7 @@ mod entries;
 mod payload;
 mod values;
 
-// The addresses of settings are defined by the ledger, because it reads them too.
+// The ledger defines the addresses of settings, because it also reads settings.
 pub use ledger_types::setting::{NAMESPACE, address};
 
 pub use apply::SettingsFamily;

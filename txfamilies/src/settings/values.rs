@@ -7,9 +7,9 @@ use std::ops::RangeInclusive;
 use ledger_types::setting::PermittedFamily;
 use ledger_types::{Protocol, PublicKey, limits, setting};
 
-/// Fixed at genesis.
+/// This setting cannot be changed after genesis.
 pub const ALGORITHM_NAME: &str = "sawtooth.consensus.algorithm.name";
-/// Fixed at genesis.
+/// This setting cannot be changed after genesis.
 pub const ALGORITHM_VERSION: &str = "sawtooth.consensus.algorithm.version";
 pub const AUTHORIZED_KEYS_MAX: usize = 100;
 /// The maximum length of a setting's key.
@@ -19,7 +19,7 @@ pub const KEY_BYTES: usize = 256;
 /// propose a `TopologyChange` instead of a new value.
 pub(super) const FIXED_AT_GENESIS: [&str; 3] = [setting::TOPOLOGY, ALGORITHM_NAME, ALGORITHM_VERSION];
 
-/// The upper bound of the batches-per-block setting.
+/// The maximum value of the batches-per-block setting.
 const BATCHES: u64 = 100_000;
 
 /// The integer settings and their valid ranges. The minimum block size is large enough for any ordinary settings
@@ -36,7 +36,8 @@ const RANGES: [(&str, RangeInclusive<u64>); 6] = [
 /// Checks a value against the rules of `protocol`, without considering other settings.
 ///
 /// # Errors
-/// The message becomes part of a rejection, so its wording must not change.
+/// Fails if the key or the value is invalid. The error message becomes part of a rejection, so its wording must not
+/// change.
 pub fn check_value(key: &str, value: &str, protocol: Protocol) -> Result<(), String> {
     if key.is_empty() || key.len() > KEY_BYTES {
         return Err(format!("a setting's key must have 1 to {KEY_BYTES} bytes"));
@@ -69,7 +70,7 @@ pub(super) fn is_topology_change(key: &str, protocol: Protocol) -> bool {
     key == setting::TOPOLOGY && protocol >= Protocol::V2
 }
 
-/// Splits the value of `authorized_keys`.
+/// Splits the value of the `authorized_keys` setting into individual keys.
 pub(crate) fn authorized_keys(value: &str) -> impl Iterator<Item = &str> {
     value.split(',').map(str::trim).filter(|key| !key.is_empty())
 }

@@ -1,4 +1,4 @@
-//! Applies nodes' declarations and members' accepted proposals to the state.
+//! Updates the state with the declarations that nodes send and the proposals that members accept.
 
 use bytes::Bytes;
 use ledger_types::family::{ApplyError, Context, FamilyDescription, TransactionFamily};
@@ -12,7 +12,7 @@ use super::payload::{Declaration, FAMILY};
 pub struct TopologyFamily;
 
 impl TopologyFamily {
-    /// The error message with which a declaration is rejected when the node should resubmit it.
+    /// The rejection message that tells a node to resubmit its declaration.
     pub const SECOND_CHANGE: &str = "The committee has already changed in this block: try again";
 }
 

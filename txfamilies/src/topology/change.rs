@@ -7,10 +7,11 @@ use serde_json::Value;
 
 use super::endpoint::check_endpoint;
 
-/// The size limit of a proposed change, chosen so that all agreed changes together fill at most half of a state value.
+/// The maximum size of a proposed change. It is chosen so that all agreed changes together take up at most half of the
+/// maximum size of a state value.
 const CHANGE_BYTES: usize = 32 << 10;
 
-/// The value of a proposal for `dgt.topology`. Its steps take effect together or not at all.
+/// The value that a proposal for `dgt.topology` carries. The steps take effect together or not at all.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct TopologyChange {

@@ -1,4 +1,4 @@
-//! The state value at the address of `dgt.topology`, and the operations that modify it.
+//! The value stored in state at the address of the `dgt.topology` setting, and the operations that modify it.
 
 use std::collections::BTreeMap;
 

@@ -22,7 +22,7 @@ pub enum Declaration {
     },
     Rotate {
         vote_key: VoteKey,
-        /// The new key's signature of [`Declaration::rotation_bytes`].
+        /// A signature over [`Declaration::rotation_bytes`], made with the new key.
         proof: Signature,
     },
     /// The node's new `HOST:PORT`.

@@ -90,7 +90,7 @@ impl Game {
     }
 }
 
-/// Decodes the games at an address.
+/// Decodes the games that are stored at one address.
 pub(super) fn decode(bytes: &[u8]) -> Result<Games, ApplyError> {
     let unreadable = || ApplyError::invalid("Failed to deserialize game data");
     let text = std::str::from_utf8(bytes).map_err(|_| unreadable())?;
@@ -109,7 +109,7 @@ fn decode_one(text: &str) -> Option<(String, Game)> {
     (sound && fields.next().is_none()).then_some((name, game))
 }
 
-/// Encodes the games at an address.
+/// Encodes the games that are stored at one address.
 pub(super) fn encode(games: &Games) -> Bytes {
     let mut texts: Vec<String> = games
         .iter()

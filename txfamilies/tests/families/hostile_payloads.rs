@@ -1,4 +1,4 @@
-//! Arbitrary payloads are applied or rejected, and never cause a panic.
+//! Checks that any payload is either applied or rejected, and never causes a panic.
 
 use proptest::prelude::*;
 use txfamilies::{MemoryContext, UnsignedTransaction, bgt, intkey, settings, xo};

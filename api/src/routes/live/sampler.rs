@@ -49,7 +49,7 @@ impl LiveEvents {
     }
 }
 
-/// Runs until the last listener has left.
+/// Publishes live events until the last listener disconnects.
 pub(super) async fn publish(shared: Arc<ApiContext>, channel: watch::Sender<LiveEvents>) {
     let api = &shared.api;
     let mut events = LiveEvents::default();

@@ -17,7 +17,7 @@ const ADDED_COLUMNS: usize = 8;
 /// Limits that keep the work on one container from delaying queries on other containers for long.
 #[derive(Clone, Copy, Debug)]
 pub struct TableLimits {
-    /// The maximum number of tables. If there are more containers than this, the oldest ones get the tables.
+    /// The maximum number of tables. If there are more containers than this, only the oldest containers get a table.
     pub tables: usize,
     /// The maximum total number of columns across all tables.
     pub columns: usize,

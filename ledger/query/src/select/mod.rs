@@ -26,7 +26,7 @@ pub use rewrite::rewrite;
 /// SQLite's log.
 const DENIED_FUNCTIONS: [&str; 4] = ["load_extension", "fts", "rtree", "sqlite_log"];
 
-/// Limits the heap of all SQLite connections in this process.
+/// Limits the combined heap usage of all SQLite connections in this process.
 pub fn limit_memory(bytes: u64) -> Result<(), SelectError> {
     Ok(Connection::open_in_memory()?.pragma_update(None, "hard_heap_limit", bytes.cast_signed())?)
 }

@@ -11,7 +11,7 @@ use crate::catalog::CatalogEntry;
 use crate::lexer::Lexeme;
 
 /// Creates a view for each container name in the query. Returns the containers that cannot be read yet, each with the
-/// reason. These do not cause an error here, because the query may be using the same name for a column.
+/// reason. Such a container does not cause an error here, because the query may be using its name for a column.
 pub(super) fn create(
     db: &Connection,
     query: &[Lexeme<'_>],

@@ -32,7 +32,7 @@ pub(super) fn truncate(blocks: &NumberedStore, to: &Head, after: &Lineage) -> Re
     finish(writer, (file, FileKind::Block), to, after.current())
 }
 
-/// Deletes those index records of `block` that were written at a height above `height`.
+/// Deletes each index record of `block` that was written by a block above `height`.
 fn delete_places(writer: &mut Writer<'_>, block: &Block, height: u64) -> Result<(), StoreError> {
     let mut delete =
         |key: StoreKey, written: u64| if written > height { writer.delete(&key).map(drop) } else { Ok(()) };

@@ -1,5 +1,5 @@
-//! Rolls back the state store: removes the versions above a height. If the state of that height is no longer kept,
-//! everything is removed, and the next start rebuilds the state from the blocks.
+//! Rolls back the state store by removing the versions above a given height. If the state at that height is no longer
+//! kept, everything is removed, and the next start rebuilds the state from the blocks.
 
 use ledger_types::{BlockHeader, NetworkId};
 

@@ -11,7 +11,7 @@ use crate::durable::{TempFolder, temp_path};
 #[derive(Clone, Debug)]
 pub struct CreatedSet {
     pub set: StoredSet,
-    /// The size of the files that the set shares with earlier sets.
+    /// The total size of the files that this set shares with earlier sets.
     pub linked_bytes: u64,
 }
 

@@ -49,7 +49,7 @@ pub struct SetFile {
     pub records: u64,
     /// SHA-256 of the output of `mdb_dump -n FILE | sed '1,/HEADER=END/d'`.
     pub sha256: Hash,
-    /// For a closed file, a hash that identifies it. Files with the same hash have the same records.
+    /// A hash that identifies the file, if the file is closed. Files with the same hash have the same records.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub closed: Option<Hash>,
 }

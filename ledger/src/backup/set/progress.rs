@@ -13,7 +13,7 @@ pub struct SetProgress<'a> {
     pub total: u64,
 }
 
-/// Receives progress reports. Returning an error cancels the creation or check of the set.
+/// Receives progress reports while a set is created or checked. Returning an error cancels that operation.
 pub type OnProgress<'a> = dyn FnMut(SetProgress<'_>) -> Result<(), SetError> + 'a;
 
 impl<'a> SetProgress<'a> {

@@ -28,7 +28,7 @@ pub struct CheckedChain {
 }
 
 impl CheckedChain {
-    /// The epoch of the block at a height. `None` stands for epoch 0.
+    /// The epoch of the block at `height`, or `None` if the block is in epoch 0.
     pub fn epoch_at(&self, height: u64) -> Option<&Epoch> {
         self.epochs[..self.epochs.partition_point(|epoch| epoch.height < height)].last()
     }
@@ -86,7 +86,7 @@ pub(super) fn check(
             let stored = blocks.get(&schema::block_by_height(found.block_height))?;
             if stored.and_then(|stored| stored.first_chunk()) != Some(&found.block.0) {
                 return Err(damaged(format!(
-                    "it finalizes a block other than the stored block {}",
+                    "it finalizes a block other than the one stored at height {}",
                     found.block_height
                 )));
             }

@@ -1,6 +1,6 @@
 //! Detects stores into which `mdb_load` has merged an older dump. Such a merge is the most frequent cause of unexpected
-//! records: `mdb_load` adds a dump's records to the existing file, which keeps any records that are newer than the
-//! dump.
+//! records: `mdb_load` adds a dump's records to the existing file, so records that are newer than the dump remain in
+//! the file.
 
 use super::files::Files;
 use crate::chain::LedgerError;

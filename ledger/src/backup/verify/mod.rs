@@ -10,7 +10,7 @@
 //! Before these checks, the pages of the files and the checksums (seals) of all records are verified. That step does
 //! not use LMDB, because a damaged page could crash it ([`crate::store::pages`]).
 //!
-//! After a crash, some records may be missing until the node's next start writes them. This is not corruption: the
+//! After a crash, some records may be missing until the node writes them at its next start. This is not corruption: the
 //! receipt store and the state store may lag behind the blocks, and finalizations may be ahead of the blocks.
 
 mod audit;

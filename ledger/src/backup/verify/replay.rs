@@ -101,7 +101,7 @@ impl Replay<'_> {
     }
 }
 
-/// A snapshot of a store, or `None` if its head is below `height`.
+/// A snapshot of a store, or `None` if the store's head is below `height`.
 fn reaching(file: &File, height: u64) -> Result<Option<Snapshot<'_>>, StoreError> {
     match Head::of(file)? {
         Some(head) if head.height >= height => file.read().map(Some),
@@ -109,7 +109,7 @@ fn reaching(file: &File, height: u64) -> Result<Option<Snapshot<'_>>, StoreError
     }
 }
 
-/// Checks that the stored record equals `expected`, which a block produced.
+/// Checks that the stored record equals `expected`, the value obtained by replaying a block.
 fn compare(view: &Snapshot<'_>, key: &[u8], expected: &[u8]) -> Result<(), StoreError> {
     let file = view.file_name();
     let damaged = |reason| StoreError::damaged(file, data_encoding::HEXLOWER.encode(key), reason);

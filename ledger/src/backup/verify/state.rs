@@ -1,7 +1,7 @@
 //! Checks the state store: roots, tree nodes, values, presence records, and the lists of unreachable records.
 //!
-//! The store keeps the state of every height starting at `oldest`. At `oldest`, the whole tree is checked. Each later
-//! height is compared with the previous one. For earlier heights, the store has only the records that are still
+//! The store keeps the state of every height from `oldest` onwards. At `oldest`, the whole tree is checked. Each later
+//! height is compared with the previous one. For heights below `oldest`, the store has only the records that are still
 //! reachable from the tree at `oldest`.
 
 use std::collections::BTreeMap;
@@ -20,7 +20,7 @@ pub(super) struct StateCheck<'a> {
     audit: Audit<'a>,
     /// The oldest height whose state is kept.
     oldest: u64,
-    /// The number of leaves in the tree of the previous block.
+    /// The number of leaves in the state tree at the previous height.
     leaves: u64,
     /// The number of values found so far that are reachable from the tree at `oldest`.
     old_values: u64,

@@ -6,7 +6,7 @@ use ledger_types::{AddressPrefix, Batch};
 use super::load::{Load, Random, declaring};
 use crate::execute::plan::{Access, Declared, Group, groups, overlaps};
 
-/// A batch's declarations, as text.
+/// The inputs, outputs, ids and dependencies of a batch's transactions as text, plus their headers.
 struct Said {
     inputs: Vec<String>,
     outputs: Vec<String>,
@@ -43,8 +43,8 @@ impl Said {
     }
 }
 
-/// The smallest groups that the definition of a conflict allows. Unlike the planner, this does not join batches just
-/// because their outputs overlap.
+/// The smallest groups that keep conflicting batches together. Unlike the planner, this function does not join batches
+/// just because their outputs overlap.
 pub(super) fn by_definition(batches: &[&Batch]) -> Vec<Group> {
     let said: Vec<Said> = batches.iter().map(|batch| Said::of(batch)).collect();
     let mut groups: Vec<Group> = Vec::new();

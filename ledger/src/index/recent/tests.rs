@@ -205,8 +205,8 @@ fn unknown_ids_need_no_search_in_the_file_and_known_ids_are_found() {
         .unwrap_err();
     assert!(!knows_all(&ledger), "the id filter must be incomplete after an interrupted load");
     chain.check_found(&ledger);
-    // Commit blocks during the load. They move records from memory to the file, both behind and ahead of the loader's
-    // position.
+    // Commit blocks while the loader is running. The commits move records from memory to the file, both behind and
+    // ahead of the loader's position.
     let commit_one = || {
         if ledger.head().height < HEIGHT {
             commit(&ledger);

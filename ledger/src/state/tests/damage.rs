@@ -14,7 +14,7 @@ use crate::state::key::NodeKey;
 use crate::state::node::TreeNode;
 use crate::state::{StateError, tree};
 
-/// Runs every kind of tree operation on a version and returns the errors. A panic fails the test.
+/// Runs every kind of operation on one version of the tree and returns the errors. A panic fails the test.
 fn read_all(nodes: &BTreeMap<Vec<u8>, Bytes>, version: u64, changes: &Changes) -> Vec<StateError> {
     let mut errors = Vec::new();
     errors.extend(tree::root(nodes, version).err());

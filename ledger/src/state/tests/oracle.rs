@@ -32,7 +32,7 @@ impl SimpleHasher for TreeHasher {
 pub(super) struct Oracle {
     pub(super) roots: Vec<Hash>,
     nodes: BTreeMap<NodeKey, Node>,
-    /// Values by key hash and version, newest last.
+    /// Values, keyed by key hash and then by version, so the newest version of a key comes last.
     values: BTreeMap<(KeyHash, Version), Option<OwnedValue>>,
 }
 

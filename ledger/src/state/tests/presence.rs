@@ -17,8 +17,8 @@ fn prefix(bytes: &[u8]) -> AddressPrefix {
     hex.parse().unwrap()
 }
 
-/// Test prefixes. They range from one that matches every address, through a namespace and a single address, to some
-/// that match nothing.
+/// The prefixes that the tests use. One matches every address, others match a namespace or a single address, and some
+/// match nothing.
 fn prefixes() -> Vec<AddressPrefix> {
     let one = AddressPrefix::from(ADDRESSES[14]);
     vec![AddressPrefix::ALL, prefix(&[0x1c; 3]), prefix(&[0x5b; 31]), one, prefix(&[0]), prefix(&[0xff])]
@@ -92,7 +92,8 @@ proptest! {
             }
         }
         check_ranges(&history, &records, oldest);
-        // At or below the oldest kept height, exactly one record remains for each address present at that height.
+        // Of the records at or below the oldest kept height, exactly one remains for each address that exists at that
+        // height.
         let old = records.keys().map(|key| presence::parse_key(key).unwrap()).filter(|(_, version)| *version <= oldest);
         let old: Vec<_> = old.map(|(address, _)| address).collect();
         let content: Vec<_> = history.contents[oldest as usize].keys().copied().collect();

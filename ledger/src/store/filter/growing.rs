@@ -19,7 +19,7 @@ pub(in crate::store) struct GrowingFilter {
     parts: Vec<Part>,
 }
 
-/// A filter of fixed size. Bloom filters cannot grow, so a full one is followed by a larger one.
+/// A filter of fixed size. Bloom filters cannot grow, so when one is full, a larger one is added.
 struct Part {
     blocks: Vec<BloomBlock>,
     /// The remaining capacity, in ids.

@@ -26,7 +26,7 @@ impl NumberedStore {
         Ok(None)
     }
 
-    /// The files that may contain an id, newest first.
+    /// The files that might contain the id `key`, newest first.
     pub(crate) fn candidates(&self, key: &[u8]) -> Vec<&File> {
         debug_assert!(self.kind.is_id(key), "the key must be an id, because filters contain only ids");
         let id = Fingerprint::of(key);
@@ -81,7 +81,8 @@ impl NumberedStore {
             })?;
             if let Some(key) = lacking {
                 let path = closed.name.filter_in(&self.directory);
-                let reason = "the filter lacks this id; delete the filter, and the next start rebuilds it";
+                let reason =
+                    "the filter lacks this id; delete the filter so that it is rebuilt at the next start";
                 return Err(StoreError::damaged(&path.to_string_lossy(), key, reason));
             }
         }
@@ -96,7 +97,7 @@ impl NumberedStore {
         self.ids.read()[index].stored()
     }
 
-    /// Opens the stored filter of a closed file. Returns whether there is one.
+    /// Opens the stored filter of a closed file. Returns whether the file has such a filter.
     fn open_filter(&self, index: usize) -> Result<bool, StoreError> {
         let closed = self.get(index);
         let used =

@@ -70,7 +70,7 @@ impl NumberedStore {
         self.get(self.count() - 1)
     }
 
-    /// The file that is being written. It contains the store's head and all of the store's rollbacks and epochs.
+    /// The file that is currently being written. It holds the store's head and the records of all rollbacks and epochs.
     pub(crate) fn newest(&self) -> &File {
         &self.last().file
     }

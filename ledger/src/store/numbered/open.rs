@@ -181,7 +181,7 @@ fn check_continues(closed: &NumberedFile, next: &NumberedFile) -> Result<(), Sto
         return Ok(());
     }
     let reason = format!(
-        "it does not begin right after block {}; is one of them from another node, or from before a rollback?",
+        "it does not begin right after block {}; is one of the two files from another node, or from before a rollback?",
         end.height
     );
     Err(StoreError::Mismatch { name: next.name, other: closed.name, reason })

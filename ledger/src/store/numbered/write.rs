@@ -1,4 +1,5 @@
-//! Changes a store: writes records, starts the next file, and reopens an earlier file for a rollback.
+//! The operations that modify a store: writing records, starting the next file, and reopening an earlier file for a
+//! rollback.
 
 use std::path::Path;
 
@@ -25,7 +26,7 @@ impl StoreWriter<'_, '_> {
 }
 
 impl NumberedStore {
-    /// Changes the newest file, like [`File::change`]. New ids are added to the file's filter before readers can see
+    /// Modifies the newest file, like [`File::change`]. New ids are added to the file's filter before readers can see
     /// their records.
     pub(crate) fn change(
         &self,
@@ -55,8 +56,9 @@ impl NumberedStore {
         Ok(())
     }
 
-    /// Opens the file that contains `height` for writing, and treats it as the newest. Nothing changes on disk until
-    /// the caller clears the file's closed mark, which turns the later files into leftovers.
+    /// Opens the file that contains `height` for writing, and treats it as the newest file. Nothing changes on disk
+    /// until the caller clears the mark that says that the file is closed. From then on, the later files count as
+    /// leftovers.
     pub(crate) fn reopen_at(mut self, height: u64, options: FileOptions) -> Result<Self, StoreError> {
         let index = self.index_at(height);
         let NumberedFile { name, first_height, .. } = *self.get(index);

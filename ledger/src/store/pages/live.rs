@@ -18,7 +18,7 @@ pub struct HeldFile<'a> {
 }
 
 impl File {
-    /// Returns a view of the newest state. Works even while the file is being written.
+    /// Returns a read-only view of the file's latest contents. Works even while the file is being written.
     pub fn hold(&self) -> Result<HeldFile<'_>, StoreError> {
         let source = self.source()?;
         // `hold_pages` protects every page except the meta page, which is overwritten two commits later. Retry if the
@@ -32,8 +32,8 @@ impl File {
         attempt().or_else(|_| attempt()).or_else(|_| attempt())
     }
 
-    /// Checks the pages and record checksums of the newest state. Calls `go_on` for each record and stops with an error
-    /// when it returns `false`.
+    /// Checks the pages and record checksums of the file's latest contents. Calls `go_on` for each record, and stops
+    /// with an error if `go_on` returns `false`.
     pub fn check_pages(&self, go_on: &dyn Fn() -> bool) -> Result<PageCount, StoreError> {
         self.hold()?.for_each_stored(|_, _| self.unless_stopped(go_on))
     }

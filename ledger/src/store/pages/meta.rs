@@ -48,7 +48,7 @@ pub(super) struct FileState {
     pub(super) follows_empty: bool,
 }
 
-/// Reads the state written by `transaction`, or the newest state if it is `None`.
+/// Reads the file's state as of the LMDB transaction `transaction`, or its newest state if `transaction` is `None`.
 pub(super) fn snapshot(image: &mut Image<'_>, transaction: Option<u64>) -> Result<FileState, StoreError> {
     let first = RawPage::new(image.bytes(0, 0, BYTES)?);
     let page_size = word32(first.bytes(), 40);

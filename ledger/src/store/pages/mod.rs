@@ -164,7 +164,7 @@ fn check_seals(name: &str) -> impl FnMut(u64, &[u8], &[u8]) -> Result<(), StoreE
     }
 }
 
-/// The free list of one state of the file. It maps each transaction to the pages that it freed.
+/// The free list in one version of the file. It maps each LMDB transaction to the pages that the transaction freed.
 struct FreeList<'a> {
     image: &'a Image<'a>,
     /// The last LMDB transaction that freed a page.

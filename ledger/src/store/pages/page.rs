@@ -75,7 +75,7 @@ impl RawPage {
         }
         let offsets = (HEADER..lower).step_by(2).map(|at| usize::from(word16(&self.0, at)));
         let nodes = offsets.map(|offset| self.node(offset, is_leaf)).collect::<Option<Vec<_>>>();
-        let nodes = nodes.ok_or("a node is invalid")?;
+        let nodes = nodes.ok_or("a B-tree node is invalid")?;
         if nodes.is_empty() || !is_leaf && nodes.len() < 2 {
             return Err("too few nodes");
         }

@@ -98,7 +98,7 @@ impl ExportFolder<'_> {
             (GridDbType::Array(item), None) => self.array(item, cell.text.split(',')),
             (_, Some(bytes)) => self.scalar(
                 kind.stored_as(),
-                str::from_utf8(&bytes).map_err(|_| "the value's file is not UTF-8")?,
+                str::from_utf8(&bytes).map_err(|_| "the file that holds the value is not UTF-8")?,
             ),
             (_, None) => self.scalar(kind.stored_as(), &cell.text),
         }

@@ -124,7 +124,8 @@ impl GridDbTable {
             folder.value(kind, cell).map_err(|reason| RowError { column: Some(column.name.clone()), reason })
         });
         let mut row = values.collect::<Result<Row, _>>()?;
-        // If the GridDB container has no key of its own, append the row number. Otherwise this does nothing.
+        // If the GridDB container has no key of its own, `resize` appends the row number. If it has a key, the row is
+        // already complete.
         row.resize(columns.len(), Value::Integer(number));
         self.schema.check_row(row)
     }

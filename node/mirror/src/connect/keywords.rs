@@ -38,7 +38,8 @@ const SUPPORTED: Keywords = &[
     ("user", Some("PGUSER")),
 ];
 
-/// Accepted but ignored, so that the feed can share a service file entry with other programs.
+/// Keywords that are accepted but ignored, so that the feed and other programs can use the same entry in a service
+/// file.
 const IGNORED: Keywords = &[
     ("client_encoding", None),
     ("gsslib", None),

@@ -10,7 +10,7 @@ use super::files;
 pub(super) struct PasswordFile(Vec<u8>);
 
 impl PasswordFile {
-    /// A missing file counts as empty.
+    /// Reads the password file. A missing file is treated as empty.
     pub(super) fn read(path: &Path) -> ConnectResult<Self> {
         match path.metadata() {
             Err(_) => Ok(Self::default()),

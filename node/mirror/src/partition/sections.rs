@@ -1,4 +1,4 @@
-//! The syntax of a configuration: `Key = value` lines, and a section `[NAME]` for each partition.
+//! The syntax of a partition configuration: `Key = value` lines, and a section `[NAME]` for each partition.
 
 use std::collections::BTreeMap;
 use std::fmt::Display;

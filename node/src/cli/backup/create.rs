@@ -35,8 +35,8 @@ pub(in crate::cli) struct Create {
     /// Create an incremental set: hard-link the files of this earlier set, and write only the newer blocks.
     #[arg(long, value_name = "SET")]
     since: Option<PathBuf>,
-    /// After the backup, keep only this network's newest N backup sets in the new set's parent folder, and delete its
-    /// older ones.
+    /// After the backup, delete all but the newest N of this network's backup sets from the folder that contains the
+    /// new set.
     #[arg(long, value_name = "N")]
     keep: Option<NonZeroUsize>,
 }

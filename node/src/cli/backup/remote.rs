@@ -17,7 +17,7 @@ const POLL: Duration = Duration::from_millis(250);
 pub(super) fn name_of(set: &Path) -> Result<SafeName> {
     let name = set.to_string_lossy();
     name.parse().map_err(|rule| {
-        anyhow!("{name}: with --url, pass the set's name in the node's backup folder; {rule}")
+        anyhow!("{name}: with --url, pass the name of a set in the node's backup folder; {rule}")
     })
 }
 

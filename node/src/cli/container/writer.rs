@@ -46,12 +46,13 @@ impl ContainerWriter {
         self.nodes.retry(|node| remote::find(node, name))?.with_context(|| remote::unknown(name))
     }
 
-    /// Creates a payload that is not bound to an existing container's id.
+    /// Creates a payload that identifies the container by name only, not by id.
     pub(super) fn payload(&self, name: &Identifier, verb: Verb) -> Payload {
         Payload { until_ms: Some(self.now_ms().saturating_add(VALID_MS)), ..Payload::new(name.clone(), verb) }
     }
 
-    /// A payload bound to this container's id, so that it cannot apply to another container with the same name.
+    /// Builds a payload that is bound to this container's id, so it cannot be applied to another container with the
+    /// same name.
     pub(super) fn payload_for(&self, definition: &Definition, verb: Verb) -> Payload {
         let cannot_overwrite = definition.options.insert_only && matches!(verb, Verb::Put(_));
         let payload = self.payload(&definition.name, verb);

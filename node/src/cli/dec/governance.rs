@@ -37,7 +37,7 @@ pub(in crate::cli) enum Governance {
     },
     /// As a signer of the consortium's account, destroy coins in the foundation pool.
     Burn {
-        /// The amount.
+        /// The amount to burn.
         #[arg(requires = "tid")]
         amount: Decimal,
         #[command(flatten)]
@@ -66,10 +66,10 @@ pub(in crate::cli) struct Appoint {
     /// The new admin.
     #[arg(long, group = "change", value_name = "ACCOUNT")]
     admin: Option<String>,
-    /// The number of issuers who must sign, followed by all issuers.
+    /// The number of issuers who must sign, followed by the full list of issuers.
     #[arg(long, group = "change", num_args = 2.., value_names = ["M", "ACCOUNT"])]
     issuers: Vec<String>,
-    /// The number of signatures that the consortium's account needs, followed by all its signers.
+    /// The number of signatures that the consortium's account requires, followed by the full list of its signers.
     #[arg(long, group = "change", num_args = 2.., value_names = ["M", "ACCOUNT"])]
     signers: Vec<String>,
     #[command(flatten)]
@@ -87,7 +87,7 @@ pub(in crate::cli) struct Govern {
     /// Block the account's commands.
     #[arg(long, group = "change")]
     freeze: bool,
-    /// Allow the account's commands again.
+    /// Unfreeze the account, so that it can run commands again.
     #[arg(long, group = "change", conflicts_with = "freeze")]
     unfreeze: bool,
     #[command(flatten)]

@@ -1,4 +1,4 @@
-//! Balances, histories and the supply.
+//! Commands that show balances, histories and the supply.
 
 use std::io::Write;
 use std::path::PathBuf;

@@ -87,7 +87,7 @@ pub(in crate::cli) enum Tokens {
     },
 }
 
-/// An amount of a fungible token, or one item of a unique token.
+/// An amount of a fungible token, or one item of a non-fungible (unique) token.
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Lot {
     /// The token's id.

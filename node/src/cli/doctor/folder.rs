@@ -98,7 +98,7 @@ fn parts(home: &Home) -> Vec<(PathBuf, Metadata)> {
 }
 
 /// Checks that each key is readable, that only the owner can access private keys, and that each private key matches its
-/// public key. Missing keys are left to `Identity`, because the network determines which keys are required.
+/// public key. `Identity` reports missing keys, because the network determines which keys are required.
 pub(super) fn keys(home: &Home) -> Vec<Finding> {
     let mut findings = Vec::new();
     if let Ok(metadata) = std::fs::metadata(home.keys())

@@ -198,7 +198,7 @@ fn outside(committee: &Topology, seat: &Seat) -> Finding {
     }
 }
 
-/// Finds problems that parsing the settings does not detect.
+/// Finds problems in the settings that the parser does not catch.
 fn of_settings(settings: &Settings) -> Vec<Finding> {
     let unknown = unknown_variables(environment()).into_iter().map(|variable| {
         Finding::warning(

@@ -1,4 +1,4 @@
-//! Checks on running nodes, based on the status that each node reports.
+//! Checks running nodes, using the status that each node reports.
 
 use std::time::Duration;
 
@@ -89,7 +89,7 @@ fn committee(url: &str) -> Option<Topology> {
     Some(Membership::decode(&bytes_at(&answer, "/data").ok()?)?.committee)
 }
 
-/// Reports if the node is joining or leaving the committee, or if an agreed change has not taken effect yet.
+/// Reports a finding if the node is joining or leaving the committee, or if an agreed change has not taken effect yet.
 fn transitions(node: &Value) -> impl Iterator<Item = Finding> {
     let details = [
         ("the node has not joined yet", &node["joining"]["detail"]),
@@ -101,7 +101,7 @@ fn transitions(node: &Value) -> impl Iterator<Item = Finding> {
     })
 }
 
-/// Reports faulty validators, except those that have been removed.
+/// Reports faulty validators, except those that have been removed from the committee.
 fn offenders(node: &Value, url: &str) -> Vec<Finding> {
     let finding = |offender: &Value| {
         let name = offender["name"].as_str().or(offender["validator"].as_str())?;
@@ -150,7 +150,8 @@ fn links(node: &Value) -> Vec<Finding> {
     let off: Vec<_> = clocks.iter().filter(|(_, ms)| ms.unsigned_abs() > CLOCK_MS).collect();
     let all = |sign: fn(i64) -> bool| off.iter().filter(|(_, ms)| sign(*ms)).count();
     let with_us = clocks.len() - off.len();
-    // Blame this node's clock if more peers' clocks are off in one direction than agree with this node's.
+    // Blame this node's clock if the peers that differ from it in the same direction outnumber those that agree with
+    // it.
     let is_own = all(i64::is_positive).max(all(i64::is_negative)) > with_us;
     let named: Vec<String> =
         off.iter().map(|(validator, ms)| format!("{validator} is {}", offset(*ms))).collect();

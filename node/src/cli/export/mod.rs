@@ -38,7 +38,7 @@ pub(super) struct Export {
     /// Height of the first block [default: 0]. Ignored when exporting state.
     #[arg(long, value_name = "HEIGHT")]
     from: Option<u64>,
-    /// Height of the last block [default: the newest]. State is exported as of this block.
+    /// Height of the last block to export [default: the newest]. State is exported as of this block.
     #[arg(long, value_name = "HEIGHT")]
     to: Option<u64>,
     /// The output file [default: standard output]. The file appears only once it is complete.
@@ -62,7 +62,7 @@ enum What {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum Format {
-    /// One JSON document per line, as in the REST interface, with the block number, time and a summary.
+    /// One JSON document per line, in the REST interface's format, plus the block number, the time and a summary.
     Jsonl,
     /// The main fields as comma-separated values with a header line.
     Csv,

@@ -22,7 +22,8 @@ pub(super) struct Arrival {
     pub(super) rows: Option<RunRows>,
     /// The height that the source claims to have reached.
     pub(super) source_height: Option<u64>,
-    /// Whether all blocks that existed when the thread started have been fetched. False while all sources fail.
+    /// Whether the thread has fetched all blocks that existed when it started. False as long as every source is
+    /// failing.
     pub(super) is_in_step: bool,
     /// The indexes of the sources that are known to serve this network's chain.
     pub(super) working: Vec<usize>,

@@ -59,7 +59,7 @@ impl Poster {
     }
 
     pub(super) async fn result(&mut self) -> Result<PostResult> {
-        let result = self.results.recv().await.context("the post thread panicked")?;
+        let result = self.results.recv().await.context("the thread that posts batches panicked")?;
         self.is_busy = false;
         Ok(result)
     }

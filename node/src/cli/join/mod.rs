@@ -51,7 +51,7 @@ pub(super) struct Join {
     /// loopback only, if --address is a loopback address].
     #[arg(long, value_name = "ADDRESS")]
     listen: Option<SocketAddr>,
-    /// Address of the REST interface [default: loopback, on the port of --address plus 7].
+    /// Address of the REST interface [default: loopback, with a port number 7 higher than that of --address].
     #[arg(long, value_name = "ADDRESS", env = "DGT_API_ADDRESS")]
     api: Option<SocketAddr>,
     /// The node's folder. Existing keys and data are kept.
@@ -87,7 +87,7 @@ impl Join {
         next_steps::for_operator(out, &self.home, &own, is_restored)
     }
 
-    /// The change that admits this machine. `None` if the machine is a validator already.
+    /// The committee change that admits this machine. `None` if the machine is already a validator.
     fn change(&self, committee: &Topology, keys: &MachineKeys) -> Result<Option<TopologyChange>> {
         let (vote_key, net_key) = keys.public()?;
         if let Some(own) = committee.find(&vote_key).and_then(|id| committee.validator(id)) {

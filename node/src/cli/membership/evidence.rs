@@ -15,7 +15,7 @@ use crate::cli::item::text_at;
 use crate::cli::output::printable;
 use crate::cli::proof::NetworkHistory;
 
-/// Fetches from a node its newest proof that the named validator equivocated.
+/// Asks a node for its most recent proof that the named validator equivocated.
 pub(in crate::cli) fn fetch(connection: &Connection, name: &str) -> Result<String> {
     let status = connection.get("/status", &[])?;
     let offenders = status["data"]["node"]["offenders"].as_array().into_iter().flatten();

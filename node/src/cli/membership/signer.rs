@@ -34,10 +34,10 @@ impl<'a> NodeSigner<'a> {
         let network_id = read_network(&home.network_file())?.lineage().current();
         ensure!(
             reported_network_id(connection)? == network_id,
-            "the node at this URL and {folder} belong to different networks; choose another node with --url"
+            "{folder} and the node at this URL belong to different networks; choose another node with --url"
         );
-        // Read the keys first, then the committee. A rotation renames the key files after the committee changes, so in
-        // this order the committee is never older than the key files.
+        // Read the keys first, then the committee. A rotation renames the key files after the committee changes, so
+        // this order ensures that the committee is never older than the key files.
         let keys = VoteKeys::read(home)?;
         let membership = read_changeable(connection)?;
         let committee = &membership.committee;

@@ -11,7 +11,7 @@ use crate::cli::output::printable;
 use crate::cli::quorum::{print_advice, rule_name, tolerance};
 use crate::clusters;
 
-/// A one-line summary of a change, without keys.
+/// A one-line summary of a change. It omits the validators' keys.
 pub(in crate::cli) fn summary(change: &TopologyChange) -> String {
     let steps: Vec<String> = change.steps.iter().map(step).collect();
     steps.join("; ") + if change.force { " (forced)" } else { "" }

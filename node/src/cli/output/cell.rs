@@ -51,7 +51,7 @@ impl Cell {
         }
     }
 
-    /// The text for tables and CSV.
+    /// The cell's text as it is shown in tables and CSV.
     pub(super) fn text(&self) -> String {
         match self {
             Self::Text(text) | Self::Id(text) => text.clone(),
@@ -62,7 +62,7 @@ impl Cell {
         }
     }
 
-    /// The value for JSON and YAML.
+    /// The cell's value in JSON and YAML output.
     pub(super) fn value(&self) -> Value {
         match self {
             Self::Text(text) | Self::Id(text) => text.as_str().into(),

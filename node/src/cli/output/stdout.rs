@@ -14,7 +14,7 @@ impl Stdout {
         Self { stdout: io::stdout(), is_closed: false }
     }
 
-    /// Whether the reader closed the output. If so, a write error does not fail the command.
+    /// Whether the process that reads the output has closed the pipe. If so, a write error does not fail the command.
     pub(in crate::cli) fn is_closed(&self) -> bool {
         self.is_closed
     }

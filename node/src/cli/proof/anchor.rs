@@ -57,7 +57,8 @@ impl Anchor {
         self.check(certificate_of(answer)?, &headers.collect::<Result<Vec<_>>>()?)
     }
 
-    /// Verifies and adds the `epochs` of a response, skipping those that are already known.
+    /// Verifies each entry in a response's `epochs` and adds it to the known epochs. Skips epochs that are already
+    /// known.
     pub(super) fn follow(&mut self, answer: &Value) -> Result<()> {
         for proof in answer["epochs"].as_array().into_iter().flatten() {
             let number = number_at(proof, "/epoch")?;

@@ -45,7 +45,8 @@ fn hash(parts: &[&[u8]]) -> Digest {
     hasher.finalize().into()
 }
 
-/// Checks that, in the state with this `root`, `address` has `value`. `None` claims that it has no value.
+/// Checks that `address` holds `value` in the state with root hash `root`. If `value` is `None`, checks that the
+/// address has no value.
 pub(super) fn check_state(
     proof: &[u8],
     root: &Digest,

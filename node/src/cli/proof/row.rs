@@ -11,7 +11,7 @@ use super::super::item::text_at;
 use crate::containers::{find_definition, row_claim};
 
 /// Repeats the node's row lookup, using only the proven state values. Every row field in the response must match the
-/// result of this lookup, because users may rely on the response itself.
+/// result of this lookup, because users may read the row directly from the response.
 pub(super) fn check_row(
     answer: &Value,
     header: &BlockHeader,

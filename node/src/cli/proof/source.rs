@@ -1,4 +1,4 @@
-//! Reads the two inputs to verification: a node's response and the network file to check it against.
+//! Reads the two inputs that verification needs: a node's response, and the network file to check it against.
 
 use std::path::{Path, PathBuf};
 
@@ -12,7 +12,7 @@ use super::anchor::Anchor;
 use crate::text_file::{read_text, read_text_file};
 use crate::wiring::read_network;
 
-/// Size limit of a response.
+/// The maximum size of a response.
 const ANSWER_BYTES: u64 = 64 << 20;
 
 /// The name of the JSON field that contains the network file.

@@ -133,8 +133,8 @@ impl VoteChecks {
         }
     }
 
-    /// Refuses a `dgt.protocol` that this build does not support. If it were adopted, nodes running this
-    /// build would stop, and no vote could undo that.
+    /// Refuses a value of `dgt.protocol` that this build does not support. If that value were adopted, nodes running
+    /// this build would stop, and no vote could undo that.
     fn check_protocol(&self, key: &str, value: &str) -> Result<()> {
         let newest = Protocol::NEWEST;
         match value.parse::<u64>() {

@@ -192,7 +192,7 @@ fn peers(plan: Plan, cluster: u16, far: impl Fn(ValidatorId) -> String) -> Strin
 enum Reach {
     /// Only Docker containers on this machine.
     Host,
-    /// Other machines, too.
+    /// Other machines can reach the port too.
     World,
 }
 

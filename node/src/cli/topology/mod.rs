@@ -95,7 +95,7 @@ enum Command {
         #[command(flatten)]
         how: Proposing,
     },
-    /// Propose several steps that take effect together.
+    /// Propose a committee change with several steps that take effect together.
     Change {
         /// JSON files such as {"changes": [{"do": "remove", "name": "c1-4"}]}, or the change.json that `dgt join` writes.
         #[arg(required = true, value_name = "FILE")]

@@ -11,7 +11,7 @@ async fn a_node_refuses_batches_and_stops_after_a_panic_of_its_consensus_thread(
     let engine = start(directory.path(), &testing::network(1)).unwrap();
     let handle = engine.handle();
     assert_eq!(handle.fault(), None);
-    handle.inputs.send(EngineEvent::Panic).unwrap_or_else(|_| unreachable!("the driver has stopped"));
+    handle.inputs.send(EngineEvent::Panic).unwrap_or_else(|_| unreachable!("the driver should be running"));
     let reason = tokio::time::timeout(Duration::from_secs(60), engine.handle.fault.fatal())
         .await
         .expect("timed out waiting for the fault");

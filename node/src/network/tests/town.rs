@@ -18,7 +18,7 @@ use super::super::{Config, Inbox, Links, PeerConfig, Roster, StreamKind, Transpo
 /// Timeout for every wait in a test.
 pub(super) const PATIENCE: Duration = Duration::from_secs(30);
 
-/// What an inbox received.
+/// An event that an inbox received.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Told {
     Frame(ValidatorId, StreamKind, Bytes),

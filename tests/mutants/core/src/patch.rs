@@ -38,7 +38,7 @@ fn occurrences(text: &str, find: &str) -> Vec<std::ops::Range<usize>> {
     matching.map(range).collect()
 }
 
-/// Removes the inner attributes and inner documentation of a crate root, which `include!` does not accept.
+/// Removes a crate root's inner attributes and inner documentation, because `include!` does not accept them.
 pub fn without_inner_lines(text: &str) -> String {
     let is_inner = |line: &&str| line.starts_with("#![") || line.starts_with("//!");
     text.lines().filter(|line| !is_inner(line)).map(|line| format!("{line}\n")).collect()

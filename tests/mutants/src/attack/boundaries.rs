@@ -41,7 +41,7 @@ pub const BOUNDARY_SPLIT: Attack = Attack {
 /// Only node 0 sees the notarization of a boundary block. The others abandon the view and continue without that block.
 /// Heavy message loss makes node 0 skip views.
 pub const BOUNDARY_WITNESS: Attack = Attack {
-    name: "one node sees a boundary notarized, losses, 1x4",
+    name: "only one node sees a boundary notarized, message loss, 1x4",
     draw: |seed| {
         let mut scenario = Scenario::draw(seed, &changing(4));
         scenario.membership.faults = vec![cut(0, u64::MAX, !1, 300), cut(0, 1, !1, 20_000)];

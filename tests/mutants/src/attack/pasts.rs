@@ -1,5 +1,5 @@
-//! Attacks that restore old files on nodes. Random scenarios miss these cases, because each needs several faults in a
-//! fixed order.
+//! Attacks in which nodes are restored from old files. Random scenarios miss these cases, because each needs several
+//! faults in a fixed order.
 
 use super::Attack;
 use crate::byzantine::Casting;
@@ -7,7 +7,7 @@ use crate::random::Random;
 use crate::sim::{Cut, Delay, Family, Load, Mishap, Model, Role, Scenario, Trouble, mixing};
 
 /// A leader proposes a block that reaches no peer, then loses its record of the proposal. It restarts before any peer
-/// has given up the view, so no peer has signed anything in that view.
+/// has given up on the view, so no peer has signed anything in that view.
 pub const FORGETFUL_LEADER: Attack = Attack {
     name: "a leader forgets its last proposal, 1x4",
     draw: |seed| {
@@ -123,7 +123,7 @@ pub const ONE_FORGETS: Attack = Attack {
 /// One of four nodes loses its vote history and restarts. It is killed before it learns its bound (the view up to which
 /// it must not vote). Soon afterwards, the peers that know the bound are disconnected.
 pub const FORGETS_AND_DIES: Attack = Attack {
-    name: "one loses votes and is then killed, 1x4",
+    name: "a node loses its vote history and is then killed, 1x4",
     draw: |seed| {
         let (mut scenario, mut random) = busy(seed, &[4]);
         let order = shuffled(&mut random, 4);
@@ -170,8 +170,8 @@ pub const TWO_NEW_MACHINES: Attack = Attack {
     },
 };
 
-/// Two of four machines are reset to an earlier state, including all their files. Of the other two nodes, one lags, and
-/// one is up to date but connected only for a moment.
+/// Two of four nodes have their whole machine, with all its files, reset to an earlier state. Of the other two, one
+/// lags, and one is up to date but connected only for a moment.
 pub const TWO_ROLLED_BACK: Attack = Attack {
     name: "two machines rolled back, 1x4",
     draw: |seed| {
@@ -210,8 +210,8 @@ fn fall_silent(seed: u64, is_away: bool) -> Scenario {
     scenario
 }
 
-/// Returns a scenario without faults in which batches arrive almost continuously for 4.8 s, and a random stream for the
-/// attack's own choices.
+/// Returns a fault-free scenario in which batches arrive almost continuously for 4.8 s. Also returns a random number
+/// generator for the attack's own choices.
 fn busy(seed: u64, shape: &[usize]) -> (Scenario, Random) {
     let family = Family { shape: Some(shape.to_vec()), ..Family::calm() };
     let mut scenario = Scenario::draw(seed, &family);

@@ -116,8 +116,8 @@ impl Draft<'_> {
         }
     }
 
-    /// Plans two changes. The first removes a validator. After that, a cluster whose nodes are all faulty holds a third
-    /// of all validators. M2 allows this, but M1 does not. The second change rotates a key.
+    /// Plans two changes. The first removes a validator, which leaves a third of all validators in one entirely faulty
+    /// cluster. M2 allows this, but M1 does not. The second change rotates a key.
     fn draw_faulty_cluster(&mut self) {
         self.scenario.shape = vec![2, 2, 2, 1];
         let mut smaller = Roster::of_shape(&self.scenario.shape);

@@ -1,4 +1,4 @@
-//! Draws the nodes' clocks. They are accurate by default, but some scenarios give them large errors.
+//! Generates the nodes' clocks at random. They are accurate by default, but some scenarios give them large errors.
 
 use super::super::clock::ClockPlan;
 use super::super::scenario::Scenario;

@@ -110,7 +110,10 @@ mod tests {
         assert!(arithmetic.is_m2(liars) && !arithmetic.is_m1(liars));
         assert!(!arithmetic.is_m2(0b0011_0001_0001_1111));
         assert!(!arithmetic.is_quorum(!liars & 0xffff), "nine of sixteen must not be a quorum");
-        assert!(arithmetic.is_quorum(0b0000_0111_1111_1111), "eleven in three clusters must be a quorum");
+        assert!(
+            arithmetic.is_quorum(0b0000_0111_1111_1111),
+            "eleven nodes in three clusters must be a quorum"
+        );
         assert!(
             !arithmetic.is_quorum(0b0011_0011_1111_1111),
             "twelve nodes must not be a quorum if only two clusters have a quorum of their own"

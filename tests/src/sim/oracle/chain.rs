@@ -10,7 +10,7 @@ use crate::sim::disk::Disk;
 use crate::sim::execution;
 
 impl Oracle {
-    /// Checks the files of a starting node: committed blocks must still be there, unless an old copy was restored.
+    /// Checks a node's files when it starts: committed blocks must still be there, unless an old copy was restored.
     pub(in crate::sim) fn on_start(&mut self, node: usize, disk: &Disk, is_old: bool) {
         let tip = disk.chain.len() - 1;
         if is_old {

@@ -79,7 +79,8 @@ impl Oracle {
         self.violation.as_deref()
     }
 
-    /// The number of commits by honest nodes that contradicted the chain. Always 0 within the fault bounds.
+    /// The number of times that an honest node committed a block that conflicts with the chain. Always 0 while the
+    /// faults stay within the tolerated bounds.
     pub(super) fn forks(&self) -> u64 {
         self.forks
     }

@@ -70,7 +70,7 @@ impl Tally {
         }
         if kind != FINALIZE && view > entered {
             self.violate(format!(
-                "V0: {name} signed a message of kind {kind} for view {view} while in {entered}"
+                "V0: {name} signed a message of kind {kind} for view {view} while it was in view {entered}"
             ));
         }
         let floor = self.stored_floor(disk);
@@ -171,7 +171,7 @@ impl Tally {
     }
 
     /// Returns whether a message proposes a new block dated before `oldest_ms`, and if so records the block as
-    /// backdated. No honest node may vote for a backdated block. Must be called before [`Self::on_lie`].
+    /// backdated. No honest node may vote for a backdated block. Call this method before [`Self::on_lie`].
     pub(in crate::sim) fn note_backdated(&mut self, bytes: &[u8], oldest_ms: u64) -> bool {
         let Some(Wire::Propose { block, header, .. }) = wire::read(bytes) else { return false };
         header.time_ms < oldest_ms && !self.headers.contains_key(&block) && self.backdated.insert(block)

@@ -1,4 +1,4 @@
-//! Proofs of rows, verified by `dgt verify-proof` after the node has stopped.
+//! Tests that `dgt verify-proof` verifies row proofs after the node has stopped.
 
 use serde_json::{Value as Json, json};
 use tests::binary::{Ran, dgt, run};
@@ -74,7 +74,7 @@ fn a_row_and_its_older_version_are_proven_offline_and_forgeries_are_not() {
     }
 }
 
-/// A fast but inexact JSON parser would round some of this test's values to an adjacent double.
+/// The test uses values that a fast but inexact JSON parser would round to an adjacent double.
 #[test]
 fn doubles_with_17_digits_are_proven() {
     let site = RowSite::start(&[]);

@@ -1,4 +1,4 @@
-//! Tests reads of container definitions and rows: types, ordering, paging, reads at older blocks, and errors.
+//! Tests for reads of container definitions and rows: types, ordering, paging, reads at older blocks, and errors.
 
 use ledger_types::signature::Curve;
 use serde_json::{Value as Json, json};

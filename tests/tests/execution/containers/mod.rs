@@ -1,4 +1,4 @@
-//! Tests containers on a real ledger, together with the SQL file derived from it.
+//! Tests for containers on a real ledger, together with the SQL file derived from it.
 
 mod file;
 mod model;

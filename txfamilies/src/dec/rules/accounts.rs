@@ -68,8 +68,8 @@ impl Act<'_> {
     }
 
     /// Creates or disables an alias. The transaction must be signed with the key from which the admin's account id is
-    /// derived. The account's list of owners is ignored: the legacy client does not declare the account as an input, so
-    /// it cannot be read.
+    /// derived. The owners of the admin's account are ignored: the legacy client does not declare that account as an
+    /// input, so the transaction cannot read it.
     pub(super) fn alias(&self, book: &mut Book<'_>, id: AccountId, account: Option<AccountId>) -> Applied {
         require!(self.by.signer == book.coin()?.charter.admin, NotTheAdmin);
         match (book.get::<Alias>(&RecordName::Alias(id))?, account) {

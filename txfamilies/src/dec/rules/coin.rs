@@ -1,4 +1,4 @@
-//! Issuing the coin (the emission), and taking coins out of the pools.
+//! The rules for issuing the coin (the emission) and for taking coins out of the pools.
 
 use ledger_types::setting::DEC_FAUCET;
 

@@ -1,4 +1,4 @@
-//! Tests state addresses, the stored encoding, and the rejection of malformed payloads.
+//! Tests for state addresses, the stored encoding, and the rejection of malformed payloads.
 
 use data_encoding::HEXLOWER;
 use ledger_types::family::Context as _;

@@ -1,5 +1,5 @@
-//! Tests attacks that try to steal, create or lock coins, or to replay commands. Attacks that need a ledger are in the
-//! `money` tests.
+//! Tests for attacks that try to steal, create or lock coins, or to replay commands. Attacks that need a ledger are in
+//! the `money` tests.
 
 use ledger_types::NetworkId;
 use ledger_types::setting::{APPROVAL_THRESHOLD, AUTHORIZED_KEYS, DEC_FAUCET};

@@ -95,7 +95,7 @@ impl Step {
     }
 }
 
-/// Maps a rule, as the vectors name it, to a substring of our error message.
+/// Maps the name that the test vectors use for a rule to a substring of our error message.
 fn wording(rule: &str) -> &str {
     match rule {
         "The account's balance is too low" => "The account has ",

@@ -1,4 +1,4 @@
-//! Tests rollbacks whose target block is in a closed file.
+//! Tests for rollbacks whose target block is in a closed file.
 
 use std::fs;
 

@@ -181,9 +181,9 @@ fn a_finalization_of_another_block_is_detected() {
     };
     let forged = (finalization(4, 4, BlockId::ZERO).0, Some(vec![0; 9]));
     for (change, reason) in [
-        (finalization(4, 4, BlockId([1; 64])), "it finalizes a block other than the stored block 4"),
+        (finalization(4, 4, BlockId([1; 64])), "it finalizes a block other than the one stored at height 4"),
         (finalization(4, 3, head.id), "it finalizes only height 3"),
-        (finalization(4, 5, BlockId([1; 64])), "it finalizes a block other than the stored block 5"),
+        (finalization(4, 5, BlockId([1; 64])), "it finalizes a block other than the one stored at height 5"),
         (forged, "a forged certificate"),
     ] {
         write(change);

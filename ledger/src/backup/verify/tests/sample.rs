@@ -14,7 +14,7 @@ use crate::index::SLICES;
 use crate::store::{Durability, File, FileKind, FileOptions};
 use crate::testing::{commit, history, options};
 
-/// The tag under which these tests store finalizations in the vote store.
+/// The table tag under which these tests store finalizations in the vote store.
 pub(super) const FINALIZED: u8 = 0x20;
 /// The map size of the test ledgers.
 const MAP_BYTES: usize = 1 << 26;
@@ -66,9 +66,9 @@ impl Sample {
         File::open(&self.path(kind), options).unwrap()
     }
 
-    /// Changes a record directly in the file; a `value` of `None` deletes it. The record is given a valid checksum
-    /// (seal), so that verification goes on to check its content. Vote store records are not resealed, since only the
-    /// seal can reveal that a vote is damaged.
+    /// Changes a record directly in the file; a `value` of `None` deletes the record. The record is given a valid
+    /// checksum (seal), so that verification goes on to check its content. Vote store records are not resealed, since
+    /// only the seal can reveal that a vote is damaged.
     pub(super) fn write(&self, kind: FileKind, key: &[u8], value: Option<&[u8]>) {
         let file = self.open(kind);
         let mut writer = file.write().unwrap();

@@ -140,7 +140,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "restart-forgets-finalize",
-        breaks: "a restart loses this node's FINALIZE votes and the notarizations",
+        breaks: "a restart loses this node's FINALIZE votes and its stored notarizations",
         patches: &[
             Patch {
                 file: "core/guard.rs",

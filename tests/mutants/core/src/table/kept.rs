@@ -1,4 +1,5 @@
-//! Mutants that the simulator does not detect. Tests that drive a single core detect them (`consensus/tests/kept.rs`).
+//! Mutants that the simulator does not detect. They are caught by `consensus/tests/kept.rs`, whose tests drive a single
+//! core.
 
 use super::{Mutant, Patch};
 

@@ -52,7 +52,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "proposals-not-fetched",
-        breaks: "a missed proposal of a notarized block is never requested",
+        breaks: "a node that missed a notarized block's proposal never requests it",
         patches: &[Patch {
             file: "core/fetch.rs",
             find: "Some((peer, Wanted::Proposal { block }))",
