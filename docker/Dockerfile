@@ -15,7 +15,7 @@ STOPSIGNAL SIGTERM
 HEALTHCHECK --interval=5s --timeout=6s --start-period=2m --retries=3 CMD ["/usr/local/bin/dgt", "healthcheck", "--home", "/dgt"]
 ENTRYPOINT ["/usr/local/bin/dgt"]
 CMD ["start"]
-# These lines come last, because their values change with every build.
+# These values change with every build. They come last so that the earlier layers stay cached.
 ARG VERSION=unknown
 ARG REVISION=unknown
 ARG CREATED=unknown

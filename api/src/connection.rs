@@ -70,8 +70,8 @@ pub async fn serve(
     }
     drop(gate);
     close.send_replace(true);
-    // Wait for all connections to end by acquiring every slot. This covers WebSockets too, because they keep their
-    // slots.
+    // Wait for all connections to end by acquiring every slot. This covers WebSockets too, because a connection keeps
+    // its slot when it is upgraded.
     let all = u32::try_from(connections).expect("invariant: clamped above");
     if timeout(limits.shutdown_grace, slots.acquire_many(all)).await.is_err() {
         tracing::info!("shutting down: dropping the requests that are still in progress");

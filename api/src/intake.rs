@@ -16,8 +16,8 @@ pub trait BatchIntake: Send + Sync + 'static {
     /// committed or [pending](BatchIntake::is_pending), so that no client sees UNKNOWN after a 202.
     fn submit(&self, batches: Vec<Batch>) -> Submission<'_>;
 
-    /// Whether this node has the batch and no block has decided it yet. A batch stays pending until the block that
-    /// decides it is readable.
+    /// Whether this node has the batch and no block has committed or rejected it yet. A batch stays pending until the
+    /// block that records its outcome is readable.
     fn is_pending(&self, id: &BatchId) -> bool;
 
     /// The pending batches whose ids have this prefix.

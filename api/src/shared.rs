@@ -48,7 +48,8 @@ pub(crate) struct ApiContext {
     pub(crate) permissions: HeadPermissions,
     /// The memory budget for request bodies. Each permit represents [`PERMIT_BYTES`] bytes.
     bodies: Arc<Semaphore>,
-    /// Memory for responses that clients have not read yet, in permits of [`PERMIT_BYTES`].
+    /// Limits the memory used by responses that clients have not read yet. Each permit stands for [`PERMIT_BYTES`]
+    /// bytes.
     answers: Arc<Semaphore>,
     /// Slots for blocking, memory-intensive tasks.
     heavy: Arc<Semaphore>,

@@ -85,7 +85,7 @@ pub enum Effect {
     Commit {
         block: BlockId,
         header: BlockHeader,
-        /// The block's finalization or, if it has none, that of its nearest descendant that has one. `None` if the
+        /// The block's own finalization, or else the finalization of the nearest descendant that has one. `None` if the
         /// block is final only because the members agreed on a rollback.
         certificate: Option<Certificate>,
     },

@@ -275,13 +275,13 @@ impl Safety {
         is_allowed.then(|| self.sign_vote(journal, Statement::Nullify { from_view, view }))
     }
 
-    /// Signs a request. A request is not binding, so it needs no record.
+    /// Signs a request. Unlike a vote, a request does not bind the signer, so it need not be recorded.
     pub(crate) fn request(&self, wanted: Wanted) -> Request {
         let signature = self.signer.sign(&request_bytes(&self.committee, &wanted));
         Request { signer: self.own, wanted, signature }
     }
 
-    /// Signs a heartbeat. A heartbeat is not binding, so it needs no record.
+    /// Signs a heartbeat. Unlike a vote, a heartbeat does not bind the signer, so it need not be recorded.
     pub(crate) fn heartbeat(&self, unsigned: Heartbeat) -> Heartbeat {
         let signature = self.signer.sign(&heartbeat_bytes(&self.committee, &unsigned));
         Heartbeat { signature, ..unsigned }

@@ -253,7 +253,7 @@ fn the_memory_of_a_lagging_node_does_not_grow_with_its_lag() {
         assert!(node.core.status().undecided <= 66, "{:?}", node.core.status());
     }
     assert_eq!(node.core.status().final_height, 500);
-    // The node dropped most of these proposals, but runs deliver all the blocks.
+    // The node dropped most of these proposals, but it receives all the blocks in runs.
     while node.core.status().decided_height < 500 {
         let (peer, from) = node.asked_for_run();
         node.hear_from(peer, node.run(&chain[usize::try_from(from).unwrap() - 1..]));

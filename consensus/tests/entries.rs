@@ -156,7 +156,7 @@ fn after_invalid_refs_every_signer_is_asked_in_turn() {
             let Recipients::One(peer) = to else { continue };
             assert_eq!(wanted, Wanted::Proposal { block });
             peers.push(peer);
-            // Every peer has the invalid refs, because the proposer signed them.
+            // The proposer itself signed the invalid refs, so every peer answers with the same ones.
             node.hear_from(peer, node.propose_with(&header, Bytes::from_static(b"bad"), None));
             node.feed(Input::ProposalMissing { block, missing: Vec::new() });
         }
@@ -179,7 +179,7 @@ fn after_invalid_refs_every_signer_is_asked_in_turn() {
     node.hear_from(*peer, node.propose(&header));
     let votes = node.assemble(&header);
     assert_eq!(votes, [], "the node must not vote, because it has already given up on view 1");
-    assert_eq!(node.core.status().view, 2, "the block is valid, so the node should enter view 2");
+    assert_eq!(node.core.status().view, 2, "the notarized block is valid, so the node should enter view 2");
 }
 
 #[test]

@@ -15,7 +15,7 @@ fn node() -> Subject {
     Subject::new(&[4], |committee, place| committee.leader(1) != place)
 }
 
-/// The faulty validator. It is the last of `others()`, so a quorum does not need its vote.
+/// The faulty validator: the last of `others()`. The node and the first two validators form a quorum without it.
 fn faulty(node: &Subject) -> ValidatorId {
     node.others()[2]
 }

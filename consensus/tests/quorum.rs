@@ -1,4 +1,4 @@
-//! Checks quorums by brute force, for every way of dividing up to 16 nodes into clusters.
+//! Checks quorums by brute force, for every way of splitting at most 16 nodes into clusters.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,7 +7,7 @@ use consensus::{Committee, Quorum};
 use ledger_types::topology::{Cluster, NetKey, QuorumRule, Validator};
 use ledger_types::{BlockId, NetworkId, Topology, ValidatorId, VoteKey};
 
-/// Every way to divide up to `nodes` nodes into clusters. The order of the clusters does not matter.
+/// Every way to split at most `nodes` nodes into clusters. The order of the clusters does not matter.
 fn shapes(nodes: usize) -> Vec<Vec<usize>> {
     fn extend(left: usize, largest: usize, shape: &mut Vec<usize>, found: &mut Vec<Vec<usize>>) {
         for size in 1..=left.min(largest) {
@@ -67,7 +67,7 @@ fn least_overlap(shape: &[usize], least: &Thresholds, cost: impl Fn(usize, usize
     states[&(least.flat, least.flat, least.clusters, least.clusters)]
 }
 
-/// Whether every two quorums share an honest node under fault model M1, in which any `f(N)` nodes may be faulty.
+/// Whether every pair of quorums shares an honest node under fault model M1, in which any `f(N)` nodes may be faulty.
 fn holds_under_m1(shape: &[usize], least: &Thresholds) -> bool {
     least_overlap(shape, least, |overlap, _| overlap) > faulty(shape.iter().sum())
 }

@@ -176,7 +176,7 @@ fn a_faulty_node_that_shortens_every_range_does_not_stop_the_leaders() {
     assert_eq!(proposed, Some(1), "the proposal must carry one nullification for all skipped views");
 }
 
-/// In this scenario, views 1 and 2 are each both notarized and nullified. Late votes are enough to cause this.
+/// In this scenario, view 1 is both notarized and nullified, and so is view 2. Late votes are enough to cause this.
 #[test]
 fn a_leader_keeps_voting_if_the_parent_is_abandoned_before_its_block_is_built() {
     let mut node = Subject::new(&[4], |committee, place| committee.leader(3) == place);

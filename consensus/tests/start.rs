@@ -59,7 +59,7 @@ fn a_single_node_trusts_any_store_that_is_not_behind_the_file() {
     assert_eq!(
         standing(Some(copied), Some(incarnation(4, 1))),
         Standing::Old,
-        "a store older than `vote-generation` must be `Old`, because clients have seen newer blocks"
+        "a store older than `vote-generation` must be `Old`: it predates blocks that clients have seen"
     );
 }
 
@@ -98,7 +98,7 @@ impl VoteStore for Worn {
     }
 }
 
-/// A vote store in the state in which a single earlier start left it, with an optional guard record.
+/// A vote store as it would be after one earlier start, with an optional guard record.
 fn worn(is_damaged: bool, guard: Option<Record>) -> Worn {
     let mut store = Store::new();
     let changes: Vec<Change> = [Some(Record::Incarnation(incarnation(3, 1))), guard]

@@ -66,8 +66,8 @@ impl TempFolder {
         &self.0
     }
 
-    /// Renames the folder to `target`. Its files must already be synced. The target must be an empty folder or not
-    /// exist.
+    /// Renames the folder to `target`. The folder's files must already be synced. If `target` exists, it must be an
+    /// empty folder.
     pub fn publish(self, target: &Path) -> io::Result<()> {
         sync_folder(&self.0)?;
         rename(&self.0, target)

@@ -6,8 +6,8 @@ use std::path::Path;
 /// The memory that a node needs apart from the page cache: for the top levels of the state tree, the newest ids, and
 /// the batches in the pool.
 const PROCESS_BYTES: u64 = 768 << 20;
-/// The ratio of the block store's size to its index's size. The index should stay cached, because every block modifies
-/// its pages.
+/// The ratio of the block store's size to the size of its index. The index should stay cached, because every block
+/// modifies index pages.
 const BLOCKS_PER_INDEX: u64 = 3;
 
 /// The size of the machine's memory, or the lowest memory limit among the process's cgroups if that is smaller. `None`

@@ -12,7 +12,7 @@ use txfamilies::dec::{
 };
 
 /// The response for an account lists at most this many holds and this many tokens. A limit is needed because anyone can
-/// send any number of tokens to an account.
+/// send an account any number of different tokens.
 const LISTED: usize = 1_000;
 
 pub(crate) struct DecRecords;

@@ -21,7 +21,7 @@ pub(crate) fn generate(curve: Curve) -> Result<PrivateKey> {
         let mut secret = Zeroizing::new([0; 32]);
         getrandom::fill(&mut *secret)
             .map_err(|error| anyhow::anyhow!("the system's random number generator failed: {error}"))?;
-        // A few of the 2^256 byte strings are not valid secp256k1 keys.
+        // A tiny fraction of 32-byte values are not valid secp256k1 keys.
         if let Ok(key) = PrivateKey::from_bytes(curve, *secret) {
             return Ok(key);
         }
@@ -59,7 +59,7 @@ impl KeyFiles {
         write_line(&self.public, &key.public_key().to_string(), 0o644)
     }
 
-    /// Reads the private key. Returns `None` if neither file exists.
+    /// Reads the private key. Returns `None` if neither the `.priv` nor the `.pub` file exists.
     ///
     /// # Errors
     /// Fails if only the `.pub` file exists, or if [`read_private`] fails.

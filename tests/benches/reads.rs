@@ -112,7 +112,7 @@ impl Target {
 async fn receive<'a>(stream: &mut TcpStream, answer: &'a mut [u8]) -> &'a [u8] {
     let mut received = 0;
     loop {
-        let more = stream.read(&mut answer[received..]).await.expect("reading the response");
+        let more = stream.read(&mut answer[received..]).await.expect("cannot read the response");
         assert!(more > 0, "the node closed the connection, or a response exceeds {ANSWER_BYTES} bytes");
         received += more;
         if length(&answer[..received]).is_some_and(|length| received >= length) {

@@ -170,7 +170,7 @@ fn open(path: &Path, durability: Durability) -> File {
     File::open(path, FileOptions { durability, map_bytes: 16 << 30, must_exist: false }).unwrap()
 }
 
-/// Times the verification of a file's pages and checksums.
+/// Measures how long it takes to verify a file's pages and checksums.
 fn check(path: &Path) {
     let start = Instant::now();
     let megabytes = std::fs::metadata(path).unwrap().len() as f64 / 1e6;

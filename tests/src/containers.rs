@@ -1,5 +1,5 @@
 //! A network in Docker containers, created with `dgt testnet create --compose`. Everything is removed after the test.
-//! If a test process is killed, the next test process removes its leftovers.
+//! If a test process is killed, the next one removes whatever was left behind.
 
 mod docker;
 mod image;

@@ -38,7 +38,7 @@ impl Feed {
 
     /// Standard output and standard error so far.
     pub fn output(&self) -> String {
-        std::fs::read_to_string(&self.log).expect("reading the feed's output")
+        std::fs::read_to_string(&self.log).expect("cannot read the feed's output")
     }
 
     pub fn await_output(&mut self, words: &str) {

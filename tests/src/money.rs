@@ -108,7 +108,7 @@ pub fn commit_everywhere(net: &Testnet, batches: &[proto::Batch]) {
             scope.spawn(move || {
                 for window in share.chunks(WINDOW) {
                     submit(client, window);
-                    client.try_outcomes(&ids(window), 10).expect("waiting for batches");
+                    client.try_outcomes(&ids(window), 10).expect("cannot get the batches' outcomes");
                 }
             });
         }

@@ -120,7 +120,7 @@ impl Namespaces {
     }
 
     fn address(&self, node: usize) -> Ipv4Addr {
-        self.host(u8::try_from(node + 1).expect("invariant: a test network has few nodes"))
+        self.host(u8::try_from(node + 1).expect("invariant: a test network has at most 255 nodes"))
     }
 
     /// An address in the range that RFC 2544 reserves for benchmarking network devices.

@@ -30,9 +30,9 @@ impl Layout {
 /// Sets the node's `store.file_mib` to 1. The setting takes effect when the node next starts.
 pub fn close_at_every_mib(home: &Home) {
     let folder = home.path().join("etc");
-    std::fs::create_dir_all(&folder).expect("creating the folder");
+    std::fs::create_dir_all(&folder).expect("cannot create the folder");
     let settings = std::fs::read_to_string(folder.join("dgt.toml")).unwrap_or_default();
-    let mut file = std::fs::File::create(folder.join("dgt.toml")).expect("opening the settings file");
+    let mut file = std::fs::File::create(folder.join("dgt.toml")).expect("cannot create dgt.toml");
     let written = match settings.split_once("\n[store]\n") {
         Some((before, after)) => write!(file, "{before}\n[store]\nfile_mib = 1\n{after}"),
         None => write!(file, "store.file_mib = 1\n{settings}"),

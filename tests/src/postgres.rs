@@ -43,7 +43,7 @@ impl Postgres {
 
     /// Starts a server with `settings` appended to postgresql.conf.
     pub fn start_with(settings: &str) -> Self {
-        let folder = TempDir::with_prefix("dgt-pg-").expect("creating a temporary folder");
+        let folder = TempDir::with_prefix("dgt-pg-").expect("cannot create a temporary folder");
         let mut initdb = server_command(&program("initdb"));
         postmaster::give_to_server(folder.path());
         initdb.args(["--no-sync", "--auth=trust", "--encoding=UTF8", "--locale=C.UTF-8", "-U", SUPERUSER]);
@@ -103,7 +103,7 @@ impl Postgres {
     /// Runs a script. On the first error, psql stops with exit code 3.
     pub fn try_psql(&self, database: &str, script: &str) -> Ran {
         let mut input = tempfile::tempfile().expect("creating a temporary file");
-        input.write_all(script.as_bytes()).and_then(|()| input.rewind()).expect("writing the script");
+        input.write_all(script.as_bytes()).and_then(|()| input.rewind()).expect("cannot write the script");
         run(self.client("psql").args(["-XqAtw", "-v", "ON_ERROR_STOP=1", "-d", database]).stdin(input))
     }
 

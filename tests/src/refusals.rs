@@ -28,8 +28,8 @@ pub struct Step {
     pub is_refused: bool,
 }
 
-/// Returns batches to submit one at a time, in order. They leave the effective settings unchanged, except for the list
-/// of permitted families.
+/// Returns batches that must be submitted in order, one at a time. They leave the effective settings unchanged, except
+/// for the list of permitted families.
 pub fn steps(admin: &PrivateKey) -> Vec<Step> {
     let mut script = Script { steps: Vec::new(), admin: admin.clone(), nonce: 0 };
     script.execution();

@@ -261,7 +261,7 @@ impl Testnet {
     /// Waits until all running nodes have committed these batches.
     pub fn wait_committed(&self, ids: &[String]) {
         for index in self.running() {
-            self.wait(&format!("{} commits", self.name(index)), || {
+            self.wait(&format!("{} has committed the batches", self.name(index)), || {
                 let outcomes = self.client(index).try_outcomes(ids, 1);
                 let outcomes = outcomes.unwrap_or_else(|error| panic!("/batch_statuses: {error}"));
                 match outcomes.iter().position(|outcome| *outcome != Outcome::Committed) {
@@ -389,7 +389,8 @@ impl Testnet {
     fn consensus_records(&self, index: usize) -> Vec<Record> {
         let records = self.consensus_file(index).records_below(u8::MAX).expect("reading the vote store");
         assert_eq!(records.damaged, Vec::<Vec<u8>>::new(), "{}", self.name(index));
-        let decode = |(key, value): (Vec<u8>, _)| Record::decode(&key, value).expect("decoding a record");
+        let decode =
+            |(key, value): (Vec<u8>, _)| Record::decode(&key, value).expect("cannot decode a record");
         records.sound.into_iter().map(decode).collect()
     }
 
@@ -404,7 +405,7 @@ impl Testnet {
         let options =
             FileOptions { durability: Durability::EveryCommit, map_bytes: 64 << 30, must_exist: true };
         let file = File::open(&self.home(index).file(CONSENSUS), options).expect("opening the vote store");
-        ConsensusFile::new(file, self.lineage(index).current()).expect("loading the vote store").0
+        ConsensusFile::new(file, self.lineage(index).current()).expect("cannot load the vote store").0
     }
 }
 

@@ -238,7 +238,7 @@ mod tests {
                 early(12, to).contains("the block file is written after"),
                 "a block write moved to index {to} should be reported as too early"
             );
-            assert!(early(13, to).contains("COMMITTED is reported after"), "with the response at {to}");
+            assert!(early(13, to).contains("COMMITTED is reported after"), "index {to} should be too early");
         }
         assert!(early(13, 12).contains("before the block is readable"));
     }

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 pub fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
         .parent()
-        .expect("invariant: the tests crate is a folder of the workspace")
+        .expect("invariant: the tests crate's folder is inside the workspace")
 }
 
 /// The output folder of this test's build profile, such as `target/debug`.
@@ -27,7 +27,7 @@ pub fn cache_dir() -> PathBuf {
     folder
 }
 
-/// Acquires a lock that is shared by all test processes, blocking if necessary. Drop the returned file to release it.
+/// Acquires an exclusive lock across all test processes, blocking if necessary. Drop the returned file to release it.
 pub fn lock(name: &str) -> File {
     let path = cache_dir().join(format!("{name}.lock"));
     let file = File::create(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));

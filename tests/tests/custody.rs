@@ -98,7 +98,7 @@ fn a_clean_stop_leaves_no_lock_files() {
         assert_eq!(lock_files(&home), Vec::<String>::new(), "after `dgt digest`");
     }
     home.start().kill();
-    assert!(!lock_files(&home).is_empty(), "a killed node must leave its lock files");
+    assert!(!lock_files(&home).is_empty(), "a killed node must leave its lock files behind");
     home.start().stop();
     assert_eq!(lock_files(&home), Vec::<String>::new(), "a clean stop must remove stale lock files");
 }

@@ -35,7 +35,8 @@ fn flips() -> usize {
 struct Site {
     home: Home,
     genesis: GenesisBlock,
-    /// The names of the node's store files. If the node has only one pair, these are the names in [`FILES`].
+    /// The names of the node's store files. If the node has only one pair of block and receipts files, these are the
+    /// names in [`FILES`].
     names: Vec<String>,
     /// The contents of the intact files, in the order of `names`.
     files: Vec<Vec<u8>>,

@@ -1,5 +1,5 @@
-//! Attacks real nodes, both from outside the network and from one faulty validator out of four. Checks that batches
-//! still commit, memory stays bounded, no honest node crashes, and all honest nodes have the same chain.
+//! Runs attacks on real nodes, both from outside the network and from one faulty validator out of four. Checks that
+//! batches still commit, memory stays bounded, no honest node crashes, and all honest nodes have the same chain.
 //!
 //! Each attack lasts a few seconds; set `DGT_ATTACK_SECONDS` for longer attacks. Latencies depend on the machine, so
 //! they are printed, and only very long delays fail a test.

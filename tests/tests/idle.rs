@@ -61,8 +61,8 @@ fn each_batch_gets_one_final_outcome() {
     let node = home.start();
     let alice = key(Curve::Ed25519, "alice");
     let bob = key(Curve::Secp256k1, "bob");
-    // The first batch increments an entry that only the second batch creates. It is rejected, and it stays rejected
-    // even after the entry exists.
+    // The first batch increments an entry that only the second batch creates. So the first batch is rejected, and it
+    // stays rejected even after the entry exists.
     let batches = [sign_batch(&alice, &[inc("a", 1)]), sign_batch(&bob, &[set("a", 1)])];
     node.client().submit(&batches);
     let ids = batches.map(|batch| batch.header_signature);

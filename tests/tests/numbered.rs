@@ -1,5 +1,5 @@
-//! Tests for ledgers that have several pairs of files, and the recipes in docs/large-ledgers.md. Such ledgers are also
-//! covered by the tests for kills, power losses, damage, full disks and interrupted rollbacks.
+//! Tests for ledgers that have several pairs of files, and for the recipes in docs/large-ledgers.md. Such ledgers are
+//! also covered by the tests for kills, power losses, damage, full disks and interrupted rollbacks.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 use ledger::Reader;

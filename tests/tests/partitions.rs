@@ -175,7 +175,7 @@ struct Scene<'a> {
 }
 
 impl Scene<'_> {
-    /// Partitions and heals the network. Returns how long a new batch then took to commit on all nodes.
+    /// Creates a network partition and then heals it. Returns how long a new batch then took to commit on all nodes.
     fn partition_and_heal(&self, number: usize, cut: &Cut, random: &mut Random) -> Result<Duration, String> {
         // Pause for a random time between partitions. This is a plain sleep because there is no event to wait for.
         std::thread::sleep(Duration::from_millis(random.below(0..LONGEST_PEACE_MS)));

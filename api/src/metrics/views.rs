@@ -1,4 +1,4 @@
-//! When the proposal, the votes and the certificates of each recent view arrived at this node.
+//! Records the times at which each recent view's proposal, votes and certificates arrived at this node.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};

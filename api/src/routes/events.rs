@@ -65,7 +65,8 @@ pub(crate) async fn stream(
 
 /// # Errors
 /// `HeightInvalid` if `Last-Event-ID` is too far ahead of this node's head. A height slightly above the head is
-/// accepted, because browsers never reconnect after an error.
+/// accepted: the client may have switched over from a node that is ahead, and a browser never reconnects after an
+/// error.
 fn first_height(headers: &HeaderMap, head: u64) -> ApiResult<u64> {
     let Some(value) = headers.get(LAST_EVENT_ID) else { return Ok(head) };
     let text = value.to_str().unwrap_or_default();

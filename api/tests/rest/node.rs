@@ -335,7 +335,7 @@ impl Node {
         self.held.full.store(true, Ordering::Relaxed);
     }
 
-    /// Sets whether submissions panic.
+    /// Sets whether the node panics when batches are submitted to it.
     pub(crate) fn panic_on_submit(&self, panics: bool) {
         self.held.panics.store(panics, Ordering::Relaxed);
     }

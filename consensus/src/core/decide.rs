@@ -34,7 +34,8 @@ impl Core {
             return Err(Ignored::Duplicate);
         }
         if self.has_finalization_of(candidate) {
-            // A boundary can be finalized in several views (SPEC 3.16 E3).
+            // A second finalization of the same block is not a conflict: a boundary can be finalized in several views
+            // (SPEC 3.16 E3).
             return Err(Ignored::Duplicate);
         }
         let held = self.finalizations.keys().next_back().copied();

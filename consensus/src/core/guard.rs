@@ -205,7 +205,8 @@ impl Core {
         let next = match self.guard.phase {
             Phase::Asking => self.end_of_asking(),
             Phase::Forgot => self.end_of_forgetting(),
-            // The peers finished all views up to the provisional bound without this node, so the bound is not lifted.
+            // The peers finished all views up to the provisional bound without this node's vote, so there is no need to
+            // lift the bound.
             Phase::Patient { .. } if self.view > self.guard.quiet => {
                 // Stay in `Patient` as long as the epoch may still end in a view below the bound. The node votes in
                 // either phase, but entering `Voting` makes the bound durable. A durable bound above the boundary's
@@ -236,8 +237,8 @@ impl Core {
         true
     }
 
-    /// Records the outcome of the startup check. At its next start, the node then does not have to check again whether
-    /// the vote store is out of date.
+    /// Records the outcome of the startup check, so that the next start need not check again whether the vote store is
+    /// out of date.
     fn settle(&mut self) {
         let Guard { start, quiet, foreign, .. } = self.guard;
         if quiet > self.guard.bound {

@@ -15,8 +15,8 @@ impl Core {
         self.committee.origin().is_some_and(|origin| head < origin.height)
     }
 
-    /// Whether this node is only catching up, either to the origin or to a later epoch that its vote store is already
-    /// in.
+    /// Whether this node is only catching up. This is the case if its head is below the origin, or if its vote store is
+    /// already in a later epoch.
     pub(super) fn only_follows(&self) -> bool {
         self.is_below_origin() || self.safety.has_left_epoch()
     }

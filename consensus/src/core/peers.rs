@@ -260,7 +260,7 @@ impl Core {
     /// certify a block.
     pub(super) fn is_view_hopeless(&self, is_proposed: bool) -> bool {
         let leader = self.committee.leader(self.view);
-        // Validators can vote for a boundary again even without a leader (SPEC 3.16 E3).
+        // While a boundary is open, the view needs no leader: validators vote for the boundary again (SPEC 3.16 E3).
         if !self.has_listened() || !self.is_quorum_heard() || self.open_boundary().is_some() {
             return false;
         }

@@ -66,7 +66,8 @@ impl Core {
             Message::Heartbeat(heartbeat) => return self.on_heartbeat(from, &heartbeat),
             Message::GuardAnswer(answer) => return self.on_guard_answer(&answer),
             Message::GuardRequest(request) => {
-                // Count the request only if it comes directly from its signer. Otherwise it may be a replay.
+                // Record that the signer is not voting only if the request comes directly from the signer. A forwarded
+                // request may be a replay.
                 if request.signer == from {
                     self.note_not_voting(from);
                 }

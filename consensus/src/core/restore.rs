@@ -142,8 +142,8 @@ impl Core {
         }
     }
 
-    /// Drops records below the floor. Since transactions are atomic, such records exist only if the block store is
-    /// newer than the vote store.
+    /// Drops records below the floor. The vote store writes a new floor and deletes the records below it atomically, so
+    /// such records exist only if the block store is newer than the vote store.
     fn forget_below_floor(&mut self) {
         let floor = self.safety.floor();
         let epoch = self.committee.epoch();

@@ -1,4 +1,4 @@
-//! Handles messages between nodes, which may be in different epochs (SPEC 3.16 E6).
+//! Handles messages between nodes that may be in different epochs (SPEC 3.16 E6).
 
 use std::cmp::Ordering;
 

@@ -87,7 +87,7 @@ impl World {
             parent,
             proposer: shell.place,
             time_ms,
-            entry_count: u32::try_from(batches.len()).expect("the batch count fits in u32"),
+            entry_count: u32::try_from(batches.len()).expect("the batch count should fit in u32"),
             entries_root: sha256(&[&body]),
             state_root: sha256(&[&parent_root.0, &body]),
             ..self.genesis.header.clone()

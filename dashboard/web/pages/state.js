@@ -1,4 +1,4 @@
-// The State page: lists the namespaces and the values in the selected one. For settings, also shows the voting rules.
+// The State page: lists the namespaces, and the selected namespace's values. For settings, also shows the voting rules.
 
 import { fromBase64 } from '../codec/bytes.js';
 import { stateOf } from '../families/all.js';

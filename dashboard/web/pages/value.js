@@ -31,8 +31,8 @@ async function content(visit) {
   return [
     checkBar(visit, value === null ? checks.absence : checks.value, {
       path: `state/${address}?proof=true&head=${block.id}`,
-      // Expect no transaction id, so that a receipt proof is refused. A receipt also contains values, but a later
-      // transaction in the same block may have overwritten them.
+      // Refuse receipt proofs by expecting no transaction id. A receipt also contains values, but a later transaction
+      // in the same block may have overwritten them.
       shown: [block.block_num, block.time_ms, JSON.stringify([stored]), undefined],
       proven: ({ header, values, transactionId }) => [
         header.height,

@@ -79,7 +79,7 @@ export class Player {
   offer(view) {
     this.#newest = view;
     if (!view || this.#timer || this.#isPaused) return;
-    // The node resends a view when more of its votes arrive.
+    // The node resends a view when more votes arrive for it.
     if (this.shown && compareViews(view, this.shown) === 0) this.#draw((this.shown = view), Infinity);
     else this.play(view);
   }

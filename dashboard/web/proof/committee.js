@@ -6,7 +6,7 @@ import { sha512_256 } from './sha2.js';
 
 /** @type {(name: string) => Bytes} */
 function encodeName(name) {
-  // Without this check, an empty array as a name would hash like a vacant place's empty name, yet count as a validator.
+  // Reject non-strings: an entry named [] would hash like a vacant place (empty name) but count as a validator.
   ensure(typeof name === 'string', 'encoding');
   return framed(fromText(name));
 }

@@ -23,7 +23,7 @@ export async function verify(document, network, trust) {
     }
     return { result: trust ? 'proven' : 'consistent', claim };
   } catch (error) {
-    // Any other error comes from a field that is missing or malformed.
+    // Any error other than `Invalid` is caused by a missing or malformed field.
     return { result: 'invalid', reason: error instanceof Invalid ? error.message : reasons.encoding };
   }
 }

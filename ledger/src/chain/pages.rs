@@ -21,8 +21,8 @@ pub(super) fn check_before_opening(
     for name in names {
         let path = name.path_in(directory);
         match size(name) {
-            // An empty file counts as damaged unless the block store is empty too. In that case the node's first start
-            // was interrupted.
+            // An empty file counts as damaged unless the block store is empty too. If both are empty, the node's first
+            // start was interrupted.
             0 if size(FileName::first(FileKind::Block)) == 0 && !FileName::has_later_pairs(directory) => {}
             _ if kind == FileKind::Consensus => _ = pages::check_structure(&path)?,
             bytes if is_small || bytes == 0 => _ = pages::check(&path, &mut |_| {})?,

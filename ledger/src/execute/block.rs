@@ -60,8 +60,8 @@ impl Executor {
         Ok(Built { executed: run.finish()?, deferred })
     }
 
-    /// Executes another node's proposal and compares the result with its header. `list` must be what [`list_of`]
-    /// returns for `entries`.
+    /// Executes another node's proposal and compares the result with the proposal's header. `list` must be what
+    /// [`list_of`] returns for `entries`.
     pub(crate) fn check(
         &self,
         parent: &ParentView,

@@ -68,7 +68,7 @@ pub enum CheckError {
     /// anything is executed.
     #[error("the entries do not match the header")]
     OtherEntries,
-    /// Execution gives a different block.
+    /// The result of executing the block does not match what the block claims.
     #[error("block {height}: {what}")]
     Differs {
         height: u64,

@@ -7,7 +7,7 @@
 //! - one depends on a transaction of the other.
 //!
 //! A batch cannot observe the block's other batches in any other way. A [`Context`](ledger_types::family::Context)
-//! reads only declared inputs and writes only declared outputs, and rules and settings come from the parent's state.
+//! reads only declared inputs and writes only declared outputs. Rules and settings come from the parent block's state.
 //!
 //! Batches whose outputs overlap are kept in order as well, although they need not be. This lets the planner make a
 //! single pass over the sorted prefixes. It costs little parallelism, since outputs are nearly always declared as

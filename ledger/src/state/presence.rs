@@ -17,7 +17,7 @@ pub use super::range::range;
 
 pub const KEY_BYTES: usize = Address::LEN + 8;
 
-/// A stored key and its record, if there is one.
+/// A stored key and its record, or `None` if no key was found.
 pub type StoredRecord<'a> = Option<(&'a [u8], &'a [u8])>;
 
 /// Access to presence records in the order of their keys, which are compared byte by byte.

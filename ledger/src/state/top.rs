@@ -28,7 +28,7 @@ pub(super) fn holds(key: &NodeKey) -> bool {
 /// The cached tree nodes. The function `place` computes each node's index in the vector.
 pub struct Top(RwLock<Vec<VersionedBranch>>);
 
-/// A cached node and the version that wrote it; `None` if no node is cached at this position.
+/// A cached branch and the version that wrote it; `None` if no branch is cached at this position.
 type VersionedBranch = Option<(u64, Arc<Branch>)>;
 
 impl Default for Top {
@@ -52,7 +52,7 @@ impl Top {
         (*version == key.version()).then(|| branch.clone())
     }
 
-    /// Caches a node of the committed state, unless a newer node is already cached at its position.
+    /// Caches a branch of the committed state tree, unless a newer tree node is already cached at its position.
     pub(crate) fn put(&self, key: &NodeKey, branch: &Arc<Branch>) {
         put(&mut self.0.write(), key, LoadedBranch::Shared(branch.clone()));
     }

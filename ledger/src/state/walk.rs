@@ -94,7 +94,8 @@ impl TreeWalk<'_> {
         }
     }
 
-    /// Compares the old and the new branch at a position. The new branch must have been written by this version.
+    /// Compares the old and the new branch at a position. The new branch must have been written in state version
+    /// `self.version`.
     fn branches(
         &mut self,
         place: &NodeKey,

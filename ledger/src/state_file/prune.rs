@@ -14,7 +14,7 @@ use crate::state::{StateError, oldest_kept};
 use crate::store::{Snapshot, StoreError, Writer, schema};
 
 /// The minimum number of versions to keep, regardless of the network's setting. Recent versions are needed for two
-/// reasons: after a power loss, the node re-executes its last blocks, and a block may be executed on a parent below the
+/// reasons: the node re-executes its last blocks after a power loss, and a block may be executed on a parent below the
 /// head.
 const LEAST_KEPT: NonZeroU64 = NonZeroU64::new(64).unwrap();
 /// The maximum number of versions pruned per block. Each block adds one version. If the number of kept versions is

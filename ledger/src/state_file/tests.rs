@@ -158,8 +158,8 @@ fn the_same_chain_always_makes_the_same_state_file() {
     let expected = chain.digest();
     drop(Ledger::open(&OpenOptions { rebuild: true, ..options(chain.folder.path()) }).unwrap());
     assert_eq!(chain.digest(), expected, "rebuilt");
-    // When one write transaction commits many blocks, pruning must read lists of stale records that the transaction has
-    // not committed yet.
+    // When one write transaction commits many blocks, pruning must read lists of stale records while those lists are
+    // still uncommitted.
     let folder = tempfile::tempdir().unwrap();
     let ledger = Ledger::open(&options(folder.path())).unwrap();
     for group in chain.blocks.chunks(80) {

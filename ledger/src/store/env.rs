@@ -157,7 +157,7 @@ impl File {
         self.used_bytes() as u64
     }
 
-    /// Like [`File::bytes`], for callers that hold `turn` or a gate pass.
+    /// Like [`File::bytes`], for callers that already hold the writer lock (`turn`) or have entered `gate`.
     pub(super) fn used_bytes(&self) -> usize {
         self.env.info().last_page_number.saturating_add(1).saturating_mul(self.page_bytes)
     }

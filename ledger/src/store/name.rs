@@ -90,7 +90,7 @@ impl FileName {
         names.into_iter().rfind(|name| name.kind == kind).unwrap_or(Self::first(kind))
     }
 
-    /// Whether `directory` contains a file of any pair after the first.
+    /// Whether `directory` contains a block file or receipts file with a number greater than 1.
     pub fn has_later_pairs(directory: &Path) -> bool {
         Self::all_in(directory).is_ok_and(|names| names.iter().any(|name| name.number > 1))
     }

@@ -37,8 +37,7 @@ pub(crate) const EPOCH: u8 = 0x08;
 pub(super) const INHERITED: [u8; 4] = [META[0], HEAD[0], ROLLBACK, EPOCH];
 
 pub(crate) const REJECTION: u8 = 0x02;
-/// This tag has the highest value of the receipt store's tags, so that new receipts are appended at the end of the
-/// B-tree.
+/// This is the highest tag in the receipt store, so that new receipts are appended at the end of the B-tree.
 pub(crate) const RECEIPT: u8 = 0x03;
 
 pub(crate) const STATE_OLDEST: &[u8] = &[0x02];

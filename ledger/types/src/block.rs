@@ -105,7 +105,7 @@ impl BlockHeader {
         self.epoch.saturating_add(self.is_boundary().into())
     }
 
-    /// The SHA-512 hash of `"dgt-block"` followed by the encoded header.
+    /// The SHA-512 hash of the concatenation of `"dgt-block"` and the encoded header.
     pub fn id(&self) -> BlockId {
         BlockId(sha512(&[BLOCK_DOMAIN, &self.encode()]))
     }

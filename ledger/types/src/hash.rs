@@ -5,7 +5,7 @@ use sha2::block_api::compress256;
 use sha2::{Digest as _, Sha256};
 
 crate::ids::fixed_bytes! {
-    /// A 32-byte digest: a Merkle root or a SHA-256 / SHA-512/256 value.
+    /// A 32-byte digest: a Merkle root, or the output of SHA-256 or SHA-512/256.
     Hash, 32
 }
 

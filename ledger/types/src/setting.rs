@@ -11,7 +11,7 @@ use crate::proto::families::Setting;
 pub const NAMESPACE: &str = "000000";
 /// The public keys that may propose and vote, comma-separated.
 pub const AUTHORIZED_KEYS: &str = "sawtooth.settings.vote.authorized_keys";
-/// How many votes in favour a proposal needs.
+/// The number of votes needed to accept a proposal.
 pub const APPROVAL_THRESHOLD: &str = "sawtooth.settings.vote.approval_threshold";
 /// The open proposals. Only the settings family writes them.
 pub const PROPOSALS: &str = "sawtooth.settings.vote.proposals";
@@ -39,7 +39,7 @@ pub const PROTOCOL: &str = "dgt.protocol";
 pub const PROTOCOL_BEFORE: &str = "dgt.protocol.before";
 /// The committee that votes on the next block, as JSON. Under protocol 1 it is fixed at genesis.
 pub const TOPOLOGY: &str = "dgt.topology";
-/// A JSON map from validator name to `HOST:PORT`. This entry is stored at the address of [`TOPOLOGY`].
+/// A JSON map from validator name to `HOST:PORT`. This entry is stored at the same state address as [`TOPOLOGY`].
 pub const TOPOLOGY_ADDRESSES: &str = "dgt.topology.addresses";
 
 /// The `dgt.*` settings that members can vote on.

@@ -19,8 +19,8 @@ const TRAILER: &[u8] = b"\xff\xff";
 const JSONB_VERSION: u8 = 1;
 /// PostgreSQL counts time from the year 2000.
 const YEAR_2000_MS: i64 = 946_684_800_000;
-/// The size limit of a COPY message. It is small because the server receives a whole message before it stores any of
-/// its rows.
+/// The size limit of a COPY message. The server cannot start storing a message's rows until it has received the whole
+/// message, so small messages let it start sooner.
 const MESSAGE_BYTES: usize = 64 * 1024;
 
 #[derive(Clone, Copy)]
@@ -89,7 +89,7 @@ impl CopyRows {
     }
 }
 
-/// Adds rows to a table of the schema `ledger`.
+/// Adds rows to a table in the `ledger` schema.
 pub(crate) async fn copy(database: &Transaction<'_>, table: &str, parts: &[&CopyRows]) -> Result<()> {
     if parts.iter().all(|rows| rows.0.is_empty()) {
         return Ok(());

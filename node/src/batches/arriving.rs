@@ -14,7 +14,7 @@ use crate::quota::Permit;
 /// copy may be forged.
 pub(super) type Arrival = (BatchId, NetKey);
 
-/// Unverified batches from peers. Each peer has a quota, which bounds the total.
+/// Unverified batches from peers. Their total size is bounded, because each peer has a quota.
 #[derive(Default)]
 pub(crate) struct Arriving {
     held: Mutex<ArrivingBatches>,

@@ -25,8 +25,8 @@ use crate::thread::Joined;
 /// The maximum total size of the batches in one verification job, unless a single batch is larger. A job takes a few
 /// milliseconds.
 const PIECE_BYTES: usize = 16 << 10;
-/// Submissions are admitted in groups, and a group stops growing at this many bytes. The limit is low because peers
-/// should receive a batch soon after it enters the pool.
+/// Submissions are admitted in groups, and a group stops growing at this many bytes. The limit is low because a batch
+/// should reach the peers soon after it enters the pool, and is broadcast only once its whole group has been admitted.
 const GROUP_BYTES: usize = 64 << 10;
 /// Maximum total size of the client batches that are waiting to be admitted. At this limit, further submissions block.
 /// Each batch counts as its encoded size plus `BATCH_BYTES` of memory overhead.

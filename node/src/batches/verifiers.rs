@@ -67,7 +67,8 @@ impl Drop for Verifiers {
         let left = (std::mem::take(&mut queues.of_clients), std::mem::take(&mut queues.of_peers));
         drop(queues);
         self.0.changed.notify_all();
-        // Drop the jobs outside the lock, because dropping a job also drops everything that it captured.
+        // Drop the jobs after releasing the lock, because the destructors of the values that they captured may take
+        // other locks.
         drop(left);
     }
 }

@@ -68,7 +68,7 @@ pub(super) fn named_status(connection: &Connection) -> Result<Value> {
     Ok(status)
 }
 
-/// Prints a table of the links that a node's status lists, with one row per peer.
+/// Prints the links in a node's status as a table, with one row per peer.
 pub(super) fn print_links(out: &mut dyn Write, status: &Value) -> Result<()> {
     let links = status["node"]["links"].as_array().map(Vec::as_slice).unwrap_or_default();
     let rows = links.iter().map(row).collect::<Result<Vec<_>>>()?;

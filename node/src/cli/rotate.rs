@@ -1,5 +1,5 @@
-//! `dgt rotate`. The command can be interrupted at any point: the new key is written to disk before it is announced,
-//! and every retry uses the same key.
+//! `dgt rotate`. It is safe to interrupt the command at any point: the new key is written to disk before it is
+//! announced, and every retry uses the same key.
 
 use std::io::Write;
 use std::os::unix::fs::MetadataExt as _;

@@ -7,7 +7,7 @@ use super::client::Connection;
 use super::item::text_at;
 use super::pages::{Window, read_list};
 
-/// The length of a full block, batch or transaction id.
+/// The length of an unabbreviated id of a block, batch or transaction.
 const ID_CHARS: usize = 128;
 const ADDRESS_CHARS: usize = 70;
 /// The minimum length of an abbreviated id. Anything shorter is more likely a typo.

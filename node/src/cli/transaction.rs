@@ -58,7 +58,8 @@ enum Command {
         #[command(flatten)]
         style: DocumentStyle,
     },
-    /// Print a proof of a transaction and its state changes. Check it with `dgt verify-proof FILE --network-id ID`.
+    /// Print a proof that covers a transaction and its state changes. Check it with `dgt verify-proof FILE --network-id
+    /// ID`.
     Proof {
         /// The transaction's id, or a prefix of it.
         transaction_id: String,

@@ -41,8 +41,8 @@ impl Attendance {
         }
     }
 
-    /// Enters a view, and returns the validators whose votes never arrived for the views whose grace period has just
-    /// ended. A view does not count if this node skipped it or did not receive a quorum of votes in it.
+    /// Enters a view, which may end the grace period of earlier views. Returns the validators whose votes in those
+    /// views never arrived. A view does not count if this node skipped it or did not receive a quorum of votes in it.
     pub(super) fn entered(&mut self, view: u64) -> Vec<ValidatorId> {
         self.newest = self.newest.max(view);
         self.views.entry(view).or_default().was_entered = true;

@@ -48,7 +48,8 @@ impl CertificateWriter {
         if let Some((certificate, finalized)) = proof {
             for height in ledger.head().height + 1..=finalized.height {
                 // An earlier run's certificate may already cover this height, if that run had more headers than bodies.
-                // Do not overwrite it: any run that this node serves must end at a block with its own finalization.
+                // Do not overwrite that certificate. It may be this block's own finalization, and any run that this
+                // node serves must end at a block that has one.
                 if finalization(ledger.consensus(), height)?.is_none() {
                     changes
                         .push(Change::Put(Record::FinalizedAt { height, certificate: certificate.clone() }));

@@ -61,8 +61,8 @@ impl Forwarder {
         }
         let slot = self.slots.clone().acquire_owned().await.map_err(failed)?;
         let since_height = self.pending.begin().ok_or(IntakeError::QueueFull)?;
-        // A client's signature is valid in any network, so forward batches only to sources that are known to be on this
-        // chain.
+        // A client's signature is valid in any network, so another network could execute these batches. Forward them
+        // only to sources that are known to be on this chain.
         let targets: Vec<_> =
             self.targets.iter().filter(|it| self.status.is_working(it.index)).cloned().collect();
         let ids: Vec<BatchId> = batches.iter().map(|batch| batch.id).collect();

@@ -23,8 +23,9 @@ use crate::role::{RoleContext, RoleServices, RunningRole};
 use crate::runs::{ChainSource, Cursor, LinkedSource, RunReader, RunVerifier};
 use crate::thread::{self, Joined};
 
-/// The time that a long poll waits for a new block. It is short because each response also confirms that the replica is
-/// up to date. When replicas follow other replicas, every hop delays that confirmation.
+/// How long a long poll waits for a new block. The wait is short so that responses arrive often, because each response
+/// also confirms that the replica is up to date. When replicas follow other replicas, every hop delays that
+/// confirmation.
 const POLL: Duration = Duration::from_secs(2);
 
 pub(crate) struct Follower {

@@ -179,7 +179,8 @@ mod tests {
     #[tokio::test]
     async fn a_flood_is_read_at_the_limited_rate() {
         let meter = RateLimiter::new(StreamKind::Consensus);
-        // Send enough frames to use up the burst allowance and then take two more seconds at the permitted rate.
+        // Send so many frames that, once the burst allowance is used up, the rest take two seconds at the permitted
+        // rate.
         let count = 6 * 4_000;
         let flood: Vec<u8> = std::iter::repeat_n([0, 0, 0, 1, 9], count).flatten().collect();
         let mut reader = FrameReader::new(&flood[..], &meter);

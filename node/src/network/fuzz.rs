@@ -153,7 +153,7 @@ proptest! {
         let traffic = Traffic::default();
         let expected = written(&frames);
         let mut sink = Sink(Vec::new(), expected.len());
-        // The sink fails at this frame, which ends the stream.
+        // The sink fails on this frame, and that failure ends the stream.
         lane.push(Bytes::from_static(b"last"));
         runtime.block_on(send_all(&lane, &traffic, &mut sink));
         prop_assert_eq!(&sink.0, &expected);

@@ -220,7 +220,7 @@ impl Links {
         let Some(entry) = self.table.read().entries.get(&key).cloned() else { return };
         let peer = entry.config.name;
         let text = trouble.to_string();
-        // A joining node refuses links until it has caught up, so only refusals by validators count.
+        // Count only refusals by validators. It is normal for a joining node to refuse links until it has caught up.
         let is_refusal = trouble.is_refusal() && entry.config.place.is_some();
         if !entry.peer.set_trouble(trouble) {
             return;

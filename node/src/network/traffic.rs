@@ -18,7 +18,7 @@ const UNIT_BYTES: usize = 72;
 /// cap are proposals, which are long because of their batch ids, not their signatures.
 const FRAME_UNITS: usize = 64;
 
-/// Limits what a peer may send on one kind of stream, over all of its connections.
+/// Limits what a peer may send on one kind of stream. All of the peer's connections share the limit.
 #[derive(Debug)]
 pub(super) struct RateLimiter {
     units: Mutex<Budget>,

@@ -46,7 +46,8 @@ impl LinkProblem {
         }
     }
 
-    /// Whether the peer refuses this node, or the wrong node answers at the peer's address. Retrying does not help.
+    /// True if the peer refuses this node or the wrong node answers at the peer's address. Retrying helps in neither
+    /// case.
     pub(super) fn is_refusal(&self) -> bool {
         matches!(self, Self::Foreign | Self::HangsUp) || self.is_wrong_address()
     }

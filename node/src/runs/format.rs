@@ -39,8 +39,8 @@ impl EncodedRun {
     }
 }
 
-/// The first bytes of a run in a file, not yet verified. They are enough to tell whether the run has a given block,
-/// without reading any bodies.
+/// The unverified first bytes of a run that is stored in a file. They are enough to tell whether the run contains a
+/// given block, without reading any block bodies.
 pub(super) struct RunPrefix {
     /// The heights of the blocks whose bodies the run claims to contain.
     pub(super) heights: RangeInclusive<u64>,

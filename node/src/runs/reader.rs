@@ -121,8 +121,8 @@ impl RunReader {
         let TrackedSource { open, health, .. } = &mut self.sources[self.current];
         match open {
             OpenSource::Node(node) => {
-                // Do not long-poll until the source is known to work. Batches are forwarded only to working sources, so
-                // a slow first response would delay them.
+                // Long-poll only if the source is known to work. Batches are forwarded only to working sources, so a
+                // slow first response would delay the batches.
                 let wait = if *health == SourceHealth::Working { wait } else { Duration::ZERO };
                 check_answer(node.run(self.cursor.height + 1, wait, limit)?, &self.verifier, self.cursor)
             }

@@ -1,4 +1,4 @@
-//! Determines which peers may have a link with this node (SPEC 3.16 E8), and looks up their addresses.
+//! Determines which peers are allowed to link with this node (SPEC 3.16 E8), and looks up their addresses.
 
 use std::collections::BTreeMap;
 

@@ -137,7 +137,7 @@ impl Supervisor {
     }
 
     /// Clears the rollback guard once a declaration sent by this process is committed. The commit proves that the next
-    /// epoch had not begun when this process started. No earlier process can therefore have voted in that epoch, even
+    /// epoch had not begun when this process started. Therefore no earlier process can have voted in that epoch, even
     /// if the vote store has lost votes (SPEC 3.16 E5).
     fn clear_guard_if_proven(&mut self) -> Result<()> {
         if !self.has_seat()

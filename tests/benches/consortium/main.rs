@@ -46,7 +46,7 @@ struct Arguments {
 
 #[derive(Debug, Parser)]
 struct Full {
-    /// Networks, as CLUSTERSxNODES
+    /// Network shapes to measure, each written as CLUSTERSxNODES
     #[arg(default_values = ["1x4", "2x4"])]
     shapes: Vec<Shape>,
     /// Curve to use for all signatures

@@ -43,7 +43,7 @@ struct Arguments {
     /// Network for the `accounts` part, as CLUSTERSxNODES
     #[arg(long, default_value = "1x4")]
     shape: Shape,
-    /// Also measure ten million accounts
+    /// Also run the benchmark with ten million accounts
     #[arg(long)]
     large: bool,
     /// Append every set of figures to this file, as a line of JSON

@@ -24,7 +24,7 @@ macro_rules! say {
 const SEEDS: u64 = 400;
 /// The number of seeds per attack in the control test, which uses the unmutated crate.
 const CONTROL_SEEDS: u64 = 12;
-/// The number of worker threads. The active mutant is a thread-local setting.
+/// The number of worker threads. They do not interfere with each other, because the active mutant is thread-local.
 const JOBS: usize = 2;
 
 /// Processes the items on all threads and returns the results in the order of the items.

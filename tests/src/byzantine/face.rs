@@ -208,8 +208,8 @@ impl Face {
 
     fn wall_ms(&self, now_ms: u64) -> u64 {
         match self.clock {
-            // This clock always lags, so a proposal is dated 1 ms after its parent. Honest nodes accept that timestamp
-            // as long as new blocks keep coming.
+            // This clock is always behind the parent's time, so a proposal gets the earliest valid timestamp: 1 ms
+            // after its parent's. Honest nodes accept that timestamp as long as new blocks keep coming.
             Clock::Behind => now_ms,
             Clock::Right => self.newest_ms.saturating_add(2).max(self.genesis_ms.saturating_add(now_ms)),
         }

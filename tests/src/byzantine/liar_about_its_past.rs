@@ -16,8 +16,8 @@ use super::Stage;
 use super::face::{Face, Word};
 use super::twist::{Twist, say};
 
-/// The first and last votes, and the first and last guard requests, received from a validator. The oldest messages are
-/// the most misleading.
+/// The first and last votes, and the first and last guard requests, received from a validator. The first ones are kept
+/// because old messages make the most misleading answers.
 #[derive(Clone, Copy, Debug, Default)]
 struct Seen {
     first_vote: Option<Vote>,

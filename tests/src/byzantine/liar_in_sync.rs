@@ -5,7 +5,7 @@
 //! - for blocks: wrong bodies, wrong heights, headers that do not form a chain, or invalid certificates
 //! - for a proposal: a different proposal
 //! - for entries: garbage
-//! - for a range of views: a NULLIFY whose range may not match
+//! - for a range of views: a NULLIFY whose range might differ from the requested one
 
 use bytes::Bytes;
 use consensus::{Message, Wanted};

@@ -2,9 +2,9 @@
 //! that validator's key, receives its messages, and sends anything it likes. It cannot sign for honest validators, and
 //! it cannot read, delay or drop messages between others. Network faults are injected by the simulator itself.
 //!
-//! Most characters contain a *face*: an honest core whose outgoing messages the character tampers with. The face keeps
-//! the character's messages relevant to the current view. Faulty validators that collude follow a shared plan, the
-//! *plot*.
+//! Most characters contain a *face*: an honest core whose outgoing messages the character tampers with. The face
+//! ensures that the character's messages stay relevant to the current view. Faulty validators that collude follow a
+//! shared plan, the *plot*.
 
 mod ambush;
 mod ballots;

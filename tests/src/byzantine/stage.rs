@@ -132,8 +132,8 @@ impl Stage<'_> {
         self.sign(signer, &bytes)
     }
 
-    /// The prefix that the signed bytes of all messages share. It is extracted from a vote's signed bytes rather than
-    /// hard-coded, so it stays correct when a mutation test removes fields from the signed bytes.
+    /// The common prefix of every message's signed bytes. It is extracted from a vote's signed bytes rather than
+    /// hard-coded, so it stays correct when a mutation test removes fields from them.
     fn signed_bytes(&self, kind: u8) -> Vec<u8> {
         let statement = Statement::Nullify { from_view: 0, view: 0 };
         let mut fields = Encoder::new();

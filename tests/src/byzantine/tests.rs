@@ -221,7 +221,8 @@ fn every_character_acts_and_one_of_four_neither_stops_nor_forks_the_chain() {
             theatre.run(3 * SECONDS);
             println!("{:20} seed {seed}: height {:4} {:?}", casting.name(), theatre.height(), theatre.acts);
             assert!(!theatre.has_forked(), "{casting:?} caused a fork with seed {seed}");
-            // Honest nodes in this simulation do not validate blocks, so the progress check is skipped for `WrongRoot`.
+            // Skip the progress check for `WrongRoot`: it proposes invalid blocks, and the honest nodes in this
+            // simulation do not validate blocks.
             let is_measured = casting != Casting::WrongRoot;
             assert!(
                 !is_measured || theatre.height() >= 5,

@@ -27,7 +27,7 @@ impl Mount {
 
     #[allow(clippy::print_stderr, reason = "a skipped test must be visible")]
     fn over(folder: &Path, arguments: &[&str]) -> Option<Self> {
-        std::fs::create_dir_all(folder).expect("creating the mount point");
+        std::fs::create_dir_all(folder).expect("cannot create the mount point");
         let mounted = run(Command::new("mount").args(arguments).arg(folder));
         if mounted.code == Some(0) {
             return Some(Self(folder.to_owned()));
@@ -46,7 +46,7 @@ impl Mount {
 
     /// Fills the disk, leaving `pages` pages of 4 KiB free.
     pub fn fill_but(&self, pages: u64) {
-        let mut filler = File::create(self.filler()).expect("creating the filler file");
+        let mut filler = File::create(self.filler()).expect("cannot create the filler file");
         let full = loop {
             if let Err(error) = filler.write_all(&[0; 4096]) {
                 break error;

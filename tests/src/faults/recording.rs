@@ -82,7 +82,7 @@ pub fn read(path: &Path) -> Vec<Event> {
         });
         rest = behind;
     }
-    assert!(rest.is_empty(), "the last record is incomplete");
+    assert!(rest.is_empty(), "the last record should be complete");
     events
 }
 

@@ -1,4 +1,4 @@
-//! Fuzz bodies for the data that clients sign and post.
+//! Fuzzes the data that clients sign and post.
 
 use bytes::Bytes;
 use ledger_types::codec::{Decoder, Encoder};

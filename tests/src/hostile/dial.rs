@@ -28,8 +28,8 @@ pub fn source(number: u64) -> Ipv4Addr {
     Ipv4Addr::new(127, 1, third, last.clamp(1, 254))
 }
 
-/// Connects from the source address `from`. Closing the stream resets the connection, so that local ports do not run
-/// out.
+/// Connects from the source address `from`. Closing the stream resets the connection. This avoids TIME_WAIT, which
+/// could use up the local ports.
 ///
 /// # Errors
 /// If the node refuses the connection.

@@ -291,7 +291,7 @@ struct Turn {
 /// The header of block 0, which every node creates independently.
 fn genesis_header(file: &NetworkFile) -> BlockHeader {
     let folder = tempfile::tempdir().expect("creating a temporary folder");
-    let made = file.genesis().expect("creating the genesis batches");
+    let made = file.genesis().expect("cannot create the genesis batches");
     let ledger = Ledger::open(&OpenOptions {
         directory: folder.path().to_owned(),
         map_bytes: MAP_BYTES,

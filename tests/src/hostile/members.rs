@@ -33,8 +33,8 @@ const HALF_OPEN: usize = 200;
 const USELESS: usize = 2_000;
 /// The number of batches in a frame.
 const BATCHES_PER_FRAME: u64 = 100;
-/// The number of frames of new batches to send over one link. It is small because the network must eventually commit
-/// every valid batch.
+/// The number of frames of new batches to send over one link. The batches are valid, so the network must commit them
+/// all. A small number limits that work.
 const FRAMES: u64 = 4;
 /// How many times each frame of batches is sent.
 const COPIES: usize = 20;

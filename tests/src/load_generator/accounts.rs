@@ -17,7 +17,7 @@ use super::workload::{Prepared, Workload};
 
 /// The number of batches in flight while accounts are created.
 const WINDOW: usize = 16;
-/// The number of accounts per chunk. The next chunk is signed while the current one is being committed.
+/// The number of accounts per chunk. The next chunk's batches are signed while the current chunk's are being committed.
 const SIGNED_AHEAD: u32 = 50_000;
 /// A timeout that is long enough never to expire.
 const A_WEEK: Duration = Duration::from_secs(7 * 24 * 3_600);

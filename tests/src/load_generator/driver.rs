@@ -24,7 +24,7 @@ pub(super) enum Pace {
     Open { rate: u32, batch_size: u32 },
 }
 
-/// Why posting ended.
+/// Why the driver stopped posting batches.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Stopped {
     Time,
@@ -192,7 +192,7 @@ impl Driver {
         &self.supply[..self.next]
     }
 
-    /// The decided batches, in the order of their decisions.
+    /// The decided batches, in the order in which they were decided.
     pub(super) fn carried(&self) -> &[Carried] {
         &self.carried
     }

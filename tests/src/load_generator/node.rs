@@ -114,7 +114,7 @@ impl Blocks {
 }
 
 impl Node {
-    /// Creates a client for a URL without a path.
+    /// Creates a client. `url` is the node's base URL, without a path.
     ///
     /// # Errors
     /// If the URL is invalid or does not begin with `http://`.

@@ -30,7 +30,8 @@ pub(super) struct Decision {
     pub(super) rejection: Option<String>,
 }
 
-/// A batch that is awaiting a decision. Errors are passed as text, because one error may go to many receivers.
+/// A batch that is awaiting a decision. Errors are passed as text, because one error may go to many receivers and
+/// `anyhow::Error` cannot be cloned.
 struct Awaited {
     id: BatchId,
     reply: oneshot::Sender<Result<Decision, String>>,

@@ -27,7 +27,7 @@ pub struct Measured {
     pub seconds: f64,
     pub committed: u64,
     pub committed_per_second: f64,
-    /// The size of the request bodies per transaction, excluding the requests that create accounts.
+    /// The average number of request body bytes per transaction. Requests that create accounts are not counted.
     pub posted_bytes_per_transaction: f64,
     pub blocks: u64,
     pub blocks_per_second: f64,

@@ -149,7 +149,7 @@ fn synced_commits(folder: &Path) -> f64 {
     let mut number = 0u64;
     per_second(SPAN, || {
         number += 1;
-        let mut writer = file.write().expect("starting a write transaction");
+        let mut writer = file.write().expect("cannot start a write transaction");
         writer.put(&number.to_be_bytes(), &[1; 300]).expect("writing test data");
         writer.commit().expect("committing the write transaction");
     })

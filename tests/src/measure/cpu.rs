@@ -24,7 +24,7 @@ impl CpuTimes {
             std::fs::read_to_string(format!("/proc/{pid}/stat")).expect("reading the process's stat file");
         let mut times = Self { total: name_and_seconds(&process).1, threads: BTreeMap::new() };
         for task in std::fs::read_dir(format!("/proc/{pid}/task")).expect("listing the process's threads") {
-            let path = task.expect("reading a thread's directory entry").path().join("stat");
+            let path = task.expect("cannot read a thread's directory entry").path().join("stat");
             // The thread may have exited since the directory was listed.
             let Ok(stat) = std::fs::read_to_string(path) else { continue };
             let (name, seconds) = name_and_seconds(&stat);

@@ -65,7 +65,7 @@ impl Gauge {
         Usage { cpu, dirtied, written, on_disk, frames, frame_bytes }
     }
 
-    /// The largest of the nodes' peak memory figures, in bytes. Each peak is measured since that node started.
+    /// The highest peak memory use of any node since that node started, in bytes.
     pub fn peak_memory(&self) -> f64 {
         self.pids.iter().map(|pid| memory::of(*pid).peak).max().unwrap_or_default() as f64
     }

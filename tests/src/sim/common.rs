@@ -38,7 +38,7 @@ pub(super) struct Era {
     pub(super) handover: Option<Handover>,
     /// The nodes that are READY for that change, one bit per node.
     pub(super) ready: u64,
-    /// Whether enough nodes have declared READY for leaders to propose the change.
+    /// Whether leaders may propose the change, which requires that enough nodes have declared READY.
     pub(super) is_ending: bool,
 }
 

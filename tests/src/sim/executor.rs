@@ -117,7 +117,7 @@ impl Shell {
     }
 
     fn execute(&mut self, common: &mut Common, block: BlockId, header: &BlockHeader, body: &Bytes) {
-        // If the parent was abandoned meanwhile, the child cannot become final.
+        // If the parent was abandoned meanwhile, this block cannot become final, so report it as invalid.
         let valid = self.pool.execute(common.era(self.epoch), block, header, body).unwrap_or(false);
         if !valid {
             common.recorder.count("rule: executed and refused");

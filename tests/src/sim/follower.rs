@@ -63,8 +63,8 @@ impl Shell {
         }
     }
 
-    /// Marks the vote store as trusted. This is safe because this process's READY has been committed, so the node
-    /// cannot have voted in the coming epoch before this process started (E5).
+    /// Marks the vote store as trusted (E5). The READY that this process sent has been committed, so the coming epoch
+    /// had not begun when the process started. The node therefore cannot have voted in that epoch earlier.
     fn trust_store(&mut self, common: &mut Common) {
         let host = self.host(common);
         match begin(&mut self.disk.store, &host, Operator::Trusts) {

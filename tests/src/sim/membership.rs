@@ -130,8 +130,9 @@ impl Scenario {
         self.mishaps.iter().map(|mishap| (mishap.node, mishap.trouble)).chain(aimed)
     }
 
-    /// The number of epochs, counted from the first, in which the network must make progress. A later epoch counts even
-    /// if its committee has too many dead nodes, because the READY rule must prevent that committee from taking over.
+    /// The number of epochs, counted from the first, in which the network must make progress. An epoch after the first
+    /// counts even if its committee has too many dead nodes: the READY rule must keep that committee from taking over,
+    /// so the previous committee continues.
     pub(super) fn live_epochs(&self) -> usize {
         let is_live = |(epoch, roster): &(usize, &Roster)| {
             let arithmetic = roster.arithmetic();

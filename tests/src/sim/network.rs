@@ -53,7 +53,7 @@ pub struct NetworkPlan {
     pub calm: Delay,
     /// The start of the faulty phase. The phase ends at the same time as all other faults of the scenario.
     pub begin_ms: u64,
-    /// The network partitions. All of them heal by the end of the faulty phase.
+    /// The planned network partitions. All of them heal by the end of the faulty phase.
     pub cuts: Vec<Cut>,
 }
 

@@ -21,7 +21,8 @@ impl Seat {
         Self { node, rotations: 0 }
     }
 
-    /// The index of this seat's vote key. No two nodes share an index, because there are at most 64 nodes.
+    /// The index of this seat's vote key. Each rotation adds 64, the maximum number of nodes, so no two nodes share an
+    /// index.
     pub(super) fn key(self) -> usize {
         self.node + 64 * usize::from(self.rotations)
     }

@@ -13,8 +13,8 @@ impl Scenario {
         self.network.begin_ms = self.network.begin_ms.min(end_ms);
         self.network.cuts.retain(|cut| cut.begin_ms < end_ms);
         self.cast.retain(|role| role.begin_ms < end_ms);
-        // Keep any later clock jumps, but move them to `end_ms`, because some of them correct the clock when the faults
-        // end.
+        // Later clock jumps are not dropped, because some of them correct the clock when the faults end. Move them to
+        // `end_ms` instead.
         for (at_ms, _) in self.clocks.iter_mut().flat_map(|clock| &mut clock.jumps) {
             *at_ms = end_ms.min(*at_ms);
         }

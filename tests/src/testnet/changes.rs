@@ -75,7 +75,7 @@ impl Testnet {
         for (extension, text) in
             [("priv", HEXLOWER.encode(key.secret_bytes())), ("pub", key.public_key().to_string())]
         {
-            std::fs::write(folder.join(format!("{name}.{extension}")), text).expect("writing a key");
+            std::fs::write(folder.join(format!("{name}.{extension}")), text).expect("cannot write a key");
         }
         key
     }

@@ -25,7 +25,7 @@ impl Testnet {
             let from = &seat.home;
             let home = Home::within(&self.folder, place(seat.validator));
             for folder in ["etc", "keys", "data"] {
-                std::fs::create_dir_all(home.path().join(folder)).expect("creating a folder");
+                std::fs::create_dir_all(home.path().join(folder)).expect("cannot create a folder");
             }
             for folder in ["etc", "keys"] {
                 for entry in std::fs::read_dir(from.path().join(folder)).expect("listing files").flatten() {

@@ -8,9 +8,9 @@
 //! five processes into at most two groups (16 choices). That gives 4 * 16^4 = 262,144 scenarios. Every validator leads
 //! one of these views.
 //!
-//! - PROPOSEs and votes for view `v` are delivered only within a group of that view; those sent to the other group
-//!   are lost. A certificate is delivered within a group of its own view or of its sender's current view, so that
-//!   nodes can enter a view late. Requests and responses are delivered within a group of the sender's current view.
+//! - PROPOSEs and votes for view `v` arrive only if sender and receiver share a group in that view; otherwise they
+//!   are lost. A certificate needs a shared group either in its own view or in its sender's current view, so that
+//!   nodes can enter a view late. Requests and responses need a shared group in the sender's current view.
 //!   The network is not partitioned after view 4.
 //! - Messages arrive without delay, in the order in which they were sent. When no message is in transit, time advances
 //!   to the earliest deadline of any process. Only building a block takes time.
@@ -22,7 +22,7 @@
 //! All five processes must agree on one history at all times, and none of them may contradict itself or halt. Within 20
 //! views after the partitions heal, a new block must be final at all three honest processes.
 //!
-//! Splits that are symmetric to each other are not pruned; all of them are run.
+//! All splits are run, even those that are symmetric to each other.
 
 mod checks;
 mod network;

@@ -15,7 +15,7 @@ const SHUFFLE: u64 = 0x9e37_79b9_7f4a_7c15;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Scenario {
-    /// The validator that runs twice; validator `n` leads view `n + 1`.
+    /// The validator that runs as two processes. Validator `n` leads view `n + 1`.
     pub(crate) twin: usize,
     rounds: u64,
 }

@@ -181,8 +181,8 @@ impl<'a> World<'a> {
         let place = self.processes[from].place;
         let is_answer = to != Recipients::Others;
         if !is_answer {
-            // Check only broadcasts for contradictions. A response may relay a message that was signed by the other
-            // process with the same key.
+            // Check only broadcasts for contradictions. A response may relay a message from this process's twin, which
+            // signs with the same key.
             self.processes[from].spoken.say(place, &message)?;
         }
         let is_meant = |process: &Process| match to {

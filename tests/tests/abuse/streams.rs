@@ -18,7 +18,7 @@ use crate::connections::answer;
 use crate::victim::{Answers, Victim};
 use crate::wire::request;
 
-/// Timeout of each step.
+/// The timeout for each step of a test.
 const PATIENCE: Duration = Duration::from_secs(60);
 
 /// Connects with a tiny receive buffer, so that unread data backs up in the node.

@@ -49,7 +49,8 @@ impl Answers {
     }
 }
 
-/// Classifies a response by its HTTP status, followed by `/` and the error code if the body has one, as in `400/30`.
+/// Returns a label for a response: its HTTP status, followed by `/` and the error code if the body has one, as in
+/// `400/30`.
 pub(crate) fn kind(status: u16, body: &str) -> String {
     let body: Option<Value> = serde_json::from_str(body).ok();
     match body.as_ref().and_then(|body| body.pointer("/error/code")?.as_u64()) {

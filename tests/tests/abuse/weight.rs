@@ -116,8 +116,8 @@ fn the_largest_pages_are_served_or_answered_with_503() {
 #[test]
 fn unread_answers_use_bounded_memory() {
     const READERS: usize = 100;
-    /// The number of responses to wait for. Keeping this many pages in memory would push the node over `CAP`, even
-    /// though the kernel buffers part of each page.
+    /// The number of responses to wait for. Keeping this many responses in memory would push the node over `CAP`, even
+    /// though the kernel buffers part of each one.
     const ANSWERED: usize = 70;
     /// The cap on the node's memory use. The node should need far less: enough for two pages under construction, plus
     /// its budget for finished responses.

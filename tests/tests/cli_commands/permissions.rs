@@ -1,5 +1,5 @@
-//! Tests `dgt identity` and the errors that denied clients receive. Also replays requests that were recorded from
-//! `sawtooth identity`.
+//! Tests `dgt identity` and the errors that a client receives when it is denied permission. Also replays requests that
+//! were recorded from `sawtooth identity`.
 
 use data_encoding::HEXLOWER;
 use ledger_types::proto::client as proto;

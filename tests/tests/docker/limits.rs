@@ -110,7 +110,8 @@ fn all_nodes_refuse_a_node_of_another_network() {
     let (ours, theirs): (&Project, &Project) = (network.project(), other.project());
     theirs.compose(&["up", "create"]);
     theirs.compose(&["up", "--detach", "--no-deps", "c1-1"]);
-    // The foreign node dials c1-2.c1 to c1-4.c1. On our Docker network, those names resolve to our nodes.
+    // The foreign node dials the hosts c1-2.c1, c1-3.c1 and c1-4.c1. On our Docker network, those names resolve to our
+    // nodes.
     docker(&["network", "connect", &ours.full_name("c1"), &theirs.container("c1-1")]);
     wait("the foreign node reports why it is refused", || {
         let status = other.status(0);

@@ -88,7 +88,8 @@ impl Scene<'_> {
         away.iter().for_each(|node| self.crowd.avoid(*node, false));
         let node = away.first().copied().unwrap_or_default();
         let batch = new_batch();
-        // Retry the submission, because a node that was paused may not have noticed yet that its links are down.
+        // Retry the submission. A node that was paused may only now notice that its links are down, and refuse batches
+        // until it has reconnected.
         wait("the batch is accepted", || {
             match self.network.client(node).try_submit(std::slice::from_ref(&batch)) {
                 Ok(answer) if answer.status == 202 => Ok(()),

@@ -1,4 +1,4 @@
-//! Tests which blocks become epoch boundaries when they are executed (SPEC 3.16 E1).
+//! Tests of how execution decides whether a block is an epoch boundary (SPEC 3.16 E1).
 
 use ledger_types::proto::client as proto;
 use ledger_types::signature::Curve;

@@ -248,7 +248,7 @@ impl Chain {
         digests
     }
 
-    /// Closes the chain, copies its files to a temporary folder, and reopens it.
+    /// Closes the chain, copies its files to a temporary folder, and reopens the chain.
     pub(crate) fn copy(&mut self) -> TempDir {
         self.close();
         let copy = TempDir::new().unwrap();

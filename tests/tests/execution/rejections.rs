@@ -30,8 +30,8 @@ const SOURCES: [&str; 5] = [
 /// Source files whose code produces no rejections.
 const NO_RULES: [&str; 4] = ["client.rs", "describe.rs", "memory.rs", "registry.rs"];
 
-/// The folders of families that do not exist in protocol version 1. Their error messages are covered by each family's
-/// own tests.
+/// The source folders of the families that were added after protocol version 1. Each of these families has its own
+/// tests for its error messages.
 const LATER_FAMILIES: [&str; 5] = ["container", "dec", "identity", "topology", "xcert"];
 
 /// String literals that contain a space but do not appear in any rejection under protocol version 1.

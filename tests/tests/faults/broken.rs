@@ -1,5 +1,6 @@
 //! Tests how a node handles disk I/O errors. After a failed sync the contents of the disk are unknown, so the process
-//! stops. The files are consistent after a restart, since the node sent no response that depended on the failed sync.
+//! stops. The node sends no response that depends on the failed sync, so after a restart its files are consistent with
+//! what it has sent.
 
 use tests::faults::{Action, Operation, Rule};
 use tests::lmdb::{BLOCK, CONSENSUS, FILES, MERKLE, RECEIPTS};

@@ -247,8 +247,8 @@ fn the_feed_fills_partitions_on_another_disk_and_another_server() {
     let expected = "KeyP|old|\nKeyQ|new|\nKeya|c|d\nKeyy|a|b\nKeyz|c|d";
     assert_eq!(select(), expected);
 
-    // Restoring the older dump puts the second server ahead of the mirror. This simulates a crash after the second
-    // server has committed but before the mirror has.
+    // Restore the mirror from the older dump, so that it is behind the second server. This simulates a crash after the
+    // second server has committed but before the mirror has.
     site.postgres.restore(MIRROR, &older);
     await_in_step(&site);
     assert_eq!(select(), expected);

@@ -5,7 +5,7 @@ use tests::feed::Feed;
 
 use crate::site::{MIRROR, Site, assert_contains, create, create_publishable};
 
-/// A site that publishes the table `stage` to the container `t`, and receives the rows of `t` in the table `reference`.
+/// A site that publishes the table `stage` to the container `t`. The table `reference` receives the rows of `t`.
 fn publishing(columns: &str) -> Site {
     let site = Site::start();
     site.commit(&[create_publishable("t", columns), create("mutable", "k LONG")]);

@@ -1,5 +1,5 @@
-//! Checks that every dashboard and alert query matches metrics that a real node exports, and that the metrics have the
-//! correct values.
+//! Checks that every query in the dashboards and alerts matches metrics that a real node exports, and that the metrics
+//! have the correct values.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 mod promql;

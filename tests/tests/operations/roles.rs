@@ -1,4 +1,4 @@
-//! Tests who may use the admin port.
+//! Checks who is allowed to use the admin port.
 
 use serde_json::json;
 use tests::client::Answer;

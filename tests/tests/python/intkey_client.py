@@ -75,7 +75,7 @@ class Answer:
     def __init__(self, path, body=None, content_type=None, method=None, headers=()):
         url = path if path.startswith("http") else URL + path
         request = urllib.request.Request(url, data=body, method=method, headers=dict(headers))
-        # urllib adds its own content type when there is a body.
+        # Set the header even if it is empty. Otherwise urllib adds its own content type when there is a body.
         request.add_unredirected_header("Content-Type", content_type or "")
         try:
             response = urllib.request.urlopen(request, timeout=60)

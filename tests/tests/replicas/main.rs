@@ -1,4 +1,4 @@
-//! Tests for replicas and archives by running them as real processes.
+//! Tests that run replicas and archives as real processes.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 mod common;

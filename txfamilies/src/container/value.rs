@@ -64,7 +64,7 @@ impl Value {
 }
 
 /// Quotes the first 64 characters of a string, escaped to ASCII. Unlike `{:?}`, this does not depend on Unicode tables,
-/// so the result is safe to use in rejection messages.
+/// so every node gets the same result. That makes it safe for rejection messages, which are hashed into blocks.
 pub(super) fn quoted(text: &str) -> String {
     let mut characters = text.chars();
     let start: String = characters.by_ref().take(64).flat_map(char::escape_default).collect();

@@ -44,7 +44,7 @@ pub enum Command {
         target: AccountId,
         invoice: Invoice,
     },
-    /// An owner's approval of an order: an action that the account is to perform.
+    /// An owner's approval of an order. An order is an action that the account is to perform.
     Order(Order),
     /// Withdraws an owner's approval of an order. The payload's transfer id identifies the order.
     Cancel,
@@ -144,7 +144,7 @@ impl From<Order> for Command {
     }
 }
 
-/// The terms on which the coin is issued. After that, only an [`Appointment`] can change them.
+/// The terms on which the coin is issued. Once it has been issued, only an [`Appointment`] can change them.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Charter {
     pub name: Label,

@@ -54,8 +54,8 @@ fn propose(
     if proposal.setting != setting::AUTHORIZED_KEYS {
         return Ok(());
     }
-    // The authorized keys have changed, so update the open proposals. Some may be left over from a time when the
-    // threshold was higher.
+    // The authorized keys have changed, so update the open proposals. No proposal is opened while the threshold is 1,
+    // but some may remain from when it was higher.
     let mut ballot = OpenProposals::read(context)?;
     if ballot.is_empty() {
         return Ok(());

@@ -60,7 +60,7 @@ impl FileUpdate<'_> {
         Ok(true)
     }
 
-    /// Evicts the newest container's table to make room for `older`. Only a container newer than `older` can be
+    /// Evicts the table of the newest container to make room for `older`. Only a container newer than `older` can be
     /// evicted.
     fn make_room_for(&self, older: &Definition) -> rusqlite::Result<bool> {
         let condition = "number NOT NULL AND (created_ms, name) > (?, ?)

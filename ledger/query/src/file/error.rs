@@ -20,7 +20,7 @@ pub enum FileError {
 }
 
 impl FileError {
-    /// Whether the file itself is damaged or missing, so that it must be rebuilt.
+    /// Whether the file itself is damaged or missing, and must therefore be rebuilt.
     pub fn needs_rebuild(&self) -> bool {
         use ErrorCode::{
             CannotOpen, DatabaseBusy, DiskFull, OperationInterrupted, OutOfMemory, SystemIoFailure,

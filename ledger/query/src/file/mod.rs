@@ -188,7 +188,8 @@ fn connect_writer(folder: &Path) -> rusqlite::Result<Connection> {
     db.busy_timeout(Duration::from_secs(1))?;
     db.set_prepared_statement_cache_capacity(64);
     db.execute_batch(PRAGMAS)?;
-    // Building an index needs temporary files, and this may be the only folder that the node can write to.
+    // Building an index needs temporary files. Keep them next to the SQL file, because the node may be unable to write
+    // anywhere else.
     if let Some(folder) = folder.to_str() {
         db.pragma_update(None, "temp_store_directory", folder)?;
     }

@@ -54,7 +54,7 @@ pub(super) fn truncate(file: &File, to: &Head, network_id: NetworkId) -> Result<
     finish(writer, (file, FileKind::Merkle), to, network_id)
 }
 
-/// Deletes all records from the key `from` to the end of that key's table.
+/// Deletes all records whose key is `from` or higher, within the table that `from` belongs to.
 fn delete_table_from(view: &Snapshot<'_>, writer: &mut Writer<'_>, from: &[u8]) -> Result<(), StoreError> {
     let tag = from[0];
     let mut next = from.to_vec();

@@ -1,4 +1,4 @@
-//! Finds and deletes the backup sets in a folder.
+//! Lists the backup sets in a folder, and deletes individual or old sets.
 
 use std::fs;
 use std::io::ErrorKind;
@@ -59,7 +59,7 @@ impl StoredSet {
     /// Deletes the set's files, and then its folder unless it contains other files. The manifest is the last file to be
     /// deleted, so an interrupted deletion can be retried.
     pub fn delete(self) -> Result<(), SetError> {
-        // Strip any trailing slash, which would make the check follow a symbolic link.
+        // Strip any trailing slash. Otherwise the check would follow a symbolic link.
         if self.folder.components().as_path().is_symlink() {
             return Err(SetError::Symlink { path: self.folder });
         }

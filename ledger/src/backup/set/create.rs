@@ -94,8 +94,8 @@ impl SetWriter<'_, '_> {
     }
 
     fn save_all(&mut self, mut held: Vec<MomentFile<'_>>) -> Result<Vec<SetFile>, SetError> {
-        // A file grows while its snapshot is held, because LMDB cannot reuse freed pages. So start with the files that
-        // free pages fastest, and read the dumps back only after all snapshots are released.
+        // A file grows while its snapshot is held, because LMDB cannot reuse freed pages. So start with the files in
+        // which pages are freed fastest, and read the dumps back only after all snapshots are released.
         let order = [FileKind::Consensus, FileKind::Merkle, FileKind::Block, FileKind::Receipts];
         held.sort_by_key(|file| {
             (file.closed.is_some(), order.iter().position(|kind| *kind == file.name.kind))

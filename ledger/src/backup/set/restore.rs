@@ -91,8 +91,8 @@ impl Staged {
         self.folder.path()
     }
 
-    /// Moves the new files into place. The old `block-01.lmdb` is removed first and the new one is moved in last, so
-    /// that a node refuses to start after an interrupted restore.
+    /// Moves the new files into place. The old `block-01.lmdb` is removed first and the new one is moved in last. An
+    /// interrupted restore therefore leaves that file missing, and the node refuses to start.
     pub fn publish(self) -> Result<Manifest, SetError> {
         let first = FileName::first(FileKind::Block);
         let mut new = names_in(self.folder())?;

@@ -43,7 +43,7 @@ pub trait CertificateCheck {
     fn check(&self, key: &[u8], record: Bytes, chain: &CheckedChain) -> Result<Option<Finalized>, String>;
 }
 
-/// The number of finalizations found.
+/// Counts of the finalizations found in the vote store.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct FinalityCheck {
     /// The number of finalizations whose blocks are in the block store.

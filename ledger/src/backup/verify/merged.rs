@@ -7,7 +7,7 @@ use crate::chain::LedgerError;
 use crate::place::{BatchPlace, Head, TransactionPlace};
 use crate::store::{File, FileKind, StoreError, schema};
 
-/// If the error reports a damaged file that appears to have been merged, appends a hint to the error.
+/// Appends a hint to a damaged-file error if `mdb_load` appears to have merged an older dump into the file.
 pub(super) fn explain(files: &Files, error: LedgerError) -> LedgerError {
     let LedgerError::Store(StoreError::Damaged { file, record, reason }) = error else { return error };
     let kind = FileKind::ALL.into_iter().find(|kind| files.of(*kind).name() == file);

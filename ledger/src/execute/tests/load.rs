@@ -120,7 +120,8 @@ pub(super) struct Load {
 impl Load {
     pub(super) fn new(seed: u64) -> Self {
         let mut random = Random(seed);
-        // Each address differs from an earlier one in a single byte, so common prefixes of every length occur.
+        // Each address is an earlier one with one byte changed at a random position, so common prefixes of every length
+        // occur.
         let mut addresses = vec![Address([0; 35])];
         for _ in 0..ADDRESSES {
             let mut address = *random.pick(&addresses);

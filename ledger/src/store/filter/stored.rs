@@ -136,8 +136,8 @@ impl StoredFilter {
     }
 }
 
-/// Writes a filter using a bounded amount of memory. Only a window of pages is held in memory, so the caller makes one
-/// pass over all ids per window.
+/// Writes a filter using a bounded amount of memory. Only one window (a range of pages) is in memory at a time, so the
+/// caller must supply all ids again for each window.
 pub(in crate::store) struct FilterWriter {
     file: TempFile,
     header: FilterHeader,

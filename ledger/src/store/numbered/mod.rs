@@ -90,7 +90,7 @@ impl NumberedStore {
         read_block(self.at(height), height)
     }
 
-    /// Appends a file. Called only while the store is being opened, or by its single writer.
+    /// Adds a file to the end of the store. Called only while the store is being opened, or by its single writer.
     fn push(&self, file: NumberedFile, ids: FileIds) {
         let index = self.count();
         assert!(self.slots[index].set(Box::new(file)).is_ok(), "invariant: a store has one writer");

@@ -75,7 +75,7 @@ fn several_files_answer_like_one_whatever_happens_to_their_filters() {
     verified(folder.path()).unwrap();
     let expected = answers(&open(single.path(), 0).unwrap());
     let ledger = open(folder.path(), SMALL).unwrap();
-    assert_eq!(files_searched_for_a_new_id(&ledger), 1, "stored filters must be used right after opening");
+    assert_eq!(files_searched_for_a_new_id(&ledger), 1, "a newly opened ledger should use stored filters");
     assert!(answers(&ledger) == expected);
     drop(ledger);
 

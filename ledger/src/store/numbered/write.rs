@@ -57,8 +57,7 @@ impl NumberedStore {
     }
 
     /// Opens the file that contains `height` for writing, and treats it as the newest file. Nothing changes on disk
-    /// until the caller clears the mark that says that the file is closed. From then on, the later files count as
-    /// leftovers.
+    /// until the caller marks the file as no longer closed. From then on, the later files count as leftovers.
     pub(crate) fn reopen_at(mut self, height: u64, options: FileOptions) -> Result<Self, StoreError> {
         let index = self.index_at(height);
         let NumberedFile { name, first_height, .. } = *self.get(index);

@@ -39,7 +39,7 @@ pub(super) struct Meta {
     pub(super) transaction: u64,
 }
 
-/// A state of the file and the meta page that describes it.
+/// One state of the file, together with the meta page that describes that state.
 #[derive(Clone, Copy)]
 pub(super) struct FileState {
     pub(super) meta: Meta,

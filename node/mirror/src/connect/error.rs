@@ -17,7 +17,7 @@ pub struct ConnectError {
 }
 
 impl ConnectError {
-    /// Whether the server was unreachable or not ready, so that the same settings may work later.
+    /// Whether the server was unreachable or not ready. If so, the same settings may work later.
     pub fn is_temporary(&self) -> bool {
         self.is_temporary
     }

@@ -13,7 +13,7 @@ use crate::cli::output::printable;
 /// How many characters of the network id are shown.
 const SHORT: usize = 12;
 
-/// Finds backup sets. Each folder is either a set or contains sets; subfolders that are not sets are skipped.
+/// Finds backup sets. Each of `folders` is either a set or a folder of sets; subfolders that are not sets are skipped.
 pub(super) fn find(folders: &[PathBuf]) -> Result<Vec<BackupSummary>> {
     let mut sets = Vec::new();
     for folder in folders {

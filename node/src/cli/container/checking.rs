@@ -123,7 +123,7 @@ impl<'a> RowChecker<'a> {
             for (address, value) in &page.values {
                 shared += usize::from(self.compare(address, value)? != Comparison::Absent);
             }
-            // Keep the pages small while only a few of the fetched rows also occur in the import file.
+            // If few of the fetched rows also occur in the import file, keep the next page small.
             limit = (shared * 10).clamp(10, remote::LARGEST_PAGE);
             compared += shared as u64;
             self.progress.show("compare", "rows", compared, Some(all));

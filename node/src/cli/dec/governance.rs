@@ -84,7 +84,7 @@ pub(in crate::cli) struct Govern {
     /// The account's payment limit, which its owners cannot exceed or raise; 0 for no limit.
     #[arg(long, group = "change", value_name = "AMOUNT")]
     limit: Option<Decimal>,
-    /// Block the account's commands.
+    /// Freeze the account, so that it cannot run commands.
     #[arg(long, group = "change")]
     freeze: bool,
     /// Unfreeze the account, so that it can run commands again.

@@ -27,8 +27,8 @@ pub(in crate::cli) enum Payments {
         payee: String,
         /// The amount.
         amount: Decimal,
-        /// The time after which the payer may take the coins back, such as 2030-01-31T12:00:00Z. If the account has a
-        /// single owner, you can also give a duration such as 14d.
+        /// The time after which the payer may take the coins back, such as 2030-01-31T12:00:00Z. If the payer's account
+        /// has a single owner, you can also give a duration such as 14d.
         #[arg(long, value_name = "TIME", value_parser = deadline)]
         until: u64,
         /// A third account, which can release or refund the hold.

@@ -78,7 +78,7 @@ pub(in crate::cli) enum Tokens {
     },
     /// List all tokens, or the items of a unique token.
     List {
-        /// The id of a unique token.
+        /// List the items of the unique token with this id.
         token: Option<TokenId>,
         #[command(flatten)]
         connection: Connection,

@@ -98,7 +98,7 @@ fn parts(home: &Home) -> Vec<(PathBuf, Metadata)> {
 }
 
 /// Checks that each key is readable, that only the owner can access private keys, and that each private key matches its
-/// public key. `Identity` reports missing keys, because the network determines which keys are required.
+/// public key. Missing keys are left for `Identity` to report, because the set of required keys depends on the network.
 pub(super) fn keys(home: &Home) -> Vec<Finding> {
     let mut findings = Vec::new();
     if let Ok(metadata) = std::fs::metadata(home.keys())

@@ -75,7 +75,7 @@ fn not_bound(key: &str, address: SocketAddr, error: &std::io::Error) -> Finding 
     Finding::error(what, fix)
 }
 
-/// Checks free space, the file system, and the size limit of the files.
+/// Checks free space and the file system, and warns if a store file is close to its size limit (`store.map_gib`).
 pub(super) fn disk(home: &Home, settings: &Settings, least_gib: u64) -> Vec<Finding> {
     let data = home.data();
     let mut findings = Vec::new();

@@ -25,7 +25,8 @@ pub(super) fn unreachable(
             || host.trim_matches(['[', ']']).parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback())
     };
     let is_far = |address: &String| address.rsplit_once(':').is_some_and(|(host, _)| !is_local(host));
-    // Resolve peer names only if this node's place is known, because `topology` may otherwise be outdated.
+    // Look up peer names in `topology` only if this node's own place is known. If it is not, `topology` may be
+    // outdated.
     let place = |name: &str| own.and(names::find(topology, name));
     let is_own = |name: &str| own.is_some() && place(name) == own;
     let (name, address) = settings.peers.iter().find(|(name, address)| !is_own(name) && is_far(address))?;

@@ -67,7 +67,7 @@ fn node_url(text: &str) -> Result<String, String> {
 }
 
 impl Join {
-    /// Runs all checks before it writes any file.
+    /// Runs the command. No file is written until all checks have passed.
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         let home = Home::new(&self.home)?;
         let connection = Connection::new(self.urls[0].clone());

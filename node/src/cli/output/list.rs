@@ -39,7 +39,7 @@ impl<'a> List<'a> {
         Self { out, format, keys, headings, has_head: false, terminal, table: None, count: 0 }
     }
 
-    /// Makes the list also print the head, which is the id of the block as of which the list was read.
+    /// Makes the list also print the head: the id of the block at which the list was read.
     #[must_use]
     pub(in crate::cli) fn with_head(self) -> Self {
         Self { has_head: true, ..self }

@@ -11,7 +11,7 @@
 //! 3. a bitmap that marks the non-empty siblings,
 //! 4. the hashes of the non-empty siblings, lowest level first.
 //!
-//! **Lists.** RFC 6962 over SHA-256. A leaf is SHA-256(byte 0 || domain || length (4 bytes) || content), an inner node
+//! **Lists.** RFC 6962 over SHA-256. A leaf is SHA-256(byte 0 || domain || length (4 bytes) || content). An inner node
 //! is SHA-256(byte 1 || left || right).
 
 use sha2::{Digest as _, Sha256};

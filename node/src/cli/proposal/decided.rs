@@ -1,5 +1,5 @@
-//! Determines what a settings transaction did. It reads the transaction's receipt, which concurrent votes cannot
-//! affect.
+//! Determines what a settings transaction did. The answer comes from the transaction's receipt, which concurrent votes
+//! cannot affect.
 
 use std::time::Duration;
 

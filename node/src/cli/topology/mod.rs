@@ -81,7 +81,7 @@ enum Command {
         #[command(flatten)]
         how: Proposing,
     },
-    /// Show the quorum and how many nodes may be down, or propose a different quorum rule.
+    /// Show the quorum and how many node failures it tolerates, or propose a different quorum rule.
     Quorum {
         /// The rule to propose.
         rule: Option<QuorumBy>,

@@ -170,8 +170,8 @@ pub const TWO_NEW_MACHINES: Attack = Attack {
     },
 };
 
-/// Two of four nodes have their whole machine, with all its files, reset to an earlier state. Of the other two, one
-/// lags, and one is up to date but connected only for a moment.
+/// The machines of two of the four nodes are reset to an earlier state, including all their files. Of the other two
+/// nodes, one lags, and one is up to date but connected only for a moment.
 pub const TWO_ROLLED_BACK: Attack = Attack {
     name: "two machines rolled back, 1x4",
     draw: |seed| {

@@ -64,7 +64,7 @@ pub(in super::super) fn certificate() -> Vec<Vec<u8>> {
 
 fn propose(refs: &'static [u8]) -> Propose {
     let [notarization, _, nullification] =
-        <[Certificate; 3]>::try_from(certificates()).expect("each kind should have one certificate");
+        <[Certificate; 3]>::try_from(certificates()).expect("expected one certificate of each kind");
     let header = header(1, None);
     let fields = [&header.view.to_be_bytes()[..], &header.id().0, &sha512_256(&[refs]).0];
     Propose {

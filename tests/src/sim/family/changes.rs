@@ -257,8 +257,8 @@ impl Draft<'_> {
         self.scenario.membership.faults.push(BoundaryFault { epoch, moment, delay_ms, harm });
     }
 
-    /// Draws a random duration. Short ones are favoured, because crossing an epoch boundary takes only a few message
-    /// delays.
+    /// Draws a random duration. Short durations are favoured, so that events often fall within the few message delays
+    /// that it takes to cross an epoch boundary.
     fn up_to(&mut self, most_ms: u64) -> u64 {
         let most_ms = self.pick(&[2, 40, most_ms]);
         self.random.below(0..most_ms)

@@ -96,7 +96,7 @@ impl Scenario {
     }
 
     /// Makes a node faulty after a long idle period. If the node leads the current view, it proposes at once. Like most
-    /// faulty characters, it gives its blocks the earliest valid timestamp.
+    /// kinds of faulty validator, it gives its blocks the earliest valid timestamp.
     fn draw_backdating_drill(&mut self, random: &mut Random) {
         let begin_ms = IDLE_MS + PAUSE_MS;
         self.cast = vec![Role { node: index(random, 0, self.size()), casting: Casting::Late, begin_ms }];

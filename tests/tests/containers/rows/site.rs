@@ -67,7 +67,7 @@ impl RowSite {
         self.pages(&format!("/containers/{name}/rows?{query}"), "values").concat().into()
     }
 
-    /// The number of rows in the state, including rows that have not been swept yet.
+    /// The number of rows in the state, including expired or dropped rows that have not been swept yet.
     pub(super) fn stored(&self, name: &str) -> usize {
         let prefix = name.parse::<Identifier>().unwrap().prefix();
         self.client().get(&format!("/state?address={prefix}"))["data"].as_array().unwrap().len() - 1

@@ -1,4 +1,5 @@
-//! Rules for opening an account, for setting its options, and for the account operations of the coin's admin.
+//! Rules for opening an account, for setting its options, and for the operations that the coin's admin performs on
+//! accounts.
 
 use super::Act;
 use crate::dec::address::RecordName;

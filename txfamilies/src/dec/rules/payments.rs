@@ -22,7 +22,7 @@ impl Act<'_> {
         self.credit(book, to, units, &self.account)
     }
 
-    /// Debits `amount` from the acting account. The result is the debited amount in units.
+    /// Debits `amount` from the acting account. Returns that amount in the coin's smallest unit.
     pub(super) fn debit(&self, book: &mut Book<'_>, amount: Decimal, payee: AccountId) -> Applied<u64> {
         let mut account = book.account(self.account)?;
         let units = amount.positive_units(account.decimals)?;

@@ -1,4 +1,4 @@
-//! Listing and buying targets (things for sale).
+//! The rules for selling and buying targets (things for sale).
 //!
 //! The legacy client's `invoice` transaction does not declare the address of the seller's account, so the rules cannot
 //! check that account's owners or whether it is frozen. Therefore only single-key accounts can own targets, and a
@@ -37,7 +37,7 @@ impl Act<'_> {
         invoice.map_or(Ok(()), |invoice| self.invoice(book, id, invoice))
     }
 
-    /// Replaces the target's invoice. Passing an expired invoice takes the target off the market.
+    /// Replaces the target's invoice. If the new invoice has already expired, the target is no longer for sale.
     pub(super) fn invoice(&self, book: &mut Book<'_>, id: AccountId, invoice: &Invoice) -> Applied {
         invoice.price.positive_units(book.coin()?.charter.decimals)?;
         let target = find(book, id)?;

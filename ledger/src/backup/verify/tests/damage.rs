@@ -81,8 +81,8 @@ fn an_unexpected_record_is_detected() {
         let mut records = sample.records(kind);
         records.dedup_by_key(|(key, _)| table(kind, key));
         for (key, value) in records {
-            // Simulate running `mdb_load` on an existing file, which leaves a valid record that belongs to another
-            // history.
+            // Simulate a leftover record. Running `mdb_load` on an existing file can leave behind a valid record from
+            // another history.
             let mut stray = key.clone();
             stray.push(0);
             sample.write(kind, &stray, Some(&value));

@@ -21,7 +21,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "epoch-entered-by-notarization",
-        breaks: "E4: the notarization of a boundary ends the epoch",
+        breaks: "E4: an epoch ends when its boundary is only notarized, not yet final",
         patches: &[Patch {
             file: "core/decide.rs",
             find: "if let Some(block) = self.blocks.next_final() {",
