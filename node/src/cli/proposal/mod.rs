@@ -154,8 +154,11 @@ fn warn_if_mistyped(key: &str) {
     if !lower.starts_with("dgt.") || setting::DGT_KEYS.contains(&key) {
         return;
     }
-    let distance = |known: &&str| strsim::levenshtein(&lower, known);
-    let nearest = setting::DGT_KEYS.into_iter().min_by_key(distance).filter(|known| distance(known) <= 3);
+    let similarity = |known: &str| strsim::normalized_levenshtein(&lower, known);
+    let nearest = setting::DGT_KEYS
+        .into_iter()
+        .filter(|known| strsim::levenshtein(&lower, known) <= 3)
+        .max_by(|a, b| similarity(a).total_cmp(&similarity(b)));
     let suggestion = nearest.map(|known| format!("; did you mean {known}?")).unwrap_or_default();
     eprintln!("warning: this version of dgt ignores the setting {key:?}{suggestion}");
 }
