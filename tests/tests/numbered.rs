@@ -190,6 +190,10 @@ fn the_doctor_warns_before_the_numbers_run_out() {
     home.start().stop();
     for (number, warns) in [(225, false), (226, true)] {
         std::fs::copy(home.file(BLOCK), home.file(&format!("block-{number}.lmdb"))).unwrap();
-        assert_eq!(on_folder(&home, "doctor").stdout.contains("of at most 256 pairs"), warns, "{number}");
+        assert_eq!(
+            on_folder(&home, "doctor").stdout.contains("of 256 possible file pairs"),
+            warns,
+            "{number}"
+        );
     }
 }

@@ -94,8 +94,8 @@ impl Core {
     }
 
     /// The path from the head to the highest finalized block that is reachable through known blocks. Higher
-    /// finalizations are skipped if blocks are missing below them, because a restarted node has to commit the blocks that
-    /// it already has on disk before it can fetch more.
+    /// finalizations are skipped if blocks are missing below them, because a restarted node has to commit the blocks
+    /// that it already has on disk before it can fetch more.
     pub(super) fn decided_path(&self) -> Option<Path> {
         let head = self.blocks.head().header.height;
         let above = self.finalizations.range(head..).rev();

@@ -63,7 +63,7 @@ error: ...the offer is for 1 of GOLD, not 5 of GOLD
 $ dgt dec exchange accept cheap.txt GOLD 1 --price 1 --key bob.priv
 error: ...the offer's price is 2, not 1
 $ dgt dec exchange accept cheap.txt GOLD 1.0 --price 2 --key bob.priv 2>&1 > paid.txt
-the payment is valid until 2..., with the transfer id ...
+the payment is valid until 2...; its transfer id is ...
 $ dgt dec exchange settle paid.txt GOLD 1 --price 9 --key alice.priv
 error: ...the offer's price is 2, not 9
 $ dgt dec exchange settle paid.txt IRON 1 --price 2 --key alice.priv
