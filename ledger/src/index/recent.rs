@@ -87,9 +87,9 @@ impl Recent {
         places.contents.for_each(heights, &mut put)
     }
 
-    /// The index's slices take turns being written, one slice per height. For each of `heights`, this function evicts
-    /// the records that the height's slice wrote on its earlier turns. The records just written stay in memory until
-    /// the slice's next turn, since clients mostly query recent batches.
+    /// Evicts old records from memory. The index is written in rotation, one slice per height. Each slice written at
+    /// `heights` loses the records that were already on disk before that write. Its newer records stay in memory until
+    /// it is written again, since clients mostly query recent batches.
     pub(crate) fn forget(&self, heights: RangeInclusive<u64>) {
         for height in heights {
             // The lock is released after each height, to let readers in.

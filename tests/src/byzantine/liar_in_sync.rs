@@ -116,7 +116,7 @@ fn answer_run(stage: &mut Stage<'_>, face: &Face, to: ValidatorId, from_height: 
     let Some(mut run) = face.run(from_height) else { return };
     let act = match stage.random.below(0..7) {
         0 => {
-            run.bodies.fill(Bytes::from_static(b"no body of this block"));
+            run.bodies.fill(Bytes::from_static(b"not this block's body"));
             "answered with a run of wrong bodies"
         }
         1 => {
