@@ -7,8 +7,8 @@ use crate::committed::header_at;
 use crate::error::{ApiResult, ErrorKind};
 use crate::shared::ApiContext;
 
-/// The maximum number of headers in a block's finality proof. This is ample: a committee that is making progress never
-/// goes more than a few blocks without a finalization.
+/// The maximum number of headers in a block's finality proof. This is ample: a committee that is making progress
+/// normally produces a finalization within a few blocks.
 const HEADERS: u64 = 256;
 
 pub(crate) struct FinalityProof {

@@ -460,7 +460,7 @@ mod tests {
         assert_eq!(
             candidate_ids(&pool),
             ids(&[&second, &first]),
-            "candidates should be in arrival order; only the block builder checks dependencies"
+            "candidates should be in arrival order; the builder detects the wrong dependency order"
         );
         assert_eq!(pool.missing_dependency(&second.id), None);
         pool.defer(&[second.id], &ledger.reader()).unwrap();

@@ -117,7 +117,7 @@ fn blocks(action: &'static str, done: u64, total: u64) -> SetProgress<'static> {
     SetProgress { action, file: "runs", unit: "blocks", done, total }
 }
 
-/// Deletes all but the newest `keep` sets, and returns a report on the new backup.
+/// Deletes this network's older sets in excess of `keep`, and returns a report on the new backup.
 pub(crate) fn finish(
     CreatedSet { set, linked_bytes }: CreatedSet,
     keep: Option<NonZeroUsize>,

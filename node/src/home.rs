@@ -57,7 +57,7 @@ impl Home {
         folders.chain(others).try_for_each(|(path, is_folder)| self.check_place(&path, is_folder))
     }
 
-    /// Checks that the current user can write the network file, which is written only when a node first starts.
+    /// Checks that the current user can write the network file. A start writes that file only to create or replace it.
     pub(crate) fn check_settling(&self) -> Result<(), Refusal> {
         self.check_place(&self.root.join("etc"), true)
     }

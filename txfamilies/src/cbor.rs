@@ -22,8 +22,8 @@ pub(crate) enum Item<'a> {
     Text(Cow<'a, str>),
     Bytes(Cow<'a, [u8]>),
     Map(Map<'a>),
-    /// A placeholder for a value that was validated and then discarded. Every decoding function except [`read_tree`]
-    /// returns it in place of a nested map or of any variant listed below.
+    /// A placeholder for a value that was validated and then discarded. [`read_state`] and [`read_payload`] return it
+    /// in place of a nested map, an array, a negative integer, a boolean or null. [`read_tree`] keeps such values.
     Other,
     Negative(Int),
     /// A double, kept as raw bits to rule out floating-point arithmetic.

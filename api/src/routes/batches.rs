@@ -107,7 +107,8 @@ fn decode_one(part: Bytes, at: usize, count: usize) -> ApiResult<Batch> {
 }
 
 /// Finds a dependency that is not a valid transaction id, and returns it with the index of its transaction. The check
-/// applies only to new submissions, because existing blocks may contain rejected batches with malformed dependencies.
+/// applies only to new submissions, because existing blocks may contain rejections of batches with malformed
+/// dependencies.
 fn malformed_dependency(batch: &Batch) -> Option<(usize, &str)> {
     let dependencies = batch.transactions.iter().enumerate().flat_map(|(index, transaction)| {
         transaction.header.dependencies.iter().map(move |dependency| (index, dependency.as_str()))

@@ -159,7 +159,7 @@ impl Core {
     }
 
     /// Votes NULLIFY for a range of views that ends at `view`. The range starts just after the most recent view that
-    /// produced a usable parent block.
+    /// produced a usable parent block, or just after `Safety::locked_up_to` if that is later.
     pub(super) fn nullify(&mut self, view: u64) -> bool {
         let usable = self.views.iter().rev().find(|(notarized, slot)| {
             let is_usable = |block: Candidate| self.blocks.is_executed(&block.block);

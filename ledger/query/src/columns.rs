@@ -8,7 +8,7 @@ use txfamilies::container::{Column, Identifier, TableSchema};
 use crate::lexer::split;
 use crate::sqlite::message;
 
-/// Keywords that SQLite accepts but containers do not support.
+/// Keywords that are refused, because SQLite would accept them but a container would not enforce them.
 const UNSUPPORTED: [&str; 8] =
     ["AS", "AUTOINCREMENT", "CHECK", "COLLATE", "DEFAULT", "ON", "REFERENCES", "UNIQUE"];
 

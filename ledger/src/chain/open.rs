@@ -142,7 +142,8 @@ impl Ledger {
 
     fn replay_stored(&self, height: u64) -> Result<(), LedgerError> {
         let block = self.committed.block.read_block(height)?;
-        // Move the head back to the parent. Reads then ignore any newer state versions that the file already contains.
+        // Move the head back to the parent. State is read at the parent's height, so any newer versions that the file
+        // already contains are ignored.
         *self.committed.head.write() = height.checked_sub(1).map(|below| self.head_at(below)).transpose()?;
         let parent = ParentView::new(self.reader(), height.checked_sub(1), Vec::new());
         let executed = self.executor.replay(&parent, &block)?;

@@ -23,7 +23,8 @@ pub(crate) struct Built {
 
 impl Executor {
     /// Builds a block from the candidates, in order, until the block is full or contains `max_transactions`
-    /// transactions. Skips candidates that are already decided. Fails only on a local storage fault.
+    /// transactions. Skips candidates that are already decided. Fails on a local storage fault or an unsupported
+    /// protocol version, never because of an invalid batch.
     pub(crate) fn build(
         &self,
         parent: &ParentView,
@@ -144,7 +145,7 @@ pub(crate) fn list_of(header: &BlockHeader, entries: &[ProposedEntry]) -> Result
     if list.root() == header.entries_root { Ok(list) } else { Err(CheckError::OtherEntries) }
 }
 
-/// Returns the candidate batch, or `None` if it has already been accepted or rejected.
+/// Returns the candidate batch, or `None` if it has already been accepted, or has been rejected since it arrived.
 fn undecided<'a>(
     past: &Past<'_>,
     candidate: &'a PendingBatch,

@@ -80,8 +80,8 @@ impl Statement {
     }
 
     /// Appends the fields that every vote has (88 bytes): view, height, block and `from_view`. Height and block are
-    /// zero in a NULLIFY. The caller must first write the kind byte. When encoding for a signature, it must also first
-    /// write the fields that bind the statement to its network.
+    /// zero in a NULLIFY. The caller must first write the kind byte. In the bytes to be signed, the kind byte is
+    /// followed by the fields that bind the statement to its network, and then by these fields.
     pub fn encode_fields(&self, writer: &mut Encoder) {
         self.certified().encode_fields(writer);
         writer.u64(self.from_view());

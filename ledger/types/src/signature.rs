@@ -163,8 +163,8 @@ impl std::str::FromStr for PublicKey {
     }
 }
 
-/// A private key, wiped from memory when dropped. Tools use this type for signing; a node uses it only for its vote
-/// key.
+/// A private key, wiped from memory when dropped. Tools use this type for signing, and a node uses it for its own keys,
+/// such as the vote key and the net key.
 #[derive(Clone)]
 pub struct PrivateKey {
     curve: Curve,

@@ -73,8 +73,8 @@ impl<'a> CsvTable<'a> {
         Ok(self.records(file)?.map(move |record| record.map(row)))
     }
 
-    /// Returns the records that follow the header. Skips records whose cells are all empty. Also skips lines that
-    /// contain only spaces, unless the file has a single column, in which case the spaces could be a value.
+    /// Returns the records that follow the header. Skips records whose cells are all empty and unquoted. Also skips
+    /// lines that contain only spaces, unless the file has a single column, in which case the spaces could be a value.
     fn records(
         &self,
         file: &mut (impl Read + Seek),

@@ -50,7 +50,7 @@ impl HistoryRows {
 
     pub(crate) fn add_transaction(&mut self, at: MirrorPosition, batch: &BatchId, transaction: &Transaction) {
         let Transaction { id, header, payload, signer, .. } = transaction;
-        // Skip container transactions, because their content is already in the journal.
+        // Omit the content of container transactions, because it is already in the journal.
         let content = (header.family_name != container::FAMILY).then(|| content(payload)).flatten();
         let summary = describe::transaction(&header.family_name, &header.family_version, payload);
         self.transactions.push(&[

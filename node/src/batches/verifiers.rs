@@ -67,8 +67,8 @@ impl Drop for Verifiers {
         let left = (std::mem::take(&mut queues.of_clients), std::mem::take(&mut queues.of_peers));
         drop(queues);
         self.0.changed.notify_all();
-        // Drop the jobs after releasing the lock, because the destructors of the values that they captured may take
-        // other locks.
+        // Drop the jobs after releasing the lock, because dropping a job runs the destructors of everything that it
+        // captured.
         drop(left);
     }
 }

@@ -57,7 +57,7 @@ impl Window {
 }
 
 pub(super) struct End {
-    /// The id of the block that served as the head when the list was read.
+    /// The id of the block at which the list was read.
     pub(super) head: Option<String>,
     /// The value to pass as `--start` to get the rest of the list.
     next: Option<String>,

@@ -24,8 +24,8 @@ pub(super) struct Start {
     /// Rebuild state and receipts from the blocks.
     #[arg(long)]
     rebuild: bool,
-    /// Declare that the vote store was restored or is damaged. The node asks its peers for the last view in which it
-    /// voted, and does not vote again until it is past that view.
+    /// Declare that the vote store was restored or is damaged. The node asks its peers for the highest view in which it
+    /// may have voted, and does not vote again until it is past that view.
     #[arg(long, conflicts_with = "trust_vote_store")]
     restored: bool,
     /// Trust the vote store even if it seems outdated. If the store is missing votes, this node may sign conflicting

@@ -28,8 +28,8 @@ use crate::quota::Permit;
 use crate::reason::reason;
 use crate::votes::LedgerVotes;
 
-/// Maximum number of inputs per turn. Responses are sent only after the turn's sync, so a flood of inputs must not
-/// delay that sync.
+/// Maximum number of inputs per turn. Messages that depend on the turn's records are sent only after its sync, so a
+/// flood of inputs must not delay that sync.
 const INPUTS_PER_TURN: usize = 256;
 
 pub(super) struct Driver {

@@ -14,7 +14,7 @@ use crate::fault::Fault;
 use crate::progress::CatchUpRate;
 use crate::quota::Permit;
 
-/// A copy of the core's state for other threads to read. It is updated as the driver runs.
+/// A copy of the core's state for other threads to read. The driver updates it after each turn.
 #[derive(Clone, Debug)]
 pub(super) struct Shown {
     pub(super) status: CoreStatus,

@@ -9,8 +9,8 @@ use ledger_types::topology::NetKey;
 pub(crate) struct Roster {
     /// The epoch number for outgoing frames. The places in `peers` also refer to this epoch.
     pub(crate) epoch: u64,
-    /// The peers, indexed by net key. Places would not work as an index, because a machine and its replacement have the
-    /// same place.
+    /// The peers, indexed by the net key that authenticates them. Places would not work as an index, because a machine
+    /// and its replacement have the same place.
     pub(crate) peers: BTreeMap<NetKey, PeerConfig>,
     /// The maximum number of faulty validators, plus one. Any group of this size includes an honest validator.
     pub(crate) believed: usize,

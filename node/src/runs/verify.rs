@@ -144,7 +144,7 @@ impl RunVerifier {
     }
 
     fn verify_blocks(&self, range: &BlockRange) -> Result<VerifiedRun> {
-        // Check finality first, so that only the bodies of final blocks are decoded.
+        // Check finality first, so that a source cannot make this node decode bodies without a quorum's signatures.
         let BlockRange { headers, bodies, certificate } = self.final_part(range)?;
         let blocks = headers.iter().zip(bodies).map(|(header, body)| {
             check_body(header, body).with_context(|| format!("invalid run: block {}", header.height))

@@ -50,8 +50,8 @@ enum EpochWorker {
 
 struct EpochState {
     epoch: Arc<Epoch>,
-    /// The highest epoch that this node has ever entered. The value is read on entering `epoch`. After a restore, it
-    /// may be higher than `epoch`.
+    /// The newest epoch that was on record when this node entered `epoch`, before `epoch` itself was recorded. After a
+    /// restore, it may be higher than `epoch`.
     reached: u64,
     keys: VoteKeys,
     membership: Membership,

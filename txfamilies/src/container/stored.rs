@@ -31,7 +31,7 @@ impl DefinitionSlot {
         }
     }
 
-    /// Returns the definition, or `None` if the container was dropped or another container's name maps to the same
+    /// Returns the definition, or `None` if the container was dropped or the slot belongs to another name with the same
     /// address.
     pub fn definition_of(self, name: &Identifier) -> Option<Definition> {
         match self {

@@ -1,6 +1,6 @@
 //! The dec family, version 1.0, implements a network's money. It provides a single coin that is issued once, accounts
-//! with one or more owners, holds (escrow), things for sale, and tokens that members issue. It is compatible with the
-//! original DGT's `dec` command, which these modules call the legacy client.
+//! with one or more owners, holds (escrow), things for sale, and tokens that any account may define. It is compatible
+//! with the original DGT's `dec` command, which these modules call the legacy client.
 //!
 //! A transaction passes through these modules:
 //! - `payload` decodes a [`Command`] and checks that it is well-formed.

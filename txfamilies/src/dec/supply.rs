@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use super::names::TokenId;
 use super::records::DecRecord;
 
-/// The total amounts in a set of records, by category, in the coin's smallest unit.
+/// The total amounts in a set of records, by category, in the smallest unit of the coin or token.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Supply {
     pub total: i128,

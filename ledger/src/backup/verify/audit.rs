@@ -23,7 +23,7 @@ impl<'a> Audit<'a> {
         Ok(Self { view: file.read()?, head, seen })
     }
 
-    /// The file's own head; `None` if no block has been written to the file.
+    /// The file's own head; `None` if the file has no head record.
     pub(super) fn head(&self) -> Option<Head> {
         self.head
     }

@@ -36,7 +36,8 @@ impl CheckedChain {
 
 /// Decodes and verifies records of the vote store. The consensus crate implements this.
 pub trait CertificateCheck {
-    /// Checks an intact record. Returns the decoded record if it is a finalization, and `None` otherwise.
+    /// Checks an intact record. Returns the decoded record if it is the finalization stored for a height. Returns
+    /// `None` for other records, and for a finalization above the head whose committee is not known yet.
     ///
     /// # Errors
     /// Returns an error message if the record is invalid or its certificate fails verification.
@@ -46,9 +47,9 @@ pub trait CertificateCheck {
 /// Counts of the finalizations found in the vote store.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct FinalityCheck {
-    /// The number of finalizations whose blocks are in the block store.
+    /// The number of finalizations stored for heights at or below the head.
     pub(super) committed: u64,
-    /// The number of finalizations whose blocks are above the head. The node commits these blocks at its next start.
+    /// The number of finalizations stored for heights above the head. The node commits those blocks at its next start.
     pub(super) ahead: u64,
 }
 

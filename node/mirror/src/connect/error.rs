@@ -39,7 +39,7 @@ impl ConnectError {
         let is_temporary = errors.last().is_none_or(Self::is_temporary);
         let mut messages: Vec<String> = errors.into_iter().map(|error| error.message).collect();
         messages.dedup();
-        // Any other error means that an attempt without TLS failed too, so the server's lack of TLS is not the cause.
+        // If an attempt without TLS failed too, the server's lack of TLS is not the cause.
         if messages.len() > 1 {
             messages.retain(|message| message != SERVER_LACKS_TLS);
         }

@@ -1,5 +1,5 @@
-//! Locates a database and connects to it following libpq's rules, so any settings that work for psql also work for the
-//! feed.
+//! Locates a database and connects to it following libpq's rules, so that the feed can use the same settings as psql.
+//! The exceptions are listed in `keywords`.
 //!
 //! `parameters` merges the command-line argument (parsed by `conninfo`), the `service_file` and the environment.
 //! [`Destination`] checks the result and tries its `servers` in order, using `password_file` and `tls` to log in.

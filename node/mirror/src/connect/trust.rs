@@ -89,8 +89,8 @@ impl Authorities {
             }
         }
         match self.verifier.verify_server_cert(der, chain, host, &[], now) {
-            // Ignore a name mismatch, because `check_name` verifies the name separately. rustls reports a mismatch only
-            // after it has accepted the chain.
+            // Ignore a name mismatch: rustls reports one only after it has accepted the chain. With `verify-full`,
+            // `check_name` verifies the name separately.
             Ok(_) | Err(Error::InvalidCertificate(CertificateError::NotValidForNameContext { .. })) => Ok(()),
             Err(error) => Err(error),
         }

@@ -1,4 +1,5 @@
-//! The feed's console output. A feed runs for months, so it prints a line only when its status changes.
+//! The feed's console output. A feed runs for months, so it prints only status changes, and progress while it is
+//! catching up.
 
 use std::fmt::Display;
 use std::io::{self, Write};

@@ -23,8 +23,8 @@ pub(in crate::cli) struct Anchor {
 #[derive(Debug)]
 pub(in crate::cli) struct Final {
     pub(in crate::cli) header: BlockHeader,
-    /// The names of the validators whose votes finalized the block or one of its descendants. Empty if the block is
-    /// defined by the network file and so needs no certificate.
+    /// The names of the validators whose votes finalized the block or one of its descendants. Empty if the network file
+    /// defines the block or one of its descendants, so that no certificate is needed.
     pub(super) signers: Vec<String>,
 }
 

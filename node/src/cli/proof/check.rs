@@ -1,4 +1,4 @@
-//! Verifies proofs. This module was written from the specification below, independently of the ledger's code.
+//! Verifies proofs according to the specification below, independently of the ledger's code.
 //!
 //! **State.** A binary Merkle tree that uses SHA-256. A value's key hash is the SHA-256 of its address. The bits of the
 //! key hash, most significant first, give the path to the value's leaf. A leaf is SHA-256(`"JMT::LeafNode"` || key hash

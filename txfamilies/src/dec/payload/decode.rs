@@ -102,7 +102,8 @@ struct CommandReader<'a> {
 
 impl CommandReader<'_> {
     /// The account on whose behalf the command runs. Depending on the verb, it comes from `Name` or from `by`. Returns
-    /// `None` for verbs whose signer cannot act for another account; these verbs must not set `by`.
+    /// `None` if the payload names no such account. Commands that a key always sends on its own behalf, such as
+    /// `faucet`, must not set `by`.
     fn acting_account(&self, verb: &str, by: Option<AccountId>) -> Decoded<Option<AccountId>> {
         let account = match verb {
             "emission" | "appoint" | "faucet" | "alias" | "invoice" => None,

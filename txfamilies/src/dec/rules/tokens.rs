@@ -1,5 +1,5 @@
-//! Tokens that members issue. A token is either fungible or unique (non-fungible). Each item of a unique token counts
-//! as one unit, so both kinds track their supply and holdings in the same way.
+//! Tokens, which any account may define. A token is either fungible or unique (non-fungible). Each item of a unique
+//! token counts as one unit, so both kinds track their supply and holdings in the same way.
 
 use super::Act;
 use crate::dec::address::RecordName;
