@@ -154,7 +154,7 @@ fn problems_with_keys_and_owners_are_found() {
     let secret = keys.join("vote.priv");
     let away = home.scratch("vote.priv");
     std::fs::rename(&secret, &away).unwrap();
-    assert!(examine(&home).only("keys", "error", &["vote.priv"]).fix.contains("put it back"));
+    assert!(examine(&home).only("keys", "error", &["vote.priv"]).fix.contains("copy of the keys"));
     std::fs::write(&secret, "not a key").unwrap();
     set_mode(&secret, 0o600);
     examine(&home).only("keys", "error", &["64 hex characters"]);
@@ -505,7 +505,10 @@ fn another_user_learns_who_owns_the_folder() {
     };
     let found = doctor(&[]);
     let key = found.one("keys", "error", &["vote.priv", "Permission denied"]);
-    assert!(key.fix.contains("run this command as user 0") && !key.fix.contains("put it back"), "{key:?}");
+    assert!(
+        key.fix.contains("run this command as user 0") && !key.fix.contains("copy of the keys"),
+        "{key:?}"
+    );
     // Run as another user, since the thread limit does not apply to root.
     doctor(&["prlimit", "--nproc=5"]).one("limits", "error", &["threads can be started"]);
 }

@@ -56,7 +56,7 @@ fn verb(text: &str) -> Decoded<&'static str> {
     let reason = match text {
         "role" => ROLES,
         "mint" | "heartbeat" | "changemint" => "rewards are paid from the minting pool",
-        "set" | "inc" | "dec" | "trans" => "counters belong to the bgt family",
+        "set" | "inc" | "dec" | "trans" => "counters belong to the family bgt",
         _ => return VERBS.iter().copied().find(|verb| *verb == text).ok_or(Violation::UnknownVerb),
     };
     Err(Violation::Unsupported { reason })
@@ -72,7 +72,7 @@ fn value(field: PayloadField<'_>) -> Decoded<PayloadMap<'_>> {
     let tips = value.optional("tips", |tips| tips.map()?.required("tips")?.decimal())?;
     require!(
         tips.is_none_or(|tips| tips == Decimal::default()),
-        Unsupported { reason: "nodes do not accept tips" }
+        Unsupported { reason: "nodes take no tips" }
     );
     Ok(value)
 }
