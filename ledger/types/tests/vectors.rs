@@ -269,10 +269,10 @@ fn transactions_are_accepted_up_to_each_limit() {
         ("the number of outputs", 1_000, |h, n| h.outputs = vec!["00".into(); n]),
         ("the number of dependencies", 1_000, |h, n| h.dependencies = vec!["00".into(); n]),
         ("the length of an input, output or dependency, in bytes,", 128, |h, n| {
-            h.inputs = vec!["0".repeat(n)]
+            h.inputs = vec!["0".repeat(n)];
         }),
         ("the length of an input, output or dependency, in bytes,", 128, |h, n| {
-            h.dependencies = vec!["0".repeat(n)]
+            h.dependencies = vec!["0".repeat(n)];
         }),
         ("the length of the nonce, in bytes,", 256, |h, n| h.nonce = "n".repeat(n)),
         ("the length of family_name, in bytes,", 128, |h, n| h.family_name = "f".repeat(n)),
