@@ -1,4 +1,4 @@
-//! Compares `dgt dump` and `dgt load` with the LMDB tools: `cargo bench -p tests --bench custody [-- RECORDS]`.
+//! Compares `dgt dump` and `dgt load` with the LMDB tools: `cargo bench --bench custody [-- RECORDS]`.
 //!
 //! The LMDB tools and the release binary take turns dumping and loading the same file, three times each. The file has
 //! RECORDS records (a million by default), with 35-byte keys and 100-byte values. The shell times each run, and the
@@ -19,13 +19,12 @@ use std::process::Command;
 use ledger::store::{Durability, File, FileOptions};
 use ledger_types::hash::sha256;
 use tests::binary::{self, run};
-use tests::{lmdb, packages};
+use tests::lmdb;
 
 const ROUNDS: usize = 3;
 
 fn main() {
-    lmdb::require_tools();
-    packages::require("bash", "bash");
+    tests::tools::require("mdb_dump");
     let records = std::env::args().skip(1).find_map(|word| word.parse().ok()).unwrap_or(1_000_000);
     let folder = tempfile::tempdir().unwrap();
     let at = |name: &str| folder.path().join(name).display().to_string();

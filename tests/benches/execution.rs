@@ -1,4 +1,4 @@
-//! Measures the ledger's cost per block: `cargo bench -p tests --bench execution [-- KEYS]`.
+//! Measures the ledger's cost per block: `cargo bench --bench execution [-- KEYS]`.
 //!
 //! A single ledger without a network builds blocks as a leader would, checks them as a voter would, and commits them.
 //! The ledger has KEYS intkey accounts (200,000 by default). Each block has 2,000 updates of random accounts, in

@@ -1,4 +1,4 @@
-//! Benchmarks long chains stored in numbered files: `cargo bench -p tests --bench numbered -- FOLDER CHAIN..`.
+//! Benchmarks long chains stored in numbered files: `cargo bench --bench numbered -- FOLDER CHAIN..`.
 //! `docs/benchmark.md` explains the method and the figures.
 #![allow(clippy::print_stdout, reason = "a benchmark prints")]
 

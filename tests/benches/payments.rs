@@ -1,4 +1,4 @@
-//! Compares dec payments with bgt transfers: `cargo bench -p tests --bench payments`.
+//! Compares dec payments with bgt transfers: `cargo bench --bench payments`.
 //!
 //! A network of four nodes commits the two workloads alternately. Both use the same random pairs of accounts. Each
 //! payer signs with its own ed25519 key before the clock starts. A round ends when all nodes have committed its

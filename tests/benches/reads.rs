@@ -1,4 +1,4 @@
-//! Benchmarks reads of single state values: `cargo bench -p tests --bench reads [-- CONNECTIONS..]`.
+//! Benchmarks reads of single state values: `cargo bench --bench reads [-- CONNECTIONS..]`.
 //! `docs/benchmark.md` explains the method and the figures.
 #![allow(
     clippy::print_stdout,

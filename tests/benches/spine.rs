@@ -1,4 +1,4 @@
-//! The throughput of one node: `cargo bench -p tests --bench spine [-- load|state|large|pruned|calibration]`.
+//! The throughput of one node: `cargo bench --bench spine [-- load|state|large|pruned|calibration]`.
 //!
 //! The release binary runs as a separate process with an empty folder and full durability. All batches are signed
 //! before the measurement starts. A few threads post them over REST, each with one request in flight, and every batch

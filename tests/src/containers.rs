@@ -5,7 +5,6 @@ mod docker;
 mod image;
 
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
@@ -20,7 +19,7 @@ use crate::client::{Client, HeadBlock, Outcome};
 use crate::crowd::Crowd;
 use crate::node::{self, Home};
 use crate::testnet::{FOLDER, PORTS_PER_NODE, Testnet, free_ports, wait};
-use crate::workspace;
+use crate::tools;
 
 pub use docker::{docker, try_docker};
 pub use image::{Release, image};
@@ -32,21 +31,14 @@ const CROWD_PATIENCE: Duration = Duration::from_secs(10);
 /// The node's folder in the image.
 pub const HOME: &str = "/dgt";
 
-/// Returns the reason why Docker containers cannot run on this machine, or `None` if they can. Also cleans up after
-/// test processes that were killed.
-pub fn obstacle() -> Option<String> {
-    let told = match Command::new("docker").arg("info").output() {
-        Err(error) => return Some(format!("docker: {error}")),
-        Ok(output) => output,
-    };
-    if !told.status.success() {
-        return Some(format!("`docker info`: {}", String::from_utf8_lossy(&told.stderr).trim()));
-    }
+/// Asserts that Docker containers can run on this machine. Also cleans up after test processes that were killed.
+pub fn require_docker() {
+    tools::require("docker");
+    docker(&["info"]);
     let owner = |name: &str| name.strip_prefix(PREFIX)?.split('-').next()?.parse::<u32>().ok();
     let is_gone = |pid: u32| !Path::new("/proc").join(pid.to_string()).exists();
     let leftovers = docker::projects(PREFIX).into_iter().filter(|name| owner(name).is_some_and(is_gone));
     leftovers.for_each(|project| docker::remove(&project));
-    None
 }
 
 /// A Compose project. Dropping it removes its containers, networks and volumes.
@@ -141,16 +133,14 @@ impl Drop for Project {
 pub struct Containers {
     project: Project,
     nodes: Vec<(String, Client)>,
-    turn: std::fs::File,
 }
 
 impl Containers {
     /// Creates a project with `clusters` clusters of `nodes` nodes each, without starting it.
     pub fn create(clusters: u16, nodes: u16) -> Self {
-        let turn = workspace::lock("testnet");
         let folder = node::folder();
         write_project(&folder, clusters, nodes);
-        Self::of(Project::new(&folder, &format!("{FOLDER}/docker-compose.yml")), turn)
+        Self::of(Project::new(&folder, &format!("{FOLDER}/docker-compose.yml")))
     }
 
     /// Creates a second network from the same Compose file, but does not start it. The new network has its own keys and
@@ -160,12 +150,12 @@ impl Containers {
         let mut project = Project::new(&folder, "docker-compose.yml");
         std::fs::copy(&self.project.files[0], &project.files[0]).expect("copying the Compose file");
         project.address = "127.0.0.2";
-        Self::of(project, self.turn.try_clone().expect("cloning the test network lock"))
+        Self::of(project)
     }
 
-    fn of(project: Project, turn: std::fs::File) -> Self {
+    fn of(project: Project) -> Self {
         let text = std::fs::read_to_string(&project.files[0]).expect("the Compose file");
-        Self { nodes: nodes(&text, project.address), project, turn }
+        Self { nodes: nodes(&text, project.address), project }
     }
 
     /// Creates a network and starts it with `docker-compose up`.
@@ -276,7 +266,7 @@ impl Containers {
             std::fs::create_dir_all(&place).expect("creating a folder");
             self.project.copy_out(name, &format!("{HOME}/."), &place);
         }
-        Testnet::read(folder, self.turn)
+        Testnet::read(folder)
     }
 }
 

@@ -19,9 +19,8 @@ pub struct ControlGroup {
 }
 
 impl ControlGroup {
-    /// Returns `None` and prints a notice if the system does not allow control groups.
-    #[allow(clippy::print_stderr, reason = "a skipped test must be visible")]
-    pub fn new(limits: Limits) -> Option<Self> {
+    pub fn new(limits: Limits) -> Self {
+        crate::tools::require_root();
         const PERIOD_US: u32 = 100_000;
         let memory = limits.memory_bytes.to_string();
         let time = limits.processors.map(|processors| processors * PERIOD_US);
@@ -33,10 +32,7 @@ impl ControlGroup {
             unified.map(|(file, limit)| ("", file, limit)).collect(),
         ];
         let group = kinds.into_iter().find_map(|limits| Self::with(&limits));
-        if group.is_none() {
-            eprintln!("SKIPPED: no permission to create a control group");
-        }
-        group
+        group.expect("this test needs the permission to create a control group")
     }
 
     fn with(limits: &[(&str, &str, String)]) -> Option<Self> {

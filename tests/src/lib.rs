@@ -1,22 +1,21 @@
-//! The test harness. The tests under `tests/` use it to run the `dgt` binary from outside, as an operator or client
+//! The test harness. The tests in `tests/it` use it to run the `dgt` binary from outside, as an operator or client
 //! would. On failure, the harness panics with a description of the problem.
 //!
-//! - Running nodes: [`binary`] builds `dgt`, [`node`] runs it in its own folder, [`stopped`] provides a stopped node
+//! - Running nodes: [`binary`] finds `dgt`, [`node`] runs it in its own folder, [`stopped`] provides a stopped node
 //!   with data, [`testnet`] runs a whole network, [`containers`] runs one in Docker, and [`released`] provides the
-//!   binary of the first release.
+//!   binaries of earlier releases.
 //! - Fault injection: [`control_group`] limits nodes' resources, [`namespaces`] cuts their network, [`faults`] breaks
 //!   their disks, and [`hostile`] attacks them from another process.
 //! - Clients: [`client`] calls a node's REST interface, [`load`] creates signed batches, [`crowd`] submits them while
 //!   faults are injected, and [`refusals`] provides a transaction for each kind of rejection.
-//! - Tools: [`lmdb`] runs the distribution's LMDB tools, [`trace`] analyses strace recordings, and [`packages`] and
-//!   [`python`] install what the tests need. [`postgres`] runs a PostgreSQL server.
+//! - Tools: [`lmdb`] runs the distribution's LMDB tools, [`trace`] analyses strace recordings, and [`tools`] checks
+//!   that a test has what it needs. [`postgres`] runs a PostgreSQL server.
 //!
-//! [`load_generator`] is the implementation of the binary `load`. `fuzz/` and `tests/fuzz.rs` run [`fuzz_bodies`].
+//! [`load_generator`] is the implementation of the binary `load`. `fuzz/` and `tests/it/fuzz.rs` run [`fuzz_bodies`].
 #![forbid(unsafe_code)]
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test harness fails by panicking")]
 
 pub mod binary;
-pub mod byzantine;
 pub mod client;
 pub mod containers;
 pub mod control_group;
@@ -34,16 +33,14 @@ pub mod memory;
 pub mod money;
 pub mod namespaces;
 pub mod node;
-pub mod packages;
 pub mod pairs;
 pub mod postgres;
-pub mod python;
-pub mod random;
 pub mod refusals;
 pub mod released;
-pub mod sim;
 pub mod stopped;
 pub mod testnet;
+pub mod tools;
 pub mod trace;
-pub mod twins;
 pub mod workspace;
+
+pub use simulator::random;

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::process::Command;
 
 use crate::binary::run;
-use crate::packages;
+use crate::tools;
 
 /// The block store.
 pub const BLOCK: &str = "block-01.lmdb";
@@ -16,13 +16,9 @@ pub const RECEIPTS: &str = "txn-receipts-01.lmdb";
 pub const CONSENSUS: &str = "pbft_consensus-01.lmdb";
 pub const FILES: [&str; 4] = [BLOCK, MERKLE, RECEIPTS, CONSENSUS];
 
-/// Installs the LMDB tools if necessary.
-pub fn require_tools() {
-    packages::require("mdb_dump", "lmdb-utils");
-}
-
 /// Runs `mdb_dump -n FILE`.
 pub fn dump(file: &Path) -> String {
+    tools::require("mdb_dump");
     run(Command::new("mdb_dump").arg("-n").arg(file)).ok()
 }
 
@@ -34,6 +30,7 @@ pub fn load(dump: &str, file: &Path) {
 
 /// Like [`load`], for a file that does not exist yet.
 pub fn load_new(dump: &str, file: &Path) {
+    tools::require("mdb_load");
     let text = file.with_extension("dump");
     std::fs::write(&text, dump).expect("failed to write the dump");
     run(Command::new("mdb_load").arg("-n").arg("-f").arg(&text).arg(file)).ok();
@@ -49,6 +46,7 @@ pub fn remove(file: &Path) {
 
 /// Hashes all records in a file, using standard tools as an operator would.
 pub fn digest(file: &Path) -> String {
+    tools::require("mdb_dump");
     let pipe = r#"mdb_dump -n "$0" | sed '1,/HEADER=END/d' | sha256sum"#;
     let printed = run(Command::new("sh").args(["-c", pipe]).arg(file)).ok();
     let _ = std::fs::remove_file(lock_of(file));

@@ -14,8 +14,8 @@ use std::process::{Command, Stdio};
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::binary::{Ran, run};
-use crate::packages;
 use crate::testnet::Testnet;
+use crate::tools;
 
 /// The prefix of all namespace names. It is followed by the test's process id.
 const PREFIX: &str = "dgt-cut-";
@@ -39,30 +39,14 @@ pub struct Namespaces {
     nodes: usize,
 }
 
-/// Returns the reason why namespaces cannot be created on this machine, or `None` if they can be. Also cleans up after
-/// test processes that were killed.
-pub fn obstacle() -> Option<String> {
-    if !rustix::process::geteuid().is_root() {
-        return Some("network namespaces need root".to_owned());
-    }
-    packages::require("ip", "iproute2");
-    packages::require("nft", "nftables");
-    remove_leftovers();
-    let probe = Namespaces { pid: std::process::id(), nodes: 0 };
-    let switch = probe.switch();
-    let tries: [&[&str]; 3] = [
-        &["netns", "add", &switch],
-        &["-n", &switch, "link", "add", "br0", "type", "bridge"],
-        &["netns", "exec", &switch, "nft", "add", "table", "ip", "cut"],
-    ];
-    let refused = tries.into_iter().map(try_ip).find(|ran| ran.code != Some(0));
-    refused.map(|ran| format!("cannot set up network namespaces or packet filters: {}", ran.stderr.trim()))
-}
-
 impl Namespaces {
     /// Creates a namespace for every node of a stopped network, and configures the nodes with their addresses
     /// in those namespaces.
     pub fn house(network: &mut Testnet) -> Self {
+        tools::require_root();
+        tools::require("ip");
+        tools::require("nft");
+        remove_leftovers();
         let namespaces = Self { pid: std::process::id(), nodes: network.len() };
         namespaces.wire();
         for node in 0..network.len() {

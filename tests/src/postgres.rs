@@ -1,4 +1,4 @@
-//! A private PostgreSQL server for one test. It uses Debian's PostgreSQL binaries, and has its own folder, socket and
+//! A private PostgreSQL server for one test. It uses the installed PostgreSQL binaries, and has its own folder, socket and
 //! loopback port.
 
 mod certificates;
@@ -12,15 +12,13 @@ use tempfile::TempDir;
 
 use crate::binary::{Ran, run};
 use crate::testnet::{free_ports, wait};
-use crate::{packages, workspace};
+use crate::tools;
 
 pub use certificates::{Certificate, openssl};
 use postmaster::{Postmaster, server_command};
 
 /// The name of the superuser, who needs no password. The default database has the same name.
 pub const SUPERUSER: &str = "postgres";
-/// The folder in which Debian installs the PostgreSQL programs.
-pub const PROGRAMS: &str = "/usr/lib/postgresql/15/bin";
 
 /// A PostgreSQL server. It stops when this value is dropped or the test process dies.
 pub struct Postgres {
@@ -196,16 +194,17 @@ impl Postgres {
     }
 }
 
-/// The path of one of PostgreSQL's programs. Installs the package if it is missing.
+/// The folder with PostgreSQL's programs: that of the newest version that Debian has installed, or the one on `PATH`.
+pub fn programs() -> PathBuf {
+    let debian =
+        (0..100).rev().map(|version| PathBuf::from(format!("/usr/lib/postgresql/{version}/bin/postgres")));
+    let server = debian.chain(tools::find("postgres")).find_map(|server| server.canonicalize().ok());
+    tools::expect("PostgreSQL", server).with_file_name("")
+}
+
+/// The path of one of PostgreSQL's programs.
 pub fn program(name: &str) -> PathBuf {
-    static INSTALLED: std::sync::Once = std::sync::Once::new();
-    INSTALLED.call_once(|| {
-        let _lock = workspace::lock("packages");
-        if !Path::new(PROGRAMS).join("postgres").exists() {
-            packages::install(&["postgresql-15"]);
-        }
-    });
-    Path::new(PROGRAMS).join(name)
+    programs().join(name)
 }
 
 fn read(path: &Path) -> Vec<u8> {

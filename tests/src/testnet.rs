@@ -3,10 +3,10 @@
 
 mod changes;
 mod moved;
+mod ports;
 
 use std::collections::BTreeMap;
 use std::ffi::{OsStr, OsString};
-use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -28,15 +28,14 @@ use crate::client::{Client, HeadBlock, Outcome};
 use crate::lmdb::{self, BLOCK, CONSENSUS, MERKLE, RECEIPTS};
 use crate::load::{key, set};
 use crate::node::{self, Home, Node, Start};
-use crate::random::Random;
-use crate::workspace;
+use crate::tools;
+
+pub use ports::free_ports;
 
 /// How long a network may take to reach an expected state.
 pub const PATIENCE: Duration = Duration::from_secs(120);
 /// How often [`wait`] polls for the expected state.
 const LOOK_EVERY: Duration = Duration::from_millis(50);
-/// The ports for test networks, below the ephemeral port range.
-const PORTS: std::ops::Range<u64> = 12_000..31_000;
 /// The number of ports on which each node listens.
 pub(crate) const PORTS_PER_NODE: u64 = 3;
 /// The name of the network's folder.
@@ -44,11 +43,9 @@ pub(crate) const FOLDER: &str = "net";
 
 /// A network. Its nodes are numbered from 0, cluster by cluster.
 pub struct Testnet {
-    // Fields are dropped in this order: the nodes exit, then their folder is removed, then the lock is released for the
-    // next network.
+    // Fields are dropped in this order: the nodes exit, then their folder is removed.
     seats: Vec<Seat>,
     folder: Arc<TempDir>,
-    _turn: std::fs::File,
 }
 
 /// A validator's folder, and its node process if that is running.
@@ -68,9 +65,6 @@ impl Testnet {
 
     /// Like [`Self::create`], but uses `program`, which may be another version of `dgt`.
     pub fn create_by(program: &Path, clusters: u16, nodes: u16) -> Self {
-        // Run only one test network at a time. On a machine with few cores, two networks would make each other time
-        // out.
-        let turn = workspace::lock("testnet");
         let folder = node::folder();
         let base = free_ports(u64::from(clusters) * u64::from(nodes) * PORTS_PER_NODE);
         let numbers = [clusters, nodes, base].map(|number| number.to_string());
@@ -78,11 +72,11 @@ impl Testnet {
         let create = ["testnet", "create", "--out", FOLDER, "--clusters", clusters, "--nodes", nodes];
         let mut command = Home::within(&folder, FOLDER).at_home(program);
         run(command.args(create).args(["--port-base", base])).ok();
-        Self::read(folder, turn)
+        Self::read(folder)
     }
 
     /// Opens the stopped network in the [`FOLDER`] subfolder of `folder`.
-    pub(crate) fn read(folder: Arc<TempDir>, turn: std::fs::File) -> Self {
+    pub(crate) fn read(folder: Arc<TempDir>) -> Self {
         let path = folder.path().join(FOLDER).join("network.toml");
         let text = std::fs::read_to_string(&path).expect("reading network.toml");
         let file = NetworkFile::parse(&text).expect("parsing network.toml");
@@ -93,7 +87,7 @@ impl Testnet {
             Seat { validator, home, node: None, wrapper: Vec::new() }
         };
         let seats = file.topology().validators().map(|(validator, _)| seat(validator)).collect();
-        Self { folder, seats, _turn: turn }
+        Self { folder, seats }
     }
 
     /// Creates a network, starts all its nodes and waits until they are ready.
@@ -321,12 +315,17 @@ impl Testnet {
         wait(what, look)
     }
 
-    /// Uses the LMDB tools to assert that all nodes have the same blocks, state and receipts. The nodes must be
-    /// stopped. Returns the digests of the three stores.
+    /// Asserts that all nodes have the same blocks, state and receipts, and returns the digests of the three stores. The
+    /// nodes must be stopped. Uses the stock LMDB tools where they are installed, and `dgt digest` otherwise.
     pub fn check_same_files(&self) -> [String; 3] {
-        lmdb::require_tools();
-        let digests =
-            |index| [BLOCK, MERKLE, RECEIPTS].map(|name| lmdb::digest(&self.home(index).file(name)));
+        let digests = |index| {
+            let home = self.home(index);
+            if tools::find("mdb_dump").is_some() {
+                return [BLOCK, MERKLE, RECEIPTS].map(|name| lmdb::digest(&home.file(name)));
+            }
+            let [block, merkle, receipts, _votes] = home.digests();
+            [block, merkle, receipts]
+        };
         let first = digests(0);
         for index in 1..self.len() {
             assert_eq!(
@@ -421,21 +420,4 @@ pub fn wait<T>(what: &str, mut look: impl FnMut() -> Result<T, String>) -> T {
             }
         }
     }
-}
-
-/// Finds `count` consecutive free ports and returns the first one.
-pub fn free_ports(count: u64) -> u16 {
-    let mut seed = [0; 8];
-    getrandom::fill(&mut seed).expect("reading OS randomness");
-    let mut random = Random::new(u64::from_le_bytes(seed));
-    for _ in 0..100 {
-        let first = random.below(PORTS.start..PORTS.end - count);
-        let port = |number: u64| u16::try_from(number).expect("invariant: PORTS fits in u16");
-        let listen = |number| TcpListener::bind(("127.0.0.1", port(number)));
-        let listeners: Result<Vec<_>, _> = (first..first + count).map(listen).collect();
-        if listeners.is_ok() {
-            return port(first);
-        }
-    }
-    panic!("could not find {count} consecutive free ports");
 }

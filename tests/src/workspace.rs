@@ -20,7 +20,7 @@ pub fn target_dir() -> PathBuf {
     profile_dir().parent().expect("invariant: profile folders are in the target folder").to_owned()
 }
 
-/// A folder for files that are kept between runs, such as a Python environment.
+/// A folder for files that are kept between runs, such as the logs of a failed test.
 pub fn cache_dir() -> PathBuf {
     let folder = target_dir().join("acceptance");
     std::fs::create_dir_all(&folder).unwrap_or_else(|error| panic!("{}: {error}", folder.display()));

@@ -1,4 +1,4 @@
-//! Compares dgt's containers (ledger tables) with PostgreSQL on the same machine: `cargo bench -p tests --bench
+//! Compares dgt's containers (ledger tables) with PostgreSQL on the same machine: `cargo bench --bench
 //! containers`.
 #![allow(
     clippy::print_stdout,

@@ -13,7 +13,7 @@ const TRANSACTIONS: u64 = 3_000_000;
 
 /// Repeats the same load until the chain is long enough, then measures once more.
 pub(crate) fn measure(growth: &mut Growth) {
-    let Some(group) = ControlGroup::new(LIMITS) else { return };
+    let group = ControlGroup::new(LIMITS);
     let shape = Shape { clusters: 1, nodes: 1 };
     let mut stand = Stand::new(shape, None);
     let network = stand.network();

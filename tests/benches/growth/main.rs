@@ -1,4 +1,4 @@
-//! Measures how costs scale: `cargo bench -p tests --bench growth [-- PARTS..] [--large]`. The parts are `accounts`,
+//! Measures how costs scale: `cargo bench --bench growth [-- PARTS..] [--large]`. The parts are `accounts`,
 //! `nodes`, `payloads`, `sync`, `replica`, `epochs` and `history`; `docs/benchmark.md` explains them and their figures.
 #![allow(
     clippy::print_stdout,

@@ -1,15 +1,15 @@
-//! The simulator and the Twins harness from the `tests` crate, built against the mutated consensus crate.
+//! The simulator and the Twins harness from the `simulator` crate, built against the mutated consensus crate.
 #![forbid(unsafe_code)]
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test harness fails by panicking")]
 
 pub mod attack;
-#[path = "../../src/byzantine/mod.rs"]
+#[path = "../../simulator/src/byzantine/mod.rs"]
 pub mod byzantine;
 pub mod plan;
-#[path = "../../src/random.rs"]
+#[path = "../../simulator/src/random.rs"]
 pub mod random;
-#[path = "../../src/sim/mod.rs"]
+#[path = "../../simulator/src/sim/mod.rs"]
 pub mod sim;
 pub mod trial;
-#[path = "../../src/twins/mod.rs"]
+#[path = "../../simulator/src/twins/mod.rs"]
 pub mod twins;

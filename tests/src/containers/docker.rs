@@ -5,7 +5,7 @@ use std::process::{Command, Stdio};
 use std::sync::OnceLock;
 
 use crate::binary::{Ran, run};
-use crate::packages;
+use crate::tools;
 
 /// Runs `docker` with these arguments, asserts success and returns its output without the final newline.
 pub fn docker(words: &[&str]) -> String {
@@ -25,7 +25,7 @@ pub(super) fn compose(project: &str, files: &[PathBuf]) -> Command {
     let is_v2 = *IS_V2.get_or_init(|| {
         let is_v2 = try_docker(&["compose", "version"]).code == Some(0);
         if !is_v2 {
-            packages::require("docker-compose", "docker-compose");
+            tools::require("docker-compose");
         }
         is_v2
     });

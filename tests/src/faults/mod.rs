@@ -18,7 +18,7 @@ use std::sync::OnceLock;
 
 use crate::binary::run;
 use crate::node::Home;
-use crate::{packages, workspace};
+use crate::workspace;
 
 /// An operation on a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -155,7 +155,6 @@ fn wrapper(variable: &str, path: &Path) -> Vec<OsString> {
 fn shim() -> &'static Path {
     static SHIM: OnceLock<PathBuf> = OnceLock::new();
     SHIM.get_or_init(|| {
-        packages::require("cc", "gcc");
         let _lock = workspace::lock("shim");
         let library = "dgt-faults.so";
         let new = "dgt-faults.new";

@@ -12,32 +12,24 @@ use crate::binary::run;
 pub struct Mount(PathBuf);
 
 impl Mount {
-    /// Mounts a 96 MiB tmpfs. Returns `None` and prints a notice if the system does not allow mounting.
-    pub fn small_disk(folder: &Path) -> Option<Self> {
+    /// Mounts a 96 MiB tmpfs.
+    pub fn small_disk(folder: &Path) -> Self {
         Self::over(folder, &["-t", "tmpfs", "-o", "size=96m", "dgt-test"])
     }
 
-    /// Mounts a read-only view of `source` at `folder`. Returns `None` and prints a notice if the system does not allow
-    /// mounting.
-    pub fn read_only(source: &Path, folder: &Path) -> Option<Self> {
-        let mount = Self::over(folder, &["--bind", source.to_str()?])?;
+    /// Mounts a read-only view of `source` at `folder`.
+    pub fn read_only(source: &Path, folder: &Path) -> Self {
+        let mount = Self::over(folder, &["--bind", source.to_str().expect("the path should be UTF-8")]);
         run(Command::new("mount").args(["-o", "remount,ro,bind"]).arg(folder)).ok();
-        Some(mount)
+        mount
     }
 
-    #[allow(clippy::print_stderr, reason = "a skipped test must be visible")]
-    fn over(folder: &Path, arguments: &[&str]) -> Option<Self> {
+    /// Runs `mount ARGUMENTS FOLDER`.
+    pub fn over(folder: &Path, arguments: &[&str]) -> Self {
+        crate::tools::require_root();
         std::fs::create_dir_all(folder).expect("cannot create the mount point");
-        let mounted = run(Command::new("mount").args(arguments).arg(folder));
-        if mounted.code == Some(0) {
-            return Some(Self(folder.to_owned()));
-        }
-        // In a Docker container, even root may lack the permission to mount.
-        let is_refused =
-            ["permission denied", "must be superuser"].iter().any(|words| mounted.stderr.contains(words));
-        assert!(!rustix::process::geteuid().is_root() || is_refused, "{mounted:?}");
-        eprintln!("SKIPPED: no permission to mount a file system");
-        None
+        run(Command::new("mount").args(arguments).arg(folder)).ok();
+        Self(folder.to_owned())
     }
 
     fn filler(&self) -> PathBuf {

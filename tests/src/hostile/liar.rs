@@ -21,9 +21,9 @@ use tokio::task::JoinSet;
 
 use super::Acts;
 use super::link::{Ears, Link, Ways, say};
-use crate::byzantine::{Casting, Character, Stage, cast};
 use crate::random::Random;
 use crate::testnet::Testnet;
+use simulator::byzantine::{Casting, Character, Stage, cast};
 
 /// The source address of the faulty validator's connections. Honest nodes use the same one.
 pub const HOME: Ipv4Addr = Ipv4Addr::LOCALHOST;

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use crate::binary::run;
-use crate::packages;
+use crate::tools;
 
 /// The files `NAME.crt` and `NAME.key`.
 pub struct Certificate {
@@ -43,6 +43,6 @@ impl Certificate {
 }
 
 pub fn openssl() -> Command {
-    packages::require("openssl", "openssl");
+    tools::require("openssl");
     Command::new("openssl")
 }

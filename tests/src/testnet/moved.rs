@@ -12,7 +12,6 @@ impl Testnet {
     /// Copies the stopped network, including its keys and settings, into new folders and assigns it new ports. The data
     /// is copied with `mdb_dump` and `mdb_load`. The original is left in place.
     pub fn moved(&self, name: &str) -> Self {
-        lmdb::require_tools();
         let place =
             |validator: ValidatorId| format!("{name}/c{}/dgt{}", validator.cluster + 1, validator.node + 1);
         let settings = |home: &Home| {
@@ -45,9 +44,8 @@ impl Testnet {
             }
             Seat { validator: seat.validator, home, node: None, wrapper: Vec::new() }
         };
-        let turn = self._turn.try_clone().expect("cloning the test network lock");
         let seats = self.seats.iter().map(seat).collect();
-        Self { seats, folder: self.folder.clone(), _turn: turn }
+        Self { seats, folder: self.folder.clone() }
     }
 }
 

@@ -9,8 +9,6 @@
 )]
 
 pub mod mutant;
-#[cfg(test)]
-mod patch;
 pub mod table;
 
 // The compiler looks for the copy's modules in the folder of the included file.

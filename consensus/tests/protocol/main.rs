@@ -1,0 +1,25 @@
+//! Tests of the public interface of the consensus core, in one program.
+#![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
+
+mod catch_up;
+mod clocks;
+mod codec;
+mod common;
+mod costs;
+mod entries;
+mod epochs;
+mod evidence;
+mod guard;
+mod kept;
+mod lone;
+mod machines;
+mod network;
+mod origin;
+mod passed;
+mod peers;
+mod quorum;
+mod restarts;
+mod rules;
+mod snapshot;
+mod start;
+mod verify;

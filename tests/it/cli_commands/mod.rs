@@ -1,0 +1,11 @@
+//! Tests the `dgt` commands that query a node, verify its responses or manage settings. Runs them as a user would from
+//! a shell.
+
+mod batches;
+mod config;
+mod permissions;
+mod proofs;
+mod reads;
+mod shell;
+mod site;
+mod terminal;

@@ -1,0 +1,47 @@
+//! Checks that the dashboard's source files stay within their size limits, type-checks the files, and runs their unit
+//! tests.
+
+use std::io::Write as _;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use flate2::Compression;
+use flate2::write::GzEncoder;
+use tests::binary::run;
+use tests::{tools, workspace};
+
+fn files(path: &Path) -> Vec<PathBuf> {
+    let Ok(entries) = std::fs::read_dir(path) else { return vec![path.to_owned()] };
+    let mut all: Vec<_> = entries.flat_map(|entry| files(&entry.unwrap().path())).collect();
+    all.sort();
+    all
+}
+
+fn gzipped(text: &str) -> usize {
+    let mut encoder = GzEncoder::new(Vec::new(), Compression::best());
+    encoder.write_all(text.as_bytes()).unwrap();
+    encoder.finish().unwrap().len()
+}
+
+#[test]
+fn the_files_keep_their_budgets() {
+    let mut all = String::new();
+    let mut one_by_one = 0;
+    for path in files(&workspace::root().join("dashboard/web")) {
+        let text = std::fs::read_to_string(&path).unwrap();
+        assert!(text.lines().count() <= 150, "{} has more than 150 lines", path.display());
+        one_by_one += gzipped(&text);
+        all += &text;
+    }
+    println!("all files: {} bytes; gzipped together {}, separately {one_by_one}", all.len(), gzipped(&all));
+    assert!(all.len() <= 200_000 && gzipped(&all) <= 60_000);
+}
+
+#[test]
+fn the_types_are_right_and_the_unit_tests_pass() {
+    tools::require("node");
+    tools::require("tsc");
+    let folder = workspace::root().join("dashboard");
+    assert_eq!(run(Command::new("tsc").arg("-p").arg(&folder)).ok(), "");
+    run(Command::new("node").arg("--test").args(files(&folder.join("test"))).env("LC_ALL", "en_US")).ok();
+}

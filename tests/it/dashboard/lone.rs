@@ -1,0 +1,221 @@
+//! Dashboard tests that need only one node: hostile text, forged responses, paging, pruning and errors.
+
+use ledger_types::proto::families::policy::EntryType;
+use serde_json::{Value, json};
+use tests::binary::{Ran, run};
+use tests::load::set;
+use tests::node::{Home, Node, Start};
+use txfamilies::{bgt, identity, xcert, xo};
+
+use crate::dashboard::browser::Browser;
+use crate::dashboard::proxy::{Proxy, Reply};
+use crate::dashboard::sample::{Sample, game, genesis, pay, signed, signer, wallet};
+
+/// A single-node network whose dashboard is open in the browser.
+pub(crate) struct Lone {
+    pub(crate) node: Node,
+    pub(crate) home: Home,
+}
+
+impl Lone {
+    pub(crate) fn start() -> (Browser, Self) {
+        let mut browser = Browser::start();
+        let home = Home::new();
+        let node = home.start();
+        browser.open(node.client().url());
+        (browser, Self { node, home })
+    }
+
+    /// Runs `dgt` with the space-separated arguments in `line`.
+    pub(crate) fn dgt(&self, line: &str) -> Ran {
+        run(self
+            .home
+            .command()
+            .args(line.split(' '))
+            .env("DGT_API_URL", self.node.client().url())
+            .env("DGT_HOME", self.home.path()))
+    }
+
+    pub(crate) fn genesis(&self) -> String {
+        genesis(&self.home, &self.home.path().join("etc/network.toml"))
+    }
+
+    /// Runs a `dgt` command that prints a table, and returns the values in the column `name`.
+    fn column(&self, line: &str, name: &str) -> Value {
+        let rows: Vec<Value> = serde_json::from_str(&self.dgt(&format!("{line} -F json")).ok()).unwrap();
+        rows.iter().map(|row| row[name].clone()).collect()
+    }
+}
+
+#[test]
+fn markup_control_characters_and_a_mebibyte_of_text_stay_text() {
+    const MARKUP: &str = "<img src=x onerror=console.error(1)>";
+    let (mut browser, lone) = Lone::start();
+    let client = lone.node.client();
+    let name = "=<i>\u{202e}a\u{0}\u{1b}[2J";
+    let shown = r"=<i>\u{202e}a\u{0}\u{1b}[2J";
+    // Stay 256 bytes below the limit of 1 MiB, to leave room for the game's board and the receipt.
+    let huge = MARKUP.repeat(((1 << 20) - 256) / MARKUP.len());
+    let batch = signed(&[wallet(name, 1).with_nonce(MARKUP), game(&huge, xo::Action::Create)]);
+    client.commit(&batch);
+    let mut unknown = pay(1);
+    unknown.family_name = MARKUP.into();
+    let rejected = signed(&[unknown]);
+    client.decide(&rejected);
+    for (page, text) in [
+        ("block/1".into(), MARKUP),
+        ("state/449095".into(), shown),
+        ("state/5b7349".into(), MARKUP),
+        (format!("search/{MARKUP}"), MARKUP),
+        (format!("transactions?family={MARKUP}"), MARKUP),
+        (format!("batch/{}", rejected.header_signature), MARKUP),
+        (format!("value/{}", xo::address(&huge)), MARKUP),
+        (format!("transaction/{}", batch.transactions[0].header_signature), shown),
+        (format!("transaction/{}", batch.transactions[1].header_signature), MARKUP),
+    ] {
+        browser.go(&page).see(text);
+        assert_eq!(browser.count("img, i"), 0, "{page}");
+        assert_eq!(browser.eval(r"/[\0\x1b\u202e]/.test(document.body.textContent)"), false, "{page}");
+    }
+    browser.screenshots("hostile-text");
+    browser.click("Check payload").see("Consistent");
+    browser
+        .click("Show all")
+        .until(&format!("document.querySelector('.whole').textContent.length > {}", huge.len()));
+    // Chromium logs every download over plain HTTP as an error.
+    browser.requests_may_fail = true;
+    let csv = browser.go("state/449095").click("CSV").downloaded("dgt.csv");
+    assert!(csv.contains(&format!("\r\n\"'{name}\",\"1\",\"{}\"", bgt::address(name))), "{csv}");
+}
+
+#[test]
+fn a_node_that_lies_or_hangs_is_shown_as_such() {
+    let (mut browser, lone) = Lone::start();
+    let client = lone.node.client();
+    let sample = Sample::commit(client);
+    let proxy = Proxy::to(client.url());
+    browser.open(&proxy.url);
+    browser.go("check").fill("textarea", "network 12").click("Trust").see("Paste the whole output");
+    browser.trust(&lone.genesis().replace('\n', "\r\n"));
+
+    // The proofs are genuine, but the proxy makes the page show a wrong value, and then a wrong signer.
+    let mismatch = "Invalid. The proof does not match what the node shows";
+    proxy.answer("/state", Reply::Json(client.get(&format!("/state?address={}", bgt::address("bob")))));
+    browser.go(&format!("value/{}", bgt::address("alice"))).click("Check").see(mismatch);
+    let path = format!("/transactions/{}", sample.payment);
+    let mut transaction = client.get(&path);
+    transaction["data"]["header"]["signer_public_key"] = json!("11".repeat(32));
+    proxy.answer(&path, Reply::Json(transaction));
+    browser.go(&format!("transaction/{}", sample.payment)).click("Check payload").see(mismatch);
+
+    let mut network = client.get("/network");
+    network["data"]["topology"]["clusters"][0]["validators"][0]["vote_key"] = json!(signer());
+    proxy.answer("/network", Reply::Json(network));
+    browser.go("block/1").click("Check").see("Invalid. This node’s network does not match your network file");
+
+    proxy.answer("/dag", Reply::Events);
+    browser.go("blocks").eval("Promise.all(document.getAnimations().map(it => it.finished))");
+    browser.screenshots("loading");
+    browser.see("did not answer within 10 seconds");
+    proxy.forward_all();
+    browser.click("Try again").see("Leader View Id");
+    browser.requests_may_fail = true;
+    browser
+        .go(&format!("transaction/{}", "0".repeat(128)))
+        .until("/Transaction Not Found There is no.*code 72/.test(probe.text())");
+    browser.screenshots("error");
+}
+
+#[test]
+fn a_ledger_is_followed_from_empty_to_pruned() {
+    let (mut browser, lone) = Lone::start();
+    let client = lone.node.client();
+    assert!(lone.node.greeting().contains(&format!("Dashboard: {}/dashboard/", client.url())));
+    browser.see("dgt bgt set alice 100");
+    browser.screenshots("network-empty");
+    browser.go("state/449095").see("There are no values here");
+    browser.screenshots("state-empty");
+
+    Sample::commit(client);
+    assert_eq!(lone.column("bgt history alice", "balance"), json!([64, 67, 69, 70, 100]));
+    assert_eq!(
+        lone.column(&format!("transaction list --family xo --signer {}", signer()), "family"),
+        json!(["xo", "xo"])
+    );
+    client.commit(&signed(&[game("lunch", xo::Action::Delete)]));
+    assert_eq!(
+        lone.column(&format!("state history {}", xo::address("lunch")), "type"),
+        json!(["DELETE", "SET", "SET"])
+    );
+    for page in ["block/1", "state/1cf126"] {
+        browser
+            .go(page)
+            .click("Next")
+            .until("probe.text().match(/meter-/g)?.length === 10 && !/Next|propose/.test(probe.text())");
+    }
+    browser.search(&signer()).see("delete game lunch");
+    browser.search("dgt.protocol").see("Value 2");
+    browser.search("449095").see("bob 36");
+    let waiting = signed(&[pay(4).after("1".repeat(128))]);
+    client.submit(std::slice::from_ref(&waiting));
+    browser
+        .search(&waiting.header_signature[..12])
+        .see("PENDING The batch is waiting for a block. Reason The dependency");
+    browser.screenshots("batch-pending");
+
+    lone.dgt("proposal create dgt.state.keep_versions=64").ok();
+    (0..70).for_each(|n| client.commit(&signed(&[set(&format!("filler-{n}"), n)])));
+    browser.go("blocks").click("Older").until("probe.control('Newer') && probe.control('0')");
+    browser.fill("[name=at]", "1999-03-01").see("did not exist at that time");
+    browser.search("alice").see("The history ends here");
+    assert_eq!(lone.column("bgt history alice", "balance"), json!([64, 67, 69]));
+    assert!(lone.dgt("bgt history alice").stderr.contains("no longer kept"));
+    browser.requests_may_fail = true;
+    browser.fill("[name=at]", "3").see("(code 113)");
+    browser.screenshots("value-pruned");
+    browser.click("Show the state after block").see("Value 64");
+}
+
+#[test]
+fn proposals_and_replicas_are_shown() {
+    let (mut browser, lone) = Lone::start();
+    let admin = std::fs::read_to_string(lone.home.path().join("keys/admin.pub")).unwrap();
+    let admin = admin.trim().rsplit(':').next().unwrap();
+    lone.dgt(&format!("proposal create sawtooth.settings.vote.authorized_keys={admin},{}", signer())).ok();
+    lone.dgt("proposal create sawtooth.settings.vote.approval_threshold=2").ok();
+    lone.dgt("proposal create example.fee=3").ok();
+    browser.go("state").until(&format!(
+        "/2 of 2 votes.*propose example.fee = 3 1 of 2 votes {}.*accepts.*How many keys must accept/.test(probe.text())",
+        &admin[..10]
+    ));
+    browser.screenshots("state-proposals");
+
+    let home = Home::new();
+    let start = Start::new(&home).arg("--network").arg(lone.home.path().join("etc/network.toml"));
+    let replica = start.arg("--follow").arg(lone.node.client().url()).serve();
+    browser.open(replica.client().url());
+    browser.until("/REPLICA This copy.*Height 3 .*A replica receives no votes/.test(probe.text())");
+    browser.screenshots("network-replica");
+    // The REST documentation page has the same content security policy as the dashboard. The page has no favicon, so
+    // Chromium's favicon request fails.
+    browser.requests_may_fail = true;
+    let docs = browser.eval("probe.control('REST').href");
+    browser.chromium.call("Page.navigate", &json!({"url": docs}));
+    browser.see("/state/{address}/history");
+}
+
+#[test]
+fn policies_roles_and_certificates_are_decoded_and_found_by_name() {
+    let (mut browser, lone) = Lone::start();
+    lone.dgt(&format!("proposal create sawtooth.identity.allowed_keys={}", signer())).ok();
+    let rules = [(EntryType::PermitKey, signer()), (EntryType::DenyKey, "*".to_owned())];
+    lone.node.client().commit(&signed(&[
+        identity::Payload::policy("staff", rules).transaction(),
+        identity::Payload::role("transactor.batch_signer", "staff").transaction(),
+        xcert::Payload { verb: xcert::Verb::Set, owner: signer(), value: b"-----BEGIN".to_vec() }
+            .transaction(),
+    ]));
+    browser.search("staff").see(&format!("Value permit {}, deny \"*\"", signer()));
+    browser.search("transactor.batch_signer").see("policy staff role transactor.batch_signer: policy staff");
+    browser.search(&signer()).click(&format!("{}:", signer())).see("-----BEGIN add the certificate of");
+}

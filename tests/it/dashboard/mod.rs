@@ -1,0 +1,16 @@
+//! Tests the dashboard in a real Chromium browser. Screenshots of every page in each of its states are saved in
+//! `target/screenshots`.
+
+mod browser;
+mod busy;
+mod chromium;
+mod consortium;
+mod containers;
+mod epochs;
+mod files;
+mod large;
+mod lone;
+mod money;
+mod proofs;
+mod proxy;
+mod sample;

@@ -1,0 +1,42 @@
+#!/bin/sh
+# Installs, removes, purges and reinstalls the package in an overlay of this machine's root file system. The overlay
+# disappears when the process exits. Usage: `unshare --mount --net sh life.sh FOLDER PACKAGE`.
+set -eu
+folder=$1 package=$2
+
+mount -t tmpfs tmpfs "$folder"
+mkdir "$folder/changes" "$folder/work" "$folder/root"
+mount -t overlay overlay -o "lowerdir=/,upperdir=$folder/changes,workdir=$folder/work" "$folder/root"
+for tree in dev proc; do mount --rbind "/$tree" "$folder/root/$tree"; done
+cp "$package" "$folder/root/dgt.deb"
+ip link set lo up
+
+exec env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/root DEBIAN_FRONTEND=noninteractive \
+  chroot "$folder/root" sh -eu -c '
+  node=/var/lib/dgt/c1-1
+  # Starts the node, runs a client command and stops the node gracefully.
+  during() {
+    runuser -u dgt -- dgt start --home "$node" >/start.log 2>&1 &
+    tries=0
+    until dgt healthcheck >/dev/null 2>&1; do
+      tries=$((tries + 1))
+      [ "$tries" -lt 600 ] || { cat /start.log; exit 1; }
+      sleep 0.2
+    done
+    "$@"
+    runuser -u dgt -- kill "$(cat "$node/data/node.lock")"
+    wait
+  }
+  dpkg -i /dgt.deb
+  dpkg --verify dgt
+  dgt --version
+  zcat /usr/share/man/man1/dgt-start.1.gz | grep -c SYNOPSIS
+  runuser -u dgt -- dgt init --home "$node" >/dev/null
+  during dgt bgt set alice 100
+  apt-get remove --yes dgt >/dev/null
+  echo "removed: $(ls /usr/bin/dgt 2>/dev/null || echo no dgt), $(ls "$node/data" | wc -l) files"
+  apt-get purge --yes dgt | tail -n 2
+  echo "purged: $(ls /etc/default/dgt 2>/dev/null || echo no settings), $(ls "$node/data" | wc -l) files"
+  dpkg -i /dgt.deb >/dev/null
+  during dgt bgt show alice
+'

@@ -1,0 +1,4 @@
+//! The Debian package and its systemd unit.
+
+mod package;
+mod unit;

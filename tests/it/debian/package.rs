@@ -1,0 +1,60 @@
+//! Tests the Debian package, which is built from the binary under test.
+
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use tests::binary::{self, run};
+use tests::node::Home;
+use tests::{tools, workspace};
+
+fn build(folder: &Path) -> PathBuf {
+    let mut build = Command::new(workspace::root().join("packaging/deb"));
+    run(build.arg("--binary").arg(binary::dgt()).arg(folder)).ok();
+    let mut files = std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
+    files.find(|path| path.extension().is_some_and(|it| it == "deb")).expect("no package was built")
+}
+
+#[test]
+fn removing_the_package_keeps_the_ledger() {
+    tools::require_root();
+    tools::require("ip");
+    let home = Home::new();
+    let folder = home.scratch("machine");
+    std::fs::create_dir(&folder).unwrap();
+    let package = build(home.scratch("").as_path());
+    let life = workspace::root().join("tests/it/debian/life.sh");
+    let ran = run(Command::new("unshare").args(["--mount", "--net", "sh"]).args([&life, &folder, &package]));
+    let output = ran.clone().ok();
+    let has = |line: &str| assert!(output.lines().any(|it| it == line), "missing line {line:?}: {ran:?}");
+    has(&format!("dgt {}", env!("CARGO_PKG_VERSION")));
+    has("removed: no dgt, 4 files");
+    has("To delete them for good: rm -r /var/lib/dgt && userdel dgt");
+    has("purged: no settings, 4 files");
+    assert!(
+        output.lines().last().unwrap().contains("100"),
+        "the wallet did not survive the reinstallation: {ran:?}"
+    );
+}
+
+#[test]
+fn a_static_binary_is_not_built_with_a_glibc_that_cannot_resolve_names() {
+    let home = Home::new();
+    let tool = |name: &str, script: &str| {
+        let path = home.scratch(name);
+        std::fs::write(&path, format!("#!/bin/sh\n{script}\n")).unwrap();
+        std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o755)).unwrap();
+    };
+    let build = |glibc: &str| {
+        tool("getconf", &format!("echo glibc {glibc}"));
+        let path = format!("{}:{}", home.scratch("").display(), std::env::var("PATH").unwrap());
+        let mut build = Command::new(workspace::root().join("packaging/binary"));
+        run(build.arg(home.scratch("dgt")).env("PATH", path))
+    };
+    tool("cargo", "echo the build begins >&2; exit 3");
+    let refusal = build("2.31").failed(1);
+    assert!(refusal.contains("glibc 2.31 is too old") && refusal.contains("--in-container"), "{refusal}");
+    for new_enough in ["2.34", "2.36", "2.100"] {
+        assert_eq!(build(new_enough).failed(3), "the build begins\n");
+    }
+}

@@ -1,0 +1,44 @@
+//! Checks that the systemd unit passes `systemd-analyze verify`, and that `dgt` accepts its `ExecStart` command line.
+
+use std::process::Command;
+
+use tests::binary::{self, run};
+use tests::node::Home;
+use tests::workspace;
+
+const INSTALLED: &str = "/usr/local/bin/dgt";
+
+fn unit() -> String {
+    std::fs::read_to_string(workspace::root().join("docs/systemd/dgt@.service")).unwrap()
+}
+
+#[test]
+fn systemd_accepts_the_unit() {
+    tests::tools::require("systemd-analyze");
+    let home = Home::new();
+    let check = |text: String, name: &str| {
+        let path = home.scratch(name);
+        std::fs::write(&path, text).unwrap();
+        run(Command::new("systemd-analyze").args(["verify", "--man=no"]).arg(path))
+    };
+    // Substitute the path of the built binary, because `systemd-analyze` checks that the program exists.
+    let unit = unit().replace(INSTALLED, binary::dgt().to_str().unwrap());
+    let found = check(unit.clone(), "dgt@c1-1.service");
+    assert_eq!((found.code, found.stderr.as_str()), (Some(0), ""), "{found:?}");
+    let broken = check(unit.replace("Restart=on-abnormal", "Restart=on-tuesday"), "dgt@broken.service");
+    assert!(broken.stderr.contains("on-tuesday"), "the invalid unit was accepted: {broken:?}");
+}
+
+#[test]
+fn dgt_accepts_the_command_of_the_unit() {
+    let unit = unit();
+    let command = unit.lines().find_map(|line| line.strip_prefix("ExecStart=")).unwrap();
+    let words: Vec<&str> = command.split(' ').collect();
+    assert_eq!(words[0], INSTALLED);
+    // Append `--help` to validate the arguments without starting a node. This works because `dgt` refuses unknown
+    // arguments before it shows the help.
+    let home = Home::new();
+    let arguments = |words: &[&str]| home.dgt(words[1..].iter().chain(&["--help"]));
+    assert!(arguments(&words).ok().contains("Run a node"));
+    arguments(&[INSTALLED, "start", "--hom", "x"]).failed(2);
+}

@@ -1,0 +1,555 @@
+//! Tests `dgt doctor`. Each test creates a misconfiguration and expects `dgt doctor` to report it and suggest a fix. If
+//! the fix is a command, the test runs it and expects no further findings.
+
+use std::ffi::OsString;
+use std::net::TcpListener;
+use std::os::unix::fs::{PermissionsExt as _, chown};
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use serde_json::Value;
+use tests::binary::{self, Ran, run};
+use tests::faults::Mount;
+use tests::lmdb::{FILES, MERKLE};
+use tests::node::{Home, Start, copy_files};
+use tests::stopped;
+use tests::testnet::Testnet;
+use tests::tools;
+
+/// Arguments that let the system choose free ports, because other tests run nodes on the default ports.
+const ANY_PORTS: [&str; 4] = ["--api", "127.0.0.1:0", "--admin", "127.0.0.1:0"];
+
+/// The exit code and findings of one `dgt doctor` run.
+struct Found {
+    code: i32,
+    findings: Vec<Finding>,
+}
+
+#[derive(Debug)]
+struct Finding {
+    check: String,
+    severity: String,
+    what: String,
+    fix: String,
+}
+
+impl Found {
+    fn read(ran: &Ran) -> Self {
+        let report: Value =
+            serde_json::from_str(&ran.stdout).unwrap_or_else(|error| panic!("{error}: {ran:?}"));
+        let text = |value: &Value| value.as_str().unwrap().to_owned();
+        let checks = report["checks"].as_array().unwrap();
+        let findings = checks.iter().flat_map(|check| {
+            check["findings"].as_array().unwrap().iter().map(|finding| Finding {
+                check: text(&check["check"]),
+                severity: text(&finding["severity"]),
+                what: text(&finding["what"]),
+                fix: text(&finding["mend"]),
+            })
+        });
+        let found = Self { code: ran.code.unwrap(), findings: findings.collect() };
+        let errors = found.findings.iter().filter(|finding| finding.severity == "error").count();
+        assert_eq!(report["errors"], errors);
+        assert_eq!(found.code, i32::from(errors > 0), "{:?}", found.findings);
+        found
+    }
+
+    /// Expects exactly one finding. Findings of the `limits` check are ignored, because they depend on the test
+    /// machine.
+    fn only(&self, check: &str, severity: &str, what: &[&str]) -> &Finding {
+        let findings: Vec<_> = self.findings.iter().filter(|finding| finding.check != "limits").collect();
+        assert_eq!(findings.len(), 1, "{findings:?}");
+        self.one(check, severity, what)
+    }
+
+    fn one(&self, check: &str, severity: &str, what: &[&str]) -> &Finding {
+        let is_it = |finding: &&Finding| {
+            finding.check == check
+                && finding.severity == severity
+                && what.iter().all(|words| finding.what.contains(words))
+        };
+        let found = self.findings.iter().find(is_it);
+        found.unwrap_or_else(|| panic!("no {severity} of {check} with {what:?} in {:?}", self.findings))
+    }
+
+    fn assert_no_findings(&self) {
+        let findings: Vec<_> = self.findings.iter().filter(|finding| finding.check != "limits").collect();
+        assert!(findings.is_empty(), "{findings:?}");
+        assert_eq!(self.code, 0);
+    }
+}
+
+/// Runs `dgt doctor` on a node's folder.
+fn doctor(home: &Home, arguments: &[&str]) -> Found {
+    let mut command = home.command();
+    command.args(["doctor", "-F", "json", "--home"]).arg(home.path()).args(arguments);
+    Found::read(&run(&mut command))
+}
+
+/// Runs `dgt doctor` on a stopped node, with [`ANY_PORTS`] to avoid findings about ports that are in use.
+fn examine(home: &Home) -> Found {
+    doctor(home, &ANY_PORTS)
+}
+
+/// Runs the command that a finding suggests as its fix, ignoring any remark after the semicolon.
+fn fix(finding: &Finding) {
+    let command = finding.fix.split(';').next().unwrap();
+    run(Command::new("sh").args(["-c", command])).ok();
+}
+
+fn set_mode(path: &Path, mode: u32) {
+    std::fs::set_permissions(path, std::fs::Permissions::from_mode(mode)).unwrap();
+}
+
+#[test]
+fn a_healthy_node_has_no_findings_before_its_first_start_running_or_stopped() {
+    let home = Home::new();
+    examine(&home).only("folder", "error", &["does not exist"]);
+    home.dgt(["init", "--home", home.path().to_str().unwrap()]).ok();
+    examine(&home).assert_no_findings();
+    let taken = TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = taken.local_addr().unwrap().to_string();
+    doctor(&home, &["--api", &address]).one("ports", "error", &["another program listens"]);
+    let node = home.start();
+    let api = node.client().url().strip_prefix("http://").unwrap().to_owned();
+    doctor(&home, &["--api", &api]).assert_no_findings();
+    // Give `dgt doctor` a port that the node is not listening on. The doctor finds the node's process but gets no
+    // response.
+    let unused = TcpListener::bind("127.0.0.1:0").unwrap();
+    let port = unused.local_addr().unwrap().to_string();
+    drop(unused);
+    doctor(&home, &["--api", &port]).only("node", "error", &["does not answer"]);
+    node.stop();
+    examine(&home).assert_no_findings();
+
+    let mut command = home.command();
+    let text = run(command.args(["doctor", "--home"]).arg(home.path()).args(ANY_PORTS));
+    let printed = text.ok();
+    assert!(printed.contains("ok       keys") && printed.contains("\nerrors: 0, warnings: "), "{printed}");
+}
+
+#[test]
+fn problems_with_keys_and_owners_are_found() {
+    let (home, _) = stopped::node();
+    let keys = home.path().join("keys");
+    for name in ["vote.priv", "net.priv", "admin.priv"] {
+        set_mode(&keys.join(name), 0o644);
+        let found = examine(&home);
+        fix(found.only("keys", "error", &[name, "mode 0644"]));
+        examine(&home).assert_no_findings();
+    }
+    set_mode(&keys, 0o775);
+    fix(examine(&home).only("keys", "error", &["mode 0775"]));
+    examine(&home).assert_no_findings();
+    set_mode(&home.data(), 0o757);
+    fix(examine(&home).only("folder", "error", &["all users can write"]));
+    examine(&home).assert_no_findings();
+
+    let vote = keys.join("vote.pub");
+    let net = keys.join("net.pub");
+    let public = std::fs::read(&vote).unwrap();
+    std::fs::copy(&net, &vote).unwrap();
+    examine(&home).only("keys", "error", &["vote.pub is not the public key of"]);
+    std::fs::write(&vote, public).unwrap();
+    let secret = keys.join("vote.priv");
+    let away = home.scratch("vote.priv");
+    std::fs::rename(&secret, &away).unwrap();
+    assert!(examine(&home).only("keys", "error", &["vote.priv"]).fix.contains("copy of the keys"));
+    std::fs::write(&secret, "not a key").unwrap();
+    set_mode(&secret, 0o600);
+    examine(&home).only("keys", "error", &["64 hex characters"]);
+    std::fs::rename(&away, &secret).unwrap();
+
+    if rustix::process::geteuid().is_root() {
+        chown(home.file(MERKLE), Some(12_345), None).unwrap();
+        fix(examine(&home).only("folder", "error", &[MERKLE, "another user"]));
+        // Simulate a setup in which `data` and `keys` are mount points owned by the node's user, while root owns their
+        // parent folder.
+        let entries = [&home.data(), &keys].map(|folder| std::fs::read_dir(folder).unwrap());
+        let mut mounted: Vec<PathBuf> =
+            entries.into_iter().flatten().map(|entry| entry.unwrap().path()).collect();
+        mounted.extend([home.data(), keys.clone()]);
+        mounted.iter().for_each(|path| chown(path, Some(12_345), Some(12_345)).unwrap());
+        std::fs::create_dir(home.file("lost+found")).unwrap();
+        set_mode(&home.file("lost+found"), 0o700);
+    }
+    examine(&home).assert_no_findings();
+}
+
+#[test]
+fn problems_with_settings_and_ports_are_found() {
+    let (home, _) = stopped::node();
+    let settings = home.path().join("etc/dgt.toml");
+    std::fs::write(&settings, "[api]\nadress = \"127.0.0.1:1\"\n").unwrap();
+    examine(&home).only("settings", "error", &["api.adress", "did you mean api.address?"]);
+    std::fs::write(&settings, "[api]\ntls_key = \"key.pem\"\n").unwrap();
+    examine(&home).only("settings", "error", &["must be set together"]);
+    std::fs::remove_file(&settings).unwrap();
+    let mut misspelt = home.command();
+    misspelt
+        .env("DGT_API_ADRESS", "x")
+        .args(["doctor", "-F", "json", "--home"])
+        .arg(home.path())
+        .args(ANY_PORTS);
+    Found::read(&run(&mut misspelt)).only("settings", "warning", &["DGT_API_ADRESS"]);
+
+    let taken = TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = taken.local_addr().unwrap().to_string();
+    let found = doctor(&home, &["--api", &address, "--admin", "127.0.0.1:0"]);
+    let finding = found.only("ports", "error", &["api.address", "another program listens", &address]);
+    assert!(finding.fix.contains(&format!("sport = :{}", taken.local_addr().unwrap().port())), "{finding:?}");
+    drop(taken);
+    doctor(&home, &["--api", &address, "--admin", "127.0.0.1:0"]).assert_no_findings();
+    doctor(&home, &["--api", &address, "--admin", &address]).only("ports", "error", &["are both"]);
+    let foreign = ["--api", "203.0.113.1:8108", "--admin", "127.0.0.1:0"];
+    doctor(&home, &foreign).only("ports", "error", &["not an address of this machine"]);
+    let open = ["--api", "127.0.0.1:0", "--admin", "0.0.0.0:0"];
+    doctor(&home, &open).only("ports", "warning", &["other machines can change"]);
+
+    let script = format!(
+        "ulimit -n 256; exec {} doctor -F json --home {} {}",
+        binary::dgt().display(),
+        home.path().display(),
+        ANY_PORTS.join(" ")
+    );
+    let found = Found::read(&run(Command::new("sh").args(["-c", &script])));
+    assert_eq!(found.findings.len(), 1, "{:?}", found.findings);
+    assert!(found.one("limits", "warning", &["limit on open files is 256"]).fix.contains("LimitNOFILE="));
+}
+
+#[test]
+fn missing_damaged_and_foreign_files_are_found() {
+    let ((home, _), (other, _)) = (stopped::node(), stopped::node());
+    let own_file = home.path().join("etc/network.toml");
+    let foreign_file = other.path().join("etc/network.toml");
+    let kept = home.scratch("kept.toml");
+    std::fs::copy(&own_file, &kept).unwrap();
+    std::fs::copy(&foreign_file, &own_file).unwrap();
+    let found = examine(&home);
+    found.one("network", "error", &["the vote key", "is not in the network file"]);
+    assert!(found.one("files", "error", &["belongs to network"]).fix.contains("another network"));
+    std::fs::write(&own_file, "no network").unwrap();
+    examine(&home).only("network", "error", &["network.toml"]);
+    std::fs::copy(&kept, &own_file).unwrap();
+    examine(&home).assert_no_findings();
+
+    let saved: PathBuf = home.scratch("saved");
+    copy_files(&home.data(), &saved);
+    copy_files(&other.data(), &home.data());
+    examine(&home).only("files", "error", &["belongs to network"]);
+    copy_files(&saved, &home.data());
+    for name in FILES {
+        std::fs::remove_file(home.file(name)).unwrap();
+        let found = examine(&home);
+        let finding = found.only("files", "error", &[name, "is not in"]);
+        assert_eq!(finding.fix.contains("--rebuild"), name.starts_with("merkle") || name.starts_with("txn"));
+        std::fs::copy(saved.join(name), home.file(name)).unwrap();
+    }
+    std::fs::write(home.file(MERKLE), vec![7; 1 << 16]).unwrap();
+    examine(&home).only("files", "error", &[MERKLE]);
+    std::fs::copy(saved.join(MERKLE), home.file(MERKLE)).unwrap();
+    examine(&home).assert_no_findings();
+}
+
+#[test]
+fn low_disk_space_is_found() {
+    let (home, _) = stopped::node();
+    let found = doctor(&home, &[&ANY_PORTS[..], &["--free-gib", "1000000"]].concat());
+    found.only("disk", "warning", &["MiB left on its disk"]);
+    examine(&home).assert_no_findings();
+
+    let empty = Home::new();
+    empty.dgt(["init", "--home", empty.path().to_str().unwrap()]).ok();
+    let disk = Mount::over(&empty.data(), &["-t", "tmpfs", "-o", "size=16m,mode=755", "dgt-test"]);
+    let found = examine(&empty);
+    drop(disk);
+    found.one("disk", "error", &["the node stops voting below 32 MiB"]);
+    found.one("disk", "warning", &["tmpfs"]);
+    examine(&empty).assert_no_findings();
+}
+
+/// Returns a command prefix that runs a program with its clock shifted by `offset`.
+fn at_another_time(offset: &str) -> Vec<OsString> {
+    tools::require("faketime");
+    ["env", "FAKETIME_DONT_FAKE_MONOTONIC=1", "faketime", "-f", offset].map(OsString::from).to_vec()
+}
+
+#[test]
+fn a_clock_before_the_genesis_time_is_found() {
+    let home = Home::new();
+    Start::under(&home, &at_another_time("+1d")).serve().stop();
+    let found = examine(&home);
+    let finding =
+        found.one("clock", "error", &["this machine's clock says", "but the network was created at"]);
+    assert!(finding.fix.contains("NTP"), "{finding:?}");
+    found.one("files", "error", &["but block 0 was created at"]);
+}
+
+#[test]
+fn problems_with_peers_and_their_clocks_are_found() {
+    let mut network = Testnet::create(1, 4);
+    let at = |network: &Testnet, arguments: &[&str]| doctor(network.home(0), arguments);
+    let found = at(&network, &[]);
+    for peer in ["c1-2", "c1-3", "c1-4"] {
+        found.one("peers", "warning", &[&format!("cannot reach {peer}")]);
+    }
+    // The missing quorum is only a warning, because the peers may not have been started yet.
+    found.one("peers", "warning", &["no block can become final", "c1: 1 of 4 heard, 3 must vote"]);
+
+    // Run the last node with its clock 10 s ahead.
+    network.run_under(3, at_another_time("+10s"));
+    (1..4).for_each(|index| network.start_node(index));
+    at(&network, &[]).assert_no_findings();
+    let url = |network: &Testnet, index: usize| network.client(index).url().to_owned();
+    at(&network, &["--other", &url(&network, 1)]).assert_no_findings();
+    let other = url(&network, 3);
+    at(&network, &["--other", &other]).only(
+        "other",
+        "error",
+        &["compared with this machine's clock", " s ahead"],
+    );
+    let nobody = ["--set", "network.peers=c1-2=127.0.0.1:1,c1-3=no.such.host.invalid:1,c1-4=127.0.0.1:1"];
+    let found = at(&network, &nobody);
+    found.one("peers", "warning", &["c1-2", "refused"]);
+    found.one("peers", "warning", &["c1-3", "host name cannot be resolved"]);
+    at(&network, &["--set", "network.peers=c1-2=127.0.0.1:1"]).one(
+        "network",
+        "error",
+        &["network.peers has no address for c1-3, c1-4"],
+    );
+    at(&network, &["--set", "network.peers=c9-9=127.0.0.1:1"]).one("network", "error", &["c9-9"]);
+    let far = "network.peers=c1-2=no.such.host.invalid:1,c1-3=127.0.0.1:1,c1-4=127.0.0.1:1";
+    at(&network, &["--set", far]).one("network", "warning", &["only this machine can reach"]);
+
+    let stranger = Home::new();
+    let lone = stranger.start();
+    at(&network, &["--other", lone.client().url()]).only("other", "error", &["belongs to network"]);
+    lone.stop();
+    foreign_key(&network);
+    running(&mut network);
+    // Stop node 3 separately, because `stop_all` signals each node twice. Node 3 runs under `faketime` and is not a
+    // child of this process, so its PID may no longer exist when the second signal is sent.
+    network.stop(3);
+    network.stop_all();
+    at(&network, &[]).one("peers", "error", &["no block can become final", "c1: 1 of 4 heard, 3 must vote"]);
+}
+
+/// Replaces node 0's net key with node 1's, checks the finding, and restores the original key.
+fn foreign_key(network: &Testnet) {
+    let key = |index: usize, name: &str| network.home(index).path().join("keys").join(name);
+    let pair = ["net.priv", "net.pub"];
+    let swap = |from: usize, to: &dyn Fn(&str) -> PathBuf| {
+        pair.iter().for_each(|name| _ = std::fs::copy(key(from, name), to(name)).unwrap());
+    };
+    let kept = network.path().join("kept");
+    std::fs::create_dir(&kept).unwrap();
+    swap(0, &|name| kept.join(name));
+    swap(1, &|name| key(0, name));
+    doctor(network.home(0), &[]).only("network", "error", &["the network file lists for c1-1"]);
+    pair.iter().for_each(|name| _ = std::fs::copy(kept.join(name), key(0, name)).unwrap());
+}
+
+/// Checks the findings that need a running node: peer clock offsets, failed links and loss of quorum.
+fn running(network: &mut Testnet) {
+    network.start_node(0);
+    network.wait_node_ready(0);
+    let wait = |network: &Testnet, what: &str, is_so: fn(&Found) -> bool| {
+        network.wait(what, || {
+            let found = doctor(network.home(0), &[]);
+            if is_so(&found) { Ok(found) } else { Err(format!("{:?}", found.findings)) }
+        })
+    };
+    let off = |found: &Found| found.code == 0 && found.findings.iter().any(|it| it.what.contains("c1-4 is "));
+    wait(network, "c1-4's clock offset is reported and all links are up", off).only(
+        "node",
+        "warning",
+        &["differ from this node's clock"],
+    );
+    network.stop(1);
+    network.stop(2);
+    let found = wait(network, "the quorum is lost", |found| {
+        found.findings.iter().any(|finding| finding.what.contains("no block can become final"))
+    });
+    found.one("node", "error", &["2 of 4 validators are heard, but 3 must vote"]);
+    found.one("node", "warning", &["no link to c1-2", "no node answers"]);
+}
+
+fn copy_of(home: &Home, name: &str) -> Home {
+    let copy = Home::within(&tests::node::folder(), name);
+    run(Command::new("cp").args(["-r", "--sparse=always"]).arg(home.path()).arg(copy.path())).ok();
+    copy
+}
+
+#[test]
+fn every_reason_for_a_refused_start_is_found() {
+    type Spoil = fn(&Home);
+    let cases: [(&str, Spoil); 11] = [
+        ("no private vote key", |home| std::fs::remove_file(home.path().join("keys/vote.priv")).unwrap()),
+        ("no keys", |home| std::fs::remove_dir_all(home.path().join("keys")).unwrap()),
+        ("a mismatched public key", |home| {
+            std::fs::copy(home.path().join("keys/net.pub"), home.path().join("keys/vote.pub"))
+                .map(drop)
+                .unwrap();
+        }),
+        ("swapped keys", |home| {
+            let key = |name: &str| home.path().join("keys").join(name);
+            for (from, to) in [("vote", "kept"), ("net", "vote"), ("kept", "net")] {
+                for half in ["priv", "pub"] {
+                    std::fs::rename(key(&format!("{from}.{half}")), key(&format!("{to}.{half}"))).unwrap();
+                }
+            }
+        }),
+        ("no network file", |home| std::fs::remove_file(home.path().join("etc/network.toml")).unwrap()),
+        ("a truncated network file", |home| {
+            let path = home.path().join("etc/network.toml");
+            let text = std::fs::read_to_string(&path).unwrap();
+            std::fs::write(path, &text[..text.len() / 2]).unwrap();
+        }),
+        ("a dangling symlink", |home| {
+            let path = home.path().join("etc/network.toml");
+            std::fs::remove_file(&path).unwrap();
+            std::os::unix::fs::symlink("/not/mounted", path).unwrap();
+        }),
+        ("an invalid vote generation", |home| {
+            std::fs::write(home.path().join("keys/vote-generation"), "nonsense").unwrap();
+        }),
+        ("a file instead of a folder", |home| {
+            std::fs::remove_dir_all(home.data()).unwrap();
+            std::fs::write(home.data(), "").unwrap();
+        }),
+        ("a folder instead of a file", |home| {
+            std::fs::remove_file(home.file(MERKLE)).unwrap();
+            std::fs::create_dir(home.file(MERKLE)).unwrap();
+        }),
+        ("a halted node", |home| {
+            let file = home.path().join("etc/network.toml");
+            let shown = home.dgt(["genesis", "show", file.to_str().unwrap()]).ok();
+            let id = shown.lines().find_map(|line| line.strip_prefix("network")).unwrap().trim();
+            let proof = serde_json::json!({"network_id": id, "time": "t", "reason": "r", "certificates": []});
+            std::fs::write(home.path().join("keys/halted.json"), proof.to_string()).unwrap();
+        }),
+    ];
+    let (whole, _) = stopped::node();
+    for (name, spoil) in cases {
+        let home = copy_of(&whole, "node");
+        spoil(&home);
+        let refusal = home.refusal();
+        let found = examine(&home);
+        let errors: Vec<_> = found.findings.iter().filter(|finding| finding.severity == "error").collect();
+        assert!(
+            !errors.is_empty(),
+            "{name}: startup failed with {refusal:?}, but `dgt doctor` found {:?}",
+            found.findings
+        );
+        assert!(
+            errors.iter().any(|error| refusal.contains(&error.what)),
+            "{name}: the startup error {refusal:?} matches none of the findings {errors:?}"
+        );
+    }
+    let few_files = format!(
+        "ulimit -n 16; exec {} doctor -F json --home {}",
+        binary::dgt().display(),
+        whole.path().display()
+    );
+    let found =
+        Found::read(&run(Command::new("sh").args(["-c", &format!("{few_files} {}", ANY_PORTS.join(" "))])));
+    found.one("limits", "error", &["limit on open files is 16"]);
+}
+
+#[test]
+fn read_only_folders_are_found() {
+    let (home, _) = stopped::node();
+    for folder in ["keys", "data"] {
+        let path = home.path().join(folder);
+        let _mount = Mount::read_only(&path, &path);
+        let refusal = home.refusal();
+        let found = examine(&home);
+        assert!(refusal.contains("Read-only file system"), "{refusal}");
+        assert!(found.one("folder", "error", &[folder, "Read-only"]).fix.contains("remount the file system"));
+    }
+    examine(&home).assert_no_findings();
+}
+
+#[test]
+fn another_user_learns_who_owns_the_folder() {
+    tools::require_root();
+    let (home, _) = stopped::node();
+    // The other user must be able to reach the node's folder and the program.
+    home.path().ancestors().skip(1).take(2).for_each(|folder| set_mode(folder, 0o755));
+    let program = home.scratch("dgt");
+    std::fs::copy(binary::dgt(), &program).unwrap();
+    let doctor = |wrapper: &[&str]| {
+        let mut command = Command::new("setpriv");
+        command.args(["--reuid=65534", "--regid=65534", "--clear-groups"]).args(wrapper).arg(&program);
+        command.args(["doctor", "-F", "json", "--home"]).arg(home.path()).args(ANY_PORTS);
+        Found::read(&run(&mut command))
+    };
+    let found = doctor(&[]);
+    let key = found.one("keys", "error", &["vote.priv", "Permission denied"]);
+    assert!(
+        key.fix.contains("run this command as user 0") && !key.fix.contains("copy of the keys"),
+        "{key:?}"
+    );
+    // Run as another user, since the thread limit does not apply to root.
+    doctor(&["prlimit", "--nproc=5"]).one("limits", "error", &["threads can be started"]);
+}
+
+#[test]
+fn a_file_system_that_may_be_remote_is_found() {
+    tools::require_root();
+    tools::require("fuse-overlayfs");
+    let home = Home::new();
+    home.dgt(["init", "--home", home.path().to_str().unwrap()]).ok();
+    let folders = ["lower", "upper", "work"].map(|name| home.scratch(name));
+    folders.iter().for_each(|folder| std::fs::create_dir(folder).unwrap());
+    let [lower, upper, work] = folders.each_ref().map(|folder| folder.display());
+    let options = format!("lowerdir={lower},upperdir={upper},workdir={work}");
+    run(Command::new("fuse-overlayfs").args(["-o", &options]).arg(home.data())).ok();
+    let found = std::panic::catch_unwind(|| (home.start().stop(), examine(&home)));
+    run(Command::new("umount").arg("--lazy").arg(home.data())).ok();
+    let (log, found) = found.unwrap();
+    assert!(log.contains("WARN") && log.contains("FUSE"), "{log}");
+    found.only("disk", "warning", &["FUSE"]);
+}
+
+#[test]
+fn an_unsupported_protocol_is_found() {
+    let home = Home::new();
+    let node = home.start();
+    let key = home.path().join("keys/admin.priv");
+    let to_node = ["--url", node.client().url()];
+    let proposal = ["proposal", "create", "dgt.protocol=3", "--force", "--key", key.to_str().unwrap()];
+    // Ignore the results: the node exits before the next block, possibly before it has responded to these commands.
+    home.dgt([&proposal[..], &to_node].concat());
+    home.dgt([&["bgt", "set", "alice", "1", "--wait", "1"][..], &to_node].concat());
+    assert!(node.await_end().failed(1).contains("dgt.protocol is 3"));
+    examine(&home).only("files", "error", &["dgt.protocol is 3"]);
+    assert!(home.refusal().contains("dgt.protocol is 3"));
+}
+
+#[test]
+fn a_restored_backup_is_reported_before_the_next_start() {
+    let home = Home::new();
+    let change = |verb: &str| {
+        let node = home.start();
+        home.dgt(["bgt", verb, "alice", "1", "--url", node.client().url()]).ok();
+        node.stop();
+    };
+    let folder = home.path();
+    let backup = |arguments: &[&str]| {
+        home.dgt([arguments, &["set", "--home", folder.to_str().unwrap()]].concat()).ok()
+    };
+    change("set");
+    backup(&["backup", "create"]);
+    change("inc");
+    let command = "`dgt start --trust-vote-store`";
+    assert!(backup(&["backup", "restore", "--replace"]).contains(command));
+    assert!(examine(&home).only("files", "warning", &["next start"]).fix.contains(command));
+    let not_voting = home.start();
+    assert!(not_voting.greeting().iter().any(|line| line.contains(command)), "{:?}", not_voting.greeting());
+    not_voting.stop();
+    let node = Start::new(&home).arg("--trust-vote-store").serve();
+    home.dgt(["bgt", "inc", "alice", "1", "--url", node.client().url()]).ok();
+    node.stop();
+    examine(&home).assert_no_findings();
+}

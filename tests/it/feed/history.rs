@@ -1,0 +1,83 @@
+//! Tests the mirror's `ledger` schema, and the checks that a feed performs on its database and its source.
+
+use tests::binary::run;
+use tests::client::Outcome;
+use tests::feed::feed_command;
+use tests::load::{inc, set};
+use tests::node::Home;
+use txfamilies::intkey;
+
+use crate::feed::site::{MIRROR, Site, assert_contains, batch, create, digest, put};
+
+#[test]
+fn the_history_matches_the_node_and_is_append_only() {
+    let site = Site::start();
+    let first = batch(&[set("a", 1), inc("a", 2), set("nul\0", 3)]);
+    site.client.commit(&first);
+    let rejected = batch(&[inc("missing\0", 1)]);
+    assert_ne!(site.client.decide(&rejected), Outcome::Committed);
+    assert_contains(&site.sync(), "schema ledger created");
+
+    let head = site.client.head();
+    assert_eq!(
+        site.sql("SELECT id, state_root, abs(extract(epoch FROM now() - time)) < 600 FROM ledger.blocks WHERE height = 2"),
+        format!("{}|{}|t", head.id, head.state_root)
+    );
+    assert_eq!(
+        site.sql(
+            "SELECT content ->> 'Value', summary FROM ledger.transactions WHERE height = 1 ORDER BY position"
+        ),
+        "1|intkey: set a to 1\n2|intkey: add 2 to a\n|intkey: set \"nul\\0\" to 3"
+    );
+    let id = &first.transactions[1].header_signature;
+    assert_eq!(
+        site.sql(&format!("SELECT batch, address FROM ledger.transactions JOIN ledger.changes USING (height, position) WHERE id = '{id}'")),
+        format!("{}|{}", first.header_signature, intkey::address("a"))
+    );
+    assert_eq!(site.sql("SELECT batch FROM ledger.rejections"), rejected.header_signature);
+    let state = site.sql(
+        r"SELECT json_agg(json_build_object('address', address, 'data', replace(encode(value, 'base64'), E'\n', '')))
+          FROM ledger.state",
+    );
+    assert_eq!(serde_json::from_str::<serde_json::Value>(&state).unwrap(), site.client.get("/state")["data"]);
+
+    site.assert_refuses("UPDATE ledger.blocks SET id = ''", "ledger.blocks is append-only");
+    site.assert_refuses("DELETE FROM ledger.transactions", "append-only");
+    site.assert_refuses("TRUNCATE ledger.journal", "append-only");
+}
+
+#[test]
+fn databases_and_sources_are_checked() {
+    let site = Site::start();
+    let postgres = &site.postgres;
+    site.commit(&[create("t", "k LONG"), put("t", &[&[7]])]);
+    let before = digest(postgres, MIRROR);
+
+    // Install the schema by hand, as an administrator would. Then fill the mirror from an archive, running the feed
+    // under an unprivileged role.
+    site.sql("CREATE ROLE feed LOGIN; CREATE DATABASE lean OWNER feed");
+    postgres.psql("lean", &format!("SET ROLE feed; {}", site.home.dgt(["feed", "--sql"]).ok()));
+    site.home.dgt(["archive", "files", "--home=c1/dgt1", "--from", site.client.url()]).ok();
+    let lean = postgres.url("lean").replace("postgres@", "feed@");
+    run(feed_command(&site.home, "files", &lean).args(["--once", "--no-history"])).ok();
+    assert_eq!(postgres.psql("lean", "TABLE containers.t; TABLE ledger.blocks"), "7");
+
+    site.sql("CREATE DATABASE latin ENCODING LATIN1 LOCALE 'C' TEMPLATE template0; CREATE DATABASE taken");
+    postgres.psql("taken", "CREATE SCHEMA ledger");
+    let stranger = Home::new();
+    let other = stranger.start();
+    (0..2).for_each(|number| other.client().commit(&batch(&[set(&format!("n{number}"), 1)])));
+    for (mut feed, words) in [
+        (site.feed("lean"), "was created with --no-history"),
+        (site.feed("latin"), "has the encoding LATIN1"),
+        (site.feed("taken"), "is not a complete mirror"),
+        (
+            feed_command(&stranger, other.client().url(), &postgres.url(MIRROR)),
+            "the mirror belongs to network",
+        ),
+        (feed_command(&site.home, other.client().url(), &postgres.url(MIRROR)), "another history"),
+    ] {
+        assert_contains(&run(feed.arg("--once")).failed(1), words);
+    }
+    assert_eq!(digest(postgres, MIRROR), before);
+}

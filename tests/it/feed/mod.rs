@@ -1,0 +1,11 @@
+//! `dgt feed`, with real nodes and PostgreSQL servers.
+
+mod connecting;
+mod faults;
+mod history;
+mod page;
+mod partitions;
+mod publishing;
+mod rollback;
+mod site;
+mod tables;

@@ -1,0 +1,126 @@
+//! Publishing: rows that a user inserts in PostgreSQL are sent to the ledger and then arrive back in the mirror.
+
+use tests::binary::run;
+use tests::feed::Feed;
+
+use crate::feed::site::{MIRROR, Site, assert_contains, create, create_publishable};
+
+/// A site that publishes the table `stage` to the container `t`. The table `reference` receives the rows of `t`.
+fn publishing(columns: &str) -> Site {
+    let site = Site::start();
+    site.commit(&[create_publishable("t", columns), create("mutable", "k LONG")]);
+    site.sql("SELECT ledger.receive('reference', 't'); CREATE TABLE stage (LIKE reference); SELECT ledger.publish('stage', 't')");
+    site
+}
+
+#[test]
+fn values_arrive_unchanged_whatever_the_clerks_settings() {
+    let site = publishing(
+        "k LONG, o BOOL, y BYTE, h SHORT, i INTEGER, f FLOAT, d DOUBLE, s STRING, b BLOB, t TIMESTAMP",
+    );
+    site.sql(
+        r#"CREATE ROLE clerk; GRANT INSERT ON stage TO clerk; SET SESSION AUTHORIZATION clerk; SET ledger.filling = on;
+        SET TimeZone = 'Asia/Kolkata'; SET DateStyle = German; SET extra_float_digits = -10; SET bytea_output = escape;
+        INSERT INTO stage VALUES
+            (-9223372036854775808, false, -128, -32768, -2147483648, 1e-45, 5e-324, '', '', '0001-01-01Z'),
+            (9223372036854775807, true, 127, 32767, 2147483647, 3.4028235e38, pi(), E'{"é\n\\'';--%s', '\x00ff', '9999-12-31 23:59:59.999Z');
+        INSERT INTO stage (k, s) VALUES (0, 'NULL'), (1, NULL)"#,
+    );
+    site.sync();
+    assert_eq!(site.sql("TABLE reference ORDER BY k"), site.sql("TABLE stage ORDER BY k"));
+    assert_eq!(site.sql("SELECT k FROM reference WHERE s IS NULL"), "1");
+    assert_eq!(
+        site.sql("SELECT author, count(height), count(DISTINCT batch) FROM ledger.outbox GROUP BY 1"),
+        "clerk|4|2"
+    );
+
+    site.sql("GRANT USAGE ON SCHEMA ledger TO clerk");
+    for (script, words) in [
+        (
+            "SET ROLE clerk; CREATE TEMP TABLE own (k int);
+             CREATE TRIGGER own AFTER INSERT ON own FOR EACH ROW EXECUTE FUNCTION ledger.add_to_outbox()",
+            "permission denied for function",
+        ),
+        (
+            "GRANT EXECUTE ON FUNCTION ledger.add_to_outbox TO PUBLIC; SET ROLE clerk; CREATE TEMP TABLE own (k int);
+             CREATE TRIGGER own AFTER INSERT ON own FOR EACH ROW EXECUTE FUNCTION ledger.add_to_outbox();
+             INSERT INTO own VALUES (1)", "is not published"),
+("CREATE TABLE rounded (LIKE stage); ALTER TABLE rounded ALTER d TYPE int; SELECT ledger.receive('rounded', 't')", "could change values"),
+("SELECT ledger.publish('stage', 'mutable')", "is not insert-only"),
+        ("SELECT ledger.publish('reference', 't')", "cannot be published"),
+        ("SELECT ledger.receive('stage', 't')", "cannot receive"),
+        ("INSERT INTO stage (k) SELECT generate_series(1, 10001)", "at most 10,000 rows"),
+        ("INSERT INTO stage (k, s) SELECT generate_series(1, 110), repeat('x', 60000)", "6 MiB"),
+    ] {
+        site.assert_refuses(script, words);
+    }
+}
+
+#[test]
+fn a_transaction_arrives_whole_or_the_outbox_says_why_not() {
+    let site = publishing("k BYTE, s STRING");
+    site.commit(&[create_publishable("many", "k LONG")]);
+    site.sql(
+        "CREATE FUNCTION echo() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO stage SELECT NEW.*; RETURN NULL; END';
+         CREATE TRIGGER echo AFTER INSERT ON reference FOR EACH ROW EXECUTE FUNCTION echo();
+         CREATE TABLE many (k int); SELECT ledger.publish('many', 'many');
+         BEGIN; INSERT INTO stage VALUES (99); ROLLBACK;
+         BEGIN;
+         INSERT INTO stage SELECT generate_series(1, 20), repeat('x', 60000);
+         INSERT INTO many SELECT generate_series(1, 1500);
+         COMMIT",
+    );
+    site.sync();
+    assert_eq!(
+        site.sql("SELECT count(*), count(height), count(DISTINCT batch) FROM ledger.outbox"),
+        "1520|1520|1"
+    );
+    for (row, words) in [
+        ("1, 'different'", "a different row with this key exists"),
+        ("300, ''", "row 2, k: \"300\" is not a BYTE"),
+        ("51, repeat('x', 2000000)", "payload"),
+    ] {
+        site.sql(&format!("DELETE FROM ledger.outbox; INSERT INTO stage VALUES (50, 'fine'), ({row})"));
+        site.sync();
+        assert_contains(
+            &site.sql("SELECT refusal FROM ledger.outbox WHERE fields[1] = '50' AND height IS NULL"),
+            words,
+        );
+    }
+    assert_eq!(site.sql("SELECT count(*) FROM reference; SELECT count(*) FROM containers.many"), "20\n1500");
+}
+
+#[test]
+fn nothing_is_sent_twice_after_a_kill_or_a_restore() {
+    let site = publishing("k LONG");
+    // The constraint stalls the feed after it signs the batch and before it records the batch as sent. The test kills
+    // the feed at that point.
+    site.sql(
+        "INSERT INTO stage VALUES (1), (2);
+         ALTER TABLE ledger.outbox ADD CONSTRAINT hold CHECK (sent_at IS NULL AND height IS NULL)",
+    );
+    let unsigned = site.postgres.dump(MIRROR);
+    let mut feed = Feed::start(&mut site.publishing_feed());
+    feed.await_output("\"hold\"");
+    drop(feed);
+    let release = || site.sql("ALTER TABLE ledger.outbox DROP CONSTRAINT hold");
+    let assert_sent_once = || {
+        site.sync();
+        assert_eq!(site.sql("SELECT height FROM ledger.outbox; TABLE reference ORDER BY k"), "2\n2\n1\n2");
+        assert_eq!(
+            site.sql("SELECT count(*) FROM ledger.transactions WHERE height > 1; TABLE ledger.rejections"),
+            "1"
+        );
+    };
+    release();
+    assert_sent_once();
+
+    site.postgres.restore(MIRROR, &unsigned);
+    release();
+    assert_sent_once();
+
+    site.postgres.restore(MIRROR, &unsigned);
+    release();
+    assert_contains(&run(site.feed(MIRROR).arg("--once")).stderr, "pass --key");
+    assert_sent_once();
+}

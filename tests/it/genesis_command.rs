@@ -1,0 +1,140 @@
+//! Tests `dgt genesis`. The same network file must produce the same block 0 on every machine.
+
+use std::ffi::OsStr;
+
+use tests::node::{Home, Start};
+
+/// The value after a label in the output of `dgt genesis show`.
+fn shown(text: &str, label: &str) -> String {
+    let line = text.lines().find_map(|line| line.strip_prefix(label));
+    line.unwrap_or_else(|| panic!("no {label} in {text}")).trim().to_owned()
+}
+
+#[test]
+fn a_node_starts_with_the_block_0_that_genesis_show_prints() {
+    let home = Home::new();
+    let file = home.scratch("network.toml");
+    let folder = home.path();
+    let mut arguments = ["genesis", "new", "--home"].map(OsStr::new).to_vec();
+    arguments.extend([folder.as_os_str(), OsStr::new("--out"), file.as_os_str()]);
+    let made = home.dgt(arguments.iter()).ok();
+    let show = [OsStr::new("genesis"), OsStr::new("show"), file.as_os_str()];
+    let first = home.dgt(show).ok();
+    assert_eq!(shown(&made, "network"), shown(&first, "network"));
+    assert_eq!(home.dgt(show).ok(), first, "the same file must give the same block 0");
+    assert_eq!((shown(&first, "validators"), shown(&first, "quorum")), ("1".to_owned(), "1".to_owned()));
+    assert!(
+        home.dgt(arguments).failed(1).contains("exists"),
+        "an existing network file must not be overwritten"
+    );
+
+    let node = Start::new(&home).arg("--network").arg(&file).serve();
+    let block = node.client().get("/blocks?limit=1");
+    assert_eq!(block["data"][0]["header_signature"], shown(&first, "block 0"));
+    assert_eq!(block["data"][0]["header"]["state_root_hash"], shown(&first, "state root"));
+    assert_eq!(block["data"][0]["header"]["previous_block_id"], "0000000000000000");
+    node.stop();
+
+    // Adding a comment to the file does not change the network id, but changing the timestamp does.
+    let text = std::fs::read_to_string(&file).unwrap();
+    std::fs::write(&file, format!("# the same network\n{text}")).unwrap();
+    let node = Start::new(&home).arg("--network").arg(&file).serve();
+    home.dgt(["bgt", "set", "alice", "1", "--url", node.client().url()]).ok();
+    node.stop();
+    let time = text.lines().find(|line| line.starts_with("time_ms")).unwrap();
+    std::fs::write(&file, text.replace(time, "time_ms = 1")).unwrap();
+    assert!(Start::new(&home).arg("--network").arg(&file).refusal().contains("file belongs to network"));
+}
+
+#[test]
+fn errors_in_a_network_file_are_named() {
+    let home = Home::new();
+    let file = home.scratch("network.toml");
+    for (text, words) in
+        [("name = \"n\"\ncolour = \"red\"\n", "colour"), ("name = 5\n", "name"), ("not toml", "network file")]
+    {
+        std::fs::write(&file, text).unwrap();
+        let refused = home.dgt([OsStr::new("genesis"), OsStr::new("show"), file.as_os_str()]).failed(1);
+        assert!(refused.contains(words), "{refused}");
+    }
+    assert!(Start::new(&home).arg("--network").arg(&file).refusal().contains("network file"));
+}
+
+/// Creates a node folder for each name. Returns the paths of the public key files that the members would exchange.
+fn create_members(home: &Home, names: &[&str]) -> Vec<String> {
+    let init = |name: &&str| {
+        let folder = home.scratch(name);
+        let printed = home.dgt(["init", "--home", folder.to_str().unwrap()]).ok();
+        let file = folder.join(format!("{name}.pub")).to_str().unwrap().to_owned();
+        assert!(printed.contains(&file) && printed.contains("--network"), "{printed}");
+        file
+    };
+    names.iter().map(init).collect()
+}
+
+#[test]
+fn members_create_a_network_from_their_public_key_files() {
+    let home = Home::new();
+    let members = create_members(&home, &["a1", "a2", "b1", "b2"]);
+    let make = |arguments: &[&str]| {
+        let files = members.iter().map(String::as_str);
+        home.dgt(["genesis", "new", "--member"].into_iter().chain(files).chain(arguments.iter().copied()))
+    };
+    let one = make(&["--out", "one.toml", "--name", "banks"]);
+    assert!(!one.stderr.contains("warning"), "{one:?}");
+    let shown_one = home.dgt(["genesis", "show", "one.toml"]).ok();
+    assert_eq!(shown(&shown_one, "may be down"), "c1: 1 of 4");
+    assert_eq!(shown(&shown_one, "name"), "banks");
+    assert!(shown(&shown_one, "time").starts_with("20"), "{shown_one}");
+    let text = std::fs::read_to_string(home.scratch("one.toml")).unwrap();
+    assert!(text.contains("approval_threshold = 3") && text.contains("protocol = 2"), "{text}");
+    assert_eq!(text.matches("delegate = true").count(), 2, "{text}");
+    for file in &members {
+        let handed_out = std::fs::read_to_string(file).unwrap();
+        let keys = handed_out.lines().filter_map(|line| line.split_once("_key = ")).map(|(_, key)| key);
+        assert_eq!(
+            keys.inspect(|key| assert!(text.contains(key), "{key} is missing from {text}")).count(),
+            3
+        );
+    }
+
+    // Two clusters of two nodes cannot tolerate any node failure. The command warns about that.
+    let two = make(&["--out", "two.toml", "--clusters", "2"]);
+    assert!(two.stderr.contains("warning") && two.stderr.contains("one cluster"), "{two:?}");
+    assert_eq!(shown(&two.ok(), "may be down"), "c1: 0 of 2, c2: 0 of 2");
+    let by_nodes = make(&["--out", "nodes.toml", "--clusters", "2", "--quorum", "nodes"]).ok();
+    assert_eq!(shown(&by_nodes, "may be down"), "c1: 1 of 2, c2: 1 of 2");
+    assert!(by_nodes.contains("can fork the chain alone"), "{by_nodes}");
+    assert!(make(&["--out", "three.toml", "--clusters", "3"]).failed(1).contains("--clusters 3"));
+    let one_key = home.scratch("a1/keys/vote.pub");
+    let refusal =
+        home.dgt(["genesis", "new", "--member", one_key.to_str().unwrap(), "--out", "x.toml"]).failed(1);
+    assert!(refusal.contains("dgt init"), "{refusal}");
+}
+
+#[test]
+fn a_time_in_seconds_is_refused() {
+    let home = Home::new();
+    home.dgt(["genesis", "new", "--home", "node", "--out", "network.toml"]).ok();
+    let file = home.scratch("network.toml");
+    let text = std::fs::read_to_string(&file).unwrap();
+    let time = text.lines().find(|line| line.starts_with("time_ms")).unwrap();
+    std::fs::write(&file, text.replace(time, "time_ms = 1767225600")).unwrap();
+    let refusal = home.dgt(["genesis", "show", "network.toml"]).failed(1);
+    assert!(refusal.contains("1767225600000") && refusal.contains("2026-01-01"), "{refusal}");
+}
+
+#[test]
+fn a_network_file_in_a_windows_encoding_is_read() {
+    let home = Home::new();
+    home.dgt(["genesis", "new", "--home", "node", "--out", "network.toml"]).ok();
+    let text = std::fs::read_to_string(home.scratch("network.toml")).unwrap();
+    let id = shown(&home.dgt(["genesis", "show", "network.toml"]).ok(), "network");
+    let wide: Vec<u8> =
+        std::iter::once(0xfeff).chain(text.encode_utf16()).flat_map(u16::to_le_bytes).collect();
+    std::fs::write(home.scratch("wide.toml"), wide).unwrap();
+    assert_eq!(shown(&home.dgt(["genesis", "show", "wide.toml"]).ok(), "network"), id);
+    std::fs::write(home.scratch("old.toml"), [b"# Gr\xfc\xdfe\n", text.as_bytes()].concat()).unwrap();
+    let refusal = home.dgt(["genesis", "show", "old.toml"]).failed(1);
+    assert!(refusal.contains("line 1") && refusal.contains("save the file as UTF-8"), "{refusal}");
+}

@@ -1,0 +1,285 @@
+//! Tests for those rules in ARCHITECTURE.md that can be checked automatically.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use tests::binary::run;
+use tests::workspace;
+
+use modules::Modules;
+
+mod modules;
+
+/// For each crate, the workspace crates that it may depend on, including in its tests.
+const MAY_IMPORT: [(&str, &[&str]); 15] = [
+    ("ledger-types", &[]),
+    ("ledger", &["ledger-types"]),
+    ("txfamilies", &["ledger-types"]),
+    ("consensus", &["ledger-types"]),
+    ("genesis", &["ledger-types", "txfamilies"]),
+    ("query", &["ledger-types", "ledger", "txfamilies"]),
+    ("import", &["ledger-types", "txfamilies"]),
+    ("mirror", &["ledger-types", "txfamilies"]),
+    ("dashboard", &[]),
+    ("api", &["ledger-types", "ledger", "dashboard"]),
+    (
+        "dgt",
+        &[
+            "ledger-types",
+            "ledger",
+            "txfamilies",
+            "consensus",
+            "genesis",
+            "api",
+            "query",
+            "import",
+            "mirror",
+            "simulator",
+            "tests",
+        ],
+    ),
+    (
+        "tests",
+        &[
+            "ledger-types",
+            "ledger",
+            "txfamilies",
+            "consensus",
+            "genesis",
+            "api",
+            "query",
+            "import",
+            "mirror",
+            "simulator",
+        ],
+    ),
+    ("simulator", &["ledger-types", "consensus"]),
+    ("mutants", &["ledger-types", "mutated-consensus"]),
+    ("mutated-consensus", &["ledger-types"]),
+];
+
+/// The one crate that is exempt from the workspace lints. It is mostly generated from the consensus crate, which is
+/// already linted.
+const IS_GENERATED: &str = "tests/mutants/core";
+
+/// Libraries, and the only crates that may use them.
+const BELONG_TO: [(&[&str], &[&str]); 7] = [
+    (&["rusqlite"], &["query", "import"]),
+    (&["tokio-postgres"], &["mirror", "tests"]),
+    (&["tokio"], &["dgt", "api", "mirror", "tests"]),
+    (&["heed", "rs_merkle", "jmt"], &["ledger"]),
+    (&["hyper", "hyper-util", "tokio-tungstenite", "tokio-util"], &["dgt", "api", "tests"]),
+    (&["axum", "tower-http"], &["dgt", "api"]),
+    // The tests need libp2p because their simulated attacker must speak the nodes' link protocol.
+    (&["libp2p"], &["dgt", "tests"]),
+];
+
+/// The only file that may use `unsafe`, which is needed to open a memory map.
+const HAS_UNSAFE: &str = "ledger/src/store/env.rs";
+
+/// The source folders of the production crates.
+const PRODUCTION: [&str; 11] = [
+    "ledger/types/src",
+    "ledger/src",
+    "txfamilies/src",
+    "consensus/src",
+    "genesis/src",
+    "dashboard/src",
+    "api/src",
+    "node/src",
+    "ledger/query/src",
+    "node/import/src",
+    "node/mirror/src",
+];
+
+/// Type names in this folder need not be unique. Different subcommands reuse the same names for their argument and
+/// output types, and rarely import each other's types.
+const MAY_REPEAT_NAMES: &str = "node/src/cli";
+
+/// Names that several types may share, each with a justification.
+const SHARED_NAMES: [(&str, &str); 2] = [
+    ("Payload", "each family defines its own transaction payload"),
+    ("Verb", "each family defines its own operations"),
+];
+
+/// Folders that must have no import cycles between their files.
+const WITHOUT_LOOPS: [&str; 7] = [
+    "ledger/src",
+    "api/src",
+    "node/src/batches",
+    "node/src/engine",
+    "node/src/follower",
+    "node/src/network",
+    "node/src/runs",
+];
+
+/// The direct dependencies (normal, dev and build) of every crate in the workspace.
+fn dependencies() -> BTreeMap<String, BTreeSet<String>> {
+    let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
+    let mut metadata = Command::new(cargo);
+    metadata.args(["metadata", "--no-deps", "--format-version", "1"]).current_dir(workspace::root());
+    let metadata: serde_json::Value = serde_json::from_str(&run(&mut metadata).ok()).unwrap();
+    let name = |value: &serde_json::Value| value["name"].as_str().unwrap().to_owned();
+    let packages = metadata["packages"].as_array().unwrap().iter();
+    packages
+        .map(|package| {
+            (name(package), package["dependencies"].as_array().unwrap().iter().map(name).collect())
+        })
+        .collect()
+}
+
+fn table(path: &Path) -> toml::Table {
+    let text = std::fs::read_to_string(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
+    text.parse().unwrap_or_else(|error| panic!("{}: {error}", path.display()))
+}
+
+fn members() -> Vec<PathBuf> {
+    let root = table(&workspace::root().join("Cargo.toml"));
+    let members = root["workspace"]["members"].as_array().unwrap();
+    members.iter().map(|member| workspace::root().join(member.as_str().unwrap())).collect()
+}
+
+#[test]
+fn crates_depend_only_on_permitted_crates() {
+    let dependencies = dependencies();
+    let known: BTreeSet<&str> = MAY_IMPORT.iter().map(|(name, _)| *name).collect();
+    assert!(
+        dependencies.keys().map(String::as_str).eq(known.iter().copied()),
+        "MAY_IMPORT must list every crate: {dependencies:?}"
+    );
+    for (name, may) in MAY_IMPORT {
+        let forbidden = dependencies[name]
+            .iter()
+            .filter(|other| known.contains(other.as_str()) && !may.contains(&other.as_str()));
+        assert_eq!(forbidden.collect::<Vec<_>>(), Vec::<&String>::new(), "{name} has forbidden dependencies");
+    }
+}
+
+#[test]
+fn libraries_are_used_only_by_permitted_crates() {
+    let dependencies = dependencies();
+    for (libraries, owners) in BELONG_TO {
+        for (name, used) in dependencies.iter().filter(|(name, _)| !owners.contains(&name.as_str())) {
+            let strayed: Vec<_> = libraries.iter().filter(|library| used.contains(**library)).collect();
+            assert!(strayed.is_empty(), "{name} uses {strayed:?}, which only {owners:?} may use");
+        }
+    }
+}
+
+#[test]
+fn every_crate_uses_the_lints_of_the_workspace() {
+    for member in members().into_iter().filter(|member| !member.ends_with(IS_GENERATED)) {
+        let manifest = table(&member.join("Cargo.toml"));
+        let lints = manifest.get("lints").and_then(|lints| lints.get("workspace"));
+        assert_eq!(lints, Some(&toml::Value::Boolean(true)), "{}", member.display());
+    }
+}
+
+#[test]
+fn every_dependency_is_explained_in_the_architecture() {
+    let root = table(&workspace::root().join("Cargo.toml"));
+    let path = workspace::root().join("ARCHITECTURE.md");
+    let architecture =
+        std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
+    let named: BTreeSet<&str> =
+        architecture.split(|c: char| !c.is_ascii_alphanumeric() && !"-_".contains(c)).collect();
+    let dependencies = root["workspace"]["dependencies"].as_table().unwrap();
+    let foreign = dependencies.iter().filter(|(_, value)| value.get("path").is_none());
+    let missing: Vec<&String> =
+        foreign.map(|(name, _)| name).filter(|name| !named.contains(name.as_str())).collect();
+    assert!(missing.is_empty(), "ARCHITECTURE.md must explain these dependencies: {missing:?}");
+}
+
+#[test]
+fn a_name_stands_for_one_type() {
+    let crates = PRODUCTION.map(Modules::of);
+    let mut files: BTreeMap<&str, BTreeSet<&Path>> = BTreeMap::new();
+    let modules = crates.iter().flat_map(Modules::iter);
+    for module in modules.filter(|module| !module.file.starts_with(MAY_REPEAT_NAMES)) {
+        for name in &module.types {
+            files.entry(name).or_default().insert(&module.file);
+        }
+    }
+    files.retain(|_, files| files.len() > 1);
+    let permitted = SHARED_NAMES.iter().map(|(name, _reason)| name);
+    assert!(files.keys().eq(permitted), "SHARED_NAMES must list exactly these duplicate names: {files:#?}");
+}
+
+#[test]
+fn files_do_not_import_each_other_in_a_loop() {
+    for folder in WITHOUT_LOOPS {
+        let sources = PRODUCTION.into_iter().find(|sources| folder.starts_with(sources)).unwrap();
+        let modules = Modules::of(sources);
+        let is_inside = |(from, to): &(&Path, &Path)| from.starts_with(folder) && to.starts_with(folder);
+        let imports: BTreeSet<_> = modules.imports().filter(is_inside).collect();
+        assert!(!imports.is_empty(), "expected at least one import between the files in {folder}");
+        let files = import_loop(imports);
+        assert!(files.is_empty(), "import cycle (each file imports the next one): {files:#?}");
+    }
+}
+
+/// The files of one import cycle, each of which imports the next. Empty if there is no cycle.
+fn import_loop<'a>(mut imports: BTreeSet<(&'a Path, &'a Path)>) -> Vec<&'a Path> {
+    // A file that imports nothing cannot be part of a cycle, so drop the edges to it.
+    let mut before = usize::MAX;
+    while imports.len() < before {
+        before = imports.len();
+        let importing: BTreeSet<&Path> = imports.iter().map(|(from, _)| *from).collect();
+        imports.retain(|(_, to)| importing.contains(to));
+    }
+    // Every remaining file imports another one, so following the imports must eventually revisit a file.
+    let next: BTreeMap<&Path, &Path> = imports.into_iter().collect();
+    let mut walked: Vec<&Path> = next.keys().take(1).copied().collect();
+    while let Some(file) = walked.last().map(|last| next[last]) {
+        if let Some(start) = walked.iter().position(|earlier| *earlier == file) {
+            return walked.split_off(start);
+        }
+        walked.push(file);
+    }
+    walked
+}
+
+#[test]
+fn the_search_for_import_loops_finds_them() {
+    let [a, b, c] = ["a", "b", "c"].map(Path::new);
+    assert_eq!(import_loop([(a, b), (b, c), (c, b)].into()), [b, c]);
+    assert!(import_loop([(a, b), (a, c), (b, c)].into()).is_empty());
+}
+
+#[test]
+fn unsafe_code_is_confined_to_one_file() {
+    let mut with_unsafe = Vec::new();
+    for member in members() {
+        for path in workspace::sources(&member) {
+            let text = std::fs::read_to_string(&path).unwrap();
+            if text.lines().any(has_unsafe_code) {
+                with_unsafe.push(path.strip_prefix(workspace::root()).unwrap().display().to_string());
+            }
+        }
+        let root = ["src/lib.rs", "src/main.rs"].map(|name| member.join(name));
+        let root = std::fs::read_to_string(root.iter().find(|path| path.exists()).unwrap()).unwrap();
+        let level =
+            if member.ends_with("ledger") { "#![deny(unsafe_code)]" } else { "#![forbid(unsafe_code)]" };
+        assert!(root.contains(level), "{} has no {level}", member.display());
+    }
+    assert_eq!(with_unsafe, [HAS_UNSAFE]);
+}
+
+/// Whether a line uses `unsafe` outside comments, strings and lint names.
+fn has_unsafe_code(line: &str) -> bool {
+    let code = line.split("//").next().unwrap_or_default();
+    let outside_texts = code.split('"').step_by(2);
+    let mut words = outside_texts.flat_map(|part| part.split(|c: char| !c.is_alphanumeric() && c != '_'));
+    words.any(|word| word == "unsafe")
+}
+
+#[test]
+fn the_search_for_unsafe_code_finds_it() {
+    assert!(has_unsafe_code("    unsafe {"));
+    assert!(has_unsafe_code("unsafe impl Send for X {}"));
+    assert!(has_unsafe_code("let x = \"text\"; unsafe { f() }"));
+    for harmless in ["#![forbid(unsafe_code)]", "// unsafe is not used", "let x = \"unsafe\";"] {
+        assert!(!has_unsafe_code(harmless), "{harmless}");
+    }
+}

@@ -1,0 +1,63 @@
+//! The tests from outside, in one program. It is a test of the package `dgt`, so cargo builds the binary first.
+//!
+//! A test that needs a tool or takes long is ignored with that reason, and the gate runs it. See docs/testing.md.
+#![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
+#![allow(clippy::print_stdout, clippy::print_stderr, reason = "tests print their seeds and measurements")]
+#![allow(clippy::disallowed_methods, reason = "the list in node/clippy.toml is for the node's own code")]
+
+mod abuse;
+mod backups;
+mod balancer;
+mod boundaries;
+mod cli_commands;
+mod command_line;
+mod consortium;
+mod containers;
+mod crash;
+mod custody;
+mod damage;
+mod dashboard;
+mod debian;
+mod docker;
+mod docs;
+mod doctor;
+mod dumps;
+mod durability;
+mod epochs;
+mod execution;
+mod export;
+mod faults;
+mod feed;
+mod first_start;
+mod fuzz;
+mod fuzz_rest;
+mod genesis_command;
+mod hostile;
+mod house;
+mod idle;
+mod load;
+mod mdb_tools;
+mod membership;
+mod memory_limit;
+mod money;
+mod monitoring;
+mod new_machines;
+mod numbered;
+mod operations;
+mod partitions;
+mod power_loss;
+mod process;
+mod proposals;
+mod replicas;
+mod rollback;
+#[path = "../../api/tests/rest/schema.rs"]
+mod schema;
+mod schemathesis;
+mod sdk;
+mod simulator;
+mod sql;
+mod testnet;
+mod tls;
+mod twins;
+mod upgrade;
+mod vote_store;

@@ -1,0 +1,66 @@
+//! Tests the appointment of delegates, and the quorum rule that counts nodes instead of clusters.
+
+use tests::node::Home;
+use tests::testnet::Testnet;
+
+use crate::membership::common::{ADMIN, assert_says, batch, dgt, wait_all_vote_in, wait_votes_in};
+
+#[test]
+fn new_networks_count_by_nodes_where_that_is_equally_safe_and_explain_the_choice_elsewhere() {
+    for (shape, is_by_nodes, words) in [
+        ("--clusters 1 --nodes 4", false, "may be down"),
+        ("--clusters 4 --nodes 2", true, "any 2 nodes may be down"),
+        ("--clusters 4 --nodes 2 --quorum clusters", false, "any 2 nodes may be down; it is equally safe"),
+        ("--clusters 2 --nodes 2", false, "any one node may be down; a member who runs 2 nodes can fork"),
+        ("--clusters 2 --nodes 2 --quorum nodes", true, "no member can fork"),
+        ("--clusters 2 --nodes 4", false, "any 2 nodes may be down; a member who runs 4 nodes can fork"),
+        ("--clusters 4 --nodes 4", false, "any 5 nodes may be down; any 6 faulty nodes can fork"),
+    ] {
+        let home = Home::new();
+        assert_says(&home.dgt(format!("testnet create --out net {shape}").split(' ')).ok(), words);
+        assert_says(&home.dgt(["genesis", "show", "net/network.toml"]).ok(), words);
+        let file = std::fs::read_to_string(home.scratch("net/network.toml")).unwrap();
+        assert_eq!(file.contains("quorum = \"nodes\""), is_by_nodes, "{shape}");
+    }
+}
+
+#[test]
+fn four_clusters_of_two_continue_without_two_nodes_of_one_member_or_of_two() {
+    let mut network = Testnet::start(4, 2);
+    for (name, stopped) in [("one member", [2, 3]), ("two members", [4, 7])] {
+        network.start_all();
+        network.commit_until_all_vote(name);
+        stopped.into_iter().for_each(|index| drop(network.stop(index)));
+        network.commit(0, &batch(name));
+    }
+}
+
+#[test]
+fn two_clusters_of_two_vote_for_the_quorum_by_nodes_and_then_spare_any_node() {
+    let mut network = Testnet::start(2, 2);
+    assert_says(&dgt(&network, &format!("topology quorum nodes {ADMIN}")).ok(), "can fork the chain alone");
+    wait_all_vote_in(&network, 1);
+    assert_says(&dgt(&network, "topology quorum").ok(), "c1: 1 of 2, c2: 1 of 2");
+    network.stop(0);
+    dgt(&network, "backup create --home net/dgt_clust/c1/dgt1 saved").ok();
+    for index in [1, 2, 3, 0] {
+        network.start_all();
+        network.commit_until_all_vote(&format!("with{index}"));
+        network.stop(index);
+        network.commit((index + 1) % 4, &batch(&format!("without{index}")));
+    }
+    dgt(&network, "backup restore --home net/dgt_clust/c1/dgt1 --replace saved").ok();
+    network.start_node(0);
+    wait_all_vote_in(&network, 1);
+    network.stop(1);
+    network.commit(0, &batch("needs the restored"));
+    network.stop_all();
+    network.check_votes();
+}
+
+#[test]
+fn removing_the_only_delegate_appoints_another() {
+    let network = Testnet::start(1, 2);
+    assert_says(&dgt(&network, &format!("topology remove c1-1 {ADMIN}")).ok(), "make c1-2 a delegate");
+    wait_votes_in(network.client(1), 1);
+}

@@ -1,0 +1,245 @@
+//! Checks that every query in the dashboards and alerts matches metrics that a real node exports, and that the metrics
+//! have the correct values.
+
+mod promql;
+
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+use std::process::Command;
+
+use ledger_types::signature::Curve;
+use promql::{Matcher, Query, Scrape, parse};
+use serde_json::Value;
+use tests::binary::run;
+use tests::load::{dec, key, set};
+use tests::testnet::Testnet;
+use tests::workspace;
+use txfamilies::sign_batch;
+
+/// The labels and metrics that Prometheus itself adds. The labels identify the scraped node, and `up` shows whether it
+/// responded.
+const ADDED_LABELS: [&str; 2] = ["instance", "job"];
+const ADDED_METRICS: [&str; 1] = ["up"];
+
+fn monitoring(name: &str) -> String {
+    let path: PathBuf = workspace::root().join("docker/monitoring").join(name);
+    std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
+}
+
+/// A query and where it is used.
+struct Asked {
+    place: String,
+    query: Query,
+}
+
+impl Asked {
+    fn read(place: String, expression: &str) -> Self {
+        let query = parse(expression).unwrap_or_else(|error| panic!("{place}: {error}"));
+        Self { place, query }
+    }
+}
+
+fn dashboard() -> Vec<Asked> {
+    let dashboard: Value = serde_json::from_str(&monitoring("grafana/dashboards/dgt.json"))
+        .expect("the dashboard is not valid JSON");
+    let mut asked = Vec::new();
+    for panel in dashboard["panels"].as_array().unwrap() {
+        let title = panel["title"].as_str().unwrap();
+        let targets = panel["targets"].as_array().map(Vec::as_slice).unwrap_or_default();
+        assert_eq!(
+            targets.is_empty(),
+            panel["type"] == "row",
+            "{title}: a row must have no queries, and any other panel must have at least one"
+        );
+        if panel["type"] != "row" {
+            assert!(!panel["description"].as_str().unwrap().is_empty(), "{title} has no description");
+            assert!(panel["fieldConfig"]["defaults"]["unit"].is_string(), "{title} has no unit");
+        }
+        for target in targets {
+            // Grafana substitutes these variables.
+            let expression =
+                target["expr"].as_str().unwrap().replace("$__rate_interval", "1m").replace("$instance", ".*");
+            assert!(!expression.contains('$'), "{title}: {expression}");
+            asked.push(Asked::read(format!("panel {title}"), &expression));
+        }
+    }
+    for variable in dashboard["templating"]["list"].as_array().unwrap() {
+        if let Some(values) =
+            variable["query"]["query"].as_str().and_then(|query| query.strip_prefix("label_values("))
+        {
+            let (metric, _) = values.split_once(',').unwrap();
+            asked.push(Asked::read("a variable".to_owned(), metric));
+        }
+    }
+    asked
+}
+
+/// Reads the name and expression of each alert. Each name and each expression must be on a single line.
+fn alerts() -> Vec<Asked> {
+    let text = monitoring("alerts.yml");
+    let value = |line: &str, key: &str| line.trim().strip_prefix(key).map(str::to_owned);
+    let names: Vec<String> = text.lines().filter_map(|line| value(line, "- alert: ")).collect();
+    let expressions: Vec<String> = text.lines().filter_map(|line| value(line, "expr: ")).collect();
+    let count = |word: &str| text.lines().filter(|line| line.trim().starts_with(word)).count();
+    for word in ["expr: ", "labels: {severity: ", "summary: ", "description: "] {
+        assert_eq!(count(word), names.len(), "every alert should have a line that starts with {word}");
+    }
+    let different: BTreeSet<&String> = names.iter().collect();
+    assert_eq!(different.len(), names.len(), "an alert is defined twice");
+    names.iter().zip(&expressions).map(|(name, expression)| Asked::read(name.clone(), expression)).collect()
+}
+
+/// Checks that the node exports every metric and label that the query uses. For an `=` matcher, the label's value must
+/// also occur in a sample.
+fn check(asked: &Asked, scrape: &Scrape) -> Result<(), String> {
+    let place = &asked.place;
+    let has_label = |label: &str, metric: &str| {
+        scrape.samples(metric, &[]).any(|sample| sample.labels.contains_key(label))
+    };
+    for selector in &asked.query.selectors {
+        let metric = selector.metric.as_str();
+        if !ADDED_METRICS.contains(&metric) && scrape.samples(metric, &[]).next().is_none() {
+            return Err(format!("{place}: no node exports {metric}"));
+        }
+        for Matcher { label, operator, value } in &selector.matchers {
+            if ADDED_LABELS.contains(&label.as_str()) {
+                continue;
+            }
+            if !has_label(label, metric) {
+                return Err(format!("{place}: {metric} has no label {label}"));
+            }
+            if operator == "=" && scrape.samples(metric, &[(label, value)]).next().is_none() {
+                return Err(format!("{place}: {metric} never has {label}={value}"));
+            }
+        }
+    }
+    let is_exported =
+        |label: &String| asked.query.selectors.iter().any(|selector| has_label(label, &selector.metric));
+    let mut groups = asked.query.groups.iter().filter(|label| !ADDED_LABELS.contains(&label.as_str()));
+    groups
+        .find(|label| !is_exported(label))
+        .map_or(Ok(()), |label| Err(format!("{place}: no metric has the label {label}")))
+}
+
+fn scrape(network: &Testnet, node: usize) -> Scrape {
+    let answer = network.client(node).try_get("/metrics").unwrap();
+    assert_eq!(answer.status, 200);
+    Scrape::read(&answer.text)
+}
+
+/// Asserts that `docs/monitoring.md` documents all the metrics that a node exports, and no others.
+fn check_page(scrape: &Scrape) {
+    let page = std::fs::read_to_string(workspace::root().join("docs/monitoring.md")).unwrap();
+    let without_suffix = |name: &str| {
+        let suffix = ["_bucket", "_count", "_sum"].iter().find_map(|suffix| name.strip_suffix(suffix));
+        suffix.unwrap_or(name).to_owned()
+    };
+    let exported: BTreeSet<String> = scrape.0.iter().map(|sample| without_suffix(&sample.name)).collect();
+    let words = page.split(|c: char| !c.is_ascii_alphanumeric() && c != '_');
+    let explained: BTreeSet<String> =
+        words.filter(|word| word.starts_with("dgt_")).map(str::to_owned).collect();
+    assert_eq!(explained, exported, "left: docs/monitoring.md, right: /metrics");
+}
+
+#[test]
+fn dashboard_and_alerts_match_the_metrics_of_a_node() {
+    let mut network = Testnet::start(1, 4);
+    let wallets = key(Curve::Ed25519, "alice");
+    network.commit(0, &sign_batch(&wallets, &[set("a", 1), set("b", 1)]));
+    // The intkey entry `nobody` does not exist, so the batch is rejected.
+    let rejected = sign_batch(&wallets, &[dec("nobody", 1)]);
+    network.client(0).decide(&rejected);
+    let before = network.wait("both batches are counted", || {
+        let scraped = scrape(&network, 0);
+        let counted = scraped.sum("dgt_batch_decision_seconds_count", &[]);
+        // Peers report their heights once a second.
+        let has_reports = scraped.0.iter().any(|sample| sample.name == "dgt_peer_final_height");
+        if counted >= 2.0 && has_reports { Ok(scraped) } else { Err(format!("{counted}, {has_reports}")) }
+    });
+
+    let dashboard = dashboard();
+    let alerts = alerts();
+    assert!(
+        dashboard.len() > 30 && alerts.len() > 15,
+        "{} queries, {} alerts",
+        dashboard.len(),
+        alerts.len()
+    );
+    for asked in dashboard.iter().chain(&alerts) {
+        check(asked, &before).unwrap();
+    }
+    check_page(&before);
+
+    let total = |name: &str| before.sum(name, &[]) as u64;
+    assert_eq!(total("dgt_transactions_committed_total"), 2);
+    assert_eq!(total("dgt_batches_committed_total"), 1);
+    assert_eq!(total("dgt_batches_rejected_total"), 1);
+    assert_eq!(total("dgt_batch_decision_seconds_count"), 2);
+    assert_eq!((total("dgt_validators"), total("dgt_quorum"), total("dgt_links_up")), (4, 3, 3));
+    assert_eq!((total("dgt_ready"), total("dgt_fault"), total("dgt_votes")), (1, 0, 1));
+    assert!(total("dgt_finality_seconds_count") >= total("dgt_blocks_committed_total"));
+    // Each stage must be measured by at least one node; some stages occur only on the leader.
+    let all: Vec<Scrape> = (0..network.len()).map(|node| scrape(&network, node)).collect();
+    for stage in ["verify", "pool", "build", "check", "notarize", "finalize", "commit"] {
+        let sum = |part: &str| -> f64 {
+            let name = format!("dgt_stage_duration_seconds_{part}");
+            all.iter().map(|scrape| scrape.sum(&name, &[("stage", stage)])).sum()
+        };
+        assert!(sum("count") > 0.0 && sum("sum") > 0.0, "{stage}");
+    }
+    // The `finalize` stage cannot take longer than the total time to finality. The `notarize` stage is not checked,
+    // because its sum includes blocks that are not final yet.
+    for scrape in &all {
+        let finalize = scrape.sum("dgt_stage_duration_seconds_sum", &[("stage", "finalize")]);
+        let whole = scrape.sum("dgt_finality_seconds_sum", &[]);
+        assert!(finalize <= whole, "finalize took {finalize} s, more than the total of {whole} s");
+    }
+
+    missed_votes(&mut network, &wallets);
+    network.stop_all();
+}
+
+/// Stops a validator and checks that the metrics attribute the missed votes to it.
+fn missed_votes(network: &mut Testnet, wallets: &ledger_types::PrivateKey) {
+    network.stop(3);
+    for round in 0..12 {
+        network.commit(0, &sign_batch(wallets, &[set(&format!("w{round}"), 1)]));
+    }
+    let scraped = scrape(network, 0);
+    let missed = |validator| scraped.sum("dgt_votes_missed_total", &[("validator", validator)]);
+    assert!(missed("c1-4") >= 1.0, "{scraped:?}");
+    for present in ["c1-1", "c1-2", "c1-3"] {
+        assert!(missed(present) < missed("c1-4"), "{present} missed {}", missed(present));
+    }
+    assert!(scraped.sum("dgt_link_up", &[("validator", "c1-4")]) == 0.0);
+    assert_eq!(scraped.samples("dgt_peer_clock_offset_seconds", &[("validator", "c1-4")]).count(), 0);
+    // All nodes share this machine's clock, so the offset is only the network delay.
+    for sample in scraped.samples("dgt_peer_clock_offset_seconds", &[]) {
+        assert!(sample.value.abs() < 5.0, "{sample:?}");
+    }
+}
+
+#[test]
+fn the_check_finds_queries_that_match_no_metric() {
+    let text = "dgt_a 1\ndgt_b_total{route=\"/x\",code=\"200\"} 1\n# EOF\n";
+    let scrape = Scrape::read(text);
+    let holds = |expression: &str| check(&Asked::read("a test".to_owned(), expression), &scrape).is_ok();
+    for good in
+        ["up == 0", "dgt_a{instance=~\"x\"}", "sum by (code, job) (rate(dgt_b_total{route=\"/x\"}[1m]))"]
+    {
+        assert!(holds(good), "{good}");
+    }
+    for bad in ["dgt_c", "dgt_a{route=\"/x\"}", "dgt_b_total{route=\"/y\"}", "sum by (file) (dgt_a)"] {
+        assert!(!holds(bad), "{bad}");
+    }
+}
+
+#[test]
+fn promtool_accepts_the_configuration_and_the_alerts_fire_as_expected() {
+    tests::tools::require("promtool");
+    let folder = workspace::root().join("docker/monitoring");
+    for arguments in [["check", "config", "prometheus.yml"], ["test", "rules", "alerts_test.yml"]] {
+        let ran = run(Command::new("promtool").args(arguments).current_dir(&folder));
+        assert_eq!(ran.code, Some(0), "{ran:?}");
+    }
+}

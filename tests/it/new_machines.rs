@@ -1,0 +1,176 @@
+//! Simulates replacing machines: nodes are restored from outdated backups into empty folders. Each restored node loses
+//! `keys/vote-generation`, because backups do not include that file.
+
+use std::ffi::OsStr;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
+
+use ledger_types::signature::Curve;
+use tests::client::{Client, Outcome};
+use tests::load::{key, set};
+use tests::testnet::Testnet;
+use txfamilies::sign_batch;
+
+/// Stops, backs up and restarts one node at a time, then commits more batches so that all backups are outdated.
+fn back_up(network: &mut Testnet) -> Vec<PathBuf> {
+    network.commit_until_all_vote("before");
+    let backups = (0..network.len())
+        .map(|index| {
+            network.stop(index);
+            let home = network.home(index);
+            let backup = network.path().join(format!("backup-{index}"));
+            let create = ["backup".as_ref(), "create".as_ref(), backup.as_os_str()];
+            home.dgt(create.into_iter().chain([OsStr::new("--home"), home.path().as_os_str()])).ok();
+            network.start_node(index);
+            network.commit_until_all_vote(&format!("backed-up-{index}"));
+            backup
+        })
+        .collect();
+    network.commit_until_all_vote("after");
+    backups
+}
+
+/// Simulates moving a stopped node to a new machine: keeps only its settings and keys, and restores `backup`.
+fn replace(network: &Testnet, index: usize, backup: &Path) {
+    let home = network.home(index);
+    std::fs::remove_dir_all(home.data()).unwrap();
+    std::fs::create_dir(home.data()).unwrap();
+    std::fs::remove_file(home.path().join("keys/vote-generation")).unwrap();
+    let restore = ["backup".as_ref(), "restore".as_ref(), backup.as_os_str()];
+    home.dgt(restore.into_iter().chain([OsStr::new("--home"), home.path().as_os_str()])).ok();
+}
+
+fn wait_until_it_votes(network: &Testnet, index: usize) -> Duration {
+    let began = Instant::now();
+    network.wait(&format!("{} votes", network.name(index)), || {
+        let status = network.status(index);
+        if status["duty"] == "votes" { Ok(()) } else { Err(status.to_string()) }
+    });
+    began.elapsed()
+}
+
+fn check(mut network: Testnet) {
+    network.commit_until_all_vote("at the end");
+    network.wait_same_head();
+    network.stop_all();
+    network.check_same_files();
+    network.check_votes();
+}
+
+#[test]
+fn nodes_replaced_one_after_the_other_vote_again_without_help() {
+    let mut network = Testnet::start(1, 4);
+    let backups = back_up(&mut network);
+    for (index, backup) in backups.iter().enumerate() {
+        network.stop(index);
+        replace(&network, index, backup);
+        network.start_node(index);
+        let took = wait_until_it_votes(&network, index);
+        assert!(took < Duration::from_secs(10), "{} took {took:?} to resume voting", network.name(index));
+    }
+    check(network);
+}
+
+/// Submits batches one after the other, and returns the ids of those reported as committed.
+fn keep_posting(client: &Client, name: &str, stop: &AtomicBool) -> Vec<String> {
+    let signer = key(Curve::Ed25519, name);
+    let mut committed = Vec::new();
+    for number in 0.. {
+        if stop.load(Ordering::Relaxed) {
+            break;
+        }
+        let batch = sign_batch(&signer, &[set(&format!("{name}-{number}"), 1)]);
+        // While a node is down, the others may refuse batches for a moment.
+        if client.try_submit(std::slice::from_ref(&batch)).is_ok_and(|answer| answer.status == 202) {
+            let id = batch.header_signature;
+            let outcome = client.try_outcomes(std::slice::from_ref(&id), 20);
+            committed.extend(outcome.is_ok_and(|it| it == [Outcome::Committed]).then_some(id));
+        }
+    }
+    committed
+}
+
+#[test]
+fn replacing_nodes_under_load_loses_no_committed_batch() {
+    let mut network = Testnet::start(1, 4);
+    let backups = back_up(&mut network);
+    let mut committed = Vec::new();
+    for (index, backup) in backups.iter().enumerate() {
+        let client = Client::new(network.client((index + 1) % backups.len()).url());
+        let stop = AtomicBool::new(false);
+        std::thread::scope(|scope| {
+            let poster = scope.spawn(|| keep_posting(&client, &format!("load-{index}"), &stop));
+            network.stop(index);
+            replace(&network, index, backup);
+            network.start_node(index);
+            let took = wait_until_it_votes(&network, index);
+            stop.store(true, Ordering::Relaxed);
+            committed.extend(poster.join().unwrap());
+            assert!(took < Duration::from_secs(10), "{} took {took:?} under load", network.name(index));
+        });
+    }
+    assert!(!committed.is_empty());
+    network.wait_committed(&committed);
+    check(network);
+}
+
+#[test]
+fn every_node_recommends_a_rollback_when_too_many_are_replaced_at_once() {
+    let mut network = Testnet::start(1, 4);
+    let backups = back_up(&mut network);
+    for index in [0, 1] {
+        network.stop(index);
+        replace(&network, index, &backups[index]);
+    }
+    network.start_all();
+    for index in 0..network.len() {
+        network.wait(&format!("{} recommends `dgt rollback`", network.name(index)), || {
+            let answer = network.client(index).try_get("/readyz").unwrap();
+            match answer.status == 503 && answer.text.contains("dgt rollback") {
+                true => Ok(()),
+                false => Err(answer.text),
+            }
+        });
+    }
+    network.stop_all();
+    network.check_votes();
+}
+
+/// Replaces all nodes one after the other, without waiting for each replacement to start voting.
+fn replace_all_in_haste(is_under_load: bool) {
+    let mut network = Testnet::start(1, 4);
+    let backups = back_up(&mut network);
+    let client = network.client(3).clone();
+    let last = sign_batch(&key(Curve::Ed25519, "last"), &[set("last", 1)]);
+    network.commit(0, &last);
+    let stop = AtomicBool::new(!is_under_load);
+    let mut committed = std::thread::scope(|scope| {
+        let poster = scope.spawn(|| keep_posting(&client, "haste", &stop));
+        for (index, backup) in backups.iter().enumerate() {
+            network.stop(index);
+            replace(&network, index, backup);
+            network.start_node(index);
+        }
+        stop.store(true, Ordering::Relaxed);
+        poster.join().unwrap()
+    });
+    committed.push(last.header_signature);
+    let has_recovered = network.wait("all nodes are ready, or all recommend `dgt rollback`", || {
+        let answers: Vec<_> = (0..4).map(|index| network.client(index).try_get("/readyz").unwrap()).collect();
+        let are_ready = answers.iter().all(|answer| answer.status == 200);
+        let recommend = answers.iter().all(|answer| answer.text.contains("dgt rollback"));
+        if are_ready || recommend { Ok(are_ready) } else { Err(format!("{answers:?}")) }
+    });
+    if has_recovered {
+        network.wait_committed(&committed);
+    }
+    network.stop_all();
+    network.check_votes();
+}
+
+#[test]
+fn nodes_replaced_without_waiting_recover_or_all_name_the_command_that_helps() {
+    replace_all_in_haste(false);
+    replace_all_in_haste(true);
+}

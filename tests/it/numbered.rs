@@ -1,0 +1,201 @@
+//! Tests for ledgers that have several pairs of files, and for the recipes in docs/large-ledgers.md. Such ledgers are
+//! also covered by the tests for kills, power losses, damage, full disks and interrupted rollbacks.
+
+use ledger::Reader;
+use ledger_types::Batch;
+use ledger_types::proto::client as proto;
+use ledger_types::signature::Curve;
+use tests::binary::{Ran, run};
+use tests::client::Outcome;
+use tests::lmdb::{self, BLOCK};
+use tests::load::{key, set};
+use tests::node::{Home, Start};
+use tests::pairs::{self, Layout, filling};
+use tests::testnet::{Testnet, wait};
+use tests::{long_chain, released, stopped, workspace};
+use txfamilies::sign_batch;
+
+fn batch(names: &[&str]) -> proto::Batch {
+    sign_batch(&key(Curve::Ed25519, "alice"), &names.iter().map(|name| set(name, 1)).collect::<Vec<_>>())
+}
+
+fn on_folder(home: &Home, command: &str) -> Ran {
+    home.dgt(command.split(' ').chain(["--home", home.path().to_str().unwrap()]))
+}
+
+/// Returns the first code block under `heading` in docs/large-ledgers.md.
+fn recipe(heading: &str) -> String {
+    let page = std::fs::read_to_string(workspace::root().join("docs/large-ledgers.md")).unwrap();
+    let section = page.split("\n## ").find(|section| section.starts_with(heading)).unwrap();
+    section.split("```").nth(1).unwrap().to_owned()
+}
+
+fn in_data_folder(home: &Home, script: &str) -> String {
+    tests::tools::require("mdb_dump");
+    run(home.at_home("sh").current_dir(home.data()).args(["-ec", script])).ok()
+}
+
+#[track_caller]
+fn assert_says(text: &str, words: &str) {
+    assert!(text.contains(words), "{words:?} is not in:\n{text}");
+}
+
+#[test]
+fn a_released_folder_gets_a_second_pair_which_the_released_program_refuses() {
+    let home = Home::new();
+    let node = Start::under(&home, &released::FIRST.instead()).serve();
+    stopped::fill(&node, "");
+    node.client().commit(&filling("old"));
+    let head = node.client().head();
+    node.stop();
+    let printed = run(home.at_home(released::FIRST.dgt()).arg("digest").arg(home.data())).ok();
+    assert_eq!(home.dgt(["digest", home.data().to_str().unwrap()]).ok(), printed);
+
+    let start = || Start::under(&home, &["env".into(), "DGT_STORE_FILE_MIB=1".into()]).serve();
+    start().stop();
+    home.digests()[..3].iter().for_each(|digest| assert_says(&printed, digest));
+    let node = start();
+    node.client().commit(&batch(&["new"]));
+    node.stop();
+    assert_eq!(pairs::count(&home), 2);
+    assert_says(
+        &Start::under(&home, &released::FIRST.instead()).refusal(),
+        "block-01.lmdb: format version 6",
+    );
+    on_folder(&home, "verify").ok();
+
+    on_folder(&home, &format!("rollback --to-height {} --to-block {}", head.height, head.id)).ok();
+    assert_eq!(Start::under(&home, &released::FIRST.instead()).serve().client().head(), head);
+}
+
+#[test]
+fn nodes_with_different_files_agree_on_duplicates_digests_and_exports() {
+    let mut network = Testnet::create(1, 2);
+    pairs::close_at_every_mib(network.home(0));
+    network.start_all();
+    network.commit(0, &batch(&["once"]));
+    network.commit(0, &filling("first"));
+    // Index records lag by up to 63 blocks, so add enough blocks for the first transaction to be indexed.
+    (0..64).for_each(|number| network.client(0).commit(&batch(&[&number.to_string()])));
+    network.commit(0, &filling("second"));
+    network.commit(0, &batch(&["last"]));
+    let filter = network.home(0).file("block-02.filter");
+    wait("the filter is stored", || filter.metadata().map_err(|error| error.to_string()));
+    network.stop_all();
+    network.start_all();
+    network.wait_ready();
+    for index in 0..2 {
+        let outcome = network.client(index).decide(&batch(&["once", &network.name(index)]));
+        let message =
+            "The transaction is committed already, in another batch or under another signature".to_owned();
+        let transaction = batch(&["once"]).transactions.remove(0).header_signature;
+        assert_eq!(outcome, Outcome::Invalid { transaction, message });
+    }
+    let head = network.wait_same_head();
+    let replica = Layout::PairPerMib.new_home();
+    let follow = Start::new(&replica).arg("--network").arg(network.path().join("network.toml"));
+    let node = follow.arg("--follow").arg(network.client(0).url()).serve();
+    wait("the replica catches up", || (node.client().head() == head).then_some(()).ok_or_else(String::new));
+    node.stop();
+    network.stop_all();
+
+    let numbered = network.home(0);
+    let single = network.home(1);
+    assert_eq!([numbered, single].map(pairs::count), [3, 1]);
+    assert!(pairs::count(&replica) > 1);
+    let digests = single.digests();
+    for home in [numbered, single, &replica] {
+        assert_eq!(home.digests()[..3], digests[..3]);
+        assert_eq!(
+            in_data_folder(home, &recipe("Comparing")),
+            format!("{}  -\n{}  -\n", digests[0], digests[2])
+        );
+    }
+    assert!(on_folder(numbered, "export blocks").ok() == on_folder(single, "export blocks").ok());
+    on_folder(&replica, "verify").ok();
+}
+
+#[test]
+fn a_closed_file_is_dumped_and_moved_under_load() {
+    tests::tools::require("mdb_dump");
+    let home = Layout::PairPerMib.new_home();
+    let node = home.start();
+    let early = filling("early");
+    let client = node.client();
+    client.commit(&early);
+    client.commit(&batch(&["next pair"]));
+    // /dev/shm stands in for a second disk, because it is a separate file system.
+    let disk = tempfile::tempdir_in("/dev/shm").unwrap();
+    let dump = std::thread::scope(|scope| {
+        let operator = scope.spawn(|| {
+            let dump = lmdb::dump(&home.file(BLOCK));
+            assert!(home.dgt(["dump", home.file(BLOCK).to_str().unwrap()]).ok() == dump);
+            assert_says(
+                &home.dgt(["dump", home.file("merkle-01.lmdb").to_str().unwrap()]).failed(1),
+                "is held",
+            );
+            in_data_folder(&home, &recipe("Moving").replace("/mnt/archive", disk.path().to_str().unwrap()));
+            dump
+        });
+        (0..)
+            .take_while(|_| !operator.is_finished())
+            .for_each(|number: u32| client.commit(&batch(&[&number.to_string()])));
+        operator.join().unwrap()
+    });
+    assert_says(&dump, &early.header_signature);
+    assert!(home.file(BLOCK).is_symlink());
+    node.stop();
+
+    let node = home.start();
+    node.client().get(&format!("/receipts?id={}", early.transactions[0].header_signature));
+    node.client().commit(&batch(&["moved"]));
+    assert_eq!(
+        std::fs::read_dir(disk.path()).unwrap().count(),
+        2,
+        "the node must not create files on the other disk"
+    );
+    assert!(lmdb::dump(&home.file(BLOCK)) == dump);
+    node.stop();
+    assert_says(&on_folder(&home, "verify").ok(), "clean");
+
+    drop(disk);
+    let digest = home.dgt(["digest", home.data().to_str().unwrap()]).failed(1);
+    for text in
+        [home.refusal(), digest, on_folder(&home, "verify").failed(1), on_folder(&home, "doctor").stdout]
+    {
+        assert_says(&text, "block-01.lmdb is missing; it holds the heights from 0 to 1");
+    }
+}
+
+#[test]
+fn a_generated_chain_is_valid_and_a_node_continues_it() {
+    let home = Home::new();
+    let spill = tempfile::tempdir().unwrap();
+    let sample = long_chain::generate(&home, 3, 3, Some(spill.path())).unwrap();
+    assert!(home.file(lmdb::RECEIPTS).is_symlink());
+    assert_eq!(pairs::count(&home), 3);
+    assert_says(&on_folder(&home, "verify").ok(), "executed again yes");
+    let node = home.start();
+    node.client().get(&format!("/receipts?id={}", sample[0]));
+    node.client().commit(&batch(&["more"]));
+    let status = node.client().get("/status");
+    node.stop();
+    let network_id = status["data"]["node"]["network_id"].as_str().unwrap().parse().unwrap();
+    let block = Reader::of_stopped(&home.data(), network_id).unwrap().block(4).unwrap().unwrap();
+    assert_eq!(block.batches().cloned().flat_map(Batch::verify).count(), 10, "all signatures must be valid");
+    on_folder(&home, "verify --quick").ok();
+}
+
+#[test]
+fn the_doctor_warns_before_the_numbers_run_out() {
+    let home = Home::new();
+    home.start().stop();
+    for (number, warns) in [(225, false), (226, true)] {
+        std::fs::copy(home.file(BLOCK), home.file(&format!("block-{number}.lmdb"))).unwrap();
+        assert_eq!(
+            on_folder(&home, "doctor").stdout.contains("of 256 possible file pairs"),
+            warns,
+            "{number}"
+        );
+    }
+}

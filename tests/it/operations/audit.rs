@@ -1,0 +1,87 @@
+//! Tests of the audit log.
+
+use ledger_types::signature::Curve;
+use serde_json::json;
+use tests::load::{key, set};
+use tests::node::{Home, Start};
+use txfamilies::sign_batch;
+
+use crate::operations::common::{Site, agent, assert_says, names, set_in};
+
+#[test]
+fn refused_attempts_are_logged_whatever_the_filter_and_tokens_never() {
+    let site = Site::start();
+    let [view, backup, admin] =
+        [site.add("monitor", "view"), site.add("cron", "backup"), site.add("root", "admin")];
+    site.dgt(&admin, "log off").ok();
+    assert_says(&site.dgt(&view, "backup create set").failed(1), "requires the role backup");
+    assert_says(&site.dgt(&backup, "log debug").failed(1), "requires the role admin");
+    assert_eq!(site.dgt(&view, "log").ok(), "off\n");
+    assert!(!set_in(&site.home, "set").exists());
+    site.dgt(&admin, "operator add new --role view").ok();
+    site.send(&format!("GET /log?token={admin}"), &[("Authorization", "Bearer dgt_mistyped")], "");
+
+    site.audited(&json!({"category": "ADMIN", "operator": "monitor", "method": "POST", "path": "/backups", "status": 403}));
+    site.audited(
+        &json!({"category": "ADMIN", "operator": "cron", "method": "PUT", "path": "/log", "status": 403}),
+    );
+    site.audited(&json!({"operator": "root", "detail": "off", "status": 200}));
+    site.audited(&json!({"operator": "root", "detail": "new, role view"}));
+    let line = site.audited(&json!({"category": "CONNECT", "node": "c1-1", "operator": null, "status": 401}));
+    assert!(line["address"].as_str().unwrap().starts_with("127.0.0.1:") && line["ms"].is_u64(), "{line}");
+    assert!(line["time"].as_str().unwrap().ends_with('Z'), "{line}");
+    assert!(!site.audit_text().contains("dgt_"), "{}", site.audit_text());
+}
+
+#[test]
+fn the_filter_selects_the_categories_of_the_rest_interface() {
+    let site = Site::start();
+    let client = site.node.client();
+    let alice = key(Curve::Ed25519, "alice");
+    client.commit(&sign_batch(&key(Curve::Ed25519, "bob"), &[set("unlogged", 1)]));
+    site.dgt("", "log info,audit::write=debug").ok();
+    client.commit(&sign_batch(&alice, &[set("logged", 1)]));
+    site.dgt("", "log info,audit=debug").ok();
+    for path in ["/healthz", "/subscriptions", "/blocks?limit=1"] {
+        client.try_get(path).unwrap();
+    }
+    site.audited(&json!({"category": "WRITE", "keys": [alice.public_key().to_string()], "status": 202}));
+    site.audited(&json!({"category": "CONNECT", "path": "/subscriptions"}));
+    site.audited(&json!({"category": "QUERY", "path": "/blocks"}));
+    assert_eq!(site.audit_text().lines().count(), 5, "{}", site.audit_text());
+}
+
+#[test]
+fn a_query_is_logged_with_its_text_but_not_its_parameters() {
+    let site = Site::start_in(Home::new(), &["log.level=audit::query=debug"]);
+    let sql = "SELECT ?\nAS \"name\"";
+    let request =
+        agent().post(format!("{}/query", site.node.client().url())).content_type("application/json");
+    let status = request.send(json!({"sql": sql, "parameters": ["private"]}).to_string()).unwrap().status();
+    site.audited(&json!({"category": "QUERY", "sql": sql, "status": status.as_u16()}));
+    assert!(!site.audit_text().contains("private"), "{}", site.audit_text());
+}
+
+#[test]
+fn thirty_daily_files_are_kept() {
+    let home = Home::new();
+    let folder = home.path().join("audit");
+    std::fs::create_dir_all(&folder).unwrap();
+    for name in (1980..2020).map(|year| format!("audit.{year}-01-01.jsonl")).chain(["notes".to_owned()]) {
+        std::fs::write(folder.join(name), "").unwrap();
+    }
+    assert_says(&Start::new(&home).arg("--set=log.audit=audit/notes").refusal(), "log.audit: cannot write");
+    let _site = Site::start_in(home, &[]);
+    let left = names(&folder);
+    assert_eq!((left.len(), left[30].as_str()), (31, "notes"), "{left:?}");
+}
+
+#[test]
+fn without_a_folder_the_lines_go_to_standard_error() {
+    let site = Site::start_in(Home::new(), &["log.audit="]);
+    site.dgt("", "log off").ok();
+    site.dgt("", "log").ok();
+    let log = site.node.stop();
+    assert_says(&log, r#""detail":"off""#);
+    assert_eq!(log.matches(r#""target":"audit""#).count(), 2, "{log}");
+}

@@ -1,0 +1,183 @@
+//! Tests for backing up running nodes, making incremental backup sets, and deleting sets.
+
+use std::fs;
+use std::io::Write as _;
+use std::process::Command;
+
+use serde_json::json;
+use tests::binary::run;
+use tests::crowd::Crowd;
+use tests::faults::mount::Mount;
+use tests::node::{Home, Start};
+use tests::random::Random;
+use tests::testnet::{Testnet, free_ports, wait};
+use tests::{lmdb, stopped};
+
+use crate::operations::common::{Site, assert_says, elsewhere, names, on_folder, restore, set_in};
+
+const LOST_VOTES: &str = "older than this node's last votes";
+
+#[test]
+fn backups_made_under_load_verify_elsewhere_and_bring_a_validator_back() {
+    let mut network = Testnet::create(1, 4);
+    let admin = format!("127.0.0.1:{}", free_ports(1));
+    network.start_with(0, &["--admin", &admin]);
+    (1..4).for_each(|index| network.start_node(index));
+    network.wait_ready();
+    let crowd = Crowd::of(&network);
+    let advance = || network.wait_height(0, network.client(0).head().height + 3);
+    crowd.submit_during(&mut Random::new(1), || {
+        for words in ["full", "later --since full"] {
+            advance();
+            network.home(0).dgt(format!("backup create {words} --url {admin}").split(' ')).ok();
+        }
+        advance();
+    });
+    for name in ["full", "later"] {
+        let other = elsewhere(network.home(0));
+        restore(&set_in(network.home(0), name), &other).ok();
+        assert_says(&on_folder(&other, "verify").ok(), ": clean");
+
+        network.stop(0);
+        assert_says(&restore(&set_in(network.home(0), name), network.home(0)).ok(), LOST_VOTES);
+        network.start_node(0);
+        network.wait_ready();
+        network.commit_until_all_vote(name);
+    }
+    network.wait_same_head();
+    assert!(crowd.check().committed > 0);
+    network.stop_all();
+    network.check_same_files();
+    network.check_votes();
+}
+
+#[test]
+fn a_node_notices_its_lost_votes_even_if_the_stock_tools_load_the_set() {
+    tests::tools::require("mdb_dump");
+    let site = Site::start();
+    stopped::fill(&site.node, "");
+    site.dgt("", "backup create set").ok();
+    site.node.stop();
+    let home = site.home;
+    let digests = home.digests();
+    let set = set_in(&home, "set");
+    assert_eq!(names(&set).len(), 5, "the set must contain four dumps and the manifest");
+    for name in lmdb::FILES {
+        lmdb::load(&fs::read_to_string(set.join(format!("{name}.dump"))).unwrap(), &home.file(name));
+    }
+    assert_eq!(home.digests()[..3], digests[..3]);
+    assert_says(&home.start().client().try_get("/readyz").unwrap().text, LOST_VOTES);
+}
+
+#[test]
+fn an_incremental_set_crosses_an_epoch_and_outlives_its_base() {
+    let site = Site::start();
+    site.dgt("", "backup create full").ok();
+    assert_says(&site.dgt("", "backup create same --since full").ok(), " 0 written");
+    stopped::fill(&site.node, "a");
+    on_folder(&site.home, &format!("rotate --url {}", site.node.client().url())).ok();
+    wait("the next epoch", || match &site.node.client().get("/status")["data"]["node"] {
+        node if node["epoch"] == "1" && node["duty"] == "votes" => Ok(()),
+        node => Err(node.to_string()),
+    });
+    stopped::fill(&site.node, "b");
+    site.dgt("", "backup create live --since same --keep 1").ok();
+    stopped::fill(&site.node, "c");
+    site.node.stop();
+    let home = site.home;
+    on_folder(&home, "backup create cold --since c1/dgt1/backup/live").ok();
+    home.dgt(["backup", "delete", "c1/dgt1/backup/live"]).ok();
+    assert!(names(&set_in(&home, "")).is_empty());
+
+    let set = home.scratch("cold");
+    let digests = home.digests();
+    assert_says(&restore(&set, &Home::new()).failed(1), "network.toml");
+    lmdb::FILES.iter().for_each(|name| fs::remove_file(home.file(name)).unwrap());
+    fs::write(home.file("query.sqlite"), "left over").unwrap();
+    on_folder(&home, "backup restore cold").ok();
+    assert_eq!(home.digests()[..3], digests[..3]);
+    let node = Start::new(&home).arg("--trust-vote-store").serve();
+    stopped::fill(&node, "d");
+    node.stop();
+
+    fs::write(set.join("000000000001.run"), "damaged").unwrap();
+    for refused in [restore(&set, &home), on_folder(&home, "backup create next --since cold")] {
+        assert_says(&refused.failed(1), "000000000001.run: does not match the manifest");
+    }
+}
+
+#[test]
+fn keep_deletes_only_the_oldest_sets_of_the_same_network() {
+    let site = Site::start();
+    let path = |name| set_in(&site.home, name);
+    on_folder(&stopped::node().0, &format!("backup create {}", path("foreign").display())).ok();
+    for name in ["z", "y", "x"] {
+        site.dgt("", &format!("backup create {name}")).ok();
+    }
+    std::os::unix::fs::symlink("x", path("latest")).unwrap();
+    fs::write(path("y/notes"), "").unwrap();
+    assert_says(&site.dgt("", "backup create x --keep 1").failed(1), "already exists");
+    assert_says(&site.dgt("", "backup create w --since foreign --keep 1").failed(1), "belongs to network");
+    assert_eq!(site.dgt("", "backup create w --keep 2").ok().matches(": deleted").count(), 2);
+    assert_eq!(names(&path("")), ["foreign", "latest", "w", "x", "y"]);
+    assert_eq!(names(&path("y")), ["notes"]);
+    assert_says(&site.dgt("", "backup delete y").failed(1), "not a backup set");
+    site.audited(&json!({"detail": "w, keep 2, deleted z, deleted y"}));
+    assert_says(&site.dgt("", "backup delete latest").failed(1), "is a symbolic link");
+    let list = site.dgt("", "backup list").ok();
+    assert!(
+        list.lines().filter_map(|line| line.rsplit(' ').next()).eq(["SET", "foreign", "x", "w"]),
+        "{list}"
+    );
+}
+
+#[test]
+fn keep_spares_sets_with_more_blocks_and_does_not_count_incomplete_ones() {
+    let site = Site::start();
+    site.dgt("", "backup create intact").ok();
+    site.dgt("", "backup create broken").ok();
+    stopped::fill(&site.node, "");
+    site.dgt("", "backup create ahead").ok();
+    site.node.stop();
+    let home = site.home;
+    fs::remove_file(set_in(&home, "broken/block-01.lmdb.dump")).unwrap();
+    restore(&set_in(&home, "intact"), &home).ok();
+    on_folder(&home, "backup create c1/dgt1/backup/new --keep 2").ok();
+    assert_eq!(names(&set_in(&home, "")), ["ahead", "broken", "intact", "new"]);
+}
+
+#[test]
+fn one_backup_runs_at_a_time_and_ends_when_its_client_disconnects() {
+    let site = Site::start();
+    site.dgt("", "backup create base").ok();
+    // Replacing the base set's manifest with a named pipe blocks the next backup until this test writes to the pipe.
+    let manifest = set_in(&site.home, "base/manifest.json");
+    fs::rename(&manifest, site.home.scratch("manifest")).unwrap();
+    run(Command::new("mkfifo").arg(&manifest)).ok();
+    let mut client = site.command("", "backup create slow --since base").spawn().unwrap();
+    let mut pipe = fs::File::create(&manifest).unwrap();
+    fs::rename(site.home.scratch("manifest"), &manifest).unwrap();
+    for words in ["backup create other", "backup delete base"] {
+        assert_says(&site.dgt("", words).failed(1), "another backup is being created");
+    }
+    stopped::fill(&site.node, "");
+    client.kill().unwrap();
+    client.wait().unwrap();
+    site.audited(&json!({"detail": "slow, since base", "status": null}));
+    pipe.write_all(&fs::read(&manifest).unwrap()).unwrap();
+    drop(pipe);
+    assert_says(&site.node.stop(), "the backup was aborted");
+    assert_eq!(names(&set_in(&site.home, "")), ["base"]);
+}
+
+#[test]
+fn a_backup_does_not_fill_the_disk_of_its_node() {
+    let home = Home::new();
+    let disk = Mount::small_disk(&home.path());
+    let site = Site::start_in(home, &[]);
+    assert_says(&site.dgt("", "backup create set").failed(1), "free on the node's disk");
+    assert!(names(&set_in(&site.home, "")).is_empty());
+    stopped::fill(&site.node, "");
+    site.node.stop();
+    drop(disk);
+}

@@ -1,0 +1,109 @@
+//! Archives, and replicas that follow them.
+
+use std::process::{Command, Stdio};
+
+use tests::binary::run;
+use tests::node::{Home, Node};
+use tests::stopped;
+
+use crate::replicas::common::{assert_equal, batch, follow, wait_for_words, wait_same_head};
+
+/// Builds the command that archives a node's chain into the scratch folder `fifo`.
+fn archive(home: &Home, node: &Node) -> Command {
+    let mut command = home.command();
+    command.args(["archive", "fifo", "--from", node.client().url(), "--home"]).arg(home.path());
+    command
+}
+
+fn follow_archive(replica: &Home, home: &Home) -> Node {
+    follow(replica, home, home.scratch("fifo").to_str().unwrap()).serve()
+}
+
+#[test]
+fn a_truncated_and_a_missing_file_are_named_and_waited_for() {
+    let [home, replica_home] = std::array::from_fn(|_| Home::new());
+    let node = home.start();
+    let names = ["a", "b", "c", "d"].map(|prefix| {
+        let first = node.client().head().height + 1;
+        stopped::fill(&node, prefix);
+        run(&mut archive(&home, &node)).ok();
+        format!("{first:012}.run")
+    });
+    let [_, truncated, missing, _] = names.each_ref().map(|name| home.scratch("fifo").join(name));
+    let whole = std::fs::read(&truncated).unwrap();
+    std::fs::write(&truncated, &whole[..whole.len() / 2]).unwrap();
+    std::fs::rename(&missing, home.scratch("away")).unwrap();
+
+    let replica = follow_archive(&replica_home, &home);
+    let problems = format!("{}: truncated in the middle of a run; {} is missing", names[1], names[2]);
+    wait_for_words(replica.client(), "/status", &problems);
+    assert_eq!(format!("{:012}.run", replica.client().head().height + 1), names[1]);
+    let refusal = replica.client().try_submit(&[batch("nowhere to go")]).unwrap();
+    assert_eq!((refusal.status, refusal.json()["error"]["code"].as_u64()), (503, Some(108)));
+
+    std::fs::rename(home.scratch("away"), &missing).unwrap();
+    std::fs::write(&truncated, whole).unwrap();
+    wait_same_head(replica.client(), node.client());
+    assert_eq!(replica.stop().matches(&problems).count(), 1, "the problems must be logged once");
+    let mut again = archive(&home, &node);
+    node.stop();
+    assert!(run(&mut again).failed(1).contains("all sources failed"));
+    assert_equal(&replica_home, &home);
+}
+
+#[test]
+fn a_running_archive_feeds_a_replica_and_continues_after_a_kill() {
+    let [home, replica_home] = std::array::from_fn(|_| Home::new());
+    let node = home.start();
+    let replica = follow_archive(&replica_home, &home);
+    for every in ["1s", "1h", "10ms"] {
+        let mut running =
+            archive(&home, &node).args(["--every", every]).stdout(Stdio::null()).spawn().unwrap();
+        stopped::fill(&node, every);
+        // Skip these checks for `--every 1h`: in that case the archiver is killed before it finishes its file.
+        if every != "1h" {
+            wait_same_head(replica.client(), node.client());
+            assert!(run(&mut archive(&home, &node)).failed(1).contains("archive.lock"));
+        }
+        running.kill().unwrap();
+        running.wait().unwrap();
+    }
+    replica.stop();
+    node.stop();
+    assert_equal(&replica_home, &home);
+}
+
+#[test]
+fn archives_and_replicas_continue_after_a_rollback() {
+    let [home, old_home, new_home, far_home] = std::array::from_fn(|_| Home::new());
+    let node = home.start();
+    stopped::fill(&node, "kept");
+    let agreed = node.client().head();
+    stopped::fill(&node, "undone");
+    run(&mut archive(&home, &node)).ok();
+    let old = follow_archive(&old_home, &home);
+    wait_same_head(old.client(), node.client());
+    node.stop();
+    let height = agreed.height.to_string();
+    let rollback = ["rollback", "--home=c1/dgt1", "--to-height", &height, "--to-block", &agreed.id];
+    home.dgt(rollback).ok();
+    let node = home.start();
+    node.client().commit(&batch("after"));
+    let written = run(&mut archive(&home, &node)).ok();
+    assert!(written.contains(&format!("{:012}-1.run", agreed.height + 1)), "{written}");
+
+    wait_for_words(old.client(), "/status", "follows a rollback");
+    old.stop();
+    old_home.dgt(rollback).ok();
+    let old = follow_archive(&old_home, &home);
+    let new = follow_archive(&new_home, &home);
+    let far = follow(&far_home, &home, new.client().url()).serve();
+    for replica in [old, far, new] {
+        wait_same_head(replica.client(), node.client());
+        replica.stop();
+    }
+    node.stop();
+    for replica in [old_home, new_home, far_home] {
+        assert_equal(&replica, &home);
+    }
+}

@@ -1,0 +1,7 @@
+//! Tests that run replicas and archives as real processes.
+
+mod common;
+mod faults;
+mod files;
+mod recipes;
+mod serving;

@@ -1,0 +1,143 @@
+//! How a replica behaves towards clients and operators.
+
+use rustix::process::Signal;
+use tests::client::Outcome;
+use tests::node::{Home, Start};
+use tests::testnet::Testnet;
+use tests::{released, stopped};
+
+use crate::replicas::common::{assert_equal, batch, follow, wait_for_words, wait_ready, wait_same_head};
+
+#[test]
+fn a_request_for_a_run_waits_for_its_block() {
+    let home = Home::new();
+    let node = home.start();
+    let client = node.client();
+    for (height, status) in [("1", 204), ("1?wait=1", 204), ("18446744073709551615", 204), ("-1", 400)] {
+        assert_eq!(client.try_get(&format!("/runs/{height}")).unwrap().status, status, "{height}");
+    }
+    std::thread::scope(|scope| {
+        let agent: ureq::Agent = ureq::Agent::config_builder().proxy(None).build().into();
+        let waiting =
+            scope.spawn(move || agent.get(format!("{}/runs/3?wait=100", client.url())).call().unwrap());
+        ["a", "b", "c"].into_iter().for_each(|name| client.commit(&batch(name)));
+        let answer = waiting.join().unwrap();
+        assert_eq!(answer.status(), 200);
+        assert_eq!(answer.headers()["dgt-head"], client.head().id);
+    });
+}
+
+#[test]
+fn a_replica_of_a_replica_serves_reads_and_forwards_writes() {
+    let [home, near_home, far_home] = std::array::from_fn(|_| Home::new());
+    let node = home.start();
+    // Commit more blocks than fit into one run.
+    (0..8).for_each(|round| stopped::fill(&node, &format!("{round}.")));
+    let near = follow(&near_home, &home, node.client().url()).serve();
+    let far = follow(&far_home, &home, near.client().url()).serve();
+    let client = far.client();
+    wait_same_head(client, node.client());
+    wait_ready(client);
+    let status = &client.get("/status")["data"]["node"];
+    assert_eq!([&status["role"], &status["duty"]], ["observer", "follows"]);
+    assert!(client.get("/votes?height=1")["data"][0].is_object(), "old blocks must have certificates");
+    let metrics = client.try_get("/metrics").unwrap().text;
+    assert!(
+        metrics.contains("\ndgt_behind_seconds ") && !metrics.contains("\ndgt_quorum_heard "),
+        "{metrics}"
+    );
+
+    for number in 0..20 {
+        let batch = batch(&format!("forwarded {number}"));
+        client.submit(std::slice::from_ref(&batch));
+        let at_once = client.try_outcomes(std::slice::from_ref(&batch.header_signature), 0).unwrap();
+        assert_ne!(at_once, [Outcome::Unknown]);
+        assert_eq!(client.outcome(&batch.header_signature), Outcome::Committed);
+    }
+    assert!(matches!(client.decide(&batch("a name that is too long for intkey")), Outcome::Invalid { .. }));
+    let mut forged = [batch("valid"), batch("forged")];
+    forged[1].header_signature = batch("other").header_signature;
+    let refusal = client.try_submit(&forged).unwrap();
+    assert_eq!(refusal.status, 400);
+    assert_eq!(refusal, node.client().try_submit(&forged).unwrap());
+
+    let api = client.url().replace("http://", "--api=");
+    let sources = format!("--follow={}", near.client().url());
+    let doctor = || far_home.dgt(["doctor", "--home=c1/dgt1", "--admin=127.0.0.1:0", &api, &sources]).ok();
+    doctor();
+    let mut healthcheck = far_home.command();
+    healthcheck
+        .args(["healthcheck", "--home=c1/dgt1"])
+        .env("DGT_ADMIN_ADDRESS", node.client().url().replace("http://", ""));
+    assert!(tests::binary::run(&mut healthcheck).failed(1).contains("belongs to another process"));
+    [far, near, node].into_iter().for_each(|node| _ = node.stop());
+    assert!(!doctor().contains("will not vote"));
+    assert_equal(&near_home, &home);
+    assert_equal(&far_home, &home);
+}
+
+#[test]
+fn replicas_that_are_cut_off_are_not_ready_but_those_of_an_idle_network_are() {
+    let [home, near_home, far_home] = std::array::from_fn(|_| Home::new());
+    let node = home.start();
+    let near = follow(&near_home, &home, node.client().url()).serve();
+    let far = follow(&far_home, &home, near.client().url()).serve();
+    wait_ready(far.client());
+    node.signal(Signal::STOP);
+    for (replica, cause) in [(&near, node.client().url()), (&far, "its sources are behind too")] {
+        let reason = wait_for_words(replica.client(), "/readyz", "more than 30 s behind");
+        assert!(reason.contains(cause), "{reason}");
+        assert_eq!(replica.client().try_get("/readyz").unwrap().status, 503);
+        assert_eq!(replica.client().try_submit(&[batch("late")]).unwrap().status, 503);
+    }
+    node.signal(Signal::CONT);
+    wait_ready(far.client());
+    assert_eq!(far.client().head().height, 0, "the replica must become ready without a new block");
+}
+
+#[test]
+fn useless_sources_are_named_and_the_next_one_is_asked() {
+    let [home, old_home, foreign_home, replica_home] = std::array::from_fn(|_| Home::new());
+    let old = Start::under(&old_home, &released::FIRST.instead()).serve();
+    let foreign = foreign_home.start();
+    foreign.client().commit(&batch("foreign"));
+    let node = home.start();
+    node.client().commit(&batch("first"));
+    let sources = [old.client().url(), foreign.client().url(), "nowhere", node.client().url()];
+    let replica = follow(&replica_home, &home, &sources.join(",")).serve();
+    wait_same_head(replica.client(), node.client());
+    let status = replica_home.dgt(["status", "--url", replica.client().url()]).ok();
+    for (source, trouble) in
+        sources.iter().zip(["it has no /runs", "another history", "cannot read the folder"])
+    {
+        assert!(status.contains(&format!("{source}: {trouble}")), "{status}");
+    }
+    replica.client().commit(&batch("second"));
+    assert_eq!([&old, &foreign, &node].map(|node| node.client().head().height), [0, 1, 2]);
+}
+
+#[test]
+fn a_replica_without_a_network_file_creates_nothing() {
+    let home = Home::new();
+    let refusal = Start::new(&home).arg("--follow=fifo").refusal();
+    assert!(refusal.contains("--network FILE") && !home.path().exists(), "{refusal}");
+}
+
+#[test]
+fn a_promoted_replica_knows_that_it_lacks_votes_even_without_the_flag() {
+    let mut network = Testnet::start(1, 2);
+    network.commit(0, &batch("first"));
+    let home = Home::new();
+    let replica = follow(&home, network.home(0), network.client(0).url()).serve();
+    wait_same_head(replica.client(), network.client(0));
+    replica.stop();
+    network.stop_all();
+    tests::node::copy_files(&home.data(), &network.home(1).data());
+    std::fs::remove_file(network.home(1).path().join("keys/vote-generation")).unwrap();
+    network.start_node(1);
+    assert_eq!(network.status(1)["duty"], "forgot");
+    network.stop(1);
+    network.start_with(1, &["--trust-vote-store"]);
+    network.start_node(0);
+    network.commit(1, &batch("needs both votes"));
+}

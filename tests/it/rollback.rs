@@ -1,0 +1,338 @@
+//! Tests `dgt rollback` on whole networks of real nodes. Also tests moving and copying a network, and the advice that
+//! nodes give when too many of them were restored from backups.
+//!
+//! `DGT_ROLLBACK_KILLS` sets how many times the kill tests interrupt `dgt rollback` (default 6). Set `DGT_SEED` to
+//! reproduce the timing of the kills.
+
+use std::ffi::OsString;
+use std::process::Stdio;
+use std::time::{Duration, Instant};
+
+use ledger_types::proto::client as proto;
+use ledger_types::signature::Curve;
+use ledger_types::{Lineage, Rollback};
+use serde_json::Value;
+use tests::binary::Ran;
+use tests::client::{Client, HeadBlock};
+use tests::load::{key, set};
+use tests::node::{Home, Start, copy_files};
+use tests::pairs::{self, Layout};
+use tests::random::Random;
+use tests::testnet::Testnet;
+use txfamilies::sign_batch;
+
+fn batch(name: &str) -> proto::Batch {
+    sign_batch(&key(Curve::Ed25519, "alice"), &[set(name, 1)])
+}
+
+/// The id of the block at this height.
+fn block_at(client: &Client, height: u64) -> String {
+    let blocks = client.get("/blocks?limit=1000");
+    let blocks = blocks["data"].as_array().unwrap();
+    let number = height.to_string();
+    let is_at = |block: &&Value| block["header"]["block_num"] == number.as_str();
+    let block = blocks.iter().find(is_at).unwrap_or_else(|| panic!("no block {height}"));
+    block["header_signature"].as_str().unwrap().to_owned()
+}
+
+fn arguments(home: &Home, height: u64, block: &str) -> Vec<OsString> {
+    let height = height.to_string();
+    let words = ["rollback", "--to-height", &height, "--to-block", block, "--home"].map(OsString::from);
+    words.into_iter().chain([home.path().into()]).collect()
+}
+
+fn roll_back(home: &Home, height: u64, block: &str) -> Ran {
+    home.dgt(arguments(home, height, block))
+}
+
+/// Returns the value that follows `label` in a command's output. The label must start a line and be followed by at
+/// least two spaces.
+fn shown(text: &str, label: &str) -> String {
+    let mut found = text.lines().filter_map(|line| line.strip_prefix(label)?.strip_prefix("  "));
+    found.next().unwrap_or_else(|| panic!("no {label} in {text}")).trim().to_owned()
+}
+
+/// Rolls back stopped nodes, checks that they all get the same network id, and returns that id.
+fn roll_all_back(network: &Testnet, nodes: impl IntoIterator<Item = usize>, to: (u64, &str)) -> String {
+    let roll = |index| shown(&roll_back(network.home(index), to.0, to.1).ok(), "network");
+    let networks: Vec<String> = nodes.into_iter().map(roll).collect();
+    assert!(networks.windows(2).all(|pair| pair[0] == pair[1]), "{networks:?}");
+    networks[0].clone()
+}
+
+fn empty(home: &Home) {
+    std::fs::remove_dir_all(home.data()).unwrap();
+    std::fs::create_dir(home.data()).unwrap();
+}
+
+/// Stops a network and checks its files.
+fn check_stopped(network: &mut Testnet) {
+    network.wait_same_head();
+    network.stop_all();
+    network.check_same_files();
+    network.check_votes();
+    (0..network.len()).for_each(|index| network.check_chain(index));
+}
+
+#[test]
+fn rolled_back_nodes_continue_and_exclude_those_that_were_not() {
+    let mut network = Testnet::start(1, 4);
+    for number in 0..6 {
+        network.commit(number % 4, &batch(&format!("early {number}")));
+    }
+    let head = network.wait_same_head();
+    let first = network.status(0)["network_id"].clone();
+    let low = 2;
+    let high = head.height - 2;
+    let [low_block, high_block] = [low, high].map(|height| block_at(network.client(0), height));
+    let refused = roll_back(network.home(0), high, &high_block).failed(1);
+    assert!(refused.contains("is held by process") && refused.contains("node.lock"), "{refused}");
+    network.stop_all();
+
+    // A refused command or a dry run changes nothing.
+    let before = network.home(0).digests();
+    let refused = roll_back(network.home(0), head.height + 1, &high_block).failed(1);
+    assert!(refused.contains(&format!("newest block is {}", head.height)), "{refused}");
+    let refused = roll_back(network.home(0), high, &low_block).failed(1);
+    assert!(refused.contains(&high_block) && refused.contains(&low_block), "{refused}");
+    let mut tried = arguments(network.home(0), high, &high_block);
+    tried.push("--dry-run".into());
+    let tried = network.home(0).dgt(tried).ok();
+    assert!(tried.contains("would roll back") && shown(&tried, "undone").starts_with("2 blocks"), "{tried}");
+    assert_eq!((network.home(0).digests(), network.lineage(0).rollbacks().len()), (before, 0));
+
+    // Roll back three nodes, which is enough for a quorum. The fourth is not rolled back, so its peers refuse its
+    // connections.
+    let second = roll_all_back(&network, 0..3, (high, &high_block));
+    assert_eq!(second, shown(&tried, "network"));
+    assert_ne!(first, *second);
+    network.start_all();
+    (0..3).for_each(|index| network.wait_node_ready(index));
+    assert_eq!(network.status(0)["network_id"], *second);
+    let after = batch("after the first");
+    network.client(0).commit(&after);
+    assert!(network.client(0).head().height > high);
+    let is_up = |seen_by: usize, other: usize| {
+        let links = network.status(seen_by)["links"].as_array().unwrap().clone();
+        let of_other = |link: &&Value| link["validator"] == network.name(other);
+        links.iter().find(of_other).unwrap_or_else(|| panic!("no link in {links:?}"))["is_up"].clone()
+    };
+    assert_eq!((is_up(0, 1), is_up(0, 3), is_up(3, 0)), (true.into(), false.into(), false.into()));
+    let check_reason = |seen_by: usize, other: usize| {
+        network.wait("the reason for the missing link is shown", || {
+            let links = network.status(seen_by)["links"].clone();
+            let of_other = |link: &&Value| link["validator"] == network.name(other);
+            let why = links.as_array().unwrap().iter().find(of_other).unwrap()["trouble"].to_string();
+            if why.contains("dgt rollback") { Ok(()) } else { Err(why) }
+        });
+    };
+    check_reason(0, 3);
+    check_reason(3, 0);
+    let outside = network.client(3).try_get("/readyz").unwrap();
+    assert!(outside.status == 503 && outside.text.contains("1 of 4"), "{outside:?}");
+    assert_eq!(network.client(3).head(), head, "the excluded node must keep its chain");
+
+    // Roll back the fourth node too. Then wipe another node, which must sync the blocks from both before and after the
+    // rollback.
+    network.stop(3);
+    assert_eq!(roll_all_back(&network, [3], (high, &high_block)), second);
+    network.start_node(3);
+    network.wait_committed(&[after.header_signature]);
+    network.stop(1);
+    empty(network.home(1));
+    network.start_node(1);
+    network.commit_until_all_vote("after the first");
+    check_stopped(&mut network);
+
+    // Roll back again, to a lower block. Repeating the command changes nothing.
+    let third = roll_all_back(&network, 0..4, (low, &low_block));
+    assert_eq!(roll_all_back(&network, 0..4, (low, &low_block)), third);
+    let rollbacks = [(high, high_block), (low, low_block)];
+    let rollbacks = rollbacks.map(|(height, block)| Rollback { height, block: block.parse().unwrap() });
+    let lineage = Lineage::new(first.as_str().unwrap().parse().unwrap(), rollbacks);
+    assert_eq!((network.lineage(2), lineage.current().to_string()), (lineage, third));
+    (0..4).for_each(|index| network.check_chain(index));
+    empty(network.home(2));
+    network.start_all();
+    network.wait_ready();
+    network.commit_until_all_vote("after the second");
+    check_stopped(&mut network);
+}
+
+#[test]
+fn an_emptied_node_fetches_the_blocks_up_to_the_rollback_and_votes() {
+    // When the wiped node starts, no block has been finalized under the new network id. Node 2 stays down at first, so
+    // the first new block needs the wiped node's vote.
+    let mut network = Testnet::start(1, 4);
+    for number in 0..3 {
+        network.commit(number, &batch(&format!("early {number}")));
+    }
+    let head = network.wait_same_head();
+    let block = block_at(network.client(0), head.height - 1);
+    network.stop_all();
+    roll_all_back(&network, 0..4, (head.height - 1, &block));
+    empty(network.home(3));
+    std::fs::remove_file(network.home(3).path().join("keys/vote-generation")).unwrap();
+    [0, 1, 3].into_iter().for_each(|index| network.start_node(index));
+    network.wait_height(3, head.height - 1);
+    network.commit(0, &batch("needs it"));
+    network.start_node(2);
+    network.commit_until_all_vote("all");
+    check_stopped(&mut network);
+}
+
+fn kills() -> u64 {
+    std::env::var("DGT_ROLLBACK_KILLS")
+        .map_or(6, |text| text.parse().expect("DGT_ROLLBACK_KILLS must be a number"))
+}
+
+#[test]
+fn a_killed_rollback_has_no_effect_or_can_be_completed() {
+    check_killed_rollbacks(Layout::OnePair);
+}
+
+#[test]
+fn a_killed_rollback_across_pairs_has_no_effect_or_can_be_completed() {
+    check_killed_rollbacks(Layout::PairPerMib);
+}
+
+fn check_killed_rollbacks(layout: Layout) {
+    let mut random = Random::from_env();
+    let home = layout.new_home();
+    let node = home.start();
+    for number in 0..30 {
+        if layout == Layout::PairPerMib && number % 10 == 0 {
+            node.client().commit(&pairs::filling(&format!("full{number}")));
+        }
+        let transactions: Vec<_> = (0..20).map(|index| set(&format!("{number}-{index}"), 1)).collect();
+        node.client().commit(&sign_batch(&key(Curve::Ed25519, "alice"), &transactions));
+    }
+    let head = node.client().head();
+    let block = block_at(node.client(), 3);
+    node.stop();
+    let kept = home.scratch("kept");
+    let network = home.path().join("etc/network.toml");
+    let lives = home.path().join("keys/vote-generation");
+    copy_files(&home.data(), &kept);
+    let [text, last_life] = [&network, &lives].map(|file| std::fs::read_to_string(file).unwrap());
+    let began = Instant::now();
+    roll_back(&home, 3, &block).ok();
+    let length = began.elapsed();
+    let done = home.digests();
+    assert_eq!(pairs::count(&home), if layout == Layout::OnePair { 1 } else { 2 });
+    let mut stages = [0; 3];
+    for _ in 0..kills() {
+        copy_files(&kept, &home.data());
+        std::fs::write(&network, &text).unwrap();
+        std::fs::write(&lives, &last_life).unwrap();
+        let mut command = home.command();
+        command.args(arguments(&home, 3, &block)).stdout(Stdio::null()).stderr(Stdio::null());
+        let mut process = command.spawn().unwrap();
+        // Sleep for a random time before killing the process. There is no event to wait for.
+        let micros = u64::try_from(length.as_micros()).unwrap();
+        std::thread::sleep(Duration::from_micros(random.below(0..micros)));
+        process.kill().unwrap();
+        process.wait().unwrap();
+        match Start::new(&home).spawn().serving() {
+            Err(refused) => {
+                let words = refused.failed(1);
+                assert!(words.contains(&format!("dgt rollback --to-height 3 --to-block {block}")), "{words}");
+                stages[1] += 1;
+            }
+            Ok(node) => {
+                let found: HeadBlock = node.client().head();
+                assert!(found == head || (found.height, &found.id) == (3, &block), "{found:?}");
+                stages[if found == head { 0 } else { 2 }] += 1;
+                node.stop();
+            }
+        }
+        roll_back(&home, 3, &block).ok();
+        assert_eq!(home.digests()[..3], done[..3]);
+        home.dgt([OsString::from("verify"), home.data().into()]).ok();
+    }
+    eprintln!("killed rollbacks [no effect, incomplete, complete]: {stages:?}");
+    let node = home.start();
+    node.client().commit(&batch("afterwards"));
+    node.stop();
+
+    // Restore the files from before the rollback. The node must refuse to start, because `keys/vote-generation` records
+    // that it has voted under the new network id.
+    copy_files(&kept, &home.data());
+    assert!(home.refusal().contains("a rollback that this node has not finished"));
+    roll_back(&home, 3, &block).ok();
+    let node = home.start();
+    assert_eq!(node.client().get("/status")["data"]["node"]["duty"], "forgot");
+    let answer = node.client().try_get("/readyz").unwrap();
+    assert!(answer.status == 503 && answer.text.contains("--trust-vote-store"), "{answer:?}");
+    node.stop();
+}
+
+#[test]
+fn nodes_recommend_a_rollback_when_too_many_are_restored() {
+    let mut network = Testnet::start(1, 4);
+    network.commit(0, &batch("before the copy"));
+    let old = network.wait_same_head();
+    network.stop_all();
+    let copy = |index: usize| network.home(index).scratch(&format!("older {index}"));
+    (0..3).for_each(|index| copy_files(&network.home(index).data(), &copy(index)));
+    let copies: Vec<_> = (0..3).map(copy).collect();
+    network.start_all();
+    network.wait_ready();
+    for number in 0..3 {
+        network.commit(number, &batch(&format!("lost {number}")));
+    }
+    network.stop_all();
+    for (index, copied) in copies.iter().enumerate() {
+        copy_files(copied, &network.home(index).data());
+    }
+    network.start_all();
+    for index in 0..4 {
+        let client = network.client(index);
+        network.wait(&format!("{} recommends a rollback", network.name(index)), || {
+            let answer = client.try_get("/readyz").unwrap();
+            let is_recommended = answer.status == 503 && answer.text.contains("dgt rollback");
+            if is_recommended { Ok(()) } else { Err(format!("{}: {}", answer.status, answer.text)) }
+        });
+        let fault = network.status(index)["fault"].to_string();
+        assert!(fault.contains("dgt rollback"), "/status: {fault}");
+        let refused = client.try_submit(&[batch("refused")]).unwrap();
+        assert!(refused.status == 503 && refused.text.contains("dgt rollback"), "{refused:?}");
+    }
+    assert!(network.stop(0).contains("dgt rollback"), "the log must also recommend `dgt rollback`");
+    network.stop_all();
+
+    roll_all_back(&network, 0..4, (old.height, &old.id));
+    network.start_all();
+    network.wait_ready();
+    network.commit_until_all_vote("after");
+    check_stopped(&mut network);
+}
+
+#[test]
+fn a_network_can_be_moved_and_a_rolled_back_copy_is_a_separate_network() {
+    let mut network = Testnet::start(1, 4);
+    network.commit(0, &batch("in the old place"));
+    let head = network.wait_same_head();
+    network.stop_all();
+
+    // Move the network to other folders and ports.
+    let mut moved = network.moved("moved");
+    moved.start_all();
+    moved.wait_ready();
+    assert_eq!(moved.wait_same_head(), head);
+    moved.commit_until_all_vote("in the new place");
+    check_stopped(&mut moved);
+
+    // Run a copy of the network, with the same keys, alongside the original, as an operator might for experiments.
+    let mut trial = moved.moved("trial");
+    roll_all_back(&trial, 0..4, (head.height, &head.id));
+    moved.start_all();
+    trial.start_all();
+    moved.wait_ready();
+    trial.wait_ready();
+    assert_ne!(moved.status(0)["network_id"], trial.status(0)["network_id"]);
+    trial.commit_until_all_vote("tried");
+    moved.commit_until_all_vote("meant");
+    check_stopped(&mut trial);
+    check_stopped(&mut moved);
+}

@@ -1,0 +1,173 @@
+//! Runs thousands of simulated networks whose nodes use the real consensus core. An oracle checks each run for protocol
+//! violations. These tests also prove that the oracle detects violations.
+
+use std::time::Instant;
+
+use simulator::sim::{Family, Model, Scenario, Step, Summary, Verbosity, play, run};
+
+/// The default number of seeds. Running them takes about four minutes on two cores. `DGT_SIM_SEEDS` overrides the
+/// default.
+const SEEDS: u64 = 8_000;
+/// The number of seeds for networks with more faulty validators than the protocol tolerates.
+const BEYOND_SEEDS: u64 = 150;
+const JOBS: usize = 2;
+
+/// Seeds that once revealed a bug, each with the fault model under which it failed.
+const REGRESSIONS: [(u64, Option<Model>); 0] = [];
+/// Seeds that once revealed a bug in scenarios with committee changes.
+const REGRESSIONS_WITH_CHANGES: [u64; 6] = [3409, 4148, 8287, 35_040, 42_523, 141_113];
+
+/// Each of these events must occur in at least one of the runs that have no committee changes.
+const WITH_ONE_COMMITTEE: &[&str] = &[
+    "drill: damage",
+    "drill: restore",
+    "drill: rollback",
+    "fault: bit flipped",
+    "fault: block backdated",
+    "fault: cut off",
+    "fault: delayed more than a second",
+    "fault: duplicated",
+    "fault: generation file lost",
+    "fault: killed",
+    "fault: lost",
+    "fault: machine rolled back",
+    "fault: no room",
+    "fault: executed late",
+    "fault: old files restored",
+    "fault: old files restored on a new machine",
+    "fault: power lost",
+    "fault: sync failed",
+    "fault: unsynced writes lost",
+    "refused: unreadable",
+    "refused: unverified",
+    "rule: assembled with a peer's entries",
+    "rule: block abandoned",
+    "rule: built on a block that was abandoned",
+    "rule: empty block built",
+    "rule: entries served",
+    "rule: executed and refused",
+    "rule: run served",
+    "rule: stored block checked",
+    "rule: unassemblable",
+    "sent: NULLIFY of a range",
+    "sent: REQUEST blocks",
+    "sent: REQUEST entries",
+    "sent: REQUEST proposal",
+    "sent: REQUEST range",
+    "start: observer",
+    "start: old",
+    "start: unproven",
+];
+const WITH_CHANGES: &[&str] = &[
+    "act: forking leader: built on a boundary",
+    "epoch: after a repeated vote",
+    "epoch: down to one validator",
+    "epoch: from one validator",
+    "epoch: key rotated",
+    "epoch: quorum rule changed",
+    "epoch: under M2 but not M1",
+    "epoch: validators added",
+    "epoch: validators removed",
+    "epoch: validators replaced",
+    "epoch: with an empty cluster",
+    "fault: cut off",
+    "fault: files of an earlier epoch restored",
+    "fault: old block store restored",
+    "fault: old vote store restored",
+    "fault: rollback below a boundary",
+    "fault: rollback to a boundary",
+    "rule: boundary served",
+    "rule: early frame held",
+    "rule: older boundary served",
+    "rule: removed validator switched off",
+    "rule: stranded validator follows",
+    "start: newcomer trusted",
+];
+
+/// Runs the configured number of seeds and checks that no run violates the protocol.
+fn play_all(family: &Family) -> Summary {
+    let seeds = match std::env::var("DGT_SIM_SEEDS") {
+        Ok(text) => text.parse().expect("DGT_SIM_SEEDS must be a number"),
+        Err(_) => SEEDS,
+    };
+    let began = Instant::now();
+    let summary = play(0..seeds, family, JOBS);
+    println!("{summary}");
+    summary.shrink(family).for_each(|shrunk| println!("{shrunk}"));
+    println!("{seeds} seeds in {:.0} s", began.elapsed().as_secs_f64());
+    assert_eq!(summary.violations.len(), 0, "violations found (see above); `sim replay` shows the events");
+    assert!(summary.get("not run") * 100 <= seeds, "over 1% of the seeds produced too few blocks");
+    summary
+}
+
+#[test]
+fn no_seed_violates_the_protocol() {
+    assert_reach(&play_all(&Family::default()), WITH_ONE_COMMITTEE);
+}
+
+#[test]
+fn no_seed_with_changes_of_the_committee_violates_the_protocol() {
+    let summary = play_all(&Family { changes: true, ..Family::default() });
+    assert_eq!(summary.get("seeds with a boundary"), summary.get("seeds"));
+    assert_reach(&summary, &[WITH_CHANGES, &Step::ALL.map(Step::counter)].concat());
+}
+
+/// Checks coverage: each of the two fault models is used by at least a fifth of the seeds, and every event in `wanted`
+/// occurred. Does nothing if fewer than 1,000 seeds ran.
+fn assert_reach(summary: &Summary, wanted: &[&str]) {
+    let seeds = summary.get("seeds");
+    if seeds < 1_000 {
+        return;
+    }
+    for model in ["model: m1", "model: m2"] {
+        assert!(summary.get(model) * 5 >= seeds, "fewer than a fifth of all seeds use {model}");
+    }
+    let never: Vec<&str> = wanted.iter().copied().filter(|name| summary.get(name) == 0).collect();
+    assert!(never.is_empty(), "these events never occurred: {never:?}");
+}
+
+#[test]
+fn each_seed_gives_one_reproducible_and_distinct_run() {
+    let trace = |seed| {
+        let family = Family { changes: seed >= 10, ..Family::default() };
+        let outcome = run(&Scenario::draw(seed, &family), Verbosity::Figures);
+        (outcome.trace, outcome.counters)
+    };
+    let first: Vec<_> = (0..20).map(trace).collect();
+    let again: Vec<_> = (0..20).map(trace).collect();
+    assert_eq!(first, again);
+    let mut traces: Vec<u64> = first.iter().map(|(trace, _)| *trace).collect();
+    traces.sort_unstable();
+    traces.dedup();
+    assert_eq!(traces.len(), first.len());
+}
+
+#[test]
+fn verbosity_does_not_affect_a_run() {
+    let scenario = Scenario::draw(7, &Family::default());
+    let short = run(&scenario, Verbosity::Figures);
+    let long = run(&scenario, Verbosity::Story);
+    assert_eq!(short.trace, long.trace);
+    assert!(short.story.is_empty() && long.story.len() > 100);
+}
+
+#[test]
+fn too_many_faulty_validators_can_fork_the_chain_and_the_fork_is_detected() {
+    let family = Family { model: Some(Model::Beyond), ..Family::default() };
+    let summary = play(0..BEYOND_SEEDS, &family, JOBS);
+    let forked = summary.get("beyond: forked seeds");
+    let halted = summary.get("beyond: seeds with a halted node");
+    println!("{BEYOND_SEEDS} seeds with too many faults: {forked} forked, {halted} halted a node");
+    assert_eq!(summary.violations.len(), 0, "{summary}");
+    assert!(forked > 0 && halted > 0, "too many faulty validators must be able to fork the chain");
+}
+
+#[test]
+fn seeds_that_once_failed_pass() {
+    let plain = REGRESSIONS.map(|(seed, model)| (seed, Family { model, ..Family::default() }));
+    let changing = REGRESSIONS_WITH_CHANGES.map(|seed| (seed, Family { changes: true, ..Family::default() }));
+    for (seed, family) in plain.into_iter().chain(changing) {
+        let outcome = run(&Scenario::draw(seed, &family), Verbosity::Figures);
+        assert!(outcome.violation.is_none(), "seed {seed}: {:?}", outcome.violation);
+    }
+}

@@ -1,0 +1,214 @@
+//! Tests SQL queries on a real node: `POST /query`, `dgt query`, the worker processes, and the examples in docs/sql.md.
+
+use std::io::Write as _;
+use std::net::TcpStream;
+use std::time::{Duration, Instant};
+
+use ledger_types::signature::Curve;
+use rustix::process::{Pid, Signal, kill_process};
+use tests::binary::{Ran, dgt, run};
+use tests::load::key;
+use tests::node::{Home, Node, Start};
+use tests::{tools, workspace};
+use txfamilies::container::{Payload, TableOptions, Value, Verb, timestamp};
+use txfamilies::sign_batch;
+
+const ENDLESS: &str =
+    "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n) SELECT count(*) FROM n";
+const SUM: &str = "SELECT sum(value) AS total FROM etl_input";
+
+fn start(home: &Home, settings: &[&str]) -> Node {
+    let settings = ["query.wait_ms=60000", "query.timeout_ms=600000"].iter().chain(settings);
+    settings.fold(Start::new(home), |start, setting| start.arg("--set").arg(setting)).serve()
+}
+
+fn commit(node: &Node, verb: Verb) {
+    let transaction = Payload::new("etl_input".parse().unwrap(), verb).transaction();
+    node.client().commit(&sign_batch(&key(Curve::Ed25519, "alice"), &[transaction]));
+}
+
+fn put(node: &Node, values: &[i64]) {
+    let times = (timestamp::parse("2024-01-01").unwrap()..).step_by(10_000);
+    let rows = times.zip(values).map(|(time, value)| vec![Value::Integer(time), Value::Integer(*value)]);
+    commit(node, Verb::Put(rows.collect()));
+}
+
+fn filled(home: &Home) -> Node {
+    let node = start(home, &[]);
+    let schema = query::parse_columns("ts TIMESTAMP PRIMARY KEY, value INTEGER").unwrap();
+    commit(&node, Verb::Create(schema, TableOptions::default()));
+    put(&node, &[10, 30, 30, 50, 50, 70]);
+    node
+}
+
+fn select(home: &Home, node: &Node, sql: &str) -> Ran {
+    home.dgt(["query", "--url", node.client().url(), sql])
+}
+
+fn wait_for<T>(what: &str, mut probe: impl FnMut() -> Option<T>) -> T {
+    let deadline = Instant::now() + Duration::from_secs(120);
+    loop {
+        if let Some(found) = probe() {
+            return found;
+        }
+        assert!(Instant::now() < deadline, "timed out waiting for {what}");
+        std::thread::sleep(Duration::from_millis(50));
+    }
+}
+
+/// The fields of `/proc/PID/stat` that follow the process name, or `None` if the process has exited.
+fn stat(pid: i32) -> Option<Vec<String>> {
+    let text = std::fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
+    Some(text.rsplit_once(") ")?.1.split(' ').map(str::to_owned).collect::<Vec<_>>())
+        .filter(|fields| fields[0] != "Z")
+}
+
+/// Waits until a child process of the node runs at idle priority and has used some CPU time. Returns its PID.
+fn busy_worker(node: &Node) -> i32 {
+    const SCHED_IDLE: &str = "5";
+    let parent = 1;
+    let user_ticks = 11;
+    let policy = 38;
+    let is_busy = |fields: Vec<String>| {
+        fields[parent] == node.pid().to_string()
+            && fields[policy] == SCHED_IDLE
+            && fields[user_ticks].parse::<u32>().unwrap() > 5
+    };
+    wait_for("a busy worker", || {
+        let mut pids = std::fs::read_dir("/proc")
+            .unwrap()
+            .filter_map(|entry| entry.ok()?.file_name().to_str()?.parse().ok());
+        pids.find(|pid| stat(*pid).is_some_and(is_busy))
+    })
+}
+
+fn post_endless(node: &Node) -> TcpStream {
+    let mut socket = TcpStream::connect(node.client().url().trim_start_matches("http://")).unwrap();
+    write!(
+        socket,
+        "POST /query HTTP/1.1\r\nHost: node\r\nContent-Length: {}\r\n\r\n{ENDLESS}",
+        ENDLESS.len()
+    )
+    .unwrap();
+    socket
+}
+
+#[test]
+fn the_examples_print_what_the_page_shows() {
+    tools::require("curl");
+    let home = Home::new();
+    let node = filled(&home);
+    let page = std::fs::read_to_string(workspace::root().join("docs/sql.md")).unwrap();
+    let examples: Vec<&str> =
+        page.split("```").filter_map(|block| block.strip_prefix("console\n$ ")).collect();
+    assert!(examples.len() >= 5);
+    for example in examples {
+        // Continuation lines of a command are indented.
+        let end = example.match_indices('\n').find(|(at, _)| !example[at + 1..].starts_with(' ')).unwrap().0;
+        let command = example[..end].replace("http://127.0.0.1:8108", node.client().url());
+        let mut shell = home.at_home("sh");
+        shell.args(["-c", &format!("dgt() {{ \"$0\" \"$@\"; }}; {command}")]).arg(dgt());
+        let printed = run(shell.env("DGT_API_URL", node.client().url()).env("no_proxy", "*")).ok();
+        assert_eq!(printed, example[end + 1..], "{command}");
+    }
+    node.stop();
+}
+
+#[test]
+fn answers_survive_kills_deletion_damage_and_rollback() {
+    let home = Home::new();
+    let remove = || query::QueryFile::remove(&home.data()).unwrap();
+    let node = filled(&home);
+    assert_eq!(select(&home, &node, SUM).ok(), "total\n240\n");
+    let earlier = node.client().head();
+    put(&node, &[11]);
+    node.kill();
+    for prepare in [&(|| {}) as &dyn Fn(), &remove] {
+        prepare();
+        let node = start(&home, &[]);
+        assert_eq!(select(&home, &node, SUM).ok(), "total\n241\n");
+        node.stop();
+    }
+
+    let height = earlier.height.to_string();
+    home.dgt([
+        "rollback",
+        "--to-height",
+        &height,
+        "--to-block",
+        &earlier.id,
+        "--home",
+        home.path().to_str().unwrap(),
+    ])
+    .ok();
+    let node = start(&home, &[]);
+    assert_eq!(select(&home, &node, SUM).ok(), "total\n240\n");
+    remove();
+    assert_eq!(select(&home, &node, SUM).ok(), "total\n240\n", "queries must work without the SQL file");
+    node.stop();
+
+    // Corrupt the last page of the SQL file. That page contains the rows, so the damage goes unnoticed until a query
+    // reads them.
+    let mut bytes = std::fs::read(home.file(query::FILE_NAME)).unwrap();
+    bytes.last_chunk_mut::<4096>().unwrap().fill(0xff);
+    std::fs::write(home.file(query::FILE_NAME), bytes).unwrap();
+    let node = start(&home, &[]);
+    assert!(select(&home, &node, SUM).failed(1).contains("damaged and is being rebuilt"));
+    wait_for("the rebuild", || (select(&home, &node, SUM).stdout == "total\n240\n").then_some(()));
+    node.stop();
+}
+
+#[test]
+fn queries_are_refused_or_aborted_at_the_limits() {
+    let home = Home::new();
+    let fails = |node: &Node, sql: &str, reason: &str| {
+        let error = select(&home, node, sql).failed(1);
+        assert!(error.contains(reason), "{error}");
+    };
+    let node = start(&home, &["query.timeout_ms=300"]);
+    fails(&node, ENDLESS, "more than 300 ms");
+    // This query spends minutes in a single function call, during which SQLite does not check the deadline.
+    fails(&node, "SELECT instr(hex(zeroblob(4e6)), hex(zeroblob(2e6)) || 'x')", "more than 300 ms");
+    node.stop();
+
+    let node = start(&home, &["query.memory_mib=32"]);
+    let hungry =
+        "WITH n(i, b) AS (SELECT 1, 0 UNION SELECT i + 1, zeroblob(1e6) FROM n) SELECT count(*) FROM n";
+    fails(&node, hungry, "query.memory_mib");
+    for sql in ["DELETE FROM etl_input", "ATTACH ':memory:' AS other", "PRAGMA query_only = 0"] {
+        fails(&node, sql, "only SELECT");
+    }
+    fails(&node, &format!("SELECT '{}'", "x".repeat(65_536)), "65536");
+    assert_eq!(select(&home, &node, "SELECT 1 AS one").ok(), "one\n1\n");
+    node.stop();
+
+    let node = start(&home, &["query.enabled=false"]);
+    fails(&node, SUM, "query.enabled");
+    node.stop();
+}
+
+#[test]
+fn a_worker_ends_with_its_client_or_its_node_and_its_crash_does_no_harm() {
+    let home = Home::new();
+    let node = filled(&home);
+    let wait_for_end = |worker| wait_for("the worker to exit", || stat(worker).is_none().then_some(()));
+    let client = post_endless(&node);
+    let worker = busy_worker(&node);
+    drop(client);
+    wait_for_end(worker);
+
+    std::thread::scope(|scope| {
+        let home = &home;
+        let url = node.client().url();
+        let query = scope.spawn(move || home.dgt(["query", "--url", url, ENDLESS]));
+        kill_process(Pid::from_raw(busy_worker(&node)).unwrap(), Signal::KILL).unwrap();
+        assert!(query.join().unwrap().failed(1).contains("worker process failed"));
+    });
+
+    let _client = post_endless(&node);
+    let worker = busy_worker(&node);
+    put(&node, &[12]);
+    assert_eq!(select(&home, &node, SUM).ok(), "total\n242\n");
+    node.kill();
+    wait_for_end(worker);
+}

@@ -1,0 +1,128 @@
+//! The REST interface and the admin port over TLS, with a self-signed certificate.
+
+use std::path::PathBuf;
+use std::process::Command;
+
+use tests::binary::{Ran, run};
+use tests::node::{Home, Start};
+use tests::testnet::{Testnet, free_ports, wait};
+use tests::tools;
+
+/// Creates a self-signed certificate for 127.0.0.1. Returns the paths of the certificate and its key.
+fn certificate(home: &Home, name: &str) -> (PathBuf, PathBuf) {
+    tools::require("openssl");
+    let chain = home.scratch(&format!("{name}.pem"));
+    let key = home.scratch(&format!("{name}.key"));
+    let mut openssl = Command::new("openssl");
+    openssl.args(["req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes"]);
+    openssl.args(["-subj", "/CN=dgt-test", "-addext", "subjectAltName=IP:127.0.0.1", "-days", "2"]);
+    openssl.args(["-addext", "basicConstraints=CA:FALSE"]);
+    run(openssl.arg("-keyout").arg(&key).arg("-out").arg(&chain)).ok();
+    (chain, key)
+}
+
+fn start(home: &Home, chain: &std::path::Path, key: &std::path::Path) -> Start {
+    let set = |name: &str, path: &std::path::Path| format!("{name}={}", path.display());
+    Start::new(home)
+        .arg("--set")
+        .arg(set("api.tls_certificate", chain))
+        .arg("--set")
+        .arg(set("api.tls_key", key))
+}
+
+fn curl(arguments: &[&std::ffi::OsStr], url: &str) -> Ran {
+    tools::require("curl");
+    run(Command::new("curl").args(["-sS", "--noproxy", "*"]).args(arguments).arg(url))
+}
+
+#[test]
+fn only_clients_that_trust_the_certificate_connect_over_tls() {
+    let home = Home::new();
+    let (chain, key) = certificate(&home, "node");
+    let node = start(&home, &chain, &key).serve();
+    let url = node.client().url().to_owned();
+    assert!(url.starts_with("https://"), "{url}");
+    let known = [std::ffi::OsStr::new("--cacert"), chain.as_os_str()];
+    for version in [["--tlsv1.2", "--tls-max", "1.2"], ["--tlsv1.3", "--tls-max", "1.3"]] {
+        let arguments = [&known[..], &version.map(std::ffi::OsStr::new)].concat();
+        let status = curl(&arguments, &format!("{url}/status")).ok();
+        assert!(status.contains(&format!("\"link\": \"{url}/status\"")), "{status}");
+    }
+    assert_eq!(curl(&[], &format!("{url}/status")).code, Some(60), "curl must refuse an unknown certificate");
+    let plain = curl(&[], &format!("{}/status", url.replace("https", "http")));
+    assert_ne!(plain.code, Some(0), "the TLS port served a plain HTTP request: {plain:?}");
+    node.stop();
+}
+
+#[test]
+fn healthcheck_works_over_tls() {
+    let mut network = Testnet::create(1, 1);
+    let (chain, key) = certificate(network.home(0), "node");
+    let set = |name: &str, path: &std::path::Path| format!("--set=api.{name}={}", path.display());
+    network.start_with(0, &[&set("tls_certificate", &chain), &set("tls_key", &key)]);
+    let home = network.home(0);
+    let url = network.client(0).url();
+    assert!(url.starts_with("https://"), "{url}");
+    // `healthcheck` must work even if `DGT_API_URL` is set. The Docker containers set that variable for other commands.
+    let mut check = home.command();
+    check.arg("healthcheck").arg("--home").arg(home.path()).env("DGT_API_URL", url);
+    assert_eq!(run(&mut check).ok(), "ready\n");
+    assert_eq!(run(home.command().arg("healthcheck").env("DGT_HOME", home.path())).ok(), "ready\n");
+}
+
+#[test]
+fn an_invalid_certificate_is_refused_at_startup() {
+    let home = Home::new();
+    let (chain, key) = certificate(&home, "node");
+    let (_, other_key) = certificate(&home, "other");
+    for (chain, key, words) in [
+        (&chain, &other_key, "cannot use the key with the certificate"),
+        (&key, &key, "no certificate chain"),
+        (&chain, &chain, "no private key"),
+        (&home.scratch("absent.pem"), &key, "absent.pem"),
+    ] {
+        let refused = start(&home, chain, key).refusal();
+        assert!(refused.contains(words), "{words}: {refused}");
+    }
+    let half = Start::new(&home).arg("--set").arg("api.tls_key=x").refusal();
+    assert!(half.contains("must be set together"), "{half}");
+}
+
+#[test]
+fn commands_and_replicas_use_https_only_with_a_trusted_certificate() {
+    let home = Home::new();
+    let (chain, key) = certificate(&home, "node");
+    let node = start(&home, &chain, &key).serve();
+    let url = node.client().url();
+    let set = ["bgt", "set", "alice", "1", "--url", url];
+    assert!(home.dgt(set).failed(1).contains("invalid peer certificate"));
+    run(home.command().args(set).env("SSL_CERT_FILE", &chain)).ok();
+    let replica_home = Home::new();
+    let trusting = ["env".into(), format!("SSL_CERT_FILE={}", chain.display()).into()];
+    let replica = Start::under(&replica_home, &trusting).arg("--follow").arg(url);
+    let replica = replica.arg("--network").arg(home.path().join("etc/network.toml")).serve();
+    wait("the replica has copied the block", || match replica.client().head().height {
+        0 => Err(replica.client().get("/status").to_string()),
+        _ => Ok(()),
+    });
+}
+
+#[test]
+fn operators_reach_the_admin_port_over_tls() {
+    let home = Home::new();
+    let (chain, key) = certificate(&home, "admin");
+    let address = format!("127.0.0.1:{}", free_ports(1));
+    let url = format!("https://{address}");
+    let local = |words: &str| run(home.command().args(words.split(' ')).env("DGT_HOME", home.path())).ok();
+    local("init");
+    let settings =
+        format!("[admin]\naddress = {address:?}\ntls_certificate = {chain:?}\ntls_key = {key:?}\n");
+    std::fs::write(home.path().join("etc/dgt.toml"), settings).unwrap();
+    let token = local("operator add root --role admin");
+    let _node = home.start();
+    let mut log = home.command();
+    log.args(["log", "warn", "--url", &url]).env("DGT_TOKEN", token);
+    assert!(run(&mut log).failed(1).contains("invalid peer certificate"));
+    assert_eq!(run(log.env("SSL_CERT_FILE", &chain)).ok(), "warn\n");
+    assert_eq!(local("healthcheck"), "ready\n", "healthcheck must not need a token or certificate");
+}

@@ -1,0 +1,15 @@
+//! Checks that the tests detect every mutant. Only the gate builds this program: see the feature `gate`.
+#![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
+#![allow(clippy::print_stdout, reason = "the tests print how each mutant was detected")]
+
+mod attacks;
+#[path = "../../../../consensus/tests/protocol/common/mod.rs"]
+#[allow(dead_code, unused_imports, reason = "`kept` uses only some of the helpers")]
+mod common;
+mod kept;
+#[path = "../../core/src/patch.rs"]
+mod patch;
+mod shrink;
+mod twins;
+
+use consensus::table;

@@ -1,0 +1,56 @@
+//! What tests need besides Rust and a C compiler. Tests never install: `.ci/setup` does. A test that uses this module
+//! must be ignored with the reason, and fails if it is run without its tool.
+//!
+//! `DGT_TOOLS=none` hides all tools. The gate sets it for the README's command, so a test that should be ignored fails
+//! there, and not first on a newcomer's machine.
+
+use std::path::PathBuf;
+
+use crate::workspace;
+
+/// Asserts that a command is installed.
+pub fn require(command: &str) {
+    expect(command, find(command));
+}
+
+/// Asserts that the test runs as root.
+pub fn require_root() {
+    assert_allowed("root");
+    assert!(rustix::process::geteuid().is_root(), "this test needs root");
+}
+
+/// Looks for a command on `PATH`, and then in `/usr/sbin`, which Debian leaves out of an ordinary user's `PATH`.
+pub fn find(command: &str) -> Option<PathBuf> {
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    let folders = std::env::split_paths(&path).chain(["/usr/sbin".into()]);
+    folders.map(|folder| folder.join(command)).find(|program| program.is_file() && !are_hidden())
+}
+
+/// The path of a file that a script in `.ci` has put into `target/tools`.
+pub fn installed(file: &str) -> PathBuf {
+    let path = workspace::target_dir().join("tools").join(file);
+    expect(&path.display().to_string(), path.exists().then_some(path.clone()))
+}
+
+/// The Python interpreter that has Sawtooth's unmodified SDK.
+pub fn python_with_sdk() -> PathBuf {
+    installed("sawtooth-sdk/bin/python")
+}
+
+/// Returns what was found, or fails the test with the name of the missing tool.
+pub(crate) fn expect<T>(tool: &str, found: Option<T>) -> T {
+    assert_allowed(tool);
+    found.unwrap_or_else(|| panic!("this test needs {tool}; see \"Tools\" in docs/testing.md"))
+}
+
+fn assert_allowed(tool: &str) {
+    if let Some(log) = std::env::var_os("NEEDS_LOG") {
+        use std::io::Write as _;
+        writeln!(std::fs::OpenOptions::new().create(true).append(true).open(log).unwrap(), "{tool}").unwrap();
+    } // TEMP
+    assert!(!are_hidden(), "this test needs {tool}, so it must have #[ignore = \"needs ...\"]");
+}
+
+fn are_hidden() -> bool {
+    std::env::var_os("DGT_TOOLS").is_some_and(|value| value == "none")
+}
