@@ -1,15 +1,16 @@
-//! Builds the signed batch that block 0 executes.
+//! Builds the signed batches that block 0 executes.
 //!
-//! The batch is signed by keys derived from the network's id. Anybody can derive these keys, so they must have no
-//! authority left when the batch ends. The settings family makes no exception for genesis, so the batch follows the
+//! They are signed by keys derived from the network's id. Anybody can derive these keys, so they must have no
+//! authority left when the block ends. The settings family makes no exception for genesis, so the batches follow the
 //! ordinary rules:
-//! 1. It authorizes enough derived keys to meet the network's approval threshold.
-//! 2. It writes the initial settings.
-//! 3. It raises the threshold.
-//! 4. It votes to replace the derived keys with the real ones.
+//! 1. They authorize enough derived keys to meet the network's approval threshold.
+//! 2. They write the initial settings, with `dgt.protocol` at most 2.
+//! 3. They raise `dgt.protocol` one by one. Each step begins a new batch, which runs under the rules of the step before.
+//! 4. They raise the threshold.
+//! 5. They vote to replace the derived keys with the real ones.
 
 use ledger_types::hash::sha512_256;
-use ledger_types::setting::{APPROVAL_THRESHOLD, AUTHORIZED_KEYS, TOPOLOGY};
+use ledger_types::setting::{APPROVAL_THRESHOLD, AUTHORIZED_KEYS, PROTOCOL, TOPOLOGY};
 use ledger_types::signature::Curve;
 use ledger_types::{Batch, ConfigHash, Lineage, NetworkId, PrivateKey, Topology, Verified};
 use txfamilies::settings::{proposal_id, propose, vote};
@@ -36,7 +37,7 @@ pub struct Genesis {
     pub batches: Vec<Verified<Batch>>,
 }
 
-/// A transaction of the genesis batch. `setting` is the setting that it changes, and `signer` is the index of the
+/// A transaction of a genesis batch. `setting` is the setting that it changes, and `signer` is the index of the
 /// derived key that signs it.
 struct GenesisTransaction {
     setting: String,
@@ -50,20 +51,25 @@ impl NetworkFile {
         let network_id = self.network_id();
         let keys: Vec<PrivateKey> =
             (0..self.settings.approval_threshold).map(|index| derived_key(&network_id, index)).collect();
-        let steps = self.steps(&keys);
         let batcher = keys[0].public_key();
-        let signed = (0u32..).zip(&steps).map(|(nonce, step)| {
-            step.transaction.clone().with_nonce(nonce.to_string()).sign(&keys[step.signer], &batcher)
-        });
-        let batch = Batch::from_proto(batch_of(&keys[0], signed.collect()))?.verify()?;
-        self.try_out(&batch, &steps)?;
+        let mut context = MemoryContext::new(self.time_ms);
+        let mut nonces = 0u32..;
+        let mut batches = Vec::new();
+        for steps in self.steps(&keys) {
+            let signed = steps.iter().zip(&mut nonces).map(|(step, nonce)| {
+                step.transaction.clone().with_nonce(nonce.to_string()).sign(&keys[step.signer], &batcher)
+            });
+            let batch = Batch::from_proto(batch_of(&keys[0], signed.collect()))?.verify()?;
+            try_out(&mut context, &batch, &steps)?;
+            batches.push(batch);
+        }
         Ok(Genesis {
             file: self.clone(),
             lineage: self.lineage(),
             topology: self.topology.clone(),
             cfg_hash: self.cfg_hash(),
             time_ms: self.time_ms,
-            batches: vec![batch],
+            batches,
         })
     }
 
@@ -71,39 +77,51 @@ impl NetworkFile {
         self.genesis().map(|genesis| genesis.batches)
     }
 
-    fn steps(&self, keys: &[PrivateKey]) -> Vec<GenesisTransaction> {
+    /// The transactions of each batch.
+    fn steps(&self, keys: &[PrivateKey]) -> Vec<Vec<GenesisTransaction>> {
+        let proposal = |setting: &str, value: &str| GenesisTransaction {
+            setting: setting.to_owned(),
+            signer: 0,
+            transaction: propose(setting, value, ""),
+        };
         let topology =
             serde_json::to_string(&self.topology).expect("invariant: a topology always serializes");
         let derived: Vec<String> = keys.iter().map(|key| key.public_key().to_string()).collect();
-        let mut values = vec![(AUTHORIZED_KEYS.to_owned(), derived.join(","))];
-        values.extend(self.settings.on_ledger());
-        values.push((TOPOLOGY.to_owned(), topology));
-        values.push((APPROVAL_THRESHOLD.to_owned(), self.settings.approval_threshold.to_string()));
+        let mut batches = Vec::new();
+        let mut batch = vec![proposal(AUTHORIZED_KEYS, &derived.join(","))];
+        batch.extend(self.settings.on_ledger().iter().map(|(setting, value)| proposal(setting, value)));
+        batch.push(proposal(TOPOLOGY, &topology));
+        for protocol in self.settings.protocols().skip(1) {
+            batches.push(batch);
+            batch = vec![proposal(PROTOCOL, &protocol.to_string())];
+        }
+        batch.push(proposal(APPROVAL_THRESHOLD, &self.settings.approval_threshold.to_string()));
         let real_keys = self.settings.authorized_keys_value();
         let hand_over = proposal_id(AUTHORIZED_KEYS, &real_keys, "");
-        values.push((AUTHORIZED_KEYS.to_owned(), real_keys));
-
-        let proposals = values.into_iter().map(|(setting, value)| {
-            let transaction = propose(&setting, &value, "");
-            GenesisTransaction { setting, signer: 0, transaction }
-        });
-        let votes = (1..keys.len()).map(|signer| {
+        batch.push(proposal(AUTHORIZED_KEYS, &real_keys));
+        batch.extend((1..keys.len()).map(|signer| {
             let transaction = vote(AUTHORIZED_KEYS, &hand_over, true);
             GenesisTransaction { setting: AUTHORIZED_KEYS.to_owned(), signer, transaction }
-        });
-        proposals.chain(votes).collect()
+        }));
+        batches.push(batch);
+        batches
     }
+}
 
-    fn try_out(&self, batch: &Batch, steps: &[GenesisTransaction]) -> Result<(), NetworkFileError> {
-        let mut context = MemoryContext::new(self.time_ms);
-        for (transaction, step) in batch.transactions.iter().zip(steps) {
-            context.apply(&registry(), transaction).map_err(|error| NetworkFileError::Refused {
-                setting: step.setting.clone(),
-                message: error.to_string(),
-            })?;
-        }
-        Ok(())
+/// Executes a batch under the protocol that the earlier batches have selected.
+fn try_out(
+    context: &mut MemoryContext,
+    batch: &Batch,
+    steps: &[GenesisTransaction],
+) -> Result<(), NetworkFileError> {
+    context.begin_block().map_err(|unknown| NetworkFileError::Protocol { protocol: unknown.needed })?;
+    for (transaction, step) in batch.transactions.iter().zip(steps) {
+        context.apply(&registry(), transaction).map_err(|error| NetworkFileError::Refused {
+            setting: step.setting.clone(),
+            message: error.to_string(),
+        })?;
     }
+    Ok(())
 }
 
 /// A key that can be derived by anyone who knows the network id.

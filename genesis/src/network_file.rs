@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
 use crate::canonical;
-use crate::settings::NetworkSettings;
+use crate::settings::{NetworkSettings, PROTOCOLS};
 
 /// The latest allowed timestamp for block 0: 2100-01-01. A larger value was probably given in microseconds by mistake.
 const LATEST_MS: u64 = 4_102_444_800_000;
@@ -40,7 +40,11 @@ pub enum NetworkFileError {
     /// `settings.other` contains a setting that has a dedicated key in the file, or that dgt itself writes.
     #[error("settings.other must not contain {key}")]
     NotFree { key: &'static str },
-    #[error("settings.protocol: {protocol} is invalid; use 2, or omit the line to use protocol 1")]
+    #[error(
+        "settings.protocol: {protocol} is invalid; this dgt supports {} to {}, or omit the line to use protocol 1",
+        PROTOCOLS.start(),
+        PROTOCOLS.end()
+    )]
     Protocol { protocol: u64 },
     #[error(
         "settings.approval_threshold: {threshold} must be from 1 to the number of authorized keys, {keys}"

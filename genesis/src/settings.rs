@@ -1,6 +1,7 @@
 //! A network's initial settings: the `[settings]` table of the network file, and how it maps to settings on the ledger.
 
 use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
 
 use ledger_types::{Protocol, PublicKey, limits, setting};
 use serde::{Deserialize, Serialize};
@@ -9,8 +10,8 @@ use txfamilies::settings::{ALGORITHM_NAME, ALGORITHM_VERSION, check_value};
 use crate::batches::ALGORITHM;
 use crate::network_file::NetworkFileError;
 
-/// The protocol version with which new networks start. Members vote to upgrade, one version at a time.
-const FIRST_PROTOCOL: Protocol = Protocol::V2;
+/// The values that `protocol` may have. New networks get the last.
+pub(crate) const PROTOCOLS: RangeInclusive<u64> = 2..=Protocol::NEWEST.number();
 
 /// The `[settings]` table of a network file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -41,7 +42,7 @@ pub struct NetworkSettings {
     /// The maximum number of batches in a block. By default, blocks are limited only by `block_max_bytes`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub max_batches_per_block: Option<u64>,
-    /// The version of the execution rules for block 1 and later blocks. If present, it must be 2. Older network files
+    /// The version of the execution rules for block 1 and later blocks. If present, it is at least 2. Older network files
     /// omit it, and their networks start with protocol 1.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub protocol: Option<u64>,
@@ -78,12 +79,18 @@ impl NetworkSettings {
             retain_heights: None,
             keep_versions: None,
             max_batches_per_block: None,
-            protocol: Some(FIRST_PROTOCOL.number()),
+            protocol: Some(*PROTOCOLS.end()),
             other: BTreeMap::new(),
         }
     }
 
-    /// The settings as they are stored on the ledger, except for the topology, the authorized keys and the threshold.
+    /// The values that block 0 gives to `dgt.protocol`, in order: a vote can raise it only by one.
+    pub(crate) fn protocols(&self) -> RangeInclusive<u64> {
+        *PROTOCOLS.start()..=self.protocol.unwrap_or(1)
+    }
+
+    /// The settings that the first batch of block 0 stores, except for the topology, the authorized keys and the
+    /// threshold.
     pub(crate) fn on_ledger(&self) -> BTreeMap<String, String> {
         let numbers = [
             (setting::BLOCK_MAX_BYTES, Some(self.block_max_bytes)),
@@ -92,7 +99,7 @@ impl NetworkSettings {
             (setting::RETAIN_HEIGHTS, self.retain_heights),
             (setting::KEEP_VERSIONS, self.keep_versions),
             (setting::MAX_BATCHES_PER_BLOCK, self.max_batches_per_block),
-            (setting::PROTOCOL, self.protocol),
+            (setting::PROTOCOL, self.protocols().next()),
         ];
         let numbers = numbers.into_iter().filter_map(|(key, value)| Some((key, value?.to_string())));
         let algorithm = [(ALGORITHM_NAME, ALGORITHM.0), (ALGORITHM_VERSION, ALGORITHM.1)];
@@ -127,13 +134,13 @@ impl NetworkSettings {
             if self.other.contains_key(setting::PROTOCOL) {
                 return Err(NetworkFileError::NotFree { key: setting::PROTOCOL });
             }
-            if protocol != FIRST_PROTOCOL.number() {
+            if !PROTOCOLS.contains(&protocol) {
                 return Err(NetworkFileError::Protocol { protocol });
             }
         }
         let refused = |message| NetworkFileError::Setting { message };
-        // Block 0 always runs under protocol 1, because there is no earlier state in which another version could be
-        // set.
+        // The first batch of block 0 always runs under protocol 1, because there is no earlier state in which another
+        // version could be set.
         let check = |key: &str, value: &str| check_value(key, value, Protocol::V1).map_err(refused);
         check(setting::AUTHORIZED_KEYS, &self.authorized_keys_value())?;
         for (key, value) in self.on_ledger() {

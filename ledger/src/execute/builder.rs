@@ -6,7 +6,7 @@ use std::iter::Peekable;
 use std::sync::Arc;
 
 use ledger_types::{
-    Batch, BatchId, Block, BlockHeader, BlockId, Entry, Epoch, Protocol, Rejection, Topology,
+    Batch, BatchId, Block, BlockHeader, BlockId, Entry, Epoch, Protocol, Rejection, Topology, setting,
 };
 use parking_lot::Mutex;
 
@@ -164,6 +164,10 @@ impl<'a> BlockBuilder<'a> {
         &self,
         batches: impl Iterator<Item = &'b Batch>,
     ) -> Result<VecDeque<BatchResult>, StoreError> {
+        if self.past.parent().is_empty() {
+            // Each batch of block 0 selects the rules for the next.
+            return Ok(VecDeque::new());
+        }
         let ground = Ground {
             scope: self.scope(),
             parent: self.past.parent(),
@@ -180,6 +184,12 @@ impl<'a> BlockBuilder<'a> {
         ahead: &mut VecDeque<BatchResult>,
         batch: &Batch,
     ) -> Result<BatchVerdict, StoreError> {
+        if self.past.parent().is_empty() {
+            // Block 0 has no parent that could select its rules. It takes them from its own earlier batches, so that a
+            // network can begin with any protocol by the ordinary votes. Protocols 1 and 2 need only one batch.
+            let voted = self.effects.changes.get(&setting::address(setting::PROTOCOL));
+            self.rules.protocol = Protocol::read(voted.and_then(Option::as_deref))?;
+        }
         let before = Before { past: self.past, block: &[&self.effects] };
         let result = ahead.pop_front().map_or_else(|| self.scope().execute(&before, batch), Ok)?;
         self.size.work += result.work;

@@ -36,6 +36,11 @@ impl ParentView {
         self.base_height
     }
 
+    /// Whether there is no ancestor, so that the block to execute is block 0.
+    pub(crate) fn is_empty(&self) -> bool {
+        self.base_height.is_none() && self.layers.is_empty()
+    }
+
     /// Opens a snapshot of the state, so that one thread's many small reads share a single read transaction.
     pub(crate) fn open(&self) -> Result<Past<'_>, StoreError> {
         let merkle = self.reader.committed().merkle.read()?;

@@ -10,12 +10,14 @@ use crate::setting;
 /// The rules by which a block is executed. The setting `dgt.protocol` in the parent's state selects them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Protocol {
-    /// The rules for networks that have no `dgt.protocol` setting, and for block 0 of every network.
+    /// The rules for networks that have no `dgt.protocol` setting, and for the first batch of every block 0.
     #[default]
     V1,
     /// Adds committee changes, signer permissions, more transaction families, indefinite-length CBOR in payloads, and
     /// the setting values that Sawtooth documents.
     V2,
+    /// The same results as V2, except that the next version is 4.
+    V3,
 }
 
 /// The network uses newer rules than this program supports.
@@ -31,13 +33,14 @@ pub struct UnknownProtocol {
 
 impl Protocol {
     /// The newest version of the execution rules that this program supports.
-    pub const NEWEST: Self = Self::V2;
+    pub const NEWEST: Self = Self::V3;
 
     /// The version number that selects these rules in the `dgt.protocol` setting.
-    pub fn number(self) -> u64 {
+    pub const fn number(self) -> u64 {
         match self {
             Self::V1 => 1,
             Self::V2 => 2,
+            Self::V3 => 3,
         }
     }
 
@@ -54,6 +57,7 @@ impl Protocol {
         };
         match (number(setting::PROTOCOL), number(setting::PROTOCOL_BEFORE)) {
             (Some(2), _) => Ok(Self::V2),
+            (Some(3), Some(2)) => Ok(Self::V3),
             (Some(needed), Some(before)) if before >= 2 && before.checked_add(1) == Some(needed) => {
                 Err(UnknownProtocol { needed })
             }
@@ -102,12 +106,13 @@ mod tests {
     #[test]
     fn unknown_rules_that_a_newer_program_agreed_to_are_an_error() {
         let voted = |before, now| read(&[(PROTOCOL, now), (PROTOCOL_BEFORE, before)]);
-        assert_eq!(voted("2", "3"), Err(UnknownProtocol { needed: 3 }));
+        assert_eq!(voted("2", "3"), Ok(Protocol::V3));
+        assert_eq!(voted("3", "4"), Err(UnknownProtocol { needed: 4 }));
         assert_eq!(voted("8", "9"), Err(UnknownProtocol { needed: 9 }));
         for (before, now) in [("1", "3"), ("2", "4"), ("0", "1"), ("18446744073709551615", "0")] {
             assert_eq!(voted(before, now), Ok(Protocol::V1), "{before} {now}");
         }
-        let message = UnknownProtocol { needed: 3 }.to_string();
-        assert!(message.contains("dgt.protocol is 3") && message.contains("up to 2"), "{message}");
+        let message = UnknownProtocol { needed: 4 }.to_string();
+        assert!(message.contains("dgt.protocol is 4") && message.contains("up to 3"), "{message}");
     }
 }
