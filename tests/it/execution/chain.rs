@@ -106,7 +106,7 @@ impl Chain {
         Self::of(&NetworkFile::new(new.name(), TIME_MS, settings, clusters).unwrap())
     }
 
-    fn of(network: &NetworkFile) -> Self {
+    pub(crate) fn of(network: &NetworkFile) -> Self {
         let made = network.genesis().unwrap();
         let genesis = GenesisBlock {
             lineage: made.lineage,
@@ -154,6 +154,12 @@ impl Chain {
         self.build_and_commit(batches, false)
     }
 
+    /// Like [`Chain::commit`], with this block time. Does not wait for the disk.
+    pub(crate) fn commit_at(&mut self, time_ms: u64, batches: &[proto::Batch]) {
+        let (executed, _) = self.build_at(time_ms, batches, true);
+        self.ledger().commit(&[executed]).unwrap();
+    }
+
     fn build_and_commit(&mut self, batches: &[proto::Batch], waited_enough: bool) -> Vec<BatchId> {
         let (executed, deferred) = self.build(batches, waited_enough);
         self.ledger().commit(&[executed]).unwrap();
@@ -172,6 +178,15 @@ impl Chain {
     }
 
     fn build(&self, batches: &[proto::Batch], waited_enough: bool) -> (Arc<Executed>, Vec<BatchId>) {
+        self.build_at(TIME_MS + 1_000 * (self.head().height + 1), batches, waited_enough)
+    }
+
+    fn build_at(
+        &self,
+        time_ms: u64,
+        batches: &[proto::Batch],
+        waited_enough: bool,
+    ) -> (Arc<Executed>, Vec<BatchId>) {
         let head = self.head();
         let parent = self.header();
         let slot = BlockTemplate {
@@ -180,7 +195,7 @@ impl Chain {
             epoch: parent.next_epoch(),
             view: head.height + 1,
             proposer: ValidatorId { cluster: 0, node: 0 },
-            time_ms: TIME_MS + 1_000 * (head.height + 1),
+            time_ms,
         };
         let candidate = |batch: &proto::Batch| PendingBatch {
             batch: Arc::new(verified(batch)),

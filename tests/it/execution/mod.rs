@@ -4,6 +4,7 @@ mod boundaries;
 mod chain;
 mod containers;
 mod permissions;
+pub(crate) mod protocol_2;
 mod rejections;
 
 use chain::{Chain, PROBE_ADDRESS, probe};

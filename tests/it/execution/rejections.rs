@@ -1,6 +1,8 @@
 //! Rejection messages are hashed into blocks, so a node with different wording would diverge from its peers. The
 //! messages of protocol version 1 (`dgt.protocol`) are therefore frozen; changing one requires a new version.
 
+use std::path::{Path, PathBuf};
+
 use ledger_types::proto::client as proto;
 use ledger_types::proto::families::Setting;
 use ledger_types::proto::families::setting::Entry;
@@ -16,6 +18,8 @@ use txfamilies::{UnsignedTransaction, bgt, intkey, sign_batch, xo};
 use crate::execution::chain::{Chain, probe, put};
 
 const GOLDEN: &str = "tests/vectors/rejections.txt";
+/// The folder with the results of protocol version 2.
+pub(super) const GOLDEN_2: &str = "tests/vectors/protocol-2";
 
 /// The source files that define the rejection messages. [`NO_REJECTION`] lists the multi-word string literals in these
 /// files that are not rejection messages.
@@ -25,6 +29,14 @@ const SOURCES: [&str; 5] = [
     "ledger/src/execute/context.rs",
     "ledger/types/src/family.rs",
     "ledger/types/src/signature.rs",
+];
+
+/// The source files that define rejection messages only since protocol version 2.
+const SOURCES_2: [&str; 4] = [
+    "ledger/src/execute/work.rs",
+    "ledger/src/permissions/check.rs",
+    "ledger/src/permissions/roles.rs",
+    "ledger/types/src/topology.rs",
 ];
 
 /// Source files whose code produces no rejections.
@@ -48,8 +60,38 @@ const NO_REJECTION: [&str; 9] = [
     "PrivateKey(of ",
 ];
 
+/// Source files of the later families whose texts are only displayed, or are errors of a client or a mirror.
+const NO_RULES_2: [&str; 4] =
+    ["container/change.rs", "container/words.rs", "dec/words.rs", "dec/exchange.rs"];
+
+/// The entries of [`NO_REJECTION`] that do appear under protocol version 2.
+const SINCE_PROTOCOL_2: [&str; 2] = [" public keys, separated by commas", " and can only be raised to "];
+
+/// String literals that no rejection under protocol version 2 contains, in addition to [`NO_REJECTION`].
+const NO_REJECTION_2: &[&str] = &[
+    // The reasons in `topology/dropped` events. The digests of receipts cover them.
+    "Replaced by {id}",
+    " changes are waiting",
+    " has rotated its key",
+    // Only a bug in the rules could unbalance the books.
+    "The command would create or lose coins or tokens",
+    // A change checks new names first, and removing a validator leaves a vacant place.
+    " is empty or longer than 64 bytes",
+    // Only protocol version 1 requires this.
+    " must permit sawtooth_settings 1.0 ",
+    // The separators in a timestamp.
+    "Tt ",
+    // The reasons of lint attributes.
+    "floats are only ",
+    "doubles are only ",
+];
+
+/// Rejection messages that no protocol before version 3 can produce. An entry is a part of a string literal, or the
+/// path of a source file or folder, such as `txfamilies/src/weather`, whose code runs only under the later versions.
+const AFTER_PROTOCOL_2: &[&str] = &[];
+
 /// Steps that trigger the hard-to-reach rejections, which need a buggy family, invalid state or a very long wait.
-fn more_steps() -> Vec<Step> {
+pub(super) fn more_steps() -> Vec<Step> {
     let admin = key(Curve::Ed25519, "admin");
     let alice = key(Curve::Ed25519, "alice");
     let by = |signer, transaction: UnsignedTransaction, is_refused| Step {
@@ -114,12 +156,20 @@ fn rejections_under_the_first_rules_match_the_first_release() {
 
 /// Returns every string literal in `source` that contains a space. Skips comments and unit tests.
 fn texts(source: &str) -> Vec<String> {
-    let source = source.split("#[cfg(test)]").next().unwrap_or_default();
+    let source = source.split("\n#[cfg(test)]").next().unwrap_or_default();
     let code =
         source.lines().filter(|line| !line.trim_start().starts_with("//")).collect::<Vec<_>>().join("\n");
-    let code = code.replace("\\\"", "\u{1}");
+    let code = without_raw_strings(&code).replace("\\\"", "\u{1}");
     let texts = code.split('"').skip(1).step_by(2).filter(|text| text.contains(' '));
     texts.map(|text| text.replace('\u{1}', "\"").replace("\\n", "\n")).collect()
+}
+
+/// Rewrites each `r#"..."#` as the format string that produces the same text.
+fn without_raw_strings(code: &str) -> String {
+    let Some((before, rest)) = code.split_once("r#\"") else { return code.to_owned() };
+    let (raw, after) = rest.split_once("\"#").unwrap();
+    let text = raw.replace('"', "\\\"").replace('{', "{{").replace('}', "}}");
+    format!("{before}\"{text}\"{}", without_raw_strings(after))
 }
 
 /// Whether the format string can produce the message.
@@ -137,32 +187,65 @@ fn is_made_from(message: &str, format: &str) -> bool {
     })
 }
 
+/// Lists the files in `sources` that can define a rejection message of protocol version 1 or 2.
+fn rule_files(sources: &[&str]) -> Vec<PathBuf> {
+    let sources = sources.iter().map(|source| workspace::root().join(source));
+    let mut files: Vec<_> =
+        sources.flat_map(|path| if path.is_dir() { workspace::sources(&path) } else { vec![path] }).collect();
+    files.retain(|path| !NO_RULES.iter().chain(&NO_RULES_2).any(|name| path.ends_with(name)));
+    files
+        .retain(|path| !AFTER_PROTOCOL_2.iter().any(|later| path.starts_with(workspace::root().join(later))));
+    files
+}
+
+/// Returns the texts in a source file that are neither exempt nor part of one of the rejections.
+fn missing_texts(path: &Path, exempt: &[&str], rejections: &[&str]) -> Vec<String> {
+    let mut source = std::fs::read_to_string(path).unwrap();
+    if path.ends_with("dec/violation.rs") {
+        // This table also has the rules' documentation. Only a message has a line to itself.
+        let is_message = |line: &&str| line.starts_with('"') && line.ends_with('"');
+        source = source.lines().map(str::trim).filter(is_message).collect();
+    }
+    let mut texts = texts(&source);
+    texts.retain(|text| !exempt.iter().chain(AFTER_PROTOCOL_2).any(|other| text.contains(other)));
+    texts.retain(|text| !rejections.iter().any(|line| is_made_from(line, text)));
+    texts
+}
+
 #[test]
 fn the_golden_file_covers_every_message() {
     let golden = std::fs::read_to_string(workspace::root().join(GOLDEN)).unwrap();
-    let mut missing = Vec::new();
-    for source in SOURCES {
-        let source = workspace::root().join(source);
-        for path in if source.is_dir() { workspace::sources(&source) } else { vec![source] } {
-            let is_later = LATER_FAMILIES
-                .iter()
-                .any(|name| path.ancestors().take(3).any(|folder| folder.ends_with(name)));
-            if is_later || NO_RULES.iter().any(|name| path.ends_with(name)) {
-                continue;
-            }
-            let mut texts = texts(&std::fs::read_to_string(&path).unwrap());
-            texts.retain(|text| !NO_REJECTION.iter().any(|other| text.contains(other)));
-            texts.retain(|text| !golden.lines().any(|line| is_made_from(line, text)));
-            missing.extend(texts);
-        }
-    }
+    let rejections: Vec<_> = golden.lines().collect();
+    let mut files = rule_files(&SOURCES);
+    files.retain(|path| {
+        !LATER_FAMILIES.iter().any(|name| path.ancestors().take(3).any(|folder| folder.ends_with(name)))
+    });
+    let missing: Vec<_> =
+        files.iter().flat_map(|path| missing_texts(path, &NO_REJECTION, &rejections)).collect();
     assert!(missing.is_empty(), "{GOLDEN} has no rejection with these texts: {missing:#?}");
+}
+
+#[test]
+fn the_golden_files_of_protocol_2_cover_every_message() {
+    let files = std::fs::read_dir(workspace::root().join(GOLDEN_2)).unwrap().map(|file| file.unwrap().path());
+    let files = files.filter(|path| path.extension().is_some_and(|extension| extension == "txt"));
+    let golden: String = files.map(|path| std::fs::read_to_string(path).unwrap()).collect();
+    let results: Vec<_> = golden.lines().filter_map(|line| Some(line.split_once(" => ")?.1)).collect();
+    let mut exempt = [&NO_REJECTION, NO_REJECTION_2].concat();
+    exempt.retain(|text| !SINCE_PROTOCOL_2.contains(text));
+    let files = rule_files(&[&SOURCES[..], &SOURCES_2].concat());
+    let missing: Vec<_> = files.iter().flat_map(|path| missing_texts(path, &exempt, &results)).collect();
+    assert!(
+        missing.is_empty(),
+        "these texts are neither in {GOLDEN_2} nor in AFTER_PROTOCOL_2: {missing:#?}"
+    );
 }
 
 #[test]
 fn the_search_finds_a_message_missing_from_the_golden_file() {
     let source = "// \"a comment\"\nfn f() { invalid(format!(\"no \\\"{name}\\\" {}\", 1)); g(\"word\") }\n#[cfg(test)] \"a b\"";
     assert_eq!(texts(source), ["no \"{name}\" {}"]);
+    assert_eq!(texts(r##"f(r#"like {"a": 1}"#, "b c")"##), ["like {{\"a\": 1}}", "b c"]);
     assert!(is_made_from("Family: no \"a\" 1", "no \"{name}\" {}"));
     assert!(!is_made_from("Family: no 'a' 1", "no \"{name}\" {}"));
     assert!(is_made_from("a list of {\"a\"}", "{key} of {{\"a\"}}"));

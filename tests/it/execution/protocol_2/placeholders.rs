@@ -1,0 +1,79 @@
+//! Expands the `<...>` in a line.
+
+use ledger_types::setting;
+use txfamilies::dec::AccountId;
+use txfamilies::settings::proposal_id;
+
+use super::script::Script;
+
+pub(super) fn expand(script: &Script, text: &str) -> String {
+    let mut expanded = String::new();
+    let mut rest = text;
+    while let Some((before, after)) = rest.split_once('<') {
+        let mut depth = 1;
+        let is_end = |next: char| {
+            depth += i32::from(next == '<') - i32::from(next == '>');
+            depth == 0
+        };
+        let end = after.find(is_end).unwrap();
+        expanded += before;
+        expanded += &repetition(script, &after[..end]).unwrap_or_else(|| value(script, &after[..end]));
+        rest = &after[end + 1..];
+    }
+    expanded + rest
+}
+
+fn repetition(script: &Script, placeholder: &str) -> Option<String> {
+    let (count, rest) = placeholder.split_at(placeholder.find(['*', ',', '&', '|'])?);
+    let count: usize = count.parse().ok()?;
+    let (separator, index) = match &rest[..1] {
+        "*" => return Some(expand(script, &rest[1..]).repeat(count)),
+        "," => (",", '#'),
+        "&" => (" & ", '$'),
+        _ => (" | ", '$'),
+    };
+    let copies = (0..count).map(|number| expand(script, &rest[1..].replace(index, &number.to_string())));
+    Some(copies.collect::<Vec<_>>().join(separator))
+}
+
+fn value(script: &Script, placeholder: &str) -> String {
+    let placeholder = expand(script, placeholder);
+    let public = |name: &str| script.key(name).public_key();
+    let time_ms = |offset: &str| script.now_ms.strict_add_signed(offset.parse().unwrap());
+    match placeholder.split_once(' ').unwrap_or((&placeholder, "")) {
+        ("", _) => String::new(),
+        ("key", name) => public(name).to_string(),
+        ("machine", name) => {
+            let [vote, net] = [name, &format!("{name} net")].map(public);
+            format!(r#""vote_key":"{vote}","net_key":"{net}","address":"node.invalid:1""#)
+        }
+        ("target", words) => {
+            let (creator, name) = words.split_once(' ').unwrap();
+            AccountId::of_target(&public(creator), &name.parse().unwrap()).to_string()
+        }
+        ("proposal", words) => {
+            let (key, value) = words.split_once(' ').unwrap();
+            proposal_id(key, value, "")
+        }
+        ("change", steps) => proposal_id(setting::TOPOLOGY, &change(steps), ""),
+        ("ms", offset) => time_ms(offset).to_string(),
+        ("seconds", offset) => seconds(time_ms(offset)),
+        ("network", _) => script.network_id.to_string(),
+        (name, _) => match name.strip_prefix('@') {
+            Some(name) => AccountId::of_key(&public(name)).to_string(),
+            None => script.variables.get(name).unwrap_or_else(|| panic!("<{name}> is not defined")).clone(),
+        },
+    }
+}
+
+/// The proposal for a change of the committee that consists of these steps.
+pub(super) fn change(steps: &str) -> String {
+    match steps.strip_prefix("force ") {
+        Some(steps) => format!(r#"{{"changes":[{steps}],"force":true}}"#),
+        None => format!(r#"{{"changes":[{steps}]}}"#),
+    }
+}
+
+pub(super) fn seconds(time_ms: u64) -> String {
+    format!("{}.{:03}", time_ms / 1_000, time_ms % 1_000)
+}
