@@ -50,6 +50,7 @@ mod process;
 mod proposals;
 mod replicas;
 mod rollback;
+mod samples;
 #[path = "../../api/tests/rest/schema.rs"]
 mod schema;
 mod schemathesis;
