@@ -56,6 +56,7 @@ fn network(shape: &[usize], keys: usize, threshold: u32) -> NetworkFile {
 fn executed(file: &NetworkFile) -> MemoryContext {
     let mut context = MemoryContext::new(file.time_ms());
     for batch in file.batches().expect("building the genesis batches should succeed") {
+        context.begin_block().expect("the earlier batches should select a known protocol");
         for transaction in &batch.transactions {
             context.apply(&registry(), transaction).expect("each genesis transaction should succeed");
         }
@@ -157,7 +158,7 @@ fn errors_name_unknown_missing_and_malformed_keys() {
 #[test]
 fn invalid_networks_are_refused_with_a_specific_message() {
     type Change = fn(&mut NetworkSettings, &mut Vec<Cluster>);
-    let cases: [(&str, Change); 14] = [
+    let cases: [(&str, Change); 15] = [
         ("settings: authorized_keys must not be empty.", |s, _| s.authorized_keys.clear()),
         ("stands twice", |s, _| s.authorized_keys.push(s.authorized_keys[0])),
         ("settings.approval_threshold: 3 must be from 1 to the number of authorized keys, 2", |s, _| {
@@ -175,7 +176,8 @@ fn invalid_networks_are_refused_with_a_specific_message() {
         ("sawtooth.validator.transaction_families must permit", |s, _| {
             s.other.insert("sawtooth.validator.transaction_families".into(), "[]".into());
         }),
-        ("settings.protocol: 3 is invalid", |s, _| s.protocol = Some(3)),
+        ("settings.protocol: 4 is invalid; this dgt supports 2 to 3", |s, _| s.protocol = Some(4)),
+        ("settings.protocol: 1 is invalid", |s, _| s.protocol = Some(1)),
         ("settings.other must not contain dgt.protocol", |s, _| {
             s.other.insert("dgt.protocol".into(), "2".into());
         }),
@@ -230,19 +232,19 @@ fn block_0_applies_the_settings_and_authorizes_the_real_keys() {
 }
 
 #[test]
-fn new_networks_begin_with_protocol_2_and_older_files_with_protocol_1() {
+fn new_networks_begin_with_protocol_3_and_older_files_with_their_own() {
     let begins_with = |file: &NetworkFile| {
         let mut context = executed(file);
-        assert_eq!(context.protocol(), Protocol::V1, "block 0 must always run under protocol 1");
         context.begin_block().unwrap();
         context.protocol()
     };
     let new = network(&[1], 1, 1);
     assert!(
-        new.to_toml().contains("\nprotocol = 2\n"),
+        new.to_toml().contains("\nprotocol = 3\n"),
         "the file must set `protocol`, so that older dgt versions refuse the file"
     );
-    assert_eq!(begins_with(&new), Protocol::V2);
+    assert_eq!(begins_with(&new), Protocol::V3);
+    assert_eq!(begins_with(&NetworkFile::parse(EXAMPLE_2X4).unwrap()), Protocol::V2);
     assert_eq!(begins_with(&NetworkFile::parse(EXAMPLE_1X1).unwrap()), Protocol::V1);
     // `dgt.protocol` may also appear in `settings.other`, where older versions of dgt accept it and ignore it.
     for (value, protocol) in [("2", Protocol::V2), ("3", Protocol::V1)] {

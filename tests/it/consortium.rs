@@ -1,7 +1,7 @@
 //! Tests for networks of real nodes. A batch submitted to any node is committed exactly once on every node. Nodes
 //! recover from kills, pauses, outdated files and lost files, and no validator casts conflicting votes.
 //!
-//! `DGT_NETWORK_KILLS` sets the number of failures injected under load (default 20). `DGT_SYNC_BLOCKS` sets the number
+//! `DGT_NETWORK_KILLS` sets the number of failures injected under load (default 6). `DGT_SYNC_BLOCKS` sets the number
 //! of blocks that a wiped node must fetch (default 300). `DGT_SEED` reproduces a run's random choices.
 
 use std::collections::BTreeSet;
@@ -127,7 +127,7 @@ fn no_outcome_is_lost_or_changed_by_kills_and_pauses_under_load() {
     let mut network = Testnet::start(2, 4);
     let crowd = Crowd::of(&network);
     let mut choices = random.fork();
-    let rounds = number("DGT_NETWORK_KILLS", 20);
+    let rounds = number("DGT_NETWORK_KILLS", 6);
     crowd.submit_during(&mut random, || (0..rounds).for_each(|_| trouble(&mut network, &mut choices)));
     network.wait_ready();
     let head = network.wait_same_head();

@@ -171,7 +171,6 @@ fn check_rebuild(home: &Home, answered: &BTreeMap<String, Outcome>) {
 /// vote store stays intact. The node must recover the lost blocks from its vote store.
 #[test]
 fn lost_blocks_are_recovered_from_the_vote_store() {
-    tests::tools::require("mdb_dump");
     let home = Home::new();
     home.start().stop();
     let synced = home.scratch("synced");

@@ -20,7 +20,6 @@ const META: &str = "00";
 
 /// Starts a node, submits both valid and invalid batches, and stops the node. Returns its folder and its head.
 fn stopped_node() -> (Home, HeadBlock) {
-    tests::tools::require("mdb_dump");
     let home = Home::new();
     let node = home.start();
     for number in 0..3 {
@@ -213,6 +212,7 @@ fn stock_tool_on(file: &Path) -> std::process::Child {
 
 #[test]
 fn a_node_waits_for_a_stock_tool_and_then_names_the_file() {
+    tests::tools::require("mdb_dump");
     let (home, head) = stopped_node();
     let mut tool = stock_tool_on(&home.file(BLOCK));
     let refusal = home.refusal();

@@ -9,7 +9,7 @@ use std::process::Command;
 
 use serde_json::Value;
 use tests::binary::{self, Ran, run};
-use tests::faults::Mount;
+use tests::faults::mount::Mount;
 use tests::lmdb::{FILES, MERKLE};
 use tests::node::{Home, Start, copy_files};
 use tests::stopped;
@@ -159,20 +159,25 @@ fn problems_with_keys_and_owners_are_found() {
     set_mode(&secret, 0o600);
     examine(&home).only("keys", "error", &["64 hex characters"]);
     std::fs::rename(&away, &secret).unwrap();
+    examine(&home).assert_no_findings();
+}
 
-    if rustix::process::geteuid().is_root() {
-        chown(home.file(MERKLE), Some(12_345), None).unwrap();
-        fix(examine(&home).only("folder", "error", &[MERKLE, "another user"]));
-        // Simulate a setup in which `data` and `keys` are mount points owned by the node's user, while root owns their
-        // parent folder.
-        let entries = [&home.data(), &keys].map(|folder| std::fs::read_dir(folder).unwrap());
-        let mut mounted: Vec<PathBuf> =
-            entries.into_iter().flatten().map(|entry| entry.unwrap().path()).collect();
-        mounted.extend([home.data(), keys.clone()]);
-        mounted.iter().for_each(|path| chown(path, Some(12_345), Some(12_345)).unwrap());
-        std::fs::create_dir(home.file("lost+found")).unwrap();
-        set_mode(&home.file("lost+found"), 0o700);
-    }
+#[test]
+fn files_of_another_user_are_found() {
+    tools::require_root();
+    let (home, _) = stopped::node();
+    let keys = home.path().join("keys");
+    chown(home.file(MERKLE), Some(12_345), None).unwrap();
+    fix(examine(&home).only("folder", "error", &[MERKLE, "another user"]));
+    // Simulate a setup in which `data` and `keys` are mount points owned by the node's user, while root owns their
+    // parent folder.
+    let entries = [&home.data(), &keys].map(|folder| std::fs::read_dir(folder).unwrap());
+    let mut mounted: Vec<PathBuf> =
+        entries.into_iter().flatten().map(|entry| entry.unwrap().path()).collect();
+    mounted.extend([home.data(), keys.clone()]);
+    mounted.iter().for_each(|path| chown(path, Some(12_345), Some(12_345)).unwrap());
+    std::fs::create_dir(home.file("lost+found")).unwrap();
+    set_mode(&home.file("lost+found"), 0o700);
     examine(&home).assert_no_findings();
 }
 
@@ -518,13 +523,13 @@ fn an_unsupported_protocol_is_found() {
     let node = home.start();
     let key = home.path().join("keys/admin.priv");
     let to_node = ["--url", node.client().url()];
-    let proposal = ["proposal", "create", "dgt.protocol=3", "--force", "--key", key.to_str().unwrap()];
+    let proposal = ["proposal", "create", "dgt.protocol=4", "--force", "--key", key.to_str().unwrap()];
     // Ignore the results: the node exits before the next block, possibly before it has responded to these commands.
     home.dgt([&proposal[..], &to_node].concat());
     home.dgt([&["bgt", "set", "alice", "1", "--wait", "1"][..], &to_node].concat());
-    assert!(node.await_end().failed(1).contains("dgt.protocol is 3"));
-    examine(&home).only("files", "error", &["dgt.protocol is 3"]);
-    assert!(home.refusal().contains("dgt.protocol is 3"));
+    assert!(node.await_end().failed(1).contains("dgt.protocol is 4"));
+    examine(&home).only("files", "error", &["dgt.protocol is 4"]);
+    assert!(home.refusal().contains("dgt.protocol is 4"));
 }
 
 #[test]

@@ -19,7 +19,6 @@ fn dgt(home: &Home, words: &[&dyn AsRef<OsStr>]) -> Ran {
 
 #[test]
 fn dumps_equal_those_of_the_stock_tools_and_load_in_both() {
-    tests::tools::require("mdb_dump");
     let (home, head) = stopped::node();
     let digests = home.digests();
     for name in FILES {
@@ -46,6 +45,23 @@ fn dumps_equal_those_of_the_stock_tools_and_load_in_both() {
     assert_eq!(home.digests(), digests);
     let node = home.start();
     assert_eq!(node.client().head(), head);
+    node.stop();
+}
+
+#[test]
+fn a_node_continues_on_files_that_were_dumped_and_loaded_again() {
+    let (home, head) = stopped::node();
+    let digests = home.digests();
+    for name in FILES {
+        let text = home.scratch(name);
+        dgt(&home, &[&"dump", &home.file(name), &"-o", &text]).ok();
+        lmdb::remove(&home.file(name));
+        dgt(&home, &[&"load", &"-f", &text, &home.file(name)]).ok();
+    }
+    assert_eq!(home.digests(), digests);
+    let node = home.start();
+    assert_eq!(node.client().head(), head);
+    stopped::fill(&node, "loaded");
     node.stop();
 }
 

@@ -6,13 +6,14 @@ use ledger_types::Batch;
 use ledger_types::proto::client as proto;
 use ledger_types::signature::Curve;
 use tests::binary::{Ran, run};
-use tests::client::Outcome;
+use tests::client::{HeadBlock, Outcome};
 use tests::lmdb::{self, BLOCK};
 use tests::load::{key, set};
 use tests::node::{Home, Start};
 use tests::pairs::{self, Layout, filling};
+use tests::released::{FIRST, PREVIOUS, Released};
 use tests::testnet::{Testnet, wait};
-use tests::{long_chain, released, stopped, workspace};
+use tests::{long_chain, stopped, workspace};
 use txfamilies::sign_batch;
 
 fn batch(names: &[&str]) -> proto::Batch {
@@ -40,15 +41,15 @@ fn assert_says(text: &str, words: &str) {
     assert!(text.contains(words), "{words:?} is not in:\n{text}");
 }
 
-#[test]
-fn a_released_folder_gets_a_second_pair_which_the_released_program_refuses() {
+/// Lets a release write one large pair, and the current version begin the second. Returns the release's last block.
+fn with_a_second_pair(release: Released) -> (Home, HeadBlock) {
     let home = Home::new();
-    let node = Start::under(&home, &released::FIRST.instead()).serve();
+    let node = Start::under(&home, &release.instead()).serve();
     stopped::fill(&node, "");
     node.client().commit(&filling("old"));
     let head = node.client().head();
     node.stop();
-    let printed = run(home.at_home(released::FIRST.dgt()).arg("digest").arg(home.data())).ok();
+    let printed = run(home.at_home(release.dgt()).arg("digest").arg(home.data())).ok();
     assert_eq!(home.dgt(["digest", home.data().to_str().unwrap()]).ok(), printed);
 
     let start = || Start::under(&home, &["env".into(), "DGT_STORE_FILE_MIB=1".into()]).serve();
@@ -58,14 +59,24 @@ fn a_released_folder_gets_a_second_pair_which_the_released_program_refuses() {
     node.client().commit(&batch(&["new"]));
     node.stop();
     assert_eq!(pairs::count(&home), 2);
-    assert_says(
-        &Start::under(&home, &released::FIRST.instead()).refusal(),
-        "block-01.lmdb: format version 6",
-    );
     on_folder(&home, "verify").ok();
+    (home, head)
+}
 
+#[test]
+#[ignore = "needs the previous release"]
+fn a_released_folder_gets_a_second_pair_which_the_previous_release_reads() {
+    let (home, head) = with_a_second_pair(PREVIOUS);
+    assert_eq!(Start::under(&home, &PREVIOUS.instead()).serve().client().head().height, head.height + 1);
+}
+
+#[test]
+#[ignore = "needs the first release"]
+fn the_first_release_refuses_its_folder_while_it_has_a_second_pair() {
+    let (home, head) = with_a_second_pair(FIRST);
+    assert_says(&Start::under(&home, &FIRST.instead()).refusal(), "block-01.lmdb: format version 6");
     on_folder(&home, &format!("rollback --to-height {} --to-block {}", head.height, head.id)).ok();
-    assert_eq!(Start::under(&home, &released::FIRST.instead()).serve().client().head(), head);
+    assert_eq!(Start::under(&home, &FIRST.instead()).serve().client().head(), head);
 }
 
 #[test]

@@ -4,7 +4,7 @@
 //! - all nodes make progress within seconds after a partition heals;
 //! - no outcome that a client has seen is lost.
 //!
-//! `DGT_NETWORK_CUTS` sets the number of partitions (default 5). Set `DGT_SEED` to reproduce the random choices.
+//! `DGT_NETWORK_CUTS` sets the number of partitions (default: one of each kind). Set `DGT_SEED` to reproduce the random choices.
 
 use std::fmt;
 use std::path::PathBuf;
@@ -275,7 +275,7 @@ fn keep_logs(network: &mut Testnet) -> PathBuf {
 
 fn cuts() -> usize {
     std::env::var("DGT_NETWORK_CUTS")
-        .map_or(5, |text| text.parse().expect("DGT_NETWORK_CUTS must be a number"))
+        .map_or(KINDS.len(), |text| text.parse().expect("DGT_NETWORK_CUTS must be a number"))
 }
 
 /// Applies each network partition in turn. For each one, returns how long a new batch took to commit after the

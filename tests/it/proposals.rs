@@ -75,7 +75,7 @@ fn the_key_of_a_new_node_changes_settings() {
     let node = home.start();
     assert_eq!(
         setting(&home, &node, "dgt.protocol").as_deref(),
-        Some("2"),
+        Some("3"),
         "a new network must use protocol 2"
     );
     let values = ["dgt.state.keep_versions=1000", "example.motto=a = b"];
@@ -152,13 +152,13 @@ fn with_a_threshold_of_two_the_second_vote_decides() {
 fn a_node_stops_before_the_first_block_of_an_unsupported_protocol() {
     let home = Home::new();
     let node = home.start();
-    let refused = proposal(&home, &node, &["create", "dgt.protocol=3"]).failed(1);
-    assert!(refused.contains("supports dgt.protocol up to 2"), "{refused}");
-    let refused = proposal(&home, &node, &["create", "dgt.protocol=4", "--force"]).failed(1);
-    assert_eq!(refused, "error: rejected: dgt.protocol is 2 and can only be raised to 3\n");
+    let refused = proposal(&home, &node, &["create", "dgt.protocol=4"]).failed(1);
+    assert!(refused.contains("supports dgt.protocol up to 3"), "{refused}");
+    let refused = proposal(&home, &node, &["create", "dgt.protocol=5", "--force"]).failed(1);
+    assert_eq!(refused, "error: rejected: dgt.protocol is 3 and can only be raised to 4\n");
     // The node may stop before it reports the outcome of the vote.
-    proposal(&home, &node, &["create", "dgt.protocol=3", "--force"]);
-    let words = "the network's setting dgt.protocol is 3, but this dgt supports only up to 2: install a newer version";
+    proposal(&home, &node, &["create", "dgt.protocol=4", "--force"]);
+    let words = "the network's setting dgt.protocol is 4, but this dgt supports only up to 3: install a newer version";
     let ended = node.await_end();
     assert_eq!(ended.code, Some(1), "{ended:?}");
     assert!(ended.stderr.contains(words), "{ended:?}");

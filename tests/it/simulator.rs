@@ -1,21 +1,22 @@
 //! Runs thousands of simulated networks whose nodes use the real consensus core. An oracle checks each run for protocol
 //! violations. These tests also prove that the oracle detects violations.
 
+use std::ops::Range;
 use std::time::Instant;
 
 use simulator::sim::{Family, Model, Scenario, Step, Summary, Verbosity, play, run};
+use tests::measure::number_from_env;
+use tests::random::Random;
 
-/// The default number of seeds. Running them takes about four minutes on two cores. `DGT_SIM_SEEDS` overrides the
-/// default.
-const SEEDS: u64 = 8_000;
+/// The default number of seeds, and the fewest in which every wanted event occurs. `DGT_SIM_SEEDS` can raise it.
+const SEEDS: u64 = 1_000;
 /// The number of seeds for networks with more faulty validators than the protocol tolerates.
 const BEYOND_SEEDS: u64 = 150;
 const JOBS: usize = 2;
 
-/// Seeds that once revealed a bug, each with the fault model under which it failed.
-const REGRESSIONS: [(u64, Option<Model>); 0] = [];
-/// Seeds that once revealed a bug in scenarios with committee changes.
-const REGRESSIONS_WITH_CHANGES: [u64; 6] = [3409, 4148, 8287, 35_040, 42_523, 141_113];
+/// Scenarios that once revealed a bug, one per line. They are stored as text, because a seed means another scenario
+/// once the generator changes.
+const REGRESSIONS: &str = include_str!("../vectors/scenarios.jsonl");
 
 /// Each of these events must occur in at least one of the runs that have no committee changes.
 const WITH_ONE_COMMITTEE: &[&str] = &[
@@ -84,41 +85,53 @@ const WITH_CHANGES: &[&str] = &[
     "start: newcomer trusted",
 ];
 
-/// Runs the configured number of seeds and checks that no run violates the protocol.
-fn play_all(family: &Family) -> Summary {
-    let seeds = match std::env::var("DGT_SIM_SEEDS") {
-        Ok(text) => text.parse().expect("DGT_SIM_SEEDS must be a number"),
-        Err(_) => SEEDS,
-    };
+/// The fixed seeds: the same in every run.
+fn fixed_seeds() -> Range<u64> {
+    let seeds = number_from_env("DGT_SIM_SEEDS", SEEDS);
+    assert!(seeds >= SEEDS, "DGT_SIM_SEEDS must be at least {SEEDS}; `sim run` takes fewer");
+    0..seeds
+}
+
+/// Runs the seeds and checks that no run violates the protocol.
+fn play_all(seeds: Range<u64>, family: &Family) -> Summary {
     let began = Instant::now();
-    let summary = play(0..seeds, family, JOBS);
+    let summary = play(seeds.clone(), family, JOBS);
     println!("{summary}");
     summary.shrink(family).for_each(|shrunk| println!("{shrunk}"));
-    println!("{seeds} seeds in {:.0} s", began.elapsed().as_secs_f64());
+    println!("seeds {seeds:?} in {:.0} s", began.elapsed().as_secs_f64());
     assert_eq!(summary.violations.len(), 0, "violations found (see above); `sim replay` shows the events");
-    assert!(summary.get("not run") * 100 <= seeds, "over 1% of the seeds produced too few blocks");
     summary
 }
 
 #[test]
 fn no_seed_violates_the_protocol() {
-    assert_reach(&play_all(&Family::default()), WITH_ONE_COMMITTEE);
+    assert_reach(&play_all(fixed_seeds(), &Family::default()), WITH_ONE_COMMITTEE);
 }
 
 #[test]
 fn no_seed_with_changes_of_the_committee_violates_the_protocol() {
-    let summary = play_all(&Family { changes: true, ..Family::default() });
+    let summary = play_all(fixed_seeds(), &Family { changes: true, ..Family::default() });
     assert_eq!(summary.get("seeds with a boundary"), summary.get("seeds"));
     assert_reach(&summary, &[WITH_CHANGES, &Step::ALL.map(Step::counter)].concat());
 }
 
+/// Every run tries new seeds. The gate derives them from the commit, so that a failure can be repeated.
+#[test]
+#[ignore = "slow"]
+fn no_new_seed_violates_the_protocol() {
+    let first = match std::env::var("DGT_SIM_FIRST_SEED") {
+        Ok(text) => text.parse().expect("DGT_SIM_FIRST_SEED must be a number"),
+        Err(_) => Random::from_env().below(0..1 << 32),
+    };
+    play_all(first..first + SEEDS / 2, &Family::default());
+    play_all(first + SEEDS / 2..first + SEEDS, &Family { changes: true, ..Family::default() });
+}
+
 /// Checks coverage: each of the two fault models is used by at least a fifth of the seeds, and every event in `wanted`
-/// occurred. Does nothing if fewer than 1,000 seeds ran.
+/// occurred.
 fn assert_reach(summary: &Summary, wanted: &[&str]) {
     let seeds = summary.get("seeds");
-    if seeds < 1_000 {
-        return;
-    }
+    assert!(summary.get("not run") * 100 <= seeds, "over 1% of the seeds produced too few blocks");
     for model in ["model: m1", "model: m2"] {
         assert!(summary.get(model) * 5 >= seeds, "fewer than a fifth of all seeds use {model}");
     }
@@ -163,11 +176,18 @@ fn too_many_faulty_validators_can_fork_the_chain_and_the_fork_is_detected() {
 }
 
 #[test]
-fn seeds_that_once_failed_pass() {
-    let plain = REGRESSIONS.map(|(seed, model)| (seed, Family { model, ..Family::default() }));
-    let changing = REGRESSIONS_WITH_CHANGES.map(|seed| (seed, Family { changes: true, ..Family::default() }));
-    for (seed, family) in plain.into_iter().chain(changing) {
-        let outcome = run(&Scenario::draw(seed, &family), Verbosity::Figures);
-        assert!(outcome.violation.is_none(), "seed {seed}: {:?}", outcome.violation);
+fn scenarios_that_once_failed_pass() {
+    assert!(!REGRESSIONS.is_empty());
+    for (index, text) in REGRESSIONS.lines().enumerate() {
+        let outcome = run(&text.parse().unwrap(), Verbosity::Figures);
+        assert!(outcome.violation.is_none(), "line {}: {:?}", index + 1, outcome.violation);
     }
+}
+
+#[test]
+fn temp_write() {
+    // TEMP
+    let lines = [3409, 4148, 8287, 35_040, 42_523, 141_113]
+        .map(|seed| Scenario::draw(seed, &Family { changes: true, ..Family::default() }).to_text() + "\n");
+    std::fs::write("/work/main/tests/vectors/scenarios.jsonl", lines.concat()).unwrap();
 }

@@ -1,20 +1,23 @@
-//! Tests that the current version is compatible with the released one, including when both run in the same network.
+//! Tests that the current version is compatible with the released ones, including when both run in the same network.
 
-use std::ffi::OsStr;
-use std::path::Path;
+use std::ffi::OsString;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use ledger_types::PrivateKey;
+use ledger_types::setting;
 use ledger_types::signature::Curve;
-use tests::binary::run;
+use tests::binary::{self, Ran, run};
 use tests::client::{Client, Outcome};
 use tests::load::{Load, key, set};
-use tests::node::Home;
+use tests::node::{Home, Start};
 use tests::random::Random;
+use tests::refusals::{self, Step};
+use tests::released::{FIRST, PREVIOUS, Released};
 use tests::testnet::Testnet;
-use tests::{binary, refusals, released, workspace};
+use txfamilies::settings::propose;
 use txfamilies::{UnsignedTransaction, sign_batch};
+
+use crate::execution::protocol_2;
 
 /// A client that submits batches continuously, but not to the node that is about to stop.
 struct Writing<'a> {
@@ -51,110 +54,201 @@ impl Drop for Over<'_> {
     }
 }
 
-/// Reads the admin key that the released version created.
-fn admin_key(path: &Path) -> PrivateKey {
-    let secret = data_encoding::HEXLOWER.decode(std::fs::read(path).unwrap().trim_ascii()).unwrap();
-    PrivateKey::from_bytes(Curve::Ed25519, secret.try_into().unwrap()).unwrap()
+/// A network of four that a release created and runs, with a client that writes all the time.
+struct Upgrade<'a> {
+    network: &'a mut Testnet,
+    writing: &'a Writing<'a>,
+    release: Released,
 }
 
-/// Upgrades the nodes to the current version, one at a time. When two of the four have been upgraded, submits batches
-/// that trigger every kind of rejection.
-fn upgrade(network: &mut Testnet, writing: &Writing<'_>, admin: &PrivateKey) {
-    for index in 0..network.len() {
-        *writing.away.lock().unwrap() = Some(index);
-        network.stop(index);
-        network.run_under(index, Vec::new());
-        network.start_node(index);
-        network.wait_node_ready(index);
-        *writing.away.lock().unwrap() = None;
-        if index == 1 {
-            for (number, step) in refusals::steps(admin).iter().enumerate() {
-                let outcome = writing.nodes[number % writing.nodes.len()].decide(&step.batch);
-                let is_refused = matches!(outcome, Outcome::Invalid { .. });
-                assert_eq!(is_refused, step.is_refused, "step {number}: {outcome:?}");
-            }
+impl Upgrade<'_> {
+    /// Runs `steps` on such a network, then checks that all nodes have the same valid chain.
+    fn of(release: Released, steps: impl FnOnce(&mut Upgrade<'_>)) -> Testnet {
+        let mut network = Testnet::create_by(&release.dgt(), 1, 4);
+        (0..network.len()).for_each(|index| network.run_under(index, release.instead()));
+        network.start_all();
+        network.wait_ready();
+        let nodes: Vec<Client> =
+            network.running().iter().map(|index| network.client(*index).clone()).collect();
+        let writing = Writing { nodes: &nodes, away: Mutex::new(None), is_over: AtomicBool::new(false) };
+        let written = std::thread::scope(|scope| {
+            let writer = scope.spawn(|| writing.run());
+            let over = Over(&writing.is_over);
+            steps(&mut Upgrade { network: &mut network, writing: &writing, release });
+            drop(over);
+            writer.join().unwrap()
+        });
+        eprintln!("{written} background batches were committed or rejected during the test");
+        assert!(written > 10);
+        assert_eq!(network.running().len(), network.len());
+        network.wait_same_head();
+        network.stop_all();
+        network.check_same_files();
+        (0..network.len()).for_each(|index| network.check_chain(index));
+        network
+    }
+
+    /// Upgrades these nodes, one after the other.
+    fn forward(&mut self, nodes: [usize; 2]) {
+        nodes.into_iter().for_each(|index| self.restart(index, Vec::new()));
+    }
+
+    /// Returns these nodes to the release, one after the other.
+    fn back(&mut self, nodes: [usize; 2]) {
+        nodes.into_iter().for_each(|index| self.restart(index, self.release.instead()));
+    }
+
+    fn restart(&mut self, index: usize, wrapper: Vec<OsString>) {
+        *self.writing.away.lock().unwrap() = Some(index);
+        self.network.stop(index);
+        self.network.run_under(index, wrapper);
+        self.network.start_node(index);
+        self.network.wait_node_ready(index);
+        *self.writing.away.lock().unwrap() = None;
+    }
+
+    /// Submits the steps to the nodes in turn. With two nodes of each version, every block needs votes of both.
+    fn submit(&self, steps: &[Step]) {
+        for (number, step) in steps.iter().enumerate() {
+            let outcome = self.writing.nodes[number % self.writing.nodes.len()].decide(&step.batch);
+            let is_refused = matches!(outcome, Outcome::Invalid { .. });
+            assert_eq!(is_refused, step.is_refused, "step {number}: {outcome:?}");
         }
+    }
+
+    fn propose(&self, setting: &str) -> Ran {
+        let url = self.writing.nodes[1].url();
+        self.network.home(1).dgt([
+            "proposal",
+            "create",
+            setting,
+            "--key",
+            "net/keys/admin.priv",
+            "--url",
+            url,
+        ])
     }
 }
 
 #[test]
-fn a_released_network_is_upgraded_under_load_and_adopts_the_next_protocol() {
-    let mut network = Testnet::create_by(released::FIRST.dgt(), 1, 4);
-    (0..network.len()).for_each(|index| network.run_under(index, released::FIRST.instead()));
+#[ignore = "needs the previous release"]
+fn the_previous_release_is_upgraded_under_load_and_adopts_protocol_3() {
+    let network = Upgrade::of(PREVIOUS, |upgrade| {
+        upgrade.forward([0, 1]);
+        let admin = upgrade.network.admin_key();
+        upgrade.submit(&protocol_2::steps(&admin));
+
+        let home = upgrade.network.home(0);
+        let old = upgrade.writing.nodes[3].url();
+        let found = run(home.command().args(["doctor", "--other", old, "--home"]).arg(home.path())).stdout;
+        assert!(found.contains(&format!("{old} has version 0.1.0")), "{found}");
+
+        // The way back is open until the vote.
+        upgrade.forward([2, 3]);
+        upgrade.back([0, 1]);
+        upgrade.network.commit(0, &sign_batch(&admin, &[set("back", 1)]));
+        upgrade.forward([0, 1]);
+
+        assert_eq!(upgrade.propose("dgt.protocol=3").ok(), "applied dgt.protocol = 3\n");
+        let refusal = upgrade.propose("dgt.protocol=2").failed(1);
+        assert_eq!(refusal, "error: rejected: dgt.protocol is 3 and can only be raised to 4\n");
+    });
+    let home = network.home(0);
+    let digests = home.digests();
+    let refusal = Start::under(home, &PREVIOUS.instead()).refusal();
+    assert!(refusal.contains("dgt.protocol is 3, but this dgt supports only up to 2"), "{refusal}");
+    assert_eq!(home.digests()[..3], digests[..3]);
+}
+
+/// The members vote too early. The forgotten node must stop rather than disagree, and lose nothing.
+#[test]
+#[ignore = "needs the previous release"]
+fn a_node_of_the_previous_release_stops_at_the_vote_and_continues_after_its_upgrade() {
+    let mut network = Testnet::create_by(&PREVIOUS.dgt(), 1, 4);
+    network.run_under(3, PREVIOUS.instead());
     network.start_all();
     network.wait_ready();
-    let nodes: Vec<Client> = network.running().iter().map(|index| network.client(*index).clone()).collect();
-    let admin = network.path().join("keys/admin.priv");
-    let writing = Writing { nodes: &nodes, away: Mutex::new(None), is_over: AtomicBool::new(false) };
-    let written = std::thread::scope(|scope| {
-        let writer = scope.spawn(|| writing.run());
-        let _over = Over(&writing.is_over);
-        upgrade(&mut network, &writing, &admin_key(&admin));
+    let admin = network.admin_key();
+    network.client(0).commit(&sign_batch(&admin, &[propose(setting::PROTOCOL, "3", "")]));
+    network.client(0).commit(&sign_batch(&admin, &[set("without it", 1)]));
+    let ended = network.await_end(3).failed(1);
+    assert!(ended.contains("install a newer version"), "{ended}");
 
-        let alice = key(Curve::Ed25519, "alice");
+    network.run_under(3, Vec::new());
+    network.start_node(3);
+    network.commit_until_all_vote("upgraded");
+    network.wait_same_head();
+    network.stop_all();
+    network.check_same_files();
+    network.check_votes();
+}
+
+#[test]
+#[ignore = "needs the first release"]
+fn the_first_release_is_upgraded_under_load_and_adopts_protocols_2_and_3() {
+    let network = Upgrade::of(FIRST, |upgrade| {
+        upgrade.forward([0, 1]);
+        upgrade.submit(&refusals::steps(&upgrade.network.admin_key()));
+        upgrade.forward([2, 3]);
+
         let number = |name: &str| {
             let transaction = set(name, 1);
             // Re-encode the payload as an indefinite-length CBOR map, as some client libraries do.
             let payload = [&[0xbf], &transaction.payload[1..], &[0xff]].concat();
-            sign_batch(&alice, &[UnsignedTransaction { payload: payload.into(), ..transaction }])
+            let transaction = UnsignedTransaction { payload: payload.into(), ..transaction };
+            sign_batch(&key(Curve::Ed25519, "alice"), &[transaction])
         };
-        assert!(matches!(nodes[0].decide(&number("before")), Outcome::Invalid { .. }));
-        let proposal = |setting: &str| {
-            let words = ["proposal", "create", setting, "--url", nodes[1].url(), "--key"].map(OsStr::new);
-            network.home(1).dgt(words.into_iter().chain([admin.as_os_str()])).ok()
-        };
-        assert_eq!(proposal("dgt.protocol=2"), "applied dgt.protocol = 2\n");
-        nodes[2].commit(&number("after"));
-        proposal("sawtooth.validator.transaction_families=[]");
-        writing.is_over.store(true, Ordering::SeqCst);
-        writer.join().unwrap()
+        assert!(matches!(upgrade.writing.nodes[0].decide(&number("before")), Outcome::Invalid { .. }));
+        assert_eq!(upgrade.propose("dgt.protocol=2").ok(), "applied dgt.protocol = 2\n");
+        upgrade.writing.nodes[2].commit(&number("after"));
+        upgrade.propose("sawtooth.validator.transaction_families=[]").ok();
+        upgrade.propose("dgt.protocol=3").ok();
     });
-    eprintln!("{written} background batches were committed or rejected during the test");
-    assert!(written > 10);
-    assert_eq!(network.running().len(), network.len());
-    network.wait_same_head();
-    network.stop_all();
-    network.check_same_files();
     for index in 0..network.len() {
         let home = network.home(index);
-        let [old, new] = [released::FIRST.dgt(), binary::dgt()]
+        let [old, new] = [&FIRST.dgt(), binary::dgt()]
             .map(|program| run(home.at_home(program).arg("digest").arg(home.data())).ok());
         assert_eq!(old, new, "{}", network.name(index));
-        network.check_chain(index);
     }
 }
 
-/// A network file from the released version must still produce the same block 0.
-#[test]
-fn a_released_network_file_gives_the_same_block_0() {
+/// Asserts that a network file gives the same block 0 as with a release.
+fn assert_same_block_0(release: Released, text: &str) {
     let home = Home::new();
-    for example in ["example-1x1.toml", "example-2x4.toml"] {
-        let text = std::fs::read_to_string(workspace::root().join("genesis/networks").join(example)).unwrap();
-        let file = home.scratch(example);
-        std::fs::write(&file, text.replace("\nprotocol = 2\n", "\n")).unwrap();
-        let [old, new] = [released::FIRST.dgt(), binary::dgt()].map(|program| {
-            let shown = run(home.at_home(program).args(["genesis", "show"]).arg(&file)).ok();
-            let lines = shown.lines().map(str::to_owned);
-            let is_pinned =
-                |line: &String| ["network ", "block 0 ", "state root "].iter().any(|it| line.starts_with(it));
-            lines.filter(is_pinned).collect::<Vec<_>>()
-        });
-        assert_eq!((old.len(), &old), (3, &new), "{example}");
+    std::fs::write(home.scratch("network.toml"), text).unwrap();
+    let [old, new] = [&release.dgt(), binary::dgt()].map(|program| {
+        let shown = run(home.at_home(program).args(["genesis", "show", "network.toml"])).ok();
+        let is_pinned =
+            |line: &&str| ["network ", "block 0 ", "state root "].iter().any(|it| line.starts_with(it));
+        shown.lines().filter(is_pinned).map(str::to_owned).collect::<Vec<_>>()
+    });
+    assert_eq!((old.len(), &old), (3, &new), "{text}");
+}
+
+const ONE_NODE: &str = include_str!("../../genesis/networks/example-1x1.toml");
+const TWO_CLUSTERS: &str = include_str!("../../genesis/networks/example-2x4.toml");
+
+#[test]
+#[ignore = "needs the previous release"]
+fn network_files_of_the_previous_release_give_the_same_block_0() {
+    // Under protocol 1 this is a value like any other, and must not select protocol 3.
+    let with_a_number = ONE_NODE.replace("[settings]", "[settings]\nother = { \"dgt.protocol\" = \"3\" }");
+    for text in [ONE_NODE, TWO_CLUSTERS, &with_a_number] {
+        assert_same_block_0(PREVIOUS, text);
     }
 }
 
-/// The tarball was created with the released version. It contains a node's ledger, its network file, and the expected
-/// output of `dgt digest data`.
 #[test]
-fn a_folder_of_format_4_is_read_in_full() {
-    let home = Home::within(&tests::node::folder(), ".");
-    run(home.at_home("tar").arg("-xzf").arg(workspace::root().join("tests/vectors/format-4.tar.gz"))).ok();
-    let digests = std::fs::read_to_string(home.scratch("digests.txt")).unwrap();
-    assert_eq!(home.dgt(["digest", "data"]).ok(), digests);
-    home.dgt(["verify", home.data().to_str().unwrap()]).ok();
-    // Start the node as a replica, because the tarball has no keys.
-    let node = tests::node::Start::new(&home).arg("--follow=backup").serve();
-    assert_eq!(node.client().head().height, 4);
-    assert!(home.dgt(["bgt", "show", "bob", "--url", node.client().url()]).ok().contains("30"));
-    node.stop();
+#[ignore = "needs the previous release"]
+fn the_previous_release_refuses_the_file_of_a_new_network() {
+    let network = Testnet::create(1, 1);
+    let refusal = Start::under(network.home(0), &PREVIOUS.instead()).refusal();
+    assert!(refusal.contains("settings.protocol: 3 is invalid"), "{refusal}");
+}
+
+#[test]
+#[ignore = "needs the first release"]
+fn the_first_release_gives_the_same_block_0() {
+    assert_same_block_0(FIRST, ONE_NODE);
+    assert_same_block_0(FIRST, &TWO_CLUSTERS.replace("\nprotocol = 2\n", "\n"));
 }

@@ -69,7 +69,6 @@ fn a_vote_store_in_a_new_folder_votes() {
 
 #[test]
 fn a_node_with_a_damaged_vote_store_only_observes_until_its_operator_acts() {
-    tests::tools::require("mdb_dump");
     let home = Home::new();
     let node = home.start();
     node.client().commit(&batch("sound"));

@@ -23,7 +23,7 @@ use serde_json::Value;
 use tempfile::TempDir;
 use txfamilies::sign_batch;
 
-use crate::binary::{self, run};
+use crate::binary::{self, Ran, run};
 use crate::client::{Client, HeadBlock, Outcome};
 use crate::lmdb::{self, BLOCK, CONSENSUS, MERKLE, RECEIPTS};
 use crate::load::{key, set};
@@ -180,6 +180,11 @@ impl Testnet {
     /// Kills a node with `kill -9` and returns its standard error.
     pub fn kill(&mut self, index: usize) -> String {
         self.take(index).kill()
+    }
+
+    /// Waits for a node to exit on its own, and returns its output.
+    pub fn await_end(&mut self, index: usize) -> Ran {
+        self.take(index).await_end()
     }
 
     /// Stops all running nodes.

@@ -1,4 +1,4 @@
-//! Tests whether the released version of `dgt` can use a node's folder before and after the first epoch boundary.
+//! Tests whether the first release of `dgt` can use a node's folder before and after the first epoch boundary.
 
 use tests::binary::{Ran, run};
 use tests::node::{Home, Start};
@@ -28,7 +28,8 @@ fn assert_release_refuses(home: &Home) {
 }
 
 #[test]
-fn the_release_runs_a_network_of_one_until_its_first_boundary() {
+#[ignore = "needs the first release"]
+fn the_first_release_runs_a_network_of_one_until_its_first_boundary() {
     let home = Home::new();
     let commit_by_release = |name| {
         let node = Start::under(&home, &released::FIRST.instead()).serve();
@@ -58,8 +59,9 @@ fn the_release_runs_a_network_of_one_until_its_first_boundary() {
 }
 
 #[test]
-fn the_release_runs_a_network_of_four_until_its_first_boundary() {
-    let mut network = Testnet::create_by(released::FIRST.dgt(), 1, 4);
+#[ignore = "needs the first release"]
+fn the_first_release_runs_a_network_of_four_until_its_first_boundary() {
+    let mut network = Testnet::create_by(&released::FIRST.dgt(), 1, 4);
     let start = |network: &mut Testnet, wrapper: Vec<_>, name| {
         (0..4).for_each(|index| network.run_under(index, wrapper.clone()));
         network.start_all();

@@ -41,7 +41,6 @@ pub(crate) fn wait_ready(client: &Client) {
 
 /// Compares two stopped nodes using the stock LMDB tools, and verifies the replica's files, including the certificates.
 pub(crate) fn assert_equal(replica: &Home, source: &Home) {
-    tests::tools::require("mdb_dump");
     for name in [BLOCK, MERKLE, RECEIPTS] {
         assert_eq!(lmdb::digest(&replica.file(name)), lmdb::digest(&source.file(name)), "{name}");
     }

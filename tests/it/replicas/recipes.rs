@@ -3,13 +3,12 @@
 
 use std::net::TcpListener;
 use std::os::unix::fs::symlink;
-use std::path::Path;
 use std::process::{Child, Command};
 
 use tests::binary::{self, run};
 use tests::node::{self, Home, Node, Start};
 use tests::testnet::Testnet;
-use tests::{lmdb, tools, workspace};
+use tests::{tools, workspace};
 
 use crate::replicas::common::{assert_equal, batch, wait_for_words, wait_ready, wait_same_head};
 

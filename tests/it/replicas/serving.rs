@@ -3,8 +3,8 @@
 use rustix::process::Signal;
 use tests::client::Outcome;
 use tests::node::{Home, Start};
+use tests::stopped;
 use tests::testnet::Testnet;
-use tests::{released, stopped};
 
 use crate::replicas::common::{assert_equal, batch, follow, wait_for_words, wait_ready, wait_same_head};
 
@@ -97,13 +97,14 @@ fn replicas_that_are_cut_off_are_not_ready_but_those_of_an_idle_network_are() {
 
 #[test]
 fn useless_sources_are_named_and_the_next_one_is_asked() {
-    let [home, old_home, foreign_home, replica_home] = std::array::from_fn(|_| Home::new());
-    let old = Start::under(&old_home, &released::FIRST.instead()).serve();
+    let [home, foreign_home, replica_home] = std::array::from_fn(|_| Home::new());
     let foreign = foreign_home.start();
     foreign.client().commit(&batch("foreign"));
     let node = home.start();
     node.client().commit(&batch("first"));
-    let sources = [old.client().url(), foreign.client().url(), "nowhere", node.client().url()];
+    // Like the first release, this source answers requests for runs with 404.
+    let without_runs = format!("{}/elsewhere", foreign.client().url());
+    let sources = [&without_runs, foreign.client().url(), "nowhere", node.client().url()];
     let replica = follow(&replica_home, &home, &sources.join(",")).serve();
     wait_same_head(replica.client(), node.client());
     let status = replica_home.dgt(["status", "--url", replica.client().url()]).ok();
@@ -113,7 +114,7 @@ fn useless_sources_are_named_and_the_next_one_is_asked() {
         assert!(status.contains(&format!("{source}: {trouble}")), "{status}");
     }
     replica.client().commit(&batch("second"));
-    assert_eq!([&old, &foreign, &node].map(|node| node.client().head().height), [0, 1, 2]);
+    assert_eq!([&foreign, &node].map(|node| node.client().head().height), [1, 2]);
 }
 
 #[test]

@@ -219,7 +219,6 @@ impl Siege {
         for log in &logs {
             assert!(!log.contains("panicked"), "{log}");
         }
-        crate::tools::require("mdb_dump");
         let digests = |index: &usize| {
             [BLOCK, MERKLE, RECEIPTS].map(|name| lmdb::digest(&self.network.home(*index).file(name)))
         };

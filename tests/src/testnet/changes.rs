@@ -46,14 +46,16 @@ impl Testnet {
         step
     }
 
+    /// The key that can change the network's settings.
+    pub fn admin_key(&self) -> PrivateKey {
+        read_key(&self.path().join("keys/admin"))
+    }
+
     /// Returns a batch that proposes the change, signed with the network's admin key.
     pub fn proposal(&self, steps: Vec<ChangeStep>, force: bool) -> proto::Batch {
         let change = TopologyChange { steps, force }.to_json();
         let nonce = self.epoch(0).to_string();
-        sign_batch(
-            &read_key(&self.path().join("keys/admin")),
-            &[settings::propose(setting::TOPOLOGY, &change, &nonce)],
-        )
+        sign_batch(&self.admin_key(), &[settings::propose(setting::TOPOLOGY, &change, &nonce)])
     }
 
     /// Creates a node's next vote key, and returns a batch that switches the node to that key.

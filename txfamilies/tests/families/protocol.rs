@@ -52,8 +52,11 @@ fn from_protocol_2_on_a_vote_can_only_raise_it_by_one() {
     assert_eq!(protocol(&context), Ok(Protocol::V2));
     propose_protocol(&mut context, "3").unwrap();
     assert!(propose_protocol(&mut context, "4").is_err(), "the protocol may be raised only once per block");
-    assert_eq!(protocol(&context), Err(UnknownProtocol { needed: 3 }));
-    assert_eq!(context.begin_block(), Err(UnknownProtocol { needed: 3 }));
+    context.begin_block().unwrap();
+    assert_eq!(protocol(&context), Ok(Protocol::V3));
+    propose_protocol(&mut context, "4").unwrap();
+    assert_eq!(protocol(&context), Err(UnknownProtocol { needed: 4 }));
+    assert_eq!(context.begin_block(), Err(UnknownProtocol { needed: 4 }));
 }
 
 #[test]

@@ -17,15 +17,15 @@ use consensus::guard::{Host, Incarnation};
 use consensus::record::ARCHIVE_TAG;
 use consensus::store::{LoadedRecords, Operator, VoteStore, begin};
 use consensus::{
-    Change, CommittedHead, Committee, Core, CoreStatus, Effect, Input, Message, Now, Params, PersistId,
-    Record, Timing, Vote,
+    Change, CommittedHead, Committee, Core, CoreStatus, Input, Message, Now, Params, PersistId, Record,
+    Timing, Vote,
 };
 use ledger_types::certificate::Certificate;
 use ledger_types::{BlockHeader, BlockId, ValidatorId};
 
-pub use members::{committee, genesis, key, signer, topology};
+pub use members::{committee, genesis, signer, topology};
 pub use signing::Answer;
-pub use subject::{BODY, Subject, Votes, candidate, signer_of};
+pub use subject::{BODY, Subject, Votes, candidate};
 
 /// The keys and values of a vote store.
 pub type Store = BTreeMap<Vec<u8>, Vec<u8>>;
@@ -348,11 +348,6 @@ impl Node {
 
     fn now(&self, monotonic_ms: u64) -> Now {
         Now { monotonic_ms, wall_ms: WALL_START_MS + monotonic_ms + self.clock_ahead_ms }
-    }
-
-    /// The number of batches in the pool.
-    pub fn pending(&self) -> usize {
-        self.pool.len()
     }
 }
 

@@ -1,5 +1,5 @@
-//! Mutants that the simulator does not detect. They are caught by `consensus/tests/kept.rs`, whose tests drive a single
-//! core.
+//! Mutants that the simulator does not detect. They are caught by `consensus/tests/protocol/kept.rs`, whose tests drive
+//! a single core.
 
 use super::{Mutant, Patch};
 
