@@ -72,7 +72,7 @@ fn value(context: &MemoryContext, key: &str) -> Option<String> {
 fn the_examples_have_the_keys_that_they_describe() {
     let first_rules = NetworkSettings { protocol: None, ..settings(1, 1) };
     let one = NetworkFile::new("example-1x1", 1_767_225_600_000, first_rules, clusters(&[1])).unwrap();
-    let mut wide = settings(3, 2);
+    let mut wide = NetworkSettings { protocol: Some(2), ..settings(3, 2) };
     (wide.delta0_ms, wide.delta_max_ms) = (250, 2_000);
     wide.other
         .insert("sawtooth.identity.allowed_keys".into(), example_key("operator 1").public_key().to_string());

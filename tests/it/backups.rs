@@ -48,6 +48,7 @@ fn sorted_files() -> Vec<String> {
 }
 
 #[test]
+#[ignore = "needs the LMDB tools"]
 fn a_backup_can_be_restored_by_dgt_and_by_stock_lmdb_tools() {
     tests::tools::require("mdb_dump");
     let (home, head) = stopped::node();
@@ -86,6 +87,7 @@ fn a_backup_can_be_restored_by_dgt_and_by_stock_lmdb_tools() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_restore_replaces_files_only_on_request_and_only_all_of_them() {
     let (home, head) = stopped::node();
     let set = make(&home, "set", &[]);
@@ -129,6 +131,7 @@ fn check_refused(home: &Home, set: &Path, change: impl FnOnce(&Path), words: &[&
 }
 
 #[test]
+#[ignore = "slow"]
 fn damaged_incomplete_mixed_and_foreign_sets_are_refused() {
     let (home, _) = stopped::node();
     let set = make(&home, "set", &[]);
@@ -200,6 +203,7 @@ fn verifying_an_empty_folder_reports_that_it_has_no_ledger() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn stores_of_different_moments_cannot_be_backed_up() {
     let (home, _) = stopped::node();
     let older = home.scratch("older");

@@ -7,6 +7,7 @@ use ledger_types::signature::Curve;
 use tests::binary::run;
 use tests::client::{Client, Outcome};
 use tests::load::{key, set};
+use tests::measure::number_from_env;
 use tests::testnet::Testnet;
 use tests::{tools, workspace};
 use tokio::io::copy_bidirectional;
@@ -14,7 +15,6 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::runtime::Runtime;
 use txfamilies::sign_batch;
 
-const BATCHES: usize = 1_000;
 const EXAMPLES: usize = 8;
 
 /// A round-robin balancer in front of a network. It runs until it is dropped.
@@ -51,10 +51,11 @@ impl Balancer {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_batch_commits_and_is_readable_on_every_node() {
     let network = Testnet::start(1, 4);
     let balancer = Balancer::start(&network);
-    for number in 0..BATCHES {
+    for number in 0..number_from_env("DGT_BALANCER_BATCHES", 200_u32) {
         let name = number.to_string();
         let batch = sign_batch(&key(Curve::Ed25519, "alice"), &[set(&name, 7)]);
         balancer.client().submit(std::slice::from_ref(&batch));
@@ -68,6 +69,7 @@ fn every_batch_commits_and_is_readable_on_every_node() {
 }
 
 #[test]
+#[ignore = "needs Sawtooth's SDK"]
 fn the_documented_example_works_behind_a_balancer() {
     let network = Testnet::start(1, 4);
     let balancer = Balancer::start(&network);

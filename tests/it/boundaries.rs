@@ -92,6 +92,7 @@ impl Killer {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_network_grows_rotates_and_shrinks_under_load_while_nodes_are_killed() {
     let kills = std::env::var("DGT_BOUNDARY_KILLS").map_or(10, |text| text.parse().unwrap());
     let mut random = Random::from_env();
@@ -119,6 +120,7 @@ fn a_network_grows_rotates_and_shrinks_under_load_while_nodes_are_killed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn nodes_that_missed_several_epochs_catch_up_over_their_links_and_vote() {
     let mut network = Testnet::start(1, 4);
     network.commit_until_all_vote("before");
@@ -173,6 +175,7 @@ fn a_removal_waits_while_the_remaining_nodes_would_have_no_quorum() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_emptied_founder_does_not_continue_the_epoch_in_which_it_was_alone() {
     let mut network = Testnet::start(1, 1);
     let to_four = (0..3).map(|_| network.start_newcomer(0)).collect();

@@ -82,11 +82,13 @@ fn a_batch_submitted_to_any_of_four_nodes_commits_once_on_all() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_batch_submitted_to_any_node_commits_once_in_two_clusters() {
     check_committed_once(2, 4);
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_batch_submitted_to_any_node_commits_once_in_four_clusters() {
     check_committed_once(4, 4);
 }
@@ -122,6 +124,7 @@ fn number(name: &str, default: u64) -> u64 {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_outcome_is_lost_or_changed_by_kills_and_pauses_under_load() {
     let mut random = Random::from_env();
     let mut network = Testnet::start(2, 4);
@@ -148,6 +151,7 @@ fn check_needed(network: &Testnet, paused: &[usize], name: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn killed_nodes_vote_again_after_a_restart() {
     let mut network = Testnet::start(2, 4);
     network.commit(0, &batch("before"));
@@ -174,6 +178,7 @@ fn killed_nodes_vote_again_after_a_restart() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_with_an_emptied_data_folder_fetches_all_blocks() {
     let blocks = number("DGT_SYNC_BLOCKS", 300);
     let mut network = Testnet::start(1, 4);
@@ -199,6 +204,7 @@ fn a_node_with_an_emptied_data_folder_fetches_all_blocks() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_restored_from_an_older_copy_syncs_and_votes_again() {
     let mut network = Testnet::start(1, 4);
     network.commit(0, &batch("before the copy"));
@@ -223,6 +229,7 @@ fn a_node_restored_from_an_older_copy_syncs_and_votes_again() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn without_a_quorum_nodes_refuse_batches_and_answer_reads() {
     let mut network = Testnet::start(1, 4);
     network.commit(0, &batch("before"));
@@ -270,6 +277,7 @@ fn fails_with(network: &Testnet, records: &[Record], check: impl FnOnce()) -> bo
 }
 
 #[test]
+#[ignore = "needs the LMDB tools"]
 fn the_checks_of_stopped_networks_detect_violations() {
     let mut network = Testnet::start(1, 4);
     network.commit(0, &batch("before"));

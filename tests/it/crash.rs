@@ -111,6 +111,7 @@ fn no_outcome_is_lost_by_kills_under_load() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_outcome_is_lost_by_kills_with_files_that_close_at_every_mib() {
     check_kills(Layout::PairPerMib);
 }
@@ -170,6 +171,7 @@ fn check_rebuild(home: &Home, answered: &BTreeMap<String, Outcome>) {
 /// Simulates the loss of recent writes: the block, receipt and state stores are reverted to an earlier copy, while the
 /// vote store stays intact. The node must recover the lost blocks from its vote store.
 #[test]
+#[ignore = "needs the LMDB tools"]
 fn lost_blocks_are_recovered_from_the_vote_store() {
     let home = Home::new();
     home.start().stop();

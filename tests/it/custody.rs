@@ -41,6 +41,7 @@ fn check_progress(home: &Home, head: &HeadBlock, name: &str) {
 }
 
 #[test]
+#[ignore = "needs the LMDB tools"]
 fn stock_tools_dump_and_load_every_file() {
     let (home, head) = stopped_node();
     let digests = home.digests();
@@ -146,6 +147,7 @@ fn check_refused(home: &Home, file: &str, change: impl FnOnce(&Path), words: &[&
 }
 
 #[test]
+#[ignore = "needs the LMDB tools"]
 fn foreign_missing_and_unsupported_files_are_refused_by_name() {
     let (home, head) = stopped_node();
     let foreign =
@@ -211,6 +213,7 @@ fn stock_tool_on(file: &Path) -> std::process::Child {
 }
 
 #[test]
+#[ignore = "needs the LMDB tools"]
 fn a_node_waits_for_a_stock_tool_and_then_names_the_file() {
     tests::tools::require("mdb_dump");
     let (home, head) = stopped_node();
@@ -231,6 +234,7 @@ fn a_node_waits_for_a_stock_tool_and_then_names_the_file() {
 }
 
 #[test]
+#[ignore = "needs the LMDB tools and root"]
 fn commands_that_read_files_work_on_a_read_only_mount() {
     let (home, head) = stopped_node();
     let folder = home.scratch("read-only");

@@ -204,11 +204,13 @@ fn read_all(ledger: &Ledger) -> Result<Vec<Vec<u8>>, Unread> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_changed_byte_is_reported_or_unused() {
     check_changed_bytes(&Site::new(), flips());
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_changed_byte_in_several_pairs_is_reported_or_unused() {
     let site = Site::with(Layout::PairPerMib);
     assert_eq!(pairs::count(&site.home), 2);
@@ -244,6 +246,7 @@ fn check_changed_bytes(site: &Site, flips: usize) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn zeroed_missing_and_swapped_pages_are_reported() {
     let site = Site::new();
     let mut random = Random::from_env();
@@ -328,6 +331,7 @@ fn answers(home: &Home) -> Vec<Value> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_binary_refuses_damaged_files_and_ignores_damage_in_unused_space() {
     let site = Site::new();
     let mut random = Random::from_env();

@@ -24,12 +24,14 @@ fn example(program: &mut Command, name: &str) -> Ran {
 }
 
 #[test]
+#[ignore = "needs Sawtooth's SDK"]
 fn the_python_example_commits_and_reads_back() {
     let ran = example(Command::new(tools::python_with_sdk()).arg("-B"), "first_transaction.py");
     assert!(ran.ok().trim().ends_with(" is 42"));
 }
 
 #[test]
+#[ignore = "needs curl"]
 fn the_curl_command_posts_a_file() {
     tools::require("curl");
     let home = Home::new();
@@ -51,6 +53,7 @@ fn the_curl_command_posts_a_file() {
 }
 
 #[test]
+#[ignore = "needs curl"]
 fn the_curl_example_reads_a_chain_and_an_error() {
     tools::require("curl");
     let printed = example(&mut Command::new("sh"), "read.sh").ok();

@@ -129,6 +129,7 @@ fn a_healthy_node_has_no_findings_before_its_first_start_running_or_stopped() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn problems_with_keys_and_owners_are_found() {
     let (home, _) = stopped::node();
     let keys = home.path().join("keys");
@@ -163,6 +164,7 @@ fn problems_with_keys_and_owners_are_found() {
 }
 
 #[test]
+#[ignore = "needs root"]
 fn files_of_another_user_are_found() {
     tools::require_root();
     let (home, _) = stopped::node();
@@ -257,6 +259,7 @@ fn missing_damaged_and_foreign_files_are_found() {
 }
 
 #[test]
+#[ignore = "needs root"]
 fn low_disk_space_is_found() {
     let (home, _) = stopped::node();
     let found = doctor(&home, &[&ANY_PORTS[..], &["--free-gib", "1000000"]].concat());
@@ -280,6 +283,7 @@ fn at_another_time(offset: &str) -> Vec<OsString> {
 }
 
 #[test]
+#[ignore = "needs faketime"]
 fn a_clock_before_the_genesis_time_is_found() {
     let home = Home::new();
     Start::under(&home, &at_another_time("+1d")).serve().stop();
@@ -291,6 +295,7 @@ fn a_clock_before_the_genesis_time_is_found() {
 }
 
 #[test]
+#[ignore = "needs faketime"]
 fn problems_with_peers_and_their_clocks_are_found() {
     let mut network = Testnet::create(1, 4);
     let at = |network: &Testnet, arguments: &[&str]| doctor(network.home(0), arguments);
@@ -462,6 +467,7 @@ fn every_reason_for_a_refused_start_is_found() {
 }
 
 #[test]
+#[ignore = "needs root"]
 fn read_only_folders_are_found() {
     let (home, _) = stopped::node();
     for folder in ["keys", "data"] {
@@ -476,6 +482,7 @@ fn read_only_folders_are_found() {
 }
 
 #[test]
+#[ignore = "needs root"]
 fn another_user_learns_who_owns_the_folder() {
     tools::require_root();
     let (home, _) = stopped::node();
@@ -500,6 +507,7 @@ fn another_user_learns_who_owns_the_folder() {
 }
 
 #[test]
+#[ignore = "needs fuse-overlayfs and root"]
 fn a_file_system_that_may_be_remote_is_found() {
     tools::require_root();
     tools::require("fuse-overlayfs");

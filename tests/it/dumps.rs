@@ -18,6 +18,7 @@ fn dgt(home: &Home, words: &[&dyn AsRef<OsStr>]) -> Ran {
 }
 
 #[test]
+#[ignore = "needs the LMDB tools"]
 fn dumps_equal_those_of_the_stock_tools_and_load_in_both() {
     let (home, head) = stopped::node();
     let digests = home.digests();

@@ -8,6 +8,7 @@ use tests::{tools, trace};
 use txfamilies::sign_batch;
 
 #[test]
+#[ignore = "needs strace"]
 fn votes_are_synced_before_they_take_effect() {
     tools::require("strace");
     let home = Home::new();

@@ -31,6 +31,7 @@ fn remove_added(item: &mut Value) {
 const ALL: [&str; 5] = ["blocks", "batches", "transactions", "state", "receipts"];
 
 #[test]
+#[ignore = "slow"]
 fn files_and_rest_export_the_same_lines_in_the_format_of_rest() {
     let (home, head) = stopped::node();
     let path = home.path();

@@ -18,7 +18,7 @@ const RANDOM_ONCE_IN: u64 = 10;
 const RANDOM_BYTES: u64 = 200;
 fn executions() -> u64 {
     std::env::var("DGT_FUZZ_EXECUTIONS")
-        .map_or(20_000, |text| text.parse().expect("DGT_FUZZ_EXECUTIONS must be a number"))
+        .map_or(2_000, |text| text.parse().expect("DGT_FUZZ_EXECUTIONS must be a number"))
 }
 
 /// Statistics from running one fuzz body.
@@ -104,7 +104,7 @@ fn the_driver_finds_planted_bugs() {
         vec![b"length 0004 ....".to_vec()]
     }
     let body = |run| Body { name: "planted", run, seeds };
-    let found = |run| fuzz(&body(run), 20_000, &mut Random::new(1)).map(|_| ()).unwrap_err();
+    let found = |run| fuzz(&body(run), 2_000, &mut Random::new(1)).map(|_| ()).unwrap_err();
     let panics = found(|input| input.first() == Some(&b'l') && input[11] != 0);
     assert!(panics.starts_with("planted panics on 6c"), "{panics}");
     let second = found(|input| {

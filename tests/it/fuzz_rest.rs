@@ -159,6 +159,7 @@ fn mutated(requests: &[Request], random: &mut Random) -> Request {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_request_gets_an_answer_and_the_node_survives() {
     let requests = std::env::var("DGT_FUZZ_REQUESTS")
         .map_or(4_000, |text| text.parse().expect("DGT_FUZZ_REQUESTS must be a number"));

@@ -87,7 +87,7 @@ fn members_create_a_network_from_their_public_key_files() {
     assert_eq!(shown(&shown_one, "name"), "banks");
     assert!(shown(&shown_one, "time").starts_with("20"), "{shown_one}");
     let text = std::fs::read_to_string(home.scratch("one.toml")).unwrap();
-    assert!(text.contains("approval_threshold = 3") && text.contains("protocol = 2"), "{text}");
+    assert!(text.contains("approval_threshold = 3") && text.contains("protocol = 3"), "{text}");
     assert_eq!(text.matches("delegate = true").count(), 2, "{text}");
     for file in &members {
         let handed_out = std::fs::read_to_string(file).unwrap();

@@ -84,6 +84,7 @@ fn three_nodes_and_a_faulty_validator() -> (Trial, Arc<Liar>) {
 }
 
 #[test]
+#[ignore = "needs the LMDB tools"]
 fn outsiders_do_not_stop_a_network() {
     let network = Testnet::start(1, 4);
     let doors = doors(&network);
@@ -99,6 +100,7 @@ fn outsiders_do_not_stop_a_network() {
 }
 
 #[test]
+#[ignore = "needs the LMDB tools"]
 fn a_validator_that_violates_the_link_protocol_does_not_stop_the_others() {
     let (mut trial, liar) = three_nodes_and_a_faulty_validator();
     let most_ms = trial.most_ms();
@@ -123,6 +125,7 @@ fn a_validator_that_violates_the_link_protocol_does_not_stop_the_others() {
 }
 
 #[test]
+#[ignore = "needs the LMDB tools"]
 fn a_faulty_validator_can_neither_stop_the_others_nor_split_their_chain() {
     let (mut trial, liar) = three_nodes_and_a_faulty_validator();
     let most_ms = trial.most_ms();

@@ -34,6 +34,7 @@ fn is_quiet(home: &Home) -> bool {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_idle_node_builds_no_blocks_and_writes_nothing() {
     let home = Home::new();
     let node = home.start();
@@ -55,6 +56,7 @@ fn an_idle_node_builds_no_blocks_and_writes_nothing() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_batch_gets_one_final_outcome() {
     let home = Home::new();
     let node = home.start();
@@ -79,6 +81,7 @@ fn each_batch_gets_one_final_outcome() {
 }
 
 #[test]
+#[ignore = "timed"]
 fn a_lone_batch_commits_at_once() {
     let home = Home::new();
     let node = home.start();

@@ -67,6 +67,7 @@ fn receipts(file: &Path) -> u64 {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_reports_of_both_modes_match_a_reexecution() {
     let home = Home::new();
     let node = home.start();

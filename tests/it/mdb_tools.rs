@@ -30,6 +30,7 @@ fn lock_of(file: &Path) -> PathBuf {
 }
 
 #[test]
+#[ignore = "needs the LMDB tools"]
 fn the_binary_prints_the_same_as_the_stock_tools() {
     tests::tools::require("mdb_dump");
     let (home, _) = stopped::node();
@@ -70,6 +71,7 @@ fn the_binary_prints_the_same_as_the_stock_tools() {
 }
 
 #[test]
+#[ignore = "needs the LMDB tools"]
 fn copies_equal_those_of_the_stock_tool() {
     tests::tools::require("mdb_dump");
     let (home, _) = stopped::node();
@@ -101,6 +103,7 @@ fn copies_equal_those_of_the_stock_tool() {
 }
 
 #[test]
+#[ignore = "needs the LMDB tools"]
 fn mdb_load_merges_like_the_stock_tool_but_atomically() {
     tests::tools::require("mdb_dump");
     let (home, _) = stopped::node();

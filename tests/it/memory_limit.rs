@@ -4,6 +4,7 @@ use tests::control_group::{ControlGroup, Limits};
 use tests::node::{Home, Start};
 
 #[test]
+#[ignore = "needs root"]
 fn a_node_detects_the_memory_limit_of_its_control_group() {
     const LIMIT: u64 = 900 << 20;
     let limit_of = |start: Start| -> u64 {

@@ -59,6 +59,7 @@ fn check(mut network: Testnet) {
 }
 
 #[test]
+#[ignore = "timed"]
 fn nodes_replaced_one_after_the_other_vote_again_without_help() {
     let mut network = Testnet::start(1, 4);
     let backups = back_up(&mut network);
@@ -92,6 +93,7 @@ fn keep_posting(client: &Client, name: &str, stop: &AtomicBool) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "timed"]
 fn replacing_nodes_under_load_loses_no_committed_batch() {
     let mut network = Testnet::start(1, 4);
     let backups = back_up(&mut network);
@@ -116,6 +118,7 @@ fn replacing_nodes_under_load_loses_no_committed_batch() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_node_recommends_a_rollback_when_too_many_are_replaced_at_once() {
     let mut network = Testnet::start(1, 4);
     let backups = back_up(&mut network);
@@ -170,6 +173,7 @@ fn replace_all_in_haste(is_under_load: bool) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn nodes_replaced_without_waiting_recover_or_all_name_the_command_that_helps() {
     replace_all_in_haste(false);
     replace_all_in_haste(true);

@@ -80,6 +80,7 @@ fn the_first_release_refuses_its_folder_while_it_has_a_second_pair() {
 }
 
 #[test]
+#[ignore = "needs the LMDB tools"]
 fn nodes_with_different_files_agree_on_duplicates_digests_and_exports() {
     let mut network = Testnet::create(1, 2);
     pairs::close_at_every_mib(network.home(0));
@@ -127,6 +128,7 @@ fn nodes_with_different_files_agree_on_duplicates_digests_and_exports() {
 }
 
 #[test]
+#[ignore = "needs the LMDB tools"]
 fn a_closed_file_is_dumped_and_moved_under_load() {
     tests::tools::require("mdb_dump");
     let home = Layout::PairPerMib.new_home();

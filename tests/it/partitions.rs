@@ -294,6 +294,7 @@ fn run_partitions(scene: &Scene<'_>, random: &mut Random) -> Result<Vec<Duration
 }
 
 #[test]
+#[ignore = "needs iproute2, nftables and root"]
 fn a_partitioned_network_commits_nothing_without_a_quorum_and_recovers() {
     let mut random = Random::from_env();
     let mut network = Testnet::create(CLUSTERS, NODES);

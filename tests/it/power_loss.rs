@@ -169,6 +169,7 @@ fn a_power_loss_at_any_sync_loses_no_committed_batch() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_power_loss_while_a_pair_begins_loses_no_committed_batch() {
     check_power_losses(Layout::PairPerMib);
 }

@@ -168,6 +168,7 @@ fn a_node_stops_before_the_first_block_of_an_unsupported_protocol() {
 }
 
 #[test]
+#[ignore = "needs Sawtooth's SDK"]
 fn the_sawtooth_sdk_can_propose_with_the_admin_key() {
     let client = |node: &Node, key: &Path, setting: &str| {
         let script = workspace::root().join("tests/it/python/settings_client.py");

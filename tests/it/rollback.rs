@@ -75,6 +75,7 @@ fn check_stopped(network: &mut Testnet) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn rolled_back_nodes_continue_and_exclude_those_that_were_not() {
     let mut network = Testnet::start(1, 4);
     for number in 0..6 {
@@ -160,6 +161,7 @@ fn rolled_back_nodes_continue_and_exclude_those_that_were_not() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_emptied_node_fetches_the_blocks_up_to_the_rollback_and_votes() {
     // When the wiped node starts, no block has been finalized under the new network id. Node 2 stays down at first, so
     // the first new block needs the wiped node's vote.
@@ -187,11 +189,13 @@ fn kills() -> u64 {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_killed_rollback_has_no_effect_or_can_be_completed() {
     check_killed_rollbacks(Layout::OnePair);
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_killed_rollback_across_pairs_has_no_effect_or_can_be_completed() {
     check_killed_rollbacks(Layout::PairPerMib);
 }
@@ -268,6 +272,7 @@ fn check_killed_rollbacks(layout: Layout) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn nodes_recommend_a_rollback_when_too_many_are_restored() {
     let mut network = Testnet::start(1, 4);
     network.commit(0, &batch("before the copy"));
@@ -309,6 +314,7 @@ fn nodes_recommend_a_rollback_when_too_many_are_restored() {
 }
 
 #[test]
+#[ignore = "needs the LMDB tools"]
 fn a_network_can_be_moved_and_a_rolled_back_copy_is_a_separate_network() {
     let mut network = Testnet::start(1, 4);
     network.commit(0, &batch("in the old place"));

@@ -7,20 +7,20 @@ use std::process::Command;
 use ledger_types::signature::Curve;
 use tests::binary::run;
 use tests::load::{key, set};
+use tests::measure::number_from_env;
 use tests::node::{Home, Start};
 use tests::tools;
 use txfamilies::sign_batch;
 
 /// A fixed seed makes every run send the same requests.
 const SEED: &str = "1";
-/// The number of random requests per operation, in addition to the requests that cover each parameter systematically.
-const EXAMPLES: &str = "20";
 const CHECKS: &str = "not_a_server_error,status_code_conformance,content_type_conformance,\
                       response_headers_conformance,response_schema_conformance";
 /// Streaming endpoints, on which Schemathesis would wait forever.
 const ENDLESS: [&str; 3] = ["/events", "/live", "/subscriptions"];
 
 #[test]
+#[ignore = "needs Schemathesis"]
 fn every_answer_matches_the_description() {
     let program = tools::installed("schemathesis/bin/schemathesis");
     let home = Home::new();
@@ -38,7 +38,9 @@ fn every_answer_matches_the_description() {
     let mut client = Command::new(program);
     client.current_dir(folder).env("no_proxy", "*");
     client.arg("run").arg(format!("{}/openapi.json", node.client().url()));
-    client.args(["--seed", SEED, "--max-examples", EXAMPLES, "--phases", "coverage,fuzzing"]);
+    // Random requests per operation, in addition to the requests that cover each parameter systematically.
+    let examples = number_from_env("DGT_SCHEMA_EXAMPLES", 5_u32).to_string();
+    client.args(["--seed", SEED, "--max-examples", &examples, "--phases", "coverage,fuzzing"]);
     client.args(["--checks", CHECKS, "--request-timeout", "30", "--warnings", "off", "--no-color"]);
     for path in ENDLESS {
         client.args(["--exclude-path", path]);

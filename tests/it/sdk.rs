@@ -23,6 +23,7 @@ fn check(ran: &Ran, log: &str) {
 }
 
 #[test]
+#[ignore = "needs Sawtooth's SDK"]
 fn the_sawtooth_sdk_signs_submits_and_reads_back() {
     let home = Home::new();
     let node = home.start();
@@ -31,6 +32,7 @@ fn the_sawtooth_sdk_signs_submits_and_reads_back() {
 }
 
 #[test]
+#[ignore = "needs Sawtooth's SDK"]
 fn the_sawtooth_sdk_works_with_any_node_of_two_clusters() {
     let nodes: usize = std::env::var("DGT_SDK_NODES").map_or(2, |text| text.parse().unwrap());
     for from_last in 1..=nodes {

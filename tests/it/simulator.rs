@@ -14,10 +14,12 @@ const SEEDS: u64 = 1_000;
 const BEYOND_SEEDS: u64 = 150;
 const JOBS: usize = 2;
 
-/// Scenarios that once revealed a bug, one per line. They are stored as text, because a seed means another scenario
+/// Scenarios that once revealed a bug or reach a rare event, one per line. They are stored as text, because a seed means another scenario
 /// once the generator changes.
-const REGRESSIONS: &str = include_str!("../vectors/scenarios.jsonl");
+const STORED: &str = include_str!("../vectors/scenarios.jsonl");
 
+/// An event that is too rare for [`SEEDS`] seeds. One of the stored scenarios has it.
+const RARE: &str = "rule: built on a block that was abandoned";
 /// Each of these events must occur in at least one of the runs that have no committee changes.
 const WITH_ONE_COMMITTEE: &[&str] = &[
     "drill: damage",
@@ -43,7 +45,6 @@ const WITH_ONE_COMMITTEE: &[&str] = &[
     "refused: unverified",
     "rule: assembled with a peer's entries",
     "rule: block abandoned",
-    "rule: built on a block that was abandoned",
     "rule: empty block built",
     "rule: entries served",
     "rule: executed and refused",
@@ -103,7 +104,14 @@ fn play_all(seeds: Range<u64>, family: &Family) -> Summary {
     summary
 }
 
+/// These seeds take ten times as long as those with changes, so the first tier runs only a sample.
 #[test]
+fn no_seed_of_a_sample_violates_the_protocol() {
+    play_all(0..SEEDS / 10, &Family::default());
+}
+
+#[test]
+#[ignore = "slow"]
 fn no_seed_violates_the_protocol() {
     assert_reach(&play_all(fixed_seeds(), &Family::default()), WITH_ONE_COMMITTEE);
 }
@@ -165,6 +173,7 @@ fn verbosity_does_not_affect_a_run() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn too_many_faulty_validators_can_fork_the_chain_and_the_fork_is_detected() {
     let family = Family { model: Some(Model::Beyond), ..Family::default() };
     let summary = play(0..BEYOND_SEEDS, &family, JOBS);
@@ -176,18 +185,12 @@ fn too_many_faulty_validators_can_fork_the_chain_and_the_fork_is_detected() {
 }
 
 #[test]
-fn scenarios_that_once_failed_pass() {
-    assert!(!REGRESSIONS.is_empty());
-    for (index, text) in REGRESSIONS.lines().enumerate() {
+fn stored_scenarios_pass() {
+    let mut has_rare = false;
+    for (index, text) in STORED.lines().enumerate() {
         let outcome = run(&text.parse().unwrap(), Verbosity::Figures);
         assert!(outcome.violation.is_none(), "line {}: {:?}", index + 1, outcome.violation);
+        has_rare |= outcome.counters.contains_key(RARE);
     }
-}
-
-#[test]
-fn temp_write() {
-    // TEMP
-    let lines = [3409, 4148, 8287, 35_040, 42_523, 141_113]
-        .map(|seed| Scenario::draw(seed, &Family { changes: true, ..Family::default() }).to_text() + "\n");
-    std::fs::write("/work/main/tests/vectors/scenarios.jsonl", lines.concat()).unwrap();
+    assert!(has_rare, "no stored scenario reaches {RARE:?} any more");
 }

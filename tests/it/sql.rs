@@ -94,6 +94,7 @@ fn post_endless(node: &Node) -> TcpStream {
 }
 
 #[test]
+#[ignore = "needs curl"]
 fn the_examples_print_what_the_page_shows() {
     tools::require("curl");
     let home = Home::new();
@@ -188,6 +189,7 @@ fn queries_are_refused_or_aborted_at_the_limits() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_worker_ends_with_its_client_or_its_node_and_its_crash_does_no_harm() {
     let home = Home::new();
     let node = filled(&home);

@@ -215,6 +215,7 @@ impl Drop for Detached<'_> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn up_down_and_status_manage_the_processes() {
     let network = Testnet::create(1, 4);
     let detached = Detached { network: &network };

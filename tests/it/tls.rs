@@ -36,6 +36,7 @@ fn curl(arguments: &[&std::ffi::OsStr], url: &str) -> Ran {
 }
 
 #[test]
+#[ignore = "needs curl and openssl"]
 fn only_clients_that_trust_the_certificate_connect_over_tls() {
     let home = Home::new();
     let (chain, key) = certificate(&home, "node");
@@ -55,6 +56,7 @@ fn only_clients_that_trust_the_certificate_connect_over_tls() {
 }
 
 #[test]
+#[ignore = "needs openssl"]
 fn healthcheck_works_over_tls() {
     let mut network = Testnet::create(1, 1);
     let (chain, key) = certificate(network.home(0), "node");
@@ -71,6 +73,7 @@ fn healthcheck_works_over_tls() {
 }
 
 #[test]
+#[ignore = "needs openssl"]
 fn an_invalid_certificate_is_refused_at_startup() {
     let home = Home::new();
     let (chain, key) = certificate(&home, "node");
@@ -89,6 +92,7 @@ fn an_invalid_certificate_is_refused_at_startup() {
 }
 
 #[test]
+#[ignore = "needs openssl"]
 fn commands_and_replicas_use_https_only_with_a_trusted_certificate() {
     let home = Home::new();
     let (chain, key) = certificate(&home, "node");
@@ -108,6 +112,7 @@ fn commands_and_replicas_use_https_only_with_a_trusted_certificate() {
 }
 
 #[test]
+#[ignore = "needs openssl"]
 fn operators_reach_the_admin_port_over_tls() {
     let home = Home::new();
     let (chain, key) = certificate(&home, "admin");

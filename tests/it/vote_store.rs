@@ -68,6 +68,7 @@ fn a_vote_store_in_a_new_folder_votes() {
 }
 
 #[test]
+#[ignore = "needs the LMDB tools"]
 fn a_node_with_a_damaged_vote_store_only_observes_until_its_operator_acts() {
     let home = Home::new();
     let node = home.start();

@@ -44,10 +44,6 @@ pub(crate) fn expect<T>(tool: &str, found: Option<T>) -> T {
 }
 
 fn assert_allowed(tool: &str) {
-    if let Some(log) = std::env::var_os("NEEDS_LOG") {
-        use std::io::Write as _;
-        writeln!(std::fs::OpenOptions::new().create(true).append(true).open(log).unwrap(), "{tool}").unwrap();
-    } // TEMP
     assert!(!are_hidden(), "this test needs {tool}, so it must have #[ignore = \"needs ...\"]");
 }
 

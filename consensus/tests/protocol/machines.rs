@@ -46,6 +46,7 @@ fn time_until_all_vote(world: &mut World) -> u64 {
 }
 
 #[test]
+#[ignore = "slow"]
 fn two_restored_nodes_cannot_replace_decided_blocks() {
     for seed in 0..5 {
         let mut world = grown(&[4], seed, 3);

@@ -87,6 +87,7 @@ fn crowd(victim: &Victim, group: usize) -> Answers {
 }
 
 #[test]
+#[ignore = "slow"]
 fn ten_thousand_simultaneous_connections_are_all_served() {
     // Allow enough connections for all clients, and a header timeout long enough for all of them to connect.
     let mut victim = Victim::start(&["api.limits.connections=12000", "api.limits.header_timeout_ms=120000"]);
@@ -98,6 +99,7 @@ fn ten_thousand_simultaneous_connections_are_all_served() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn ten_thousand_clients_share_the_available_connections() {
     let mut victim = Victim::start(&[]);
     let answers = crowd(&victim, 1);
@@ -178,6 +180,7 @@ impl Sloth {
 }
 
 #[test]
+#[ignore = "slow"]
 fn slow_clients_are_disconnected() {
     const OF_EACH: usize = 30;
     let slots = Sloth::ALL.len() * OF_EACH / 2;

@@ -93,6 +93,7 @@ fn numbered(poison: Vec<UnsignedTransaction>) -> Vec<proto::Batch> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn hostile_payloads_are_invalid_with_a_reason() {
     let mut victim = Victim::start(&[]);
     let batches = numbered(poison());

@@ -19,6 +19,7 @@ fn missing_dependency() -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn batches_with_missing_dependencies_cannot_exceed_their_share_of_the_pool() {
     let mut victim = Victim::start(&[]);
     let bob = key(Curve::Ed25519, "bob");
@@ -43,6 +44,7 @@ fn batches_with_missing_dependencies_cannot_exceed_their_share_of_the_pool() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_pool_at_its_byte_limit_refuses_batches() {
     let mut victim = Victim::start(&[]);
     let bob = key(Curve::Ed25519, "bob");

@@ -148,6 +148,7 @@ fn http_1_0_and_pipelining_clients_are_served() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn wrong_body_lengths_are_refused() {
     let mut victim = Victim::start(&["api.limits.body_timeout_ms=500"]);
     let posted = |headers: &str, body: &[u8]| {

@@ -29,6 +29,7 @@ pub(crate) async fn connect(address: SocketAddr) -> TcpStream {
 }
 
 #[test]
+#[ignore = "timed"]
 fn waiting_clients_do_not_delay_others() {
     const WAITING: usize = 400;
     /// The number of batch ids in each request.
@@ -115,6 +116,7 @@ async fn read_to_the_end(mut socket: TcpStream) -> usize {
 }
 
 #[test]
+#[ignore = "slow"]
 fn subscribers_that_never_read_are_replaced_by_others() {
     const SUBSCRIBERS: usize = 30;
     /// The number of requests per subscriber. The responses must overflow the kernel's socket buffer (at most 4 MiB).

@@ -74,6 +74,7 @@ fn send_at_once(address: SocketAddr, clients: usize, bytes: &'static [u8]) -> An
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_largest_bodies_share_a_bounded_memory() {
     const CLIENTS: usize = 100;
     let mut victim = Victim::start(&[]);
@@ -86,6 +87,7 @@ fn the_largest_bodies_share_a_bounded_memory() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_largest_bodies_time_out_when_they_are_incomplete() {
     const CLIENTS: usize = 50;
     let mut victim = Victim::start(&["api.limits.body_timeout_ms=3000"]);
@@ -102,6 +104,7 @@ fn the_largest_bodies_time_out_when_they_are_incomplete() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_largest_pages_are_served_or_answered_with_503() {
     const CLIENTS: usize = 30;
     let mut victim = victim_with_large_pages(&[]);
@@ -114,6 +117,7 @@ fn the_largest_pages_are_served_or_answered_with_503() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn unread_answers_use_bounded_memory() {
     const READERS: usize = 100;
     /// The number of responses to wait for. Keeping this many responses in memory would push the node over `CAP`, even

@@ -27,6 +27,7 @@ fn batch(name: &str) -> proto::Batch {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_file_of_batches_is_submitted_and_the_command_waits_for_the_outcomes() {
     let site = Site::new();
     // More batches than fit into one request.

@@ -85,6 +85,7 @@ fn certificates_and_proofs_are_verified_with_only_the_network_file() {
 }
 
 #[test]
+#[ignore = "needs curl"]
 fn the_audit_example_shows_who_paid_whom() {
     tools::require("curl");
     let site = Site::new();

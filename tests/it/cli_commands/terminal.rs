@@ -21,6 +21,7 @@ fn lines(site: &Site, arguments: &str) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "needs script"]
 fn a_terminal_shows_one_line_for_each_of_the_newest_items() {
     let site = Site::with_blocks(22);
     let names: Vec<_> = (0..30).map(|n| set(&format!("a-{n}"), n)).collect();
@@ -54,6 +55,7 @@ fn a_terminal_shows_one_line_for_each_of_the_newest_items() {
 }
 
 #[test]
+#[ignore = "needs script"]
 fn a_terminal_shows_the_state_of_the_network_above_its_validators() {
     assert_eq!(lines(&Site::new(), "topology show")[0], "STABLE, 0 more may fail; 1 of 1 validators heard");
 }

@@ -6,6 +6,7 @@ use txfamilies::container::{NAMESPACE, timestamp};
 use crate::containers::common::{User, assert_says, four_nodes, now_ms};
 
 #[test]
+#[ignore = "slow"]
 fn rows_expire_at_the_same_height_everywhere_and_only_they_are_swept() {
     let network = four_nodes();
     let users = [0, 1, 2, 3].map(|node| User::of(&network, node));

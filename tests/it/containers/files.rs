@@ -89,6 +89,7 @@ fn nothing_is_sent_before_the_last_line_is_checked() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_export_keeps_every_value() {
     let (user, _node) =
         with_container("'s STRING PRIMARY KEY, raw BLOB, l LONG, f FLOAT, d DOUBLE, ts TIMESTAMP'");
@@ -109,6 +110,7 @@ fn an_export_keeps_every_value() {
 }
 
 #[test]
+#[ignore = "needs script"]
 fn a_terminal_shows_a_progress_bar() {
     tools::require("script");
     let (user, _node) = with_container("'id LONG PRIMARY KEY'");

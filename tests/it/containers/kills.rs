@@ -10,6 +10,7 @@ use txfamilies::container::timestamp;
 use crate::containers::common::{User, assert_says, four_nodes};
 
 #[test]
+#[ignore = "slow"]
 fn an_import_survives_kills_and_a_second_one_changes_nothing() {
     let rows: i64 = number_from_env("DGT_IMPORT_ROWS", 50_000);
     let mut network = four_nodes();

@@ -8,6 +8,7 @@ use crate::containers::common::{User, assert_says, four_nodes};
 const ANY_NODE: &str = "http://127.0.0.1:8111";
 
 #[test]
+#[ignore = "needs rsync"]
 fn every_recipe_prints_what_the_page_says() {
     tools::require("rsync");
     let page = std::fs::read_to_string(workspace::root().join("docs/containers.md")).unwrap();

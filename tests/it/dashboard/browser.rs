@@ -185,16 +185,18 @@ impl Browser {
         self.chromium.call("Emulation.setDeviceMetricsOverride", &metrics);
     }
 
-    /// Checks text contrast, page width and accessible names. Saves three screenshots: phone size (390 px wide), dark
-    /// theme and light theme.
+    /// Checks text contrast, page width and accessible names in three variants: phone size (390 px wide), dark theme and
+    /// light theme. Saves the screenshots that `DGT_SCREENSHOTS` selects.
     pub(crate) fn screenshots(&mut self, name: &str) {
-        let folder = workspace::root().join("target/screenshots");
+        let folder = workspace::target_dir().join("screenshots");
         std::fs::create_dir_all(&folder).unwrap();
         for (variant, scheme, width) in
             [("phone", "light", 390), ("dark", "dark", DESKTOP), ("light", "light", DESKTOP)]
         {
             self.emulate(scheme, width);
-            if !format!("{name}-{variant}").contains(&std::env::var("DGT_SCREENSHOTS").unwrap_or_default()) {
+            assert_eq!(self.eval("probe.flaws()"), json!([]), "{name}-{variant}");
+            if !std::env::var("DGT_SCREENSHOTS").is_ok_and(|text| format!("{name}-{variant}").contains(&text))
+            {
                 continue;
             }
             let clip = json!({"x": 0, "y": 0, "width": width, "height": self.eval("document.body.scrollHeight"), "scale": 1});
@@ -202,7 +204,6 @@ impl Browser {
             let picture = self.chromium.call("Page.captureScreenshot", &params);
             let png = BASE64_STANDARD.decode(picture["data"].as_str().unwrap()).unwrap();
             std::fs::write(folder.join(format!("{name}-{variant}.png")), png).unwrap();
-            assert_eq!(self.eval("probe.flaws()"), json!([]), "{name}-{variant}");
         }
         self.check_names(name);
     }

@@ -8,6 +8,7 @@ use crate::dashboard::lone::Lone;
 use crate::dashboard::proxy::Reply;
 
 #[test]
+#[ignore = "needs Chromium"]
 fn with_64_validators_the_page_stays_small() {
     let (mut browser, lone) = Lone::start();
     let mut network = LargeNetwork::open(&mut browser, lone.node.client());

@@ -15,6 +15,7 @@ use crate::dashboard::proxy::Proxy;
 use crate::dashboard::sample::{Sample, genesis, signed, signer};
 
 #[test]
+#[ignore = "needs Chromium"]
 fn a_network_is_browsed_verified_and_watched_through_failures() {
     let mut browser = Browser::start();
     let mut network = Testnet::create(2, 4);

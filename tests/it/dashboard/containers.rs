@@ -30,6 +30,7 @@ fn reading(minute: i64, value: f64) -> Row {
 }
 
 #[test]
+#[ignore = "needs Chromium"]
 fn containers_and_rows_are_browsed_and_hostile_text_stays_text() {
     let (mut browser, lone) = Lone::start();
     browser.click("Containers").see("There are no containers");

@@ -8,6 +8,7 @@ use crate::dashboard::proofs;
 use crate::dashboard::sample::{genesis, signed};
 
 #[test]
+#[ignore = "needs Chromium"]
 fn the_network_file_proves_blocks_of_later_committees_and_after_a_rollback() {
     let mut browser = Browser::start();
     let mut network = Testnet::start(1, 1);

@@ -38,6 +38,7 @@ fn the_files_keep_their_budgets() {
 }
 
 #[test]
+#[ignore = "needs Node.js and TypeScript"]
 fn the_types_are_right_and_the_unit_tests_pass() {
     tools::require("node");
     tools::require("tsc");

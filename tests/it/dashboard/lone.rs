@@ -48,6 +48,7 @@ impl Lone {
 }
 
 #[test]
+#[ignore = "needs Chromium"]
 fn markup_control_characters_and_a_mebibyte_of_text_stay_text() {
     const MARKUP: &str = "<img src=x onerror=console.error(1)>";
     let (mut browser, lone) = Lone::start();
@@ -89,6 +90,7 @@ fn markup_control_characters_and_a_mebibyte_of_text_stay_text() {
 }
 
 #[test]
+#[ignore = "needs Chromium"]
 fn a_node_that_lies_or_hangs_is_shown_as_such() {
     let (mut browser, lone) = Lone::start();
     let client = lone.node.client();
@@ -127,6 +129,7 @@ fn a_node_that_lies_or_hangs_is_shown_as_such() {
 }
 
 #[test]
+#[ignore = "needs Chromium"]
 fn a_ledger_is_followed_from_empty_to_pruned() {
     let (mut browser, lone) = Lone::start();
     let client = lone.node.client();
@@ -177,6 +180,7 @@ fn a_ledger_is_followed_from_empty_to_pruned() {
 }
 
 #[test]
+#[ignore = "needs Chromium"]
 fn proposals_and_replicas_are_shown() {
     let (mut browser, lone) = Lone::start();
     let admin = std::fs::read_to_string(lone.home.path().join("keys/admin.pub")).unwrap();
@@ -205,6 +209,7 @@ fn proposals_and_replicas_are_shown() {
 }
 
 #[test]
+#[ignore = "needs Chromium"]
 fn policies_roles_and_certificates_are_decoded_and_found_by_name() {
     let (mut browser, lone) = Lone::start();
     lone.dgt(&format!("proposal create sawtooth.identity.allowed_keys={}", signer())).ok();

@@ -1,5 +1,5 @@
-//! Tests the dashboard in a real Chromium browser. Screenshots of every page in each of its states are saved in
-//! `target/screenshots`.
+//! Tests the dashboard in a real Chromium browser. With `DGT_SCREENSHOTS=`, screenshots of every page in each of its
+//! states are saved in `target/screenshots`.
 
 mod browser;
 mod busy;

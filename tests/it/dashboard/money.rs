@@ -19,6 +19,7 @@ signers = { needed = 1, members = ["bank.pub"] }
 "#;
 
 #[test]
+#[ignore = "needs Chromium"]
 fn the_coin_accounts_and_payments_are_shown_with_exact_amounts() {
     let (mut browser, lone) = Lone::start();
     browser.click("Money").see("has not issued its coin");

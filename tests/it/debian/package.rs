@@ -10,12 +10,15 @@ use tests::{tools, workspace};
 
 fn build(folder: &Path) -> PathBuf {
     let mut build = Command::new(workspace::root().join("packaging/deb"));
+    // Compressing an unoptimized binary would take a minute.
+    build.env("DPKG_DEB_COMPRESSOR_TYPE", "none");
     run(build.arg("--binary").arg(binary::dgt()).arg(folder)).ok();
     let mut files = std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
     files.find(|path| path.extension().is_some_and(|it| it == "deb")).expect("no package was built")
 }
 
 #[test]
+#[ignore = "needs iproute2 and root"]
 fn removing_the_package_keeps_the_ledger() {
     tools::require_root();
     tools::require("ip");

@@ -13,6 +13,7 @@ fn unit() -> String {
 }
 
 #[test]
+#[ignore = "needs systemd-analyze"]
 fn systemd_accepts_the_unit() {
     tests::tools::require("systemd-analyze");
     let home = Home::new();

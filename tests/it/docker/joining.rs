@@ -26,6 +26,7 @@ fn recipe<const N: usize>(network: &Containers, fifth_port: u16) -> (String, [St
 }
 
 #[test]
+#[ignore = "needs Docker"]
 fn a_fifth_node_joins_and_another_leaves_without_a_failed_write() {
     tests::containers::require_docker();
     let mut network = Containers::up(1, 4);

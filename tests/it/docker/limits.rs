@@ -14,6 +14,7 @@ use crate::docker::new_batch;
 const VOLUME_MIB: u64 = 48;
 
 #[test]
+#[ignore = "needs Docker"]
 fn a_container_has_minimal_privileges_and_stops_cleanly() {
     tests::containers::require_docker();
     let network = Containers::up(1, 1);
@@ -60,6 +61,7 @@ fn a_container_has_minimal_privileges_and_stops_cleanly() {
 }
 
 #[test]
+#[ignore = "needs Docker"]
 fn a_node_with_a_full_volume_recovers_when_space_is_freed() {
     tests::containers::require_docker();
     let mut network = Containers::create(1, 4);
@@ -97,6 +99,7 @@ fn a_node_with_a_full_volume_recovers_when_space_is_freed() {
 }
 
 #[test]
+#[ignore = "needs Docker"]
 fn all_nodes_refuse_a_node_of_another_network() {
     tests::containers::require_docker();
     let network = Containers::up(1, 4);

@@ -48,6 +48,7 @@ fn this_machine() -> IpAddr {
 }
 
 #[test]
+#[ignore = "needs Docker"]
 fn two_members_run_one_cluster_each_and_connect_by_host_address() {
     tests::containers::require_docker();
     let folder = node::folder();

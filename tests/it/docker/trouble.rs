@@ -21,6 +21,7 @@ const SECOND: Range<usize> = 4..8;
 /// Under load, isolates clusters and single nodes, then kills, pauses, stops and replaces nodes. Checks that no
 /// committed batch is lost, that no validator equivocates, and that all nodes end up with the same files.
 #[test]
+#[ignore = "needs Docker"]
 fn a_network_of_containers_survives_failures_of_nodes_and_links() {
     tests::containers::require_docker();
     let network = Containers::up(2, 4);

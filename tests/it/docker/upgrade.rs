@@ -10,6 +10,7 @@ use crate::docker::{Over, new_batch};
 
 /// Upgrades the nodes one at a time. No batch is refused as long as clients avoid the node being upgraded.
 #[test]
+#[ignore = "needs Docker"]
 fn no_batch_is_refused_during_a_rolling_upgrade() {
     tests::containers::require_docker();
     let mut network = Containers::up(1, 4);

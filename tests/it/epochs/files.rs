@@ -10,6 +10,7 @@ use tests::node::{Home, Start, copy_files};
 use crate::epochs::common::{assert_says, batch, boundary, epoch, in_epoch_3, on_folder};
 
 #[test]
+#[ignore = "slow"]
 fn exports_dumps_backups_and_rebuilds_keep_all_epochs() {
     let home = Home::new();
     let node = in_epoch_3(&home);

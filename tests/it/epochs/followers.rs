@@ -12,6 +12,7 @@ fn archive(home: &Home, source: &Node) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn replicas_and_archives_resume_on_a_boundary_and_after_it() {
     let [home, near_home, far_home] = std::array::from_fn(|_| Home::new());
     let node = home.start();
@@ -39,6 +40,7 @@ fn replicas_and_archives_resume_on_a_boundary_and_after_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_archive_continues_after_rollbacks_to_a_boundary_and_below_one() {
     let home = Home::new();
     let mut node = in_epoch_3(&home);

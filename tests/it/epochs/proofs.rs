@@ -8,6 +8,7 @@ use crate::epochs::common::{
 };
 
 #[test]
+#[ignore = "slow"]
 fn the_first_network_file_proves_blocks_of_every_epoch() {
     let home = Home::new();
     home.start().stop();

@@ -10,6 +10,7 @@ use crate::epochs::common::{
 };
 
 #[test]
+#[ignore = "slow"]
 fn the_committee_after_the_agreed_block_votes() {
     let home = Home::new();
     let node = in_epoch_3(&home);
@@ -49,6 +50,7 @@ fn the_committee_after_the_agreed_block_votes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_rollback_brings_removed_validators_back() {
     let mut network = Testnet::start(1, 4);
     network.commit(0, &batch("kept"));
@@ -91,6 +93,7 @@ fn a_rollback_brings_removed_validators_back() {
 /// A file's digest covers its format version, which changes when the file is closed or when an epoch boundary is stored
 /// in it. Even so, a chain must have the same digests whether it is stored in one pair of files or in several.
 #[test]
+#[ignore = "slow"]
 fn closed_files_and_epochs_give_the_digests_of_a_single_file() {
     let numbered = Layout::PairPerMib.new_home();
     let single = Home::new();

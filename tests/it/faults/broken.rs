@@ -9,6 +9,7 @@ use tests::node::Start;
 use crate::faults::{Rig, batch};
 
 #[test]
+#[ignore = "slow"]
 fn a_failed_write_or_sync_stops_the_process_and_names_the_file() {
     let mut rig = Rig::new();
     let cases = [

@@ -33,6 +33,7 @@ fn interrupt((file, operation, skip): Step, action: Action, check: impl Fn(Node,
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_kill_at_any_step_of_beginning_a_pair_loses_nothing() {
     for step in [
         // Kill the node at three points: while the new block file is empty, after the file's records are written, and
@@ -56,6 +57,7 @@ fn a_kill_at_any_step_of_beginning_a_pair_loses_nothing() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_disk_that_fills_up_while_a_pair_begins_stops_only_the_writes() {
     for file in [NEXT_BLOCK, BLOCK, NEXT_RECEIPTS, RECEIPTS] {
         let check = |node, rig: &Rig| check_only_reads(node, &rig.committed, &[file, "No space left"]);

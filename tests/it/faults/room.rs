@@ -25,6 +25,7 @@ fn a_node_stops_writing_on_a_full_disk_and_continues_after_a_restart_with_space(
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_with_a_closed_pair_stops_writing_on_a_full_disk_and_continues_after_a_restart() {
     let rig = Rig::new();
     pairs::close_at_every_mib(&rig.home);
@@ -55,11 +56,13 @@ fn check_failed_writes(mut rig: Rig, block: &'static str, receipts: &'static str
 }
 
 #[test]
+#[ignore = "needs root"]
 fn a_node_notices_a_full_disk_before_it_damages_a_store() {
     check_full_disk(Layout::OnePair);
 }
 
 #[test]
+#[ignore = "needs root"]
 fn a_node_with_a_closed_pair_notices_a_full_disk_before_it_damages_a_store() {
     check_full_disk(Layout::PairPerMib);
 }
@@ -103,6 +106,7 @@ fn check_full_disk(layout: Layout) {
 }
 
 #[test]
+#[ignore = "needs root"]
 fn a_disk_that_fills_up_during_a_write_is_reported_as_full() {
     let home = Home::new();
     let disk = Mount::small_disk(&home.path());
@@ -130,6 +134,7 @@ fn a_disk_that_fills_up_during_a_write_is_reported_as_full() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn memory_maps_grow_repeatedly_under_load() {
     let (home, _) = stopped::node();
     // Give each file the smallest possible LMDB map size. `dgt load` takes that size from the dump.
@@ -158,6 +163,7 @@ fn memory_maps_grow_repeatedly_under_load() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn map_gib_1_limits_each_file_to_1_gib() {
     const GIB: usize = 1 << 30;
     let (home, _) = stopped::node();

@@ -148,6 +148,7 @@ impl Servers {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL and openssl"]
 fn the_feed_connects_wherever_psql_does() {
     let servers = Servers::start();
     servers.check(&["Names", "Several hosts", "Services", "Passwords"]);
@@ -166,6 +167,7 @@ fn the_feed_connects_wherever_psql_does() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL and openssl"]
 fn the_feed_trusts_the_servers_that_psql_trusts() {
     let mut servers = Servers::start();
     servers.check(&["TLS"]);

@@ -42,6 +42,7 @@ fn await_progress(site: &Site, feed: &mut Feed) {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn a_mirror_survives_kills_restores_and_a_rollback() {
     const STAGE: &str =
         "CREATE SCHEMA stage; CREATE TABLE stage.sent (k int); SELECT ledger.publish('stage.sent', 'sent')";

@@ -10,6 +10,7 @@ use txfamilies::intkey;
 use crate::feed::site::{MIRROR, Site, assert_contains, batch, create, digest, put};
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn the_history_matches_the_node_and_is_append_only() {
     let site = Site::start();
     let first = batch(&[set("a", 1), inc("a", 2), set("nul\0", 3)]);
@@ -47,6 +48,7 @@ fn the_history_matches_the_node_and_is_append_only() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn databases_and_sources_are_checked() {
     let site = Site::start();
     let postgres = &site.postgres;

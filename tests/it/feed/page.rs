@@ -42,6 +42,7 @@ impl Member<'_> {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn four_members_follow_the_page() {
     let network = &Testnet::start(1, 4);
     let postgres = &Postgres::start();

@@ -100,6 +100,7 @@ fn one_per_code(count: usize) -> String {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn configurations_are_read_as_people_save_them() {
     let ([letters, _, _], [expected]) = (page_blocks("ini"), page_blocks("text"));
     let utf16 = format!("\u{feff}{letters}").encode_utf16().flat_map(u16::to_le_bytes).collect();
@@ -112,6 +113,7 @@ fn configurations_are_read_as_people_save_them() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn faulty_configurations_are_rejected_by_name() {
     let [letters, codes, _] = page_blocks("ini");
     for (configuration, words) in [
@@ -131,6 +133,7 @@ fn faulty_configurations_are_rejected_by_name() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn postgresql_puts_keys_into_the_partitions_that_the_limits_name() {
     let (site, feed) = start();
     let [letters, codes, _] = page_blocks("ini");
@@ -150,6 +153,7 @@ fn postgresql_puts_keys_into_the_partitions_that_the_limits_name() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn a_members_table_keeps_what_it_has_or_stays_unchanged() {
     let (site, _feed) = start();
     let [letters, _, _] = page_blocks("ini");
@@ -204,6 +208,7 @@ fn a_members_table_keeps_what_it_has_or_stays_unchanged() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn the_feed_fills_partitions_on_another_disk_and_another_server() {
     let (site, mut feed) = start();
     let mut second = Postgres::start();

@@ -14,6 +14,7 @@ fn publishing(columns: &str) -> Site {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn values_arrive_unchanged_whatever_the_clerks_settings() {
     let site = publishing(
         "k LONG, o BOOL, y BYTE, h SHORT, i INTEGER, f FLOAT, d DOUBLE, s STRING, b BLOB, t TIMESTAMP",
@@ -57,6 +58,7 @@ fn values_arrive_unchanged_whatever_the_clerks_settings() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn a_transaction_arrives_whole_or_the_outbox_says_why_not() {
     let site = publishing("k BYTE, s STRING");
     site.commit(&[create_publishable("many", "k LONG")]);
@@ -91,6 +93,7 @@ fn a_transaction_arrives_whole_or_the_outbox_says_why_not() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn nothing_is_sent_twice_after_a_kill_or_a_restore() {
     let site = publishing("k LONG");
     // The constraint stalls the feed after it signs the batch and before it records the batch as sent. The test kills

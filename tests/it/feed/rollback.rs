@@ -7,6 +7,7 @@ use crate::feed::site::{
 };
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn a_rollback_undoes_rows_and_definitions() {
     const SETUP: &str = "SELECT ledger.receive('parent', 'a'); SELECT ledger.receive('child', 'b');
                          ALTER TABLE child ADD FOREIGN KEY (v) REFERENCES parent";
@@ -49,6 +50,7 @@ fn a_rollback_undoes_rows_and_definitions() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn views_survive_a_rollback_and_published_rows_are_sent_again() {
     let mut site = Site::start();
     site.commit(&[create_publishable("kept", "k LONG")]);
@@ -82,6 +84,7 @@ fn views_survive_a_rollback_and_published_rows_are_sent_again() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn a_refill_repairs_a_table_and_keeps_the_members_data() {
     let mut site = Site::start();
     site.commit(&[create("t", "k LONG"), put("t", &[&[1]]), delete("t", 1), put("t", &[&[1]])]);
@@ -100,6 +103,7 @@ fn a_refill_repairs_a_table_and_keeps_the_members_data() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn values_of_an_undone_column_are_not_published_in_its_successor() {
     let mut site = Site::start();
     site.commit(&[create_publishable("t", "k LONG")]);

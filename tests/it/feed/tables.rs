@@ -9,6 +9,7 @@ use crate::feed::site::{
 };
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn tables_follow_their_containers() {
     let site = Site::start();
     site.commit(&[
@@ -47,6 +48,7 @@ fn tables_follow_their_containers() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn names_and_sizes_do_not_stop_the_feed() {
     let site = Site::start();
     site.commit(&[create("t", "k LONG"), create("gone", "k LONG"), act("gone", Verb::Drop)]);
@@ -102,6 +104,7 @@ fn names_and_sizes_do_not_stop_the_feed() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn a_block_may_create_more_tables_than_one_transaction_can_lock() {
     let mut site = Site::start();
     site.postgres.configure("max_connections = 5\nmax_locks_per_transaction = 10");
@@ -125,6 +128,7 @@ fn a_block_may_create_more_tables_than_one_transaction_can_lock() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn a_members_table_gets_all_rows_that_it_accepts() {
     let site = Site::start();
     site.commit(&[

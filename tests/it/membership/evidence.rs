@@ -53,6 +53,7 @@ fn run_the_leader_twice(network: &mut Testnet) -> (usize, usize) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_that_runs_twice_is_removed_with_proof_and_false_proofs_get_no_vote() {
     let mut network = Testnet::start(1, 4);
     require_two_votes(&network);

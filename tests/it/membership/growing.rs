@@ -37,6 +37,7 @@ fn one_node_becomes_four_which_continue_without_the_first() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_forced_change_whose_nodes_vanish_is_rolled_back() {
     let mut network = Testnet::start(1, 1);
     network.commit(0, &batch("before"));

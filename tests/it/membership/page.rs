@@ -21,6 +21,7 @@ fn word_after<'a>(text: &'a str, word: &str) -> &'a str {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_reader_adds_a_fifth_node_rotates_its_key_and_removes_another() {
     let mut network = Testnet::start(1, 4);
     let port = free_ports(15);

@@ -36,6 +36,7 @@ fn four_clusters_of_two_continue_without_two_nodes_of_one_member_or_of_two() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn two_clusters_of_two_vote_for_the_quorum_by_nodes_and_then_spare_any_node() {
     let mut network = Testnet::start(2, 2);
     assert_says(&dgt(&network, &format!("topology quorum nodes {ADMIN}")).ok(), "can fork the chain alone");

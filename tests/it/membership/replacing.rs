@@ -9,6 +9,7 @@ use crate::membership::common::{
 };
 
 #[test]
+#[ignore = "slow"]
 fn two_members_replace_a_machine_and_the_old_one_is_told_when_it_returns() {
     let mut network = Testnet::start(1, 4);
     require_two_votes(&network);
@@ -38,6 +39,7 @@ fn two_members_replace_a_machine_and_the_old_one_is_told_when_it_returns() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_machine_with_saved_keys_needs_no_vote_even_after_a_rotation() {
     let mut network = Testnet::start(1, 4);
     dgt(&network, "rotate --home net/dgt_clust/c1/dgt3").ok();

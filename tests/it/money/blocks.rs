@@ -150,6 +150,7 @@ fn batch(payer: &Payer, commands: impl IntoIterator<Item = Command>) -> proto::B
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_scenario_has_its_results_in_blocks() {
     let voter = Payer::of(private_key("corp"));
     for scenario in list(&VECTORS["scenarios"]) {

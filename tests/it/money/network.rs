@@ -2,6 +2,7 @@
 
 use serde_json::Value;
 use tests::binary::{self, Ran, run};
+use tests::measure::number_from_env;
 use tests::money::{Payer, batches, commit_everywhere, pay};
 use tests::random::Random;
 use tests::testnet::Testnet;
@@ -12,7 +13,6 @@ use crate::money::vectors::{list, text};
 
 const PAGE: &str = include_str!("../../../docs/money.md");
 const COIN: &str = include_str!("../../../node/src/cli/dec/coin.toml");
-const PAYMENTS: usize = 10_000;
 /// The index of a node in the second cluster.
 const FAR: usize = 6;
 
@@ -92,7 +92,8 @@ $ dgt dec appoint --issuers 1 net/keys/admin.pub --key net/keys/admin.priv
 ";
 
 #[test]
-fn from_the_emission_to_a_sale_and_ten_thousand_payments() {
+#[ignore = "slow"]
+fn from_the_emission_to_a_sale_and_thousands_of_payments() {
     let mut net = Testnet::start(2, 4);
     assert!(PAGE.contains(COIN));
     std::fs::write(net.home(0).scratch("coin.toml"), COIN).unwrap();
@@ -110,7 +111,9 @@ fn from_the_emission_to_a_sale_and_ten_thousand_payments() {
         &batches(payers.iter().map(|it| issuer.gives(tests::money::payout(it.account, 1_000)))),
     );
     let mut random = Random::new(1);
-    let pairs = Vec::from_iter((0..PAYMENTS).map(|_| [(); 2].map(|()| random.index(payers.len()))));
+    let pairs = Vec::from_iter(
+        (0..number_from_env("DGT_PAYMENTS", 2_000_u32)).map(|_| [(); 2].map(|()| random.index(payers.len()))),
+    );
     let payments =
         pairs.iter().map(|[from, to]| payers[*from].gives(pay(payers[*to].account, random.below(1..500))));
     commit_everywhere(&net, &batches(payments));

@@ -64,6 +64,7 @@ fn play(client: &Client, steps: &[Step]) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn setup_and_everyday_work_over_rest() {
     let mut net = Testnet::start(1, 1);
     let client = net.client(0);

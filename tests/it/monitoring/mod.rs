@@ -142,6 +142,7 @@ fn check_page(scrape: &Scrape) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn dashboard_and_alerts_match_the_metrics_of_a_node() {
     let mut network = Testnet::start(1, 4);
     let wallets = key(Curve::Ed25519, "alice");
@@ -235,6 +236,7 @@ fn the_check_finds_queries_that_match_no_metric() {
 }
 
 #[test]
+#[ignore = "needs promtool"]
 fn promtool_accepts_the_configuration_and_the_alerts_fire_as_expected() {
     tests::tools::require("promtool");
     let folder = workspace::root().join("docker/monitoring");

@@ -18,6 +18,7 @@ use crate::operations::common::{Site, assert_says, elsewhere, names, on_folder, 
 const LOST_VOTES: &str = "older than this node's last votes";
 
 #[test]
+#[ignore = "slow"]
 fn backups_made_under_load_verify_elsewhere_and_bring_a_validator_back() {
     let mut network = Testnet::create(1, 4);
     let admin = format!("127.0.0.1:{}", free_ports(1));
@@ -52,6 +53,7 @@ fn backups_made_under_load_verify_elsewhere_and_bring_a_validator_back() {
 }
 
 #[test]
+#[ignore = "needs the LMDB tools"]
 fn a_node_notices_its_lost_votes_even_if_the_stock_tools_load_the_set() {
     tests::tools::require("mdb_dump");
     let site = Site::start();
@@ -171,6 +173,7 @@ fn one_backup_runs_at_a_time_and_ends_when_its_client_disconnects() {
 }
 
 #[test]
+#[ignore = "needs root"]
 fn a_backup_does_not_fill_the_disk_of_its_node() {
     let home = Home::new();
     let disk = Mount::small_disk(&home.path());

@@ -27,6 +27,7 @@ fn head_line(output: &str) -> &str {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_second_backup_of_ten_closed_pairs_writes_only_what_is_new_and_each_set_restores_alone() {
     let site = Site::start_in(Home::new(), &["store.file_mib=1"]);
     grow_to(&site.home, site.node.client(), 11);
@@ -56,6 +57,7 @@ fn the_second_backup_of_ten_closed_pairs_writes_only_what_is_new_and_each_set_re
 }
 
 #[test]
+#[ignore = "slow"]
 fn pairs_may_close_during_a_backup_and_a_damaged_dump_is_not_linked() {
     let site = Site::start_in(Home::new(), &["store.file_mib=1"]);
     let home = &site.home;

@@ -22,6 +22,7 @@ fn run_recipes(site: &Site, name: &str) -> String {
 }
 
 #[test]
+#[ignore = "needs curl"]
 fn the_recipes_for_backups_and_operators_work() {
     tools::require("curl");
     let site = Site::start();

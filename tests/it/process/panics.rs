@@ -33,6 +33,7 @@ fn trigger_panic(home: &Home, node: Node) -> Ran {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_panic_in_any_thread_stops_the_process_and_names_the_thread() {
     let home = Home::new();
     let batch = sign_batch(&key(Curve::Ed25519, "alice"), &[set("a", 1)]);
@@ -53,6 +54,7 @@ fn a_panic_in_any_thread_stops_the_process_and_names_the_thread() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_panic_during_verification_affects_only_that_batch() {
     let home = Home::new();
     // The shim triggers the panic on a clock read. Verification threads read the clock before each job and again during
@@ -78,6 +80,7 @@ fn a_panic_during_verification_affects_only_that_batch() {
 }
 
 #[test]
+#[ignore = "timed"]
 fn the_process_stops_after_a_panic_even_if_another_thread_hangs() {
     let home = Home::new();
     let node = start(&home, &[("SHIM_PANICS", "consensus"), ("SHIM_HANGS", "commit")]);

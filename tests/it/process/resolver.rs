@@ -12,6 +12,7 @@ const LOOKUP: &str = "60";
 const STOP: Duration = Duration::from_secs(20);
 
 #[test]
+#[ignore = "timed"]
 fn stopping_does_not_wait_for_name_resolution() {
     let network = Testnet::create(1, 4);
     let home = network.home(0);

@@ -84,6 +84,7 @@ fn full_pipe() -> (PipeReader, PipeWriter) {
 }
 
 #[test]
+#[ignore = "timed"]
 fn a_node_keeps_running_when_its_output_pipe_is_never_read() {
     let home = Home::new();
     let (_reader, writer) = full_pipe();
@@ -93,6 +94,7 @@ fn a_node_keeps_running_when_its_output_pipe_is_never_read() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_reports_how_many_log_lines_a_slow_reader_missed() {
     let home = Home::new();
     let (mut reader, writer) = full_pipe();
@@ -114,6 +116,7 @@ fn a_node_reports_how_many_log_lines_a_slow_reader_missed() {
 }
 
 #[test]
+#[ignore = "timed"]
 fn a_node_keeps_running_in_a_paused_terminal() {
     let home = Home::new();
     let terminal = openpt(OpenptFlags::RDWR | OpenptFlags::NOCTTY | OpenptFlags::CLOEXEC).unwrap();

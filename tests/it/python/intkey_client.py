@@ -438,7 +438,9 @@ class Ledger(unittest.TestCase):
         settings = {}
         for entry in entries:
             for setting in Setting.FromString(base64.b64decode(entry["data"])).entries:
-                parts = (setting.key.split(".", 3) + [""] * 3)[:4]
+                # This entry is no setting of its own: it is stored beside the one that it describes.
+                key = "dgt.protocol" if setting.key == "dgt.protocol.before" else setting.key
+                parts = (key.split(".", 3) + [""] * 3)[:4]
                 place = "".join(hashlib.sha256(part.encode()).hexdigest()[:16] for part in parts)
                 self.assertEqual(entry["address"], SETTINGS + place, setting.key)
                 settings[setting.key] = setting.value

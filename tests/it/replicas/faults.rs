@@ -15,6 +15,7 @@ use tests::testnet::Testnet;
 use crate::replicas::common::{assert_equal, batch, follow, wait_for_words, wait_same_head};
 
 #[test]
+#[ignore = "needs the LMDB tools"]
 fn source_and_replica_are_equal_after_kills_under_load() {
     let mut random = Random::from_env();
     let mut network = Testnet::start(1, 4);
@@ -60,6 +61,7 @@ fn relay(mut client: TcpStream, source: &str, limit: usize) -> bool {
 }
 
 #[test]
+#[ignore = "needs the LMDB tools"]
 fn a_connection_that_is_cut_after_any_byte_does_no_harm() {
     let [home, replica_home] = std::array::from_fn(|_| Home::new());
     let node = home.start();
@@ -80,6 +82,7 @@ fn a_connection_that_is_cut_after_any_byte_does_no_harm() {
 }
 
 #[test]
+#[ignore = "needs the LMDB tools"]
 fn a_fork_with_valid_signatures_is_named_and_not_applied() {
     let [home, twin_home, replica_home] = std::array::from_fn(|_| Home::new());
     home.start().stop();
@@ -110,6 +113,7 @@ fn a_fork_with_valid_signatures_is_named_and_not_applied() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_source_that_trickles_bytes_does_not_hold_the_replica_back() {
     let [home, replica_home] = std::array::from_fn(|_| Home::new());
     let node = home.start();

@@ -20,6 +20,7 @@ fn follow_archive(replica: &Home, home: &Home) -> Node {
 }
 
 #[test]
+#[ignore = "needs the LMDB tools"]
 fn a_truncated_and_a_missing_file_are_named_and_waited_for() {
     let [home, replica_home] = std::array::from_fn(|_| Home::new());
     let node = home.start();
@@ -52,6 +53,7 @@ fn a_truncated_and_a_missing_file_are_named_and_waited_for() {
 }
 
 #[test]
+#[ignore = "needs the LMDB tools"]
 fn a_running_archive_feeds_a_replica_and_continues_after_a_kill() {
     let [home, replica_home] = std::array::from_fn(|_| Home::new());
     let node = home.start();
@@ -74,6 +76,7 @@ fn a_running_archive_feeds_a_replica_and_continues_after_a_kill() {
 }
 
 #[test]
+#[ignore = "needs the LMDB tools"]
 fn archives_and_replicas_continue_after_a_rollback() {
     let [home, old_home, new_home, far_home] = std::array::from_fn(|_| Home::new());
     let node = home.start();

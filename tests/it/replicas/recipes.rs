@@ -77,6 +77,7 @@ impl Drop for Tunnel {
 }
 
 #[test]
+#[ignore = "needs the LMDB tools"]
 fn a_first_replica_equals_its_source_and_replaces_a_dead_validator() {
     tests::tools::require("mdb_dump");
     let mut sites = Sites::start();
@@ -110,6 +111,7 @@ fn a_first_replica_equals_its_source_and_replaces_a_dead_validator() {
 }
 
 #[test]
+#[ignore = "needs the LMDB tools and sshd"]
 fn a_replica_follows_through_an_ssh_tunnel() {
     let sites = Sites::start();
     sites.set_up_ssh();
@@ -122,6 +124,7 @@ fn a_replica_follows_through_an_ssh_tunnel() {
 }
 
 #[test]
+#[ignore = "needs the LMDB tools, rsync and sshd"]
 fn a_replica_follows_files_that_rsync_moves() {
     tools::require("rsync");
     let sites = Sites::start();

@@ -28,6 +28,7 @@ fn a_request_for_a_run_waits_for_its_block() {
 }
 
 #[test]
+#[ignore = "needs the LMDB tools"]
 fn a_replica_of_a_replica_serves_reads_and_forwards_writes() {
     let [home, near_home, far_home] = std::array::from_fn(|_| Home::new());
     let node = home.start();
@@ -77,6 +78,7 @@ fn a_replica_of_a_replica_serves_reads_and_forwards_writes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn replicas_that_are_cut_off_are_not_ready_but_those_of_an_idle_network_are() {
     let [home, near_home, far_home] = std::array::from_fn(|_| Home::new());
     let node = home.start();

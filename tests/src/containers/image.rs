@@ -11,6 +11,8 @@ use super::docker;
 use crate::binary::{self, run};
 use crate::{node, workspace};
 
+const RELEASES: [&str; 2] = ["this", "next"];
+
 /// Two Docker images that contain the same program, for testing upgrades.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Release {
@@ -21,33 +23,46 @@ pub enum Release {
     Next,
 }
 
-/// The tag of an image. The images are built once per test process.
+/// The tag of an image. The images are built again only after the binary or the Dockerfile has changed.
 pub fn image(release: Release) -> &'static str {
     static IMAGES: OnceLock<[String; 2]> = OnceLock::new();
-    let [this, next] = IMAGES.get_or_init(build);
+    let [this, next] = IMAGES.get_or_init(current);
     match release {
         Release::This => this,
         Release::Next => next,
     }
 }
 
-fn build() -> [String; 2] {
+fn current() -> [String; 2] {
     let _lock = workspace::lock("image");
+    // Derive the tag from the path of Cargo's target folder, so that each checkout on this machine has its own images.
+    let mut place = DefaultHasher::new();
+    workspace::target_dir().hash(&mut place);
+    let tags = RELEASES.map(|release| format!("dgt-test-{:x}:{release}", place.finish()));
+    let dockerfile = workspace::root().join("docker/Dockerfile");
+    let modified =
+        |path: &Path| path.metadata().and_then(|file| file.modified()).expect("reading a file's time");
+    let sources = format!("{:?}", [binary::dgt(), &dockerfile].map(|path| (path, modified(path))));
+    let stamp = workspace::cache_dir().join("image-sources");
+    let is_current = std::fs::read_to_string(&stamp).is_ok_and(|built| built == sources);
+    if !is_current || tags.iter().any(|tag| docker::try_docker(&["image", "inspect", tag]).code != Some(0)) {
+        build(&tags, &dockerfile);
+        std::fs::write(&stamp, sources).expect("writing the stamp file");
+    }
+    tags
+}
+
+fn build(tags: &[String; 2], dockerfile: &Path) {
     let context = node::folder();
     let root = context.path().join("root");
     let program = root.join("usr/local/bin/dgt");
     copy(binary::dgt(), &program);
-    // Debug information makes up three quarters of the binary's size.
+    // Debug information, if there is any, makes up three quarters of the binary's size.
     run(Command::new("strip").arg("--strip-debug").arg(&program)).ok();
     libraries(binary::dgt()).iter().for_each(|library| copy(library, &within(&root, library)));
     std::fs::create_dir(context.path().join("volume")).expect("creating a folder");
-    // Derive the tag from the path of Cargo's target folder, so that each checkout on this machine has its own images.
-    let mut place = DefaultHasher::new();
-    workspace::target_dir().hash(&mut place);
-    ["this", "next"].map(|release| {
-        let tag = format!("dgt-test-{:x}:{release}", place.finish());
-        let old = docker::try_docker(&["image", "inspect", "--format", "{{.Id}}", &tag]);
-        let dockerfile = workspace::root().join("docker/Dockerfile");
+    for (tag, release) in tags.iter().zip(RELEASES) {
+        let old = docker::try_docker(&["image", "inspect", "--format", "{{.Id}}", tag]);
         let version = format!("VERSION={release}");
         let context = context.path().display().to_string();
         let dockerfile = dockerfile.display().to_string();
@@ -57,7 +72,7 @@ fn build() -> [String; 2] {
             "--file",
             &dockerfile,
             "--tag",
-            &tag,
+            tag,
             "--build-arg",
             &version,
             &context,
@@ -65,8 +80,7 @@ fn build() -> [String; 2] {
         if old.code == Some(0) && old.stdout.trim() != id.trim() {
             docker::try_docker(&["image", "rm", old.stdout.trim()]);
         }
-        tag
-    })
+    }
 }
 
 /// The shared libraries of a program, as listed by `ldd`. Empty if the program is statically linked.

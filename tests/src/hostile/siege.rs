@@ -156,7 +156,10 @@ impl Siege {
         let pids = self.pids();
         let (latency, most) = std::thread::scope(|scope| {
             let watcher = scope.spawn(|| watch(&pids, &is_over));
-            let latency = self.commit_for(time);
+            // On a busy machine, the first action of an attack may take longer than `time`.
+            let latency = self.commit_while(|spent| {
+                spent < time || (acts.count() == 0 && spent < crate::testnet::PATIENCE)
+            });
             is_over.store(true, Relaxed);
             (latency, watcher.join().expect("joining the watcher thread"))
         });
@@ -165,12 +168,16 @@ impl Siege {
         Outcomes { acts: acts.count(), latency, grown: grown.fold(Held::default(), Held::most) }
     }
 
-    /// Commits batches one at a time, submitting them to the honest nodes round-robin.
     fn commit_for(&mut self, time: Duration) -> Latency {
+        self.commit_while(|spent| spent < time)
+    }
+
+    /// Commits batches one at a time, submitting them to the honest nodes round-robin.
+    fn commit_while(&mut self, goes_on: impl Fn(Duration) -> bool) -> Latency {
         let alice = key(Curve::Ed25519, "alice");
         let begin = Instant::now();
         let mut latency = Latency::default();
-        while begin.elapsed() < time || latency.millis.is_empty() {
+        while goes_on(begin.elapsed()) || latency.millis.is_empty() {
             self.batches += 1;
             let batch = sign_batch(&alice, &[set(&format!("siege-{}", self.batches), 1)]);
             let to = usize::try_from(self.batches).expect("the batch count should fit in usize")

@@ -113,6 +113,7 @@ fn expired_and_dropped_rows_are_proven_absent_while_still_in_the_state() {
 }
 
 #[test]
+#[ignore = "needs curl"]
 fn the_recipe_for_auditors_prints_what_the_page_shows() {
     tools::require("curl");
     let site = shipments(12.5);

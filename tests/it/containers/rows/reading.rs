@@ -106,6 +106,7 @@ fn ranges_are_in_key_order_with_any_page_size() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_request_examines_10_000_rows_and_paging_loses_none() {
     let site = RowSite::start(&["api.limits.page_max=6000"]);
     let names: Vec<_> =

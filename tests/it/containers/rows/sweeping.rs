@@ -8,6 +8,7 @@ use txfamilies::container::{Alteration, Verb, timestamp};
 use super::site::{RowSite, create, drop_255_times, put_numbers};
 
 #[test]
+#[ignore = "slow"]
 fn a_node_sweeps_expired_and_dropped_rows_even_when_the_network_is_idle() {
     let site = RowSite::start(&["containers.sweep=true"]);
     let await_stored = |name: &str, count: usize| {

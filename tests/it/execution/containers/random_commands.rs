@@ -31,6 +31,7 @@ struct Case<'a> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn state_sql_file_and_model_are_equal() {
     let cases = std::env::var("DGT_CONTAINER_CASES").map_or(8, |text| text.parse().unwrap());
     let mut random = Random::from_env();

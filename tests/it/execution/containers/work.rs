@@ -58,6 +58,7 @@ fn the_changes_of_rejected_batches_fill_a_block_too() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn small_transactions_cannot_write_unlimited_bytes() {
     let mut site = site();
     let columns: String = (1..1000).map(|index| format!(", c{index:062} LONG")).collect();

@@ -14,8 +14,8 @@ use mutants::trial::{Kill, Plan, play, try_to_kill};
 
 /// The default maximum number of seeds per attack.
 const SEEDS: u64 = 400;
-/// The number of seeds per attack in the control test, which uses the unmutated crate.
-const CONTROL_SEEDS: u64 = 12;
+/// The default number of seeds per attack in the control test, which uses the unmutated crate.
+const CONTROL_SEEDS: u64 = 3;
 /// The number of worker threads. They do not interfere with each other, because the active mutant is thread-local.
 const JOBS: usize = 2;
 
@@ -78,17 +78,18 @@ fn every_mutant_is_detected() {
 
 #[test]
 fn the_unmutated_crate_survives_every_attack() {
+    let seeds = std::env::var("DGT_CONTROL_SEEDS").map_or(CONTROL_SEEDS, |text| text.parse().unwrap());
     let plans = table::mutants().filter_map(|mutant| plan(mutant.name));
     let attacks = plans.flat_map(|Plan { attacks, .. }| attacks).map(|it| (it.name, *it));
     let attacks: Vec<Attack> = attacks.collect::<BTreeMap<_, _>>().into_values().collect();
     let violations = on_all_threads(&attacks, |attack| {
-        (0..CONTROL_SEEDS).find_map(|seed| {
+        (0..seeds).find_map(|seed| {
             let outcome = play(None, &(attack.draw)(seed));
             let violation = outcome.map_or_else(Some, |outcome| outcome.violation.map(|it| it.text));
             violation.map(|text| format!("{}, seed {seed}: {text}", attack.name))
         })
     });
-    println!("control: {} attacks, {CONTROL_SEEDS} seeds of each, no mutant", attacks.len());
+    println!("control: {} attacks, {seeds} seeds of each, no mutant", attacks.len());
     let violations: Vec<String> = violations.into_iter().flatten().collect();
     assert!(violations.is_empty(), "{violations:#?}");
 }

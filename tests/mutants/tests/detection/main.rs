@@ -8,6 +8,7 @@ mod attacks;
 mod common;
 mod kept;
 #[path = "../../core/src/patch.rs"]
+#[allow(unreachable_pub, reason = "the file belongs to a build script")]
 mod patch;
 mod shrink;
 mod twins;

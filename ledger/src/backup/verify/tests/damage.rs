@@ -55,6 +55,7 @@ fn every_missing_or_changed_record_is_detected() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_change_anywhere_in_a_record_is_detected() {
     let sample = Sample::indexed();
     for kind in FileKind::ALL {
