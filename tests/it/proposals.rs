@@ -6,6 +6,7 @@ use std::process::Command;
 
 use tests::binary::{Ran, run};
 use tests::node::{Home, Node, Start};
+use tests::testnet::Testnet;
 use tests::{tools, workspace};
 
 /// Runs `dgt proposal` against a node, by default with the node's own admin key.
@@ -146,6 +147,33 @@ fn with_a_threshold_of_two_the_second_vote_decides() {
     assert_eq!(by("three", &["vote", &id, "reject"]).ok(), "rejected example.motto = b\n");
     assert_eq!(setting(&home, &node, "example.motto").as_deref(), Some("a"));
     node.stop();
+}
+
+#[test]
+fn a_network_with_protocol_1_is_told_to_vote_for_2_before_3() {
+    let home = Home::new();
+    let mut network = Testnet::create(1, 1);
+    let file = network.home(0).path().join("etc/network.toml");
+    std::fs::write(&file, std::fs::read_to_string(&file).unwrap().replace("protocol = 3\n", "")).unwrap();
+    network.start_all();
+    network.wait_ready();
+    let key = network.path().join("keys/admin.priv");
+    let dgt = |words: &str| {
+        home.dgt(words.split(' ').chain(["--url", network.client(0).url(), "--key", key.to_str().unwrap()]))
+    };
+    for skipping in ["dgt.protocol=3", "dgt.protocol=2 dgt.protocol=3"] {
+        let refusal = dgt(&format!("proposal create {skipping}")).failed(1);
+        assert!(refusal.contains("Vote for 2 first: dgt proposal create dgt.protocol=2"), "{refusal}");
+    }
+    // The number that protocol 1 stores does not fool other commands.
+    dgt("proposal create dgt.protocol=3 --force").ok();
+    let refusal = dgt("identity role create transactor all").failed(1);
+    assert!(refusal.contains("policies and roles need dgt.protocol 2"), "{refusal}");
+
+    dgt("proposal create dgt.protocol=2").ok();
+    dgt("proposal create dgt.protocol=3").ok();
+    let refusal = dgt("proposal create dgt.protocol=3").failed(1);
+    assert!(refusal.contains("dgt.protocol is 3 and can only be raised to 4"), "{refusal}");
 }
 
 #[test]

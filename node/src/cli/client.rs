@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, anyhow, bail};
 use clap::Args;
-use ledger_types::setting;
+use ledger_types::{Protocol, setting};
 use serde_json::Value;
 use ureq::http::{Response, StatusCode, Uri};
 use ureq::{Agent, Body};
@@ -83,6 +83,11 @@ impl Connection {
     pub(super) fn setting_value(&self, key: &str) -> Result<Option<Vec<u8>>> {
         let found = self.find(&format!("/state/{}", setting::address(key)), &[])?;
         found.map(|found| bytes_at(&found, "/data")).transpose()
+    }
+
+    /// The rules by which the node executes the next block. Under protocol 1, the setting alone may show another number.
+    pub(super) fn protocol(&self) -> Result<Protocol> {
+        Ok(Protocol::read(self.setting_value(setting::PROTOCOL)?.as_deref())?)
     }
 
     /// Fetches a JSON document. `path` begins with a slash.

@@ -143,10 +143,9 @@ impl Signing {
 /// the ledger's error about an unknown family.
 fn require_protocol(connection: &Connection) -> Result<()> {
     let key = setting::PROTOCOL;
-    let needed = Protocol::V2.number();
-    let protocol = read_setting(connection, key)?.and_then(|value| value.parse().ok());
+    let needed = Protocol::V2;
     ensure!(
-        protocol >= Some(needed),
+        connection.protocol()? >= needed,
         "policies and roles need {key} {needed}; once all nodes are upgraded, vote for it with \
          `dgt proposal create {key}={needed}`"
     );

@@ -102,6 +102,7 @@ export const settingMeanings = new Map([
   ['dgt.consensus.delta_max_ms', 'The largest estimate of the network delay'],
   ['dgt.dec.faucet', 'How many coins anyone can take from the sale pool at once'],
   ['dgt.protocol', 'The version of the rules by which blocks are executed'],
+  ['dgt.protocol.before', 'The version before the current one'],
   ['dgt.state.keep_versions', 'How many state versions stay readable'],
   ['dgt.topology', 'The committee: clusters, validators and their keys'],
   ['sawtooth.consensus.algorithm.name', 'The consensus algorithm'],

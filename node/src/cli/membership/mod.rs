@@ -25,7 +25,7 @@ pub(super) fn read_membership(connection: &Connection) -> Result<Membership> {
 /// Like [`read_membership`], but fails if the network's protocol version does not allow committee changes.
 pub(super) fn read_changeable(connection: &Connection) -> Result<Membership> {
     ensure!(
-        Protocol::read(connection.setting_value(setting::PROTOCOL)?.as_deref())? >= Protocol::V2,
+        connection.protocol()? >= Protocol::V2,
         "the committee is fixed while dgt.protocol is 1. Upgrade all nodes to this version, then vote for the new \
          rules: dgt proposal create dgt.protocol=2{}",
         connection.flag()

@@ -7,7 +7,7 @@ mod voter;
 use std::io::Write;
 use std::time::Duration;
 
-use anyhow::{Result, bail};
+use anyhow::{Result, bail, ensure};
 use clap::{Args, Subcommand, ValueEnum};
 use ledger_types::proto::families::setting_vote::Vote;
 use ledger_types::proto::families::{SettingCandidate, SettingCandidates};
@@ -129,21 +129,32 @@ impl VoteChecks {
         warn_if_mistyped(key);
         match change_in(key, value) {
             Some(change) => topology::review(out, connection, &change, self.force),
-            None => self.check_protocol(key, value),
+            None => self.check_protocol(connection, key, value),
         }
     }
 
     /// Refuses a value of `dgt.protocol` that this build does not support. If that value were adopted, nodes running
     /// this build would stop, and no vote could undo that.
-    fn check_protocol(&self, key: &str, value: &str) -> Result<()> {
+    ///
+    /// Also refuses to skip protocol 2. Protocol 1 would store the number, and stay in force.
+    fn check_protocol(&self, connection: &Connection, key: &str, value: &str) -> Result<()> {
+        let number = match value.parse::<u64>() {
+            Ok(number) if key == setting::PROTOCOL && !self.force => number,
+            _ => return Ok(()),
+        };
         let newest = Protocol::NEWEST;
-        match value.parse::<u64>() {
-            Ok(number) if key == setting::PROTOCOL && number > newest.number() && !self.force => bail!(
-                "this version of dgt supports {key} up to {newest}, so nodes running it would stop at the next \
-                 block. Upgrade all nodes to a version that supports {number}, or use --force"
-            ),
-            _ => Ok(()),
-        }
+        ensure!(
+            number <= newest.number(),
+            "this version of dgt supports {key} up to {newest}, so nodes running it would stop at the next \
+             block. Upgrade all nodes to a version that supports {number}, or use --force"
+        );
+        ensure!(
+            number <= Protocol::V2.number() || connection.protocol()? >= Protocol::V2,
+            "the network runs protocol 1, where {key}={number} would have no effect. Vote for 2 first: \
+             dgt proposal create {key}=2{}",
+            connection.flag()
+        );
+        Ok(())
     }
 }
 
