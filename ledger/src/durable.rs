@@ -182,10 +182,8 @@ mod tests {
 
     #[test]
     fn a_bare_file_name_is_in_the_current_folder() {
-        // The name includes the process id, since other test processes may run in the same folder.
-        let name = format!("durable-{}", std::process::id());
-        let written = TempFile::create(Path::new(&name), 0o644).and_then(TempFile::publish);
-        let removed = fs::remove_file(&name);
-        assert!(written.is_ok() && removed.is_ok(), "{written:?}, {removed:?}");
+        // Creating the file would write into the source folder. Tests of the command line do it in their own folders.
+        let synced = super::sync_folder(Path::new("bare").parent().unwrap());
+        assert!(synced.is_ok(), "{synced:?}");
     }
 }

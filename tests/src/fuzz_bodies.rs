@@ -1,5 +1,5 @@
 //! Fuzz bodies (the bodies of the fuzz targets): one function for every decoder of untrusted bytes. Two drivers run
-//! them: `tests/fuzz.rs` on stable Rust, and cargo-fuzz (`fuzz/`).
+//! them: `tests/it/fuzz.rs` on stable Rust, and cargo-fuzz (`fuzz/`).
 //!
 //! A body decodes arbitrary bytes and returns whether they were accepted. It panics if:
 //! - the code under test panics,

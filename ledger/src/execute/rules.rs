@@ -1,4 +1,5 @@
-//! The network settings and permissions that apply to one block. They are read from the state of the parent block.
+//! The network settings and permissions that apply to one block. They are read from the state of the parent block,
+//! except for the protocol of block 0.
 
 use std::num::NonZeroU64;
 
