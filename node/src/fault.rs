@@ -2,8 +2,8 @@
 
 use tokio::sync::watch;
 
-/// The first fault that stopped this node from adding blocks. After a fault, reads continue, and writes are refused
-/// with the fault's message.
+/// The fault that stopped this node from adding blocks: the first fatal one, or else the first. After a fault, reads
+/// continue, and writes are refused with the fault's message.
 pub(crate) struct Fault(watch::Sender<Option<Reason>>);
 
 #[derive(Clone, Debug)]
@@ -18,7 +18,7 @@ impl Fault {
         Self(watch::channel(None).0)
     }
 
-    /// Records a fault after which reads may continue. Later faults are only logged.
+    /// Records a fault after which reads may continue. Only a fatal fault replaces it.
     pub(crate) fn set(&self, text: String) {
         self.record(Reason { text, is_fatal: false });
     }
@@ -30,10 +30,12 @@ impl Fault {
 
     fn record(&self, reason: Reason) {
         tracing::error!(reason = reason.text, "this node has stopped adding blocks because of a fault");
-        self.0.send_if_modified(|first| {
-            let is_first = first.is_none();
-            first.get_or_insert(reason);
-            is_first
+        self.0.send_if_modified(|kept| {
+            let is_worse = kept.as_ref().is_none_or(|kept| reason.is_fatal && !kept.is_fatal);
+            if is_worse {
+                *kept = Some(reason);
+            }
+            is_worse
         });
     }
 
@@ -55,5 +57,24 @@ impl Fault {
         let found = faults.wait_for(|reason| reason.as_ref().is_some_and(wanted)).await;
         let found = found.expect("invariant: the sender lives as long as self");
         found.as_ref().map(|reason| reason.text.clone()).unwrap_or_default()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures_util::FutureExt as _;
+
+    use super::Fault;
+
+    #[test]
+    fn a_fatal_fault_replaces_a_milder_one_and_then_stays() {
+        let fault = Fault::none();
+        fault.set("full".to_owned());
+        fault.set("still full".to_owned());
+        assert_eq!((fault.get().as_deref(), fault.fatal().now_or_never()), (Some("full"), None));
+        fault.set_fatal("damaged".to_owned());
+        fault.set_fatal("a consequence".to_owned());
+        fault.set("full again".to_owned());
+        assert_eq!(fault.fatal().now_or_never().as_deref(), Some("damaged"));
     }
 }
